@@ -105,8 +105,7 @@ impl Store {
         self.database.execute("DELETE FROM seen WHERE time < ?1", [now_ms - 2 * OLDEST_MS])?;
         self.database.execute("DELETE FROM used WHERE until < ?1", [now_ms - OLDEST_MS])?;
         if erased > 0 {
-            // The log still has them.
-            self.database.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))?;
+            self.empty_log()?;
         }
         Ok(())
     }

@@ -170,7 +170,18 @@ impl Store {
         let removed =
             transaction.execute("DELETE FROM devices WHERE name = ?1", [name.as_str()])?;
         transaction.commit()?;
+        self.empty_log()?;
         Ok(removed > 0)
+    }
+
+    /// Moves the write-ahead log into the file. SQLite overwrites deleted rows there, but not in
+    /// the log. It waits for readers; if one stays for long, the next call completes it.
+    pub(crate) fn empty_log(&self) -> Result<(), StoreError> {
+        let checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)";
+        if self.database.query_row(checkpoint, [], |row| row.get(0))? {
+            tracing::warn!("another program reads the folder: what was erased is gone later");
+        }
+        Ok(())
     }
 
     /// How all devices are doing.
@@ -309,4 +320,24 @@ fn make_private(folder: &Path) -> Result<(), StoreError> {
         std::fs::set_permissions(folder, std::os::unix::fs::PermissionsExt::from_mode(0o700))
     });
     made.map_err(|error| StoreError::File(folder.to_owned(), error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_secret_of_a_device_is_in_no_file_once_it_is_unpaired() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut store = Store::create(folder.path(), [1; 32]).unwrap();
+        let (name, secret) = (Slug::new("watch-1").unwrap(), *b"sixteen secrets!");
+        let patient = AccountId([2; 32]);
+        let device = Device { name, patient, secret, by_broker: false, every_ms: 1, since_ms: 1 };
+        let is_there = || {
+            let mut files = folder.path().read_dir().unwrap().map(|file| file.unwrap().path());
+            files.any(|file| std::fs::read(file).unwrap().windows(16).any(|it| it == secret))
+        };
+        assert!(store.pair(&device).unwrap() && is_there());
+        assert!(store.unpair(name).unwrap() && !is_there());
+    }
 }
