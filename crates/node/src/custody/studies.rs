@@ -183,7 +183,9 @@ impl Holder {
                 && key.holders.contains_key(&member(me))
                 && secrets.has_study_secret(id, *of)
         });
-        if is_in_order {
+        // Each ceremony adds to the state. After the term, a failed one waits for new terms.
+        let is_over = study.granted.as_ref().is_some_and(|terms| terms.until_ms <= now_ms);
+        if is_in_order || has_failed && is_over {
             return Ok(true);
         }
         let wish = self.wishes.entry(id).or_insert((number, now_ms));
