@@ -63,6 +63,7 @@ endpoints! {
     Own GET "/api/v1/accounts/{id}" "an account and its next nonce" "单个账户及下一序号";
     Public GET "/api/v1/datasets" "registered datasets" "已登记数据集列表";
     Public GET "/api/v1/datasets/{id}" "a dataset's fingerprint" "单个数据集指纹";
+    Supervisor GET "/api/v1/sources" "the sources of this node's datasets, and their faults" "本节点各数据集的数据源及故障";
     Own GET "/api/v1/consents" "consents" "同意列表";
     Own GET "/api/v1/consents/{id}" "a consent" "单项同意";
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
@@ -73,7 +74,8 @@ endpoints! {
     Concerned GET "/api/v1/releases" "releases" "数据发布列表";
     Concerned GET "/api/v1/releases/{id}" "a release" "单次数据发布";
     Member GET "/api/v1/jobs" "questions that hospitals answer together" "联合计算任务列表";
-    Member GET "/api/v1/jobs/{id}" "a job: its rules, hospitals, round and end" "单项联合计算任务";
+    Concerned GET "/api/v1/members/{id}/jobs" "the jobs that a hospital has joined, once for each attempt" "医院参与过的联合计算任务，每次尝试列出一次";
+    Concerned GET "/api/v1/jobs/{id}" "a job: its rules, hospitals, round and end" "单项联合计算任务";
     Member GET "/api/v1/jobs/{id}/question" "the question of a job" "联合计算任务的问题";
     Member GET "/api/v1/jobs/{id}/answer" "its answer, sealed to the requester" "任务结果，仅申请方可解封";
     Member GET "/api/v1/accesses" "requests for access to a record" "访问申请列表";

@@ -6,20 +6,37 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use medveil_ledger::{
-    RequestId,
+    Event, RequestId,
     state::job::{Job, JobEnd, JobQuestion},
 };
 use medveil_node::custody::{MessageError, PeerError};
 
-use crate::{app::App, lookup, problem::Problem, query::bad_path};
+use crate::{
+    app::App,
+    lookup,
+    problem::Problem,
+    query::{Params, bad_path},
+};
 
 /// Lists jobs, the newest first. `organisation` selects those that this organisation asked for.
 pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
-    lookup::list_by_events::<Job>(&app, &uri, &["job.submitted"], |event| {
-        let id = RequestId(event.object.id);
-        Some((id, id.to_string()))
-    })
-    .await
+    lookup::list_by_events::<Job>(&app, &uri, &["job.submitted"], job_of).await
+}
+
+/// Lists the jobs that a hospital has joined, the newest first.
+pub(crate) async fn joined(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let hospital = id.parse().map_err(|_| bad_path("the id", "an organisation's name"))?;
+    let params = Params::read(&uri, &["from", "to", "limit", "cursor"])?;
+    lookup::list_by_events_of::<Job>(&app, &params, Some(hospital), &["job.joined"], job_of).await
+}
+
+fn job_of(event: &Event) -> Option<(RequestId, String)> {
+    let id = RequestId(event.object.id);
+    Some((id, id.to_string()))
 }
 
 /// Returns one job. Its id is that of its request.

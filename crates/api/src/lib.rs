@@ -35,7 +35,7 @@
 //! | `forecasts`, `rehearsal`, `consent_counts` | what the ledger would answer to a request |
 //! | `alerts` | early warning of misuse, and what people decide on it |
 //! | `custody` | shards between members, and custody for owners and readers |
-//! | `status`, `health`, `metrics` | the state of the node itself |
+//! | `status`, `health`, `metrics`, `sources` | the state of the node itself |
 //! | `openapi` | the description of the API, for programs and people |
 //! | `fhir`, `beacon` | the ledger in HL7 FHIR R4 and GA4GH Beacon v2 |
 
@@ -88,6 +88,7 @@ mod rehearsal;
 mod reply;
 mod router;
 mod sandboxes;
+mod sources;
 mod state;
 mod status;
 mod studies;

@@ -333,6 +333,17 @@ pub(crate) async fn list_by_events<R: Record + Serialize>(
 ) -> Result<Response, Problem> {
     let params = Params::read(uri, &["organisation", "from", "to", "limit", "cursor"])?;
     let organisation = params.parse::<OrganisationId>("organisation", "an organisation's name")?;
+    list_by_events_of::<R>(app, &params, organisation, kinds, id).await
+}
+
+/// Does the same for the events of one organisation, or of all.
+pub(crate) async fn list_by_events_of<R: Record + Serialize>(
+    app: &App,
+    params: &Params,
+    organisation: Option<OrganisationId>,
+    kinds: &'static [&'static str],
+    id: impl Fn(&Event) -> Option<(R::Id, String)>,
+) -> Result<Response, Problem> {
     let filter = EventFilter { organisation, times: params.times()?, ..Default::default() };
     let page = params.page::<Place>()?;
     let rows = event_queries::of_kinds(app, filter, kinds, page).await?;

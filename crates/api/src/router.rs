@@ -57,6 +57,8 @@ pub(crate) fn router(app: App) -> Router {
         .route("/forecasts", post(forecasts::post))
         .route("/releases", get(objects::releases))
         .route("/releases/{id}", get(objects::release))
+        .route("/sources", get(crate::sources::list))
+        .route("/members/{id}/jobs", get(crate::jobs::joined))
         .route("/jobs", get(crate::jobs::list))
         .route("/jobs/{id}", get(crate::jobs::get))
         .route("/jobs/{id}/question", get(crate::jobs::question))

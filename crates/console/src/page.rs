@@ -26,7 +26,7 @@ const NAVIGATION: [Link; 6] = [
     Link {
         path: "/datasets",
         name: Text { en: "Data", zh: "数据" },
-        within: &["/datasets", "/custody"],
+        within: &["/datasets", "/custody", "/sources"],
     },
     Link {
         path: "/contracts",
@@ -35,6 +35,7 @@ const NAVIGATION: [Link; 6] = [
             "/contracts",
             "/requests",
             "/releases",
+            "/jobs",
             "/accesses",
             "/budgets",
             "/settlements",

@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use medveil_ledger::{
-    Text, event,
+    Text,
+    answer_rules::Circumstance,
+    event,
     refusal::CATALOGUE,
     role::{Capacity, Role},
+    state::job::JobFault,
     vocabulary::{Condition, DataClass, Disease, Purpose},
 };
 
@@ -71,6 +74,16 @@ pub(crate) fn disease(look: &Look, name: &str) -> String {
 /// A condition of a contract.
 pub(crate) fn condition(look: &Look, name: &str) -> String {
     named(look, name, Condition::ALL, |it| it.name(), |it| it.chinese())
+}
+
+/// The reason why a job has no answer, or a hospital has left it.
+pub(crate) fn job_fault(look: &Look, name: &str) -> String {
+    named(look, name, JobFault::ALL, |it| it.name(), |it| it.chinese())
+}
+
+/// A circumstance for which an answer needs larger groups.
+pub(crate) fn circumstance(look: &Look, name: &str) -> String {
+    named(look, name, Circumstance::ALL, |it| it.name(), |it| it.chinese())
 }
 
 fn named<T: Copy>(

@@ -20,9 +20,11 @@ use tokio::{runtime::Handle, task::JoinHandle};
 use crate::{
     Agent, Custody,
     agent::ActError,
+    clock::now_ms,
     custody::{self, CustodyClient, Deposit, LocalCustodyClient},
     files::create_private,
     index::{EventFilter, Place},
+    sources,
 };
 
 /// The ledger of a node in the form that a custodian needs. Its calls block, so use it on a
@@ -259,10 +261,14 @@ fn work<V: Vault>(settings: &Settings, agent: &Agent, ledger: &NodeLedger, vault
     let vault = Arc::new(vault);
     let mut custodian: Option<Custodian<NodeLedger, Arc<V>>> = None;
     let mut progress = agent.node().index().progress();
+    let monitor = agent.node().monitor();
+    let named = sources::of(settings, ledger.chain(), ledger.organisation());
+    monitor.with_sources(|known| *known = named);
     while !agent.is_closing() {
         progress.mark_unchanged();
         let turned = match &mut custodian {
             Some(custodian) => custodian.turn().map(|turn| {
+                monitor.with_sources(|known| sources::note(known, &turn.faulty, now_ms()));
                 for (step, took) in &turn.steps {
                     tracing::info!(step, ms = took.as_millis() as u64, "the custodian has done a step");
                 }

@@ -32,6 +32,7 @@
 //! | [`alerts`] | early warning of misuse |
 //! | [`agent`] | the node's account, which acts on the ledger |
 //! | [`services`], [`custody`], [`custodian`] | the services that use the account |
+//! | [`sources`] | whether the custodian can read the sources of its datasets |
 //! | [`stores`], `files` | the folders or buckets for shards; private files that survive a crash |
 //! | [`refusal`] | the errors of all this, in both languages |
 
@@ -57,6 +58,7 @@ pub mod readiness;
 pub mod refusal;
 pub mod rules;
 pub mod services;
+pub mod sources;
 mod start_count;
 pub mod status;
 pub mod stores;

@@ -19,6 +19,7 @@ use crate::{
     index::{Follower, Index, IndexError},
     readiness::Watch,
     rules::OwnPacing,
+    sources::Source,
     warnings::{Figures, Monitor, Monitored, Warning},
 };
 
@@ -203,6 +204,15 @@ impl Node {
     /// The figures behind the warnings, which are at most a minute old.
     pub fn figures(&self) -> Figures {
         self.watch.monitor.figures()
+    }
+
+    /// The sources of the member's custodian. A node without one has none.
+    pub fn sources(&self) -> Vec<Source> {
+        self.monitor().with_sources(|sources| sources.clone())
+    }
+
+    pub(crate) fn monitor(&self) -> &Monitor {
+        &self.watch.monitor
     }
 
     /// Sets the folder in which the member's custodian stores the sealed openings of challenges.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tokio::task::JoinHandle;
+use tokio::task::{AbortHandle, JoinHandle};
 
 use crate::{Agent, Alerts, Custody, Node, Opened, Refusal, Stores, custodian};
 
@@ -15,7 +15,34 @@ pub struct Services {
     agent: Option<Agent>,
     custody: Option<Custody>,
     alerts: Option<Alerts>,
-    tasks: Vec<(&'static str, JoinHandle<()>)>,
+    tasks: Vec<Watched>,
+}
+
+/// The task of a service, and another one that waits for its end.
+struct Watched {
+    name: &'static str,
+    task: AbortHandle,
+    watcher: JoinHandle<()>,
+}
+
+impl Watched {
+    /// Calls `ended` if the task panics. The node goes on voting: an input that breaks a service
+    /// would break it at every start.
+    fn new(
+        name: &'static str,
+        task: JoinHandle<()>,
+        ended: impl FnOnce() + Send + 'static,
+    ) -> Watched {
+        let abort = task.abort_handle();
+        let watcher = tokio::spawn(async move {
+            // The message of the panic is in the log already.
+            if task.await.is_err_and(|error| error.is_panic()) {
+                tracing::error!(service = name, "a service has ended by a fault");
+                ended();
+            }
+        });
+        Watched { name, task: abort, watcher }
+    }
 }
 
 impl Services {
@@ -37,7 +64,11 @@ impl Services {
             node.set_openings(settings.folder.clone());
             tasks.push(("releases", custodian::start(settings, &agent, &custody)));
         }
-        Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks })
+        let watched = tasks.into_iter().map(|(name, task)| {
+            let node = node.clone();
+            Watched::new(name, task, move || node.monitor().note_ended(name))
+        });
+        Ok(Self { agent: Some(agent), custody: Some(custody), alerts, tasks: watched.collect() })
     }
 
     /// The account with which the node acts, if it has one.
@@ -62,16 +93,34 @@ impl Services {
                 tracing::warn!("a post to the webhook does not end and is given up");
             }
         }
-        for (name, task) in self.tasks {
-            let abort = task.abort_handle();
-            match tokio::time::timeout(TIMEOUT, task).await {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::error!(service = name, %error, "a service ended badly"),
-                Err(_) => {
-                    tracing::warn!(service = name, "a service does not end and is given up");
-                    abort.abort();
-                }
+        for Watched { name, task, mut watcher } in self.tasks {
+            if tokio::time::timeout(TIMEOUT, &mut watcher).await.is_err() {
+                tracing::warn!(service = name, "a service does not end and is given up");
+                task.abort();
+                watcher.abort();
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::warnings::{Monitor, Monitored, Warning};
+
+    #[tokio::test]
+    async fn a_service_that_panics_is_a_warning_and_one_that_returns_is_none() {
+        let monitor = Arc::new(Monitor::new("data".as_ref(), Monitored::default()));
+        let tasks = [
+            ("studies", tokio::spawn(async {})),
+            ("releases", tokio::task::spawn_blocking(|| panic!("on purpose"))),
+        ];
+        for (name, task) in tasks {
+            let monitor = monitor.clone();
+            Watched::new(name, task, move || monitor.note_ended(name)).watcher.await.unwrap();
+        }
+        assert_eq!(monitor.warnings(0), [Warning::ServiceEnded { service: "releases".into() }]);
     }
 }

@@ -28,6 +28,7 @@ use crate::{
     clock::now_ms,
     index::{ObjectFilter, Page, Times},
     read::{ReadError, latest_of},
+    sources::Source,
     status::Report,
 };
 
@@ -75,6 +76,16 @@ reasons! {
         } = "certificate.ends", "{count} certificates of this organisation's keys end soon, the first in {days} days, that of account/{account}: register the next ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} 天后（account/{account}）：请登记新证书";
         /// The node has a seat but does not vote.
         VotesMissing {} = "node.votes_missing", "the data were lost or are older than the last votes: this node follows without a vote until the next epoch begins, so as not to vote twice", "数据曾丢失或早于最近的投票：为避免重复投票，本节点在下一纪元开始前仅跟随、不投票";
+        /// A service of the node has ended by a fault.
+        ServiceEnded {
+            /// Its name.
+            service: String
+        } = "node.service_ended", "the service `{service}` has ended by a fault, which the log tells: restart the node", "服务 `{service}` 因故障终止，原因见日志：请重启节点";
+        /// The custodian cannot release from some of its sources.
+        SourcesFaulty {
+            /// The number of these sources.
+            count: u64
+        } = "custodian.sources", "nothing can be released from {count} sources: the page /sources names them", "有 {count} 个数据源无法用于发布：详见 /sources 页面";
         /// Some validators are silent or far behind.
         MembersAway {
             /// The names of their organisations.
@@ -156,6 +167,9 @@ struct MonitorState {
     ending: Vec<(u64, String)>,
     /// The time at which each warning was last logged.
     told: BTreeMap<&'static str, Instant>,
+    /// The services that have ended by a fault.
+    ended: Vec<&'static str>,
+    sources: Vec<Source>,
 }
 
 /// The free space on a disk over the last days.
@@ -222,6 +236,8 @@ impl Monitor {
             figures: Figures::default(),
             ending: Vec::new(),
             told: BTreeMap::new(),
+            ended: Vec::new(),
+            sources: Vec::new(),
         };
         Self { monitored, started: Instant::now(), seen: Mutex::new(seen) }
     }
@@ -317,7 +333,23 @@ impl Monitor {
             let (count, account, days) = (ending as u64, account.clone(), days(*ends_ms));
             warnings.push(Warning::AccountCertificatesEnd { count, account, days });
         }
+        let ended = seen.ended.iter().map(|name| (*name).to_owned());
+        warnings.extend(ended.map(|service| Warning::ServiceEnded { service }));
+        match seen.sources.iter().filter(|source| source.fault.is_some()).count() as u64 {
+            0 => {}
+            count => warnings.push(Warning::SourcesFaulty { count }),
+        }
         warnings
+    }
+
+    /// Notes that a service has ended by a fault.
+    pub(crate) fn note_ended(&self, service: &'static str) {
+        self.seen().ended.push(service);
+    }
+
+    /// Reads or changes what is known of the custodian's sources.
+    pub(crate) fn with_sources<T>(&self, work: impl FnOnce(&mut Vec<Source>) -> T) -> T {
+        work(&mut self.seen().sources)
     }
 
     /// The validators that are away or far behind. There is no warning until the node has run long

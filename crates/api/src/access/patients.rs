@@ -1,4 +1,5 @@
-//! The requests and releases that concern a patient. A wallet needs them to say who has got data.
+//! The requests, releases and jobs that concern a patient. A wallet needs them to say who has used
+//! data.
 //!
 //! They are those about the patient alone, and those about many patients of the patient's hospital.
 //! The ledger does not know who is in a cohort, so each of its patients may be.
@@ -16,7 +17,7 @@ use medveil_ledger::{
 use super::{acts_for, find, sessions::Session};
 use crate::{app::App, problem::Problem, query::Params};
 
-/// Whether a patient may ask for a request, a release, or a list of releases.
+/// Whether a patient may ask for a request, a release or a job, or for a list of the last two.
 pub(super) async fn may_ask(app: &App, session: &Session, uri: &Uri) -> Result<bool, Problem> {
     let path = uri.path().strip_prefix("/api/v1/").unwrap_or_default();
     let Some((kind, id)) = path.split_once('/') else {
@@ -24,8 +25,11 @@ pub(super) async fn may_ask(app: &App, session: &Session, uri: &Uri) -> Result<b
         let hospital = Params::first(uri, "organisation");
         return Ok(hospital.is_some_and(|name| name == session.organisation.as_str()));
     };
+    if kind == "members" {
+        return Ok(id.strip_suffix("/jobs") == Some(session.organisation.as_str()));
+    }
     let Ok(Digest(id)) = id.parse() else { return Ok(false) };
-    if kind == "requests" {
+    if matches!(kind, "requests" | "jobs") {
         return concerns(app, session, RequestId(id)).await;
     }
     match find::<Release>(app, &ReleaseId(id)).await? {

@@ -100,6 +100,8 @@ pub(super) fn operations() -> Vec<(&'static str, Operation)> {
         ("GET /api/v1/releases", records("Release")),
         ("GET /api/v1/releases/{id}", record("Release")),
         ("GET /api/v1/jobs", by_events("Job")),
+        ("GET /api/v1/members/{id}/jobs", Of::list(&["from", "to", "limit", "cursor-place"], item(named("Job"))).id(Id::Name)),
+        ("GET /api/v1/sources", Of::list(&[], object([("dataset", digest()), ("label", super::schema::name()), ("place", super::schema::one_of(&["folder", "bucket", "database", "pacs"])), ("watched", super::schema::flag()), ("checked_ms", nullable(time_ms())), ("fault", nullable(text()))]))),
         ("GET /api/v1/jobs/{id}", record("Job")),
         ("GET /api/v1/jobs/{id}/question", Of::record(object([("text", text())]))),
         ("GET /api/v1/jobs/{id}/answer", Of::bytes("application/octet-stream").without_query()),

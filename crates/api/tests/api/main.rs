@@ -18,6 +18,7 @@ mod fhir;
 mod fixture;
 mod flips;
 mod hostile;
+mod jobs;
 mod life;
 mod limits;
 mod lists;

@@ -4,10 +4,7 @@ use std::io::Read as _;
 
 use serde_json::Value;
 
-use crate::{
-    fixture::{Server, folder},
-    life::Life,
-};
+use crate::{fixture::Server, site::Site};
 
 /// An example of each variable part of a path.
 fn filled(path: &str) -> String {
@@ -62,10 +59,8 @@ fn the_page_shows_every_endpoint_in_both_languages() {
 #[test]
 #[ignore = "serves until standard input ends, for other programs: see docs/guides/standards.md"]
 fn a_node_serves_until_standard_input_ends() {
-    let life = Life::on(Server::start(folder("for-others"), |_| {}));
-    println!("{}", life.server.base);
+    println!("{}", Site::shared().life.server.base);
     let _ = std::io::stdin().read_to_end(&mut Vec::new());
-    life.server.stop();
 }
 
 /// The schema of a form, for readers of this file: lists always have `items` and `next`.

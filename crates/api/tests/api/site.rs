@@ -40,6 +40,8 @@ pub struct Site {
     pub refusal: Digest,
     /// The event of that use, as `HEIGHT/INDEX`.
     pub seen: String,
+    /// A question that the hospital has answered.
+    pub job: RequestId,
 }
 
 /// The patient who signs in, the one whom a doctor has seen, and one whom nobody has asked for.
@@ -76,6 +78,7 @@ impl Site {
         publish(&life, "reviewed", Template::ClinicalResearch, &board);
         let (consultation, refusal, seen) = consult(&life, &private_actor(2));
         crate::payments::trade(&life, &regulator);
+        let job = crate::jobs::ask_and_answer(&life, &admit(25, "hospital-9", Role::Hospital));
         server.act(hospital, challenge(life.release));
         // Asking again in other words raises an alert. The watch lasts as long as the node.
         let (own, rules) = (OrganisationId::new("hospital-1").unwrap(), Rules::built_in());
@@ -98,7 +101,7 @@ impl Site {
         ];
         let mut visitors = vec![("public", None)];
         visitors.extend(signed_in.map(|(role, actor)| (role, Some(token(server, actor)))));
-        Site { life, visitors, consultation, refusal, seen }
+        Site { life, visitors, consultation, refusal, seen, job }
     }
 
     pub fn handle(&self, patient: usize) -> AccountId {
@@ -124,7 +127,8 @@ impl Site {
             "Provenance" => "releases",
             other => other,
         };
-        let found = self.life.server.get(&format!("/api/v1/{list}?limit=8"));
+        let limit = if list == "studies" { "" } else { "?limit=8" };
+        let found = self.life.server.get(&format!("/api/v1/{list}{limit}"));
         let found = if found.status == 200 { found.json() } else { Value::Null };
         let items = found["items"].as_array().into_iter().flatten();
         let ids: Vec<String> = items.filter_map(|it| Some(it["id"].as_str()?.to_owned())).collect();

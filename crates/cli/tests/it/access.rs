@@ -108,3 +108,23 @@ fn a_patient_on_another_machine_keeps_consents() {
     let trail = run(&["audit", "trail", &format!("patient/{patient}")]);
     assert!(trail.stdout.contains("consent.withdrawn"), "{}", trail.stdout);
 }
+
+#[test]
+fn every_endpoint_for_signed_requests_refuses_one_without_a_signature() {
+    let mut network = super::nodes::Network::new(1);
+    network.start(0);
+    network.reach(0, 1);
+    let agent: ureq::Agent =
+        ureq::Agent::config_builder().http_status_as_error(false).build().into();
+    let signed = medveil_api::ENDPOINTS.iter().filter(|it| it.level == medveil_api::Level::Signed);
+    let id = "ab".repeat(32);
+    for endpoint in signed {
+        let path = endpoint.path.replace("{id}", &id).replace("{message}", &id);
+        let parts = path.split('/').map(|part| if part.starts_with('{') { "1" } else { part });
+        let address = network.url(0) + &parts.collect::<Vec<_>>().join("/");
+        let request = ureq::http::Request::builder().method(endpoint.method).uri(address);
+        let mut answer = agent.run(request.body(&[][..]).unwrap()).unwrap();
+        let text = answer.body_mut().read_to_string().unwrap();
+        assert!(text.contains("custody.not_signed"), "{endpoint:?}: {text}");
+    }
+}

@@ -89,6 +89,7 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
             a href="/requests" { (look.say("Requests", "申请")) }
             a href="/requests/waiting" { (look.say("Waiting for a vote", "待审批")) }
             a href="/releases" { (look.say("Releases", "数据发布")) }
+            a href="/jobs" { (look.say("Questions", "联合计算")) }
             a href="/settlements" { (look.say("Settlements", "结算")) }
             a href="/sandboxes" { (look.say("Sandboxes", "监管沙盒")) }
             a href="/exports" { (look.say("Export", "数据出境")) }

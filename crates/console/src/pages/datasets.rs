@@ -106,6 +106,7 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
                 "数据留在各医院。此处列出现有数据及其允许的用途。"
             ))
         }
+        p .links { a href="/sources" { (look.say("Sources of this node", "本节点的数据源")) } }
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &query.iter().copied().filter(|(name, _)| *name == "organisation").collect::<Vec<_>>()))
         details .panel {

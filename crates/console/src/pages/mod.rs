@@ -16,6 +16,7 @@ mod exports;
 mod freezes;
 mod home;
 mod incidents;
+mod jobs;
 mod ledger;
 mod members;
 mod patients;
@@ -28,6 +29,7 @@ mod sandboxes;
 mod search;
 mod settlements;
 mod sign_in;
+mod sources;
 mod standing;
 mod status;
 mod trail;
@@ -53,6 +55,7 @@ pub(crate) fn routes() -> Router<Console> {
         freezes::routes(),
         home::routes(),
         incidents::routes(),
+        jobs::routes(),
         ledger::routes(),
         members::routes(),
         patients::routes(),
@@ -64,6 +67,7 @@ pub(crate) fn routes() -> Router<Console> {
         search::routes(),
         settlements::routes(),
         sign_in::routes(),
+        sources::routes(),
         standing::routes(),
         status::routes(),
         trail::routes(),

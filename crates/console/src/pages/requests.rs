@@ -104,6 +104,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let released = parts::items(&found["value"]["released"]).iter();
     let released = released.map(|id| visit.get(format!("datasets/{}", part(&parts::text(id)))));
     let released = futures::future::try_join_all(released).await?;
+    let is_job = visit.find(format!("jobs/{}", part(&id))).await?.is_some();
     let look = &*visit;
     let (value, ask) = (&found["value"], &found["value"]["ask"]);
     let title = look.say("Request", "申请");
@@ -117,7 +118,12 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         p .kicker { (names.link(&value["organisation"])) }
         h1 { (title) ": " (purposes(look, value)) }
         p { (status(look, &value["status"])) }
-        @if !is_patient && actor.as_ref().is_none_or(|actor| value["organisation"] == actor.organisation.as_str()) {
+        @if is_job {
+            p .links { a href={ "/jobs/" (part(&id)) } { (look.say("The question and how far it is", "查看问题及进度")) } }
+        }
+        // A job releases no data, and its request ends with the answer.
+        @let has_next = !is_job || matches!(name_of(&value["status"]), "pending" | "refused");
+        @if has_next && !is_patient && actor.as_ref().is_none_or(|actor| value["organisation"] == actor.organisation.as_str()) {
             (next(look, &names, &id, value, &contract["value"]["terms"], events.as_ref(), &released))
         }
         (ballot::section(look, &names, &id, value, &contract["value"]["terms"], actor.as_ref()))

@@ -84,7 +84,7 @@ async function live(locale, hospital, applicant) {
   ]);
 
   // The patient opens a wallet on a phone, and permits research.
-  const patient = await visitor(browser, { locale, viewport: { width: 390, height: 800 }, ...ELSEWHERE });
+  const patient = await visitor(browser, { locale, viewport: { width: 360, height: 800 }, ...ELSEWHERE });
   const handle = await enrol(patient.page, hospital);
   await patient.page.locator("details.choice summary").first().click();
   await patient.page.click("details[open] form button");

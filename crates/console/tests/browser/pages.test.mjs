@@ -27,6 +27,7 @@ async function first(kind) {
 test("every page can be read on a phone and a desktop, in both languages and colours", async () => {
   const paths = ["/", "/datasets", "/contracts", "/contracts/new?as=hospital-1", "/requests", "/requests/waiting?as=hospital-1", "/releases", "/challenges", "/custody"];
   paths.push("/trail", "/trail?purpose=health-research&data=restricted", "/incidents", "/alerts", "/ledger", "/transactions", "/members", "/proposals", "/node", "/design");
+  paths.push("/sources", "/jobs", "/settlements", "/sandboxes", "/exports");
   paths.push("/wallet", "/wallet/explained", "/wallet/lost", "/sign-in", "/search?q=visits", "/no-such-page");
   paths.push(await first("members"), await first("transactions"), await first("accounts"));
   /** @type {[string, "light" | "dark", number][]} */
@@ -41,6 +42,31 @@ test("every page can be read on a phone and a desktop, in both languages and col
     assert.deepEqual(errors.filter((error) => !error.includes("404")), []);
     await context.close();
   }
+});
+
+test("a steward sees that the node reads its sources", async () => {
+  const { context, page } = await visitor(browser, { locale: "en-GB" });
+  await page.goto(`${MEDVEIL_URL}/datasets`);
+  await page.click("text=Sources of this node");
+  await page.click("tbody tr:has-text('good') a");
+  await page.waitForSelector("text=Who may ask for it");
+  await context.close();
+});
+
+test("the keyboard alone leads past the navigation to a dataset, and paper has no navigation", async () => {
+  const { context, page } = await visitor(browser, { locale: "en-GB" });
+  await page.goto(`${MEDVEIL_URL}/datasets`);
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  const focused = page.locator("main tbody a[href^='/datasets/']:focus");
+  for (let tabs = 0; tabs < 5 && !(await focused.count()); tabs++) await page.keyboard.press("Tab");
+  assert.notEqual(await focused.evaluate((link) => getComputedStyle(link).outlineStyle), "none");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector("text=Who may ask for it");
+  await page.emulateMedia({ media: "print" });
+  assert.ok(!(await page.locator("header nav").first().isVisible()));
+  assert.ok(await page.locator("h1").isVisible());
+  await context.close();
 });
 
 test("the trail shows what happens while one looks", async () => {
@@ -58,7 +84,7 @@ test("the trail shows what happens while one looks", async () => {
 
 test("a patient opens a wallet with a passkey, permits research and withdraws it", async () => {
   const { patient, code } = invite("hospital-1");
-  const { context, page, errors } = await visitor(browser, { locale: "en-GB", viewport: { width: 390, height: 800 } });
+  const { context, page, errors } = await visitor(browser, { locale: "en-GB", viewport: { width: 360, height: 800 } });
   await givePasskeys(page);
   await page.goto(`${MEDVEIL_URL}/wallet`);
   await page.fill("textarea[name=code]", code.toLowerCase());

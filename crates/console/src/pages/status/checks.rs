@@ -39,7 +39,7 @@ struct Subject {
     figures: &'static [&'static str],
 }
 
-const SUBJECTS: [Subject; 8] = [
+const SUBJECTS: [Subject; 9] = [
     Subject {
         name: Text { en: "Chain", zh: "链" },
         faults: &[
@@ -198,6 +198,20 @@ const SUBJECTS: [Subject; 8] = [
         )],
         fine: Text { en: "None ends within 30 days.", zh: "30 天内没有证书到期。" },
         figures: &["account_certificate_ends_seconds"],
+    },
+    Subject {
+        name: Text { en: "Services and sources", zh: "服务与数据源" },
+        faults: &[
+            (
+                "node.service_ended",
+                Text {
+                    en: "Keep the log, and restart the node.", zh: "请保存日志并重启节点。"
+                },
+            ),
+            ("custodian.sources", Text { en: "Tell the data steward.", zh: "请通知数据管理员。" }),
+        ],
+        fine: Text { en: "None has a fault.", zh: "均无故障。" },
+        figures: &[],
     },
 ];
 

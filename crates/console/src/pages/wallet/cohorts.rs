@@ -1,9 +1,12 @@
-//! Releases of many patients of the hospital.
+//! Uses of many patients of the hospital together: releases and jobs.
 //!
 //! Which patients are in such a release is not on the ledger: a list of a diabetes study would say
 //! who has diabetes. But the ledger's own rule tells for each release whether the patient's consents
 //! allow it at all. If they do not, the patient is not in it.
 
+use std::collections::BTreeSet;
+
+use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
     state::consent::{Answer, Consent, answer},
@@ -17,51 +20,174 @@ use super::{
     uses::{Asked, number},
 };
 use crate::{
+    Console,
     parts::{self, Tone},
     signing::unreadable,
-    visit::{Fault, Visit, part},
+    visit::{Fault, Look, Visit, part},
 };
 
-/// The number of releases on the page, the newest of the hospital.
-const SHOWN: usize = 10;
+pub(super) fn routes() -> Router<Console> {
+    Router::new()
+        .route("/wallet/{handle}/studies", get(|visit, handle| all(visit, handle, Kind::Release)))
+        .route("/wallet/{handle}/questions", get(|visit, handle| all(visit, handle, Kind::Job)))
+}
 
+/// The number of uses of each kind in the wallet, and on a page of all of them.
+const NEWEST: usize = 5;
+const PAGE: usize = 25;
+
+/// A way in which the data of many patients are used.
+#[derive(Clone, Copy)]
+enum Kind {
+    Release,
+    Job,
+}
+
+impl Kind {
+    fn title(self, look: &Look) -> &'static str {
+        match self {
+            Kind::Release => look.say("Studies of my hospital", "我所在医院的研究"),
+            Kind::Job => look.say("Questions to my hospital", "向我所在医院提出的问题"),
+        }
+    }
+
+    fn explained(self, look: &Look) -> &'static str {
+        match self {
+            Kind::Release => look.say(
+                "For studies, the hospital hands over data of many patients without their names. The ledger does not say which patients, since that would tell who has which disease. It does say whether your consents allowed it.",
+                "医院会为研究提供多名患者的去标识化数据。账本不记录具体包含哪些患者，否则就会泄露谁患有何种疾病；但账本可以说明您的授权是否允许。",
+            ),
+            Kind::Job => look.say(
+                "Here the data stayed in the hospital. The one who asked got only figures about many patients together, such as how many have an illness.",
+                "这类使用中，数据不离开医院。提问方只得到关于许多患者的汇总数字，例如患某种病的人数。",
+            ),
+        }
+    }
+}
+
+/// The newest uses of both kinds, for the wallet.
 pub(super) async fn section(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
 ) -> Result<Markup, Fault> {
-    let hospital = part(&patient.hospital);
-    let releases = visit.get(format!("releases?organisation={hospital}&limit=50")).await?;
-    let mut rows = Vec::new();
-    for release in parts::items(&releases) {
-        if rows.len() == SHOWN {
-            break;
+    let (look, mut sections) = (&**visit, Vec::new());
+    for (kind, path) in [(Kind::Release, "studies"), (Kind::Job, "questions")] {
+        let list = list(visit, patient, kind, None).await?;
+        if matches!(kind, Kind::Job) && parts::items(&list).is_empty() {
+            continue;
         }
-        let id = parts::text(&release["value"]["request"]);
-        let request = visit.get(format!("requests/{}", part(&id))).await?;
-        // Releases about one patient are among the uses above, if they are about this one.
-        if request["value"]["ask"]["subject"] == "cohort" {
-            rows.push(row(visit, patient, names, release, &request["value"]).await?);
-        }
+        let (table, is_whole) = table(visit, patient, names, kind, &list, NEWEST).await?;
+        sections.push(html! {
+            h2 { (kind.title(look)) }
+            p { (kind.explained(look)) }
+            (table)
+            @if !is_whole || !list["next"].is_null() {
+                p .links { a href={ (patient.path()) "/" (path) } { (look.say("All of them", "查看全部")) } }
+            }
+        });
     }
-    let look = &**visit;
-    let title = look.say("Studies of my hospital", "我所在医院的研究");
+    Ok(html! { @for section in sections { (section) } })
+}
+
+/// All uses of one kind, a page at a time.
+async fn all(visit: Visit, Path(handle): Path<String>, kind: Kind) -> Result<Response, Fault> {
+    let (patient, names) = (Patient::find(&visit, &handle).await?, Names::of(&visit).await?);
+    let list = list(&visit, &patient, kind, visit.parameter("cursor")).await?;
+    let (table, _) = table(&visit, &patient, &names, kind, &list, PAGE).await?;
+    let look = &*visit;
+    Ok(visit.page(kind.title(look)).body(html! {
+        p .kicker { a href=(patient.path()) { (look.say("My data", "我的数据")) } }
+        h1 { (kind.title(look)) }
+        p .lead { (kind.explained(look)) }
+        (table)
+        (parts::next(look, &list, &[]))
+    }))
+}
+
+/// A page of the hospital's releases or jobs.
+async fn list(
+    visit: &Visit,
+    patient: &Patient,
+    kind: Kind,
+    cursor: Option<&str>,
+) -> Result<Value, Fault> {
+    let hospital = part(&patient.hospital);
+    let cursor = cursor.map(|cursor| format!("&cursor={}", part(cursor))).unwrap_or_default();
+    let path = match kind {
+        Kind::Release => format!("releases?organisation={hospital}&limit={PAGE}{cursor}"),
+        Kind::Job => format!("members/{hospital}/jobs?limit={PAGE}{cursor}"),
+    };
+    visit.get(path).await
+}
+
+/// The table of a list with at most so many rows, and whether these are all.
+async fn table(
+    visit: &Visit,
+    patient: &Patient,
+    names: &Names,
+    kind: Kind,
+    list: &Value,
+    most: usize,
+) -> Result<(Markup, bool), Fault> {
+    let (look, mut rows, mut shown) = (&**visit, Vec::new(), BTreeSet::new());
+    let mut items = parts::items(list).iter();
+    while rows.len() < most
+        && let Some(item) = items.next()
+    {
+        let id = parts::text(&item["id"]);
+        // A hospital joins a job once for each attempt.
+        if !shown.insert(id.clone()) {
+            continue;
+        }
+        let (request, resource) = match kind {
+            Kind::Release => (parts::text(&item["value"]["request"]), "releases"),
+            Kind::Job => (id.clone(), "jobs"),
+        };
+        let request = visit.allowed(format!("requests/{}", part(&request))).await?;
+        let request = &request.unwrap_or_default()["value"];
+        // Requests about one patient are among that patient's own uses, and hidden from others.
+        if request["ask"]["subject"] != "cohort" {
+            continue;
+        }
+        let presence = match kind {
+            Kind::Release => presence(visit, patient, item, request).await?,
+            Kind::Job => {
+                // A hospital that has left the job took its patients when it joined, or just before.
+                let joined = &item["value"]["joined"][&patient.hospital]["cohort-at"];
+                let picked = joined.as_u64().or(item["created"]["height"].as_u64());
+                presence_at(visit, patient, picked, request).await?
+            }
+        };
+        let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
+        let purposes = asked.purposes.iter().map(|it| phrases::purpose(look, *it));
+        rows.push(vec![
+            parts::time(&item["created"]["time_ms"]),
+            html! { (names.say(look, request["organisation"].as_str().unwrap_or_default())) },
+            html! { (phrases::join(look, purposes)) },
+            match kind {
+                Kind::Release => html! { (parts::count(&item["value"]["figures"]["patients"])) },
+                Kind::Job => {
+                    html! { (item["value"]["hospitals"].as_object().map_or(0, |it| it.len())) }
+                }
+            },
+            in_it(look, presence),
+            super::proof(look, &format!("{resource}/{}", part(&id))),
+        ]);
+    }
+    let size = match kind {
+        Kind::Release => look.say("Patients", "患者数"),
+        Kind::Job => look.say("Hospitals", "医院数"),
+    };
     let columns = [
         (look.say("When", "时间"), false),
         (look.say("Who", "机构"), false),
         (look.say("For what", "用途"), false),
-        (look.say("Patients", "患者数"), true),
+        (size, true),
         (look.say("Am I in it?", "包含我吗？"), false),
         (look.say("Proof", "证明"), false),
     ];
-    Ok(html! {
-        h2 { (title) }
-        p { (look.say(
-            "For studies, the hospital hands over data of many patients without their names. The ledger does not say which patients, since that would tell who has which disease. It does say whether your consents allowed it.",
-            "医院会为研究提供多名患者的去标识化数据。账本不记录具体包含哪些患者，否则就会泄露谁患有何种疾病；但账本可以说明您的授权是否允许。"
-        )) }
-        (parts::table(look, title, &columns, rows))
-    })
+    Ok((parts::table(look, kind.title(look), &columns, rows), items.next().is_none()))
 }
 
 /// What the ledger says about a patient's part in a release of many.
@@ -92,8 +218,17 @@ pub(super) async fn presence(
     release: &Value,
     request: &Value,
 ) -> Result<Presence, Fault> {
+    presence_at(visit, patient, release["value"]["figures"]["cohort-at"].as_u64(), request).await
+}
+
+/// Applies it to patients who were picked at a height.
+async fn presence_at(
+    visit: &Visit,
+    patient: &Patient,
+    picked: Option<u64>,
+    request: &Value,
+) -> Result<Presence, Fault> {
     let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-    let picked = release["value"]["figures"]["cohort-at"].as_u64();
     let picked = picked.ok_or_else(|| unreadable(visit))?;
     let block = visit.get(format!("blocks/{picked}")).await?;
     let from_ms = block["time_ms"].as_u64().ok_or_else(|| unreadable(visit))?;
@@ -114,18 +249,9 @@ pub(super) async fn presence(
     })
 }
 
-async fn row(
-    visit: &Visit,
-    patient: &Patient,
-    names: &Names,
-    release: &Value,
-    request: &Value,
-) -> Result<Vec<Markup>, Fault> {
-    let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-    let figures = &release["value"]["figures"];
-    let presence = presence(visit, patient, release, request).await?;
-    let look = &**visit;
-    let in_it = html! {
+/// The answer to the question whether the patient is in it.
+fn in_it(look: &Look, presence: Presence) -> Markup {
+    html! { span {
         @if presence.is_possible() { (parts::mark(Tone::Waiting, look.say("Perhaps", "可能"))) }
         @else { (parts::mark(Tone::Good, look.say("No", "不包含"))) }
         " "
@@ -139,16 +265,7 @@ async fn row(
             Presence::NotObjected => (look.say("You had not objected.", "您当时没有反对。")),
             Presence::NotPermitted => (look.say("You had not permitted it.", "您当时没有授权。")),
         }
-    };
-    let id = parts::text(&release["id"]);
-    Ok(vec![
-        parts::time(&release["created"]["time_ms"]),
-        html! { (names.say(look, request["organisation"].as_str().unwrap_or_default())) },
-        html! { (phrases::join(look, asked.purposes.iter().map(|it| phrases::purpose(look, *it)))) },
-        html! { (parts::count(&figures["patients"])) },
-        html! { span { (in_it) } },
-        super::proof(look, &format!("releases/{}", part(&id))),
-    ])
+    } }
 }
 
 /// The patient's consents that were in force at a height, as they were then, at their widest.

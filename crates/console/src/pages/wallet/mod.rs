@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `enrolment` | a new wallet for the code on paper |
 //! | `uses` | who used the patient's data, and who was refused |
-//! | `cohorts` | releases of many patients, which may include this one |
+//! | `cohorts` | releases and jobs over many patients, which may include this one |
 //! | `notices` | incidents that may affect the patient |
 //! | `earnings` | what the data have earned |
 //! | `consents` | the consents in force; withdrawing and narrowing them |
@@ -60,6 +60,7 @@ pub(super) fn routes() -> Router<Console> {
     [
         enrolment::routes(),
         explained::routes(),
+        cohorts::routes(),
         consents::routes(),
         grants::routes(),
         guardians::routes(),

@@ -1,0 +1,102 @@
+//! The sources of this node's datasets, and what to do about their faults.
+
+use axum::{Router, response::Response, routing::get};
+use maud::{Markup, html};
+use serde_json::Value;
+
+use crate::{
+    Console,
+    parts::{self, Tone},
+    visit::{Fault, Look, Visit, part},
+};
+
+pub(super) fn routes() -> Router<Console> {
+    Router::new().route("/sources", get(list))
+}
+
+async fn list(visit: Visit) -> Result<Response, Fault> {
+    let list = visit.get("sources").await?;
+    let look = &*visit;
+    let mut rows = Vec::new();
+    for source in parts::items(&list) {
+        let (id, label) = (parts::text(&source["dataset"]), parts::text(&source["label"]));
+        let registered = visit.find(format!("datasets/{}", part(&id))).await?;
+        let dataset = registered.clone().unwrap_or_default();
+        rows.push(vec![
+            html! {
+                @if registered.is_some() { a href={ "/datasets/" (part(&id)) } { bdi { (label) } } }
+                @else { bdi { (label) } }
+            },
+            place(look, source),
+            html! { @if registered.is_some() { (parts::count(&dataset["version"])) } },
+            html! { @if registered.is_some() { (parts::count(&dataset["value"]["fingerprint"]["count"])) } },
+            html! { @if source["checked_ms"].is_u64() { (parts::time(&source["checked_ms"])) } },
+            state(look, source),
+        ]);
+    }
+    let columns = [
+        (look.say("Dataset", "数据集"), false),
+        (look.say("Source", "来源"), false),
+        (look.say("Version", "版本"), true),
+        (look.say("Records", "记录数"), true),
+        (look.say("Checked", "检查时间"), false),
+        (look.say("State", "状态"), false),
+    ];
+    let title = look.say("Sources", "数据源");
+    Ok(visit.page(title).body(html! {
+        h1 { (title) }
+        p .lead { (look.say(
+            "This node makes releases and answers questions from these sources. It checks them all the time.",
+            "本节点依据这些数据源生成数据发布并回答问题，且持续检查其状态。"
+        )) }
+        @if rows.is_empty() {
+            p .empty { (look.say("The file node.toml of this node names no dataset.", "本节点的 node.toml 未配置数据集。")) }
+        } @else {
+            (parts::table(look, title, &columns, rows))
+        }
+        p {
+            (look.say("To see what is in a source, or to add one, start ", "如需查看数据源的内容或添加数据源，请在存放文件的机器上运行 "))
+            code { "medveil desk" }
+            (look.say(" on the machine that has the files.", "。"))
+        }
+    }))
+}
+
+fn place(look: &Look, source: &Value) -> Markup {
+    html! {
+        (match source["place"].as_str() {
+            Some("bucket") => look.say("bucket", "存储桶"),
+            Some("database") => look.say("database", "数据库"),
+            Some("pacs") => "PACS",
+            _ => look.say("files", "文件"),
+        })
+        @if source["watched"] == true { (look.say(", additions are registered", "，新增内容自动登记")) }
+    }
+}
+
+fn state(look: &Look, source: &Value) -> Markup {
+    let Some(fault) = source["fault"].as_str() else {
+        return match source["checked_ms"].is_null() {
+            true => parts::mark(Tone::Waiting, look.say("being read", "读取中")),
+            false => parts::mark(Tone::Good, look.say("good", "正常")),
+        };
+    };
+    let advice = match fault {
+        "custodian.source_changed" => look.say(
+            "Records were changed after they were registered. Put them back, or register a new version.",
+            "记录在登记后被修改。请恢复原状，或登记新版本。",
+        ),
+        "custodian.source_unsteady" => look.say(
+            "It changed while it was read. The node tries again.",
+            "读取期间数据发生变化，节点将重试。",
+        ),
+        "custodian.store_denied" => {
+            look.say("It refuses the node's keys or password.", "数据源拒绝了节点的密钥或密码。")
+        }
+        "custodian.store_unreachable" => {
+            look.say("It does not answer. The node tries again.", "数据源无响应，节点将重试。")
+        }
+        _ => look.say("The log of the node tells the place and the cause.", "出错位置与原因见节点日志。"),
+    };
+    html! { span { (parts::mark(Tone::Bad, look.say("no releases", "无法发布"))) " " (advice) " " code { (fault) } } }
+}
