@@ -4,7 +4,7 @@
 //!  HL7 v2 (mllp) ─┐                                        ┌─ page    trends, districts, signals
 //!                 ├─ message ─ visit ─ register ─ counts ─ watch
 //!  FHIR ──────────┘                     │                  └─ known   outbreaks of the past
-//!                                       └ tells groups of patients, never single ones
+//!                                       └ tells groups of patients, or counts with noise
 //! ```
 //!
 //! | module | subject |
@@ -12,6 +12,7 @@
 //! | [`syndrome`], `complaint` | the syndromes with their sources; symptoms in a text |
 //! | [`message`], [`visit`] | what is counted of a message |
 //! | [`register`] | the counts on disk, and what may be told of them |
+//! | [`noise`] | counts with noise, and what a patient's day costs |
 //! | [`intake`], `mllp`, [`frame`], [`acknowledgement`] | how messages come and are answered |
 //! | [`sender`] | what is wrong with a stream |
 //! | [`stream`] | all of this together, with the files for the office |
@@ -27,6 +28,7 @@ pub mod known;
 pub mod map;
 pub mod message;
 mod mllp;
+pub mod noise;
 pub mod page;
 pub mod register;
 pub mod sender;

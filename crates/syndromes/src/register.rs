@@ -13,14 +13,18 @@
 //!
 //! When a group is told, its last patient has just come. So groups are looked at only after
 //! `fewest` patients came since the last look, whatever they have: any of them may be the last.
+//!
+//! A register [with noise](crate::noise) has no groups. It tells every count when its period is
+//! over.
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
-use medveil_deid::study::{MasterKey, Prf, Study, Suite};
+use medveil_deid::study::{MasterKey, NoiseKey, Prf, Study, Suite};
 use rusqlite::{Connection, OptionalExtension as _, Transaction, params};
 
 use crate::counts::{Cell, Counts};
+use crate::noise::Noise;
 use crate::syndrome::DEFINITIONS;
 use crate::visit::{Hour, Visit};
 
@@ -31,6 +35,8 @@ pub struct Register {
     fewest: u64,
     /// The patients who came since the groups were looked at.
     crowd: HashSet<Tag>,
+    /// The noise with its key, if counts are told with noise and not in groups.
+    noise: Option<(Noise, NoiseKey)>,
 }
 
 /// Stands for a patient.
@@ -39,10 +45,10 @@ type Tag = [u8; 16];
 /// What was told, by day for all time and by hour for the last days.
 #[derive(Clone, Debug, Default)]
 pub struct Told {
-    /// By day.
+    /// By day. Where noise has made a day negative, it is 0.
     pub days: Counts,
-    /// By hour, district and syndrome.
-    pub hours: BTreeMap<(Hour, Cell), u64>,
+    /// By hour, district and syndrome. Noise may make a count negative.
+    pub hours: BTreeMap<(Hour, Cell), i64>,
 }
 
 /// Why a register cannot be used.
@@ -65,6 +71,12 @@ pub enum RegisterError {
         /// The number so far.
         was: u64,
     },
+    /// Noise would be left out, added or changed.
+    #[error("these counts were told {was}: tell them so again, or take another folder")]
+    OtherWay {
+        /// The way so far.
+        was: String,
+    },
 }
 
 /// The version of the tables.
@@ -72,6 +84,10 @@ const VERSION: i64 = 1;
 
 /// The days for which tags and hours are kept: one more than a visit may lie back.
 const KEPT: i32 = 8;
+
+/// The hours by which a visit may be late, if counts have noise. It then counts in the next period
+/// that is told. An older backlog would look like an outbreak there.
+const LATE: i64 = 24;
 
 const TABLES: &str = "
 CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
@@ -98,9 +114,42 @@ impl Register {
     /// Opens the register at `path`, or makes one. `random` is the key of a new one.
     ///
     /// # Errors
-    /// A register that is damaged, in use, or of another version, and a smaller `fewest` than it
-    /// had.
+    /// A register that is damaged, in use, of another version or with noise, and a smaller `fewest`
+    /// than it had.
     pub fn open(path: &Path, fewest: u64, random: [u8; 32]) -> Result<Register, RegisterError> {
+        let register = Self::any(path, fewest, None, random)?;
+        let database = &register.database;
+        let was = setting(database, "fewest", &(fewest as i64))? as u64;
+        if fewest < was {
+            return Err(RegisterError::Fewer { was });
+        }
+        database
+            .execute("UPDATE settings SET value = ?1 WHERE name = 'fewest'", [fewest as i64])?;
+        Ok(register)
+    }
+
+    /// The same for counts with noise. A new register begins with the period of `now`.
+    ///
+    /// # Errors
+    /// A register that is damaged, in use, of another version, or without just this noise.
+    pub fn with_noise(
+        path: &Path,
+        noise: Noise,
+        random: [u8; 32],
+        now: Hour,
+    ) -> Result<Register, RegisterError> {
+        let first = noise.period(now);
+        let register = Self::any(path, 0, Some(noise), random)?;
+        setting(&register.database, "next", &first.0)?;
+        Ok(register)
+    }
+
+    fn any(
+        path: &Path,
+        fewest: u64,
+        noise: Option<Noise>,
+        random: [u8; 32],
+    ) -> Result<Register, RegisterError> {
         let database = Connection::open(path)?;
         let in_use = |error: rusqlite::Error| match error.sqlite_error_code() {
             Some(rusqlite::ErrorCode::DatabaseBusy) => RegisterError::InUse,
@@ -118,17 +167,19 @@ impl Register {
         if version != VERSION {
             return Err(RegisterError::Version);
         }
-        let was = setting(&database, "fewest", &(fewest as i64))? as u64;
-        if fewest < was {
-            return Err(RegisterError::Fewer { was });
+        let way = noise.as_ref().map_or("in groups".to_owned(), |noise| {
+            format!("with epsilon {} in periods of {} h", noise.epsilon().to_f64(), noise.hours())
+        });
+        let was = setting(&database, "way", &way)?;
+        if was != way {
+            return Err(RegisterError::OtherWay { was });
         }
-        database
-            .execute("UPDATE settings SET value = ?1 WHERE name = 'fewest'", [fewest as i64])?;
         let key: [u8; 32] = setting(&database, "key", &random)?;
         let study =
             Study::new(&MasterKey::from_bytes(key), "syndromes", Suite::International, None);
         let key = study.prf(&["patients"]);
-        Ok(Register { database, key, fewest, crowd: HashSet::new() })
+        let noise = noise.map(|noise| (noise, study.noise("counts")));
+        Ok(Register { database, key, fewest, crowd: HashSet::new(), noise })
     }
 
     /// Counts visits. When this returns, they are on the disk, all or none.
@@ -149,7 +200,13 @@ impl Register {
                 let tag = self.key.tag(&[visit.patient.as_bytes()]);
                 let tag: Tag = *tag.first_chunk().expect("a tag has 32 bytes");
                 crowd.push(tag);
-                for syndrome in &visit.syndromes {
+                // The rare ones first, since noise limits how many count.
+                for syndrome in visit.syndromes.iter().rev() {
+                    if self.noise.is_some()
+                        && cases_of(&transaction, tag, visit.hour.day())? >= Noise::SYNDROMES
+                    {
+                        break;
+                    }
                     let number = *syndrome as i64;
                     if seen.execute(params![visit.hour.day(), number, tag])? > 0 {
                         waiting.execute(params![visit.district, number, visit.hour.0, tag])?;
@@ -165,11 +222,18 @@ impl Register {
         Ok(())
     }
 
-    /// Tells the groups that are large enough, and returns whether there were any.
+    /// Tells the groups that are large enough, or with noise the periods that are over. Returns
+    /// whether there were any.
     ///
     /// # Errors
     /// The disk.
     pub fn tell(&mut self, now: Hour) -> Result<bool, RegisterError> {
+        if let Some((noise, key)) = &self.noise {
+            let transaction = self.database.transaction()?;
+            let is_told = tell_periods(&transaction, noise, key, now)?;
+            transaction.commit()?;
+            return Ok(is_told);
+        }
         if (self.crowd.len() as u64) < self.fewest {
             return Ok(false);
         }
@@ -186,10 +250,7 @@ impl Register {
             told += tell_groups(&transaction, self.fewest, i64::MAX, today * 24)?;
             transaction.execute("UPDATE settings SET value = ?1 WHERE name = 'joined'", [today])?;
         }
-        let oldest = now.day() - KEPT;
-        transaction.execute("DELETE FROM seen WHERE day < ?1", [oldest])?;
-        transaction.execute("DELETE FROM waiting WHERE hour < ?1", [i64::from(oldest) * 24])?;
-        transaction.execute("DELETE FROM hours WHERE hour < ?1", [i64::from(oldest) * 24])?;
+        forget(&transaction, now)?;
         transaction.commit()?;
         self.crowd.clear();
         Ok(told > 0)
@@ -216,9 +277,9 @@ impl Register {
                 let cell = Cell { district: row.get(1)?, syndrome: definition.name.to_owned() };
                 let cases: i64 = row.get(3)?;
                 match by_day {
-                    true => told.days.add(cell, row.get(0)?, cases as f64),
+                    true => told.days.add(cell, row.get(0)?, cases.max(0) as f64),
                     false => {
-                        told.hours.insert((Hour(row.get(0)?), cell), cases as u64);
+                        told.hours.insert((Hour(row.get(0)?), cell), cases);
                     }
                 }
             }
@@ -245,23 +306,81 @@ fn tell_groups(
         })?
         .collect::<rusqlite::Result<_>>()?;
     for (district, syndrome, first, last, cases) in &groups {
-        let add = |table: &str, time: i64| {
-            transaction.execute(
-                &format!(
-                    "INSERT INTO {table} VALUES (?1, ?2, ?3, ?4)
-                     ON CONFLICT DO UPDATE SET cases = cases + excluded.cases"
-                ),
-                params![time, district, syndrome, cases],
-            )
-        };
-        add("hours", *last)?;
-        add("days", last.div_euclid(24))?;
+        add(transaction, *last, (district, *syndrome, *cases))?;
         transaction.execute(
             "DELETE FROM waiting WHERE district = ?1 AND syndrome = ?2 AND hour BETWEEN ?3 AND ?4",
             params![district, syndrome, first, last],
         )?;
     }
     Ok(groups.len())
+}
+
+/// Tells each period that is over and not told yet, and returns whether there was one. A period
+/// counts in its first hour.
+fn tell_periods(
+    transaction: &Transaction<'_>,
+    noise: &Noise,
+    key: &NoiseKey,
+    now: Hour,
+) -> Result<bool, RegisterError> {
+    let (open, hours) = (noise.period(now).0, i64::from(noise.hours()));
+    let next = setting(transaction, "next", &open)?;
+    if next >= open {
+        return Ok(false);
+    }
+    let oldest = i64::from(now.day() - KEPT) * 24;
+    for first in (next.max(oldest)..open).step_by(hours as usize) {
+        let cases: Vec<(String, i64, i64)> = transaction
+            .prepare_cached(
+                "SELECT district, syndrome, count(*) FROM waiting WHERE hour >= ?1 AND hour < ?2
+                 GROUP BY district, syndrome",
+            )?
+            .query_map([first - LATE, first + hours], |row| {
+                Ok((row.get(0)?, row.get(1)?, row.get(2)?))
+            })?
+            .collect::<rusqlite::Result<_>>()?;
+        for count in noise.added(key, Hour(first), &cases) {
+            add(transaction, first, count)?;
+        }
+        transaction.execute("DELETE FROM waiting WHERE hour < ?1", [first + hours])?;
+    }
+    transaction.execute("UPDATE settings SET value = ?1 WHERE name = 'next'", [open])?;
+    forget(transaction, now)?;
+    Ok(true)
+}
+
+/// Adds to what was told of an hour and its day, for a district and a syndrome.
+fn add(
+    transaction: &Transaction<'_>,
+    hour: i64,
+    (district, syndrome, cases): (&str, i64, i64),
+) -> rusqlite::Result<()> {
+    for (table, time) in [("hours", hour), ("days", hour.div_euclid(24))] {
+        let insert = format!(
+            "INSERT INTO {table} VALUES (?1, ?2, ?3, ?4)
+             ON CONFLICT DO UPDATE SET cases = cases + excluded.cases"
+        );
+        transaction.prepare_cached(&insert)?.execute(params![time, district, syndrome, cases])?;
+    }
+    Ok(())
+}
+
+/// Deletes the tags and hours that are not kept any more.
+fn forget(transaction: &Transaction<'_>, now: Hour) -> rusqlite::Result<()> {
+    let oldest = now.day() - KEPT;
+    transaction.execute("DELETE FROM seen WHERE day < ?1", [oldest])?;
+    transaction.execute("DELETE FROM waiting WHERE hour < ?1", [i64::from(oldest) * 24])?;
+    transaction.execute("DELETE FROM hours WHERE hour < ?1", [i64::from(oldest) * 24])?;
+    Ok(())
+}
+
+/// The number of syndromes for which a patient was counted on a day.
+fn cases_of(transaction: &Transaction<'_>, patient: Tag, day: i32) -> rusqlite::Result<u64> {
+    let mut seen = transaction
+        .prepare_cached("SELECT 1 FROM seen WHERE day = ?1 AND syndrome = ?2 AND patient = ?3")?;
+    DEFINITIONS.iter().try_fold(0, |cases, definition| {
+        Ok(cases + u64::from(seen.exists(params![day, definition.syndrome as i64, patient])?))
+    })
 }
 
 /// A setting, which is `new` if there is none yet.
@@ -296,7 +415,7 @@ mod tests {
         Register::open(&folder.path().join("counts"), fewest, KEY).unwrap()
     }
 
-    fn cases(register: &Register) -> Vec<u64> {
+    fn cases(register: &Register) -> Vec<i64> {
         register.told().unwrap().hours.into_values().collect()
     }
 
@@ -401,7 +520,7 @@ mod tests {
         ) {
             let folder = tempfile::tempdir().unwrap();
             let mut register = register(&folder, 4);
-            let mut before: BTreeMap<(Hour, Cell), u64> = BTreeMap::new();
+            let mut before: BTreeMap<(Hour, Cell), i64> = BTreeMap::new();
             let mut sent = HashSet::new();
             for (patient, hour, tells) in visits {
                 let hour = Hour(NOW.0 - hour);
@@ -419,7 +538,7 @@ mod tests {
                 }
             }
             // Nothing is told twice.
-            prop_assert!(before.values().sum::<u64>() <= sent.len() as u64);
+            prop_assert!(before.values().sum::<i64>() <= sent.len() as i64);
         }
     }
 }

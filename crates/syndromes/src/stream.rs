@@ -21,6 +21,7 @@ use serde_json::json;
 use crate::counts::{Cell, Counts};
 use crate::intake::{Clock, Intake, Job};
 use crate::map::Map;
+use crate::noise::Noise;
 use crate::page::{Live, page};
 use crate::register::{Register, RegisterError, Told};
 use crate::sender::Trouble;
@@ -33,6 +34,8 @@ pub struct Settings {
     pub folder: PathBuf,
     /// The fewest patients that are told together.
     pub fewest: u64,
+    /// The noise, if counts are told with noise and not in groups.
+    pub noise: Option<Noise>,
     /// After this time without a message, a sender has stopped.
     pub silence: TimeDelta,
     /// The language in which the page opens.
@@ -100,7 +103,11 @@ impl Stream {
             made.map_err(|error| StreamError::Folder(folder, error))?;
         }
         let path = settings.folder.join("hospital").join("counts.sqlite");
-        let register = Register::open(&path, settings.fewest, settings.random)?;
+        let now = Hour::of((settings.now)().naive_local());
+        let register = match settings.noise.clone() {
+            Some(noise) => Register::with_noise(&path, noise, settings.random, now),
+            None => Register::open(&path, settings.fewest, settings.random),
+        }?;
         let told = register.told()?;
         let (intake, jobs) = Intake::new(settings.now);
         let (intake, troubles) = (Arc::new(intake), BTreeMap::new());
@@ -199,13 +206,18 @@ impl Stream {
                 }
                 let mut days = self.settings.past.clone();
                 days.extend(&self.told.days);
-                days.until = Some(hour.day());
+                let noise = self.settings.noise.clone();
+                // With noise, a day is not there before its first period is told.
+                let newest = noise.as_ref().map_or(hour, |noise| Hour(noise.period(hour).0 - 1));
+                days.until = Some(newest.day());
                 // Earlier weeks are judged by `medveil outbreaks`.
                 let extent = Extent { weeks: 1, threads: NonZeroUsize::MIN };
                 let live = Live {
                     at: now.format("%Y-%m-%d %H:%M:%S").to_string(),
                     fewest: self.settings.fewest,
-                    senders: standings.clone(),
+                    // The time of the last message is that of a visit, and has no noise.
+                    senders: if noise.is_some() { Vec::new() } else { standings.clone() },
+                    noise,
                     refresh: REFRESH,
                     held,
                 };
@@ -334,6 +346,7 @@ mod tests {
         let mut stream = Stream::open(Settings {
             folder: folder.path().to_owned(),
             fewest: 2,
+            noise: None,
             silence: TimeDelta::minutes(30),
             language: Language::En,
             random: [7; 32],

@@ -190,7 +190,7 @@ pub fn one_name(text: &str) -> String {
 }
 
 /// Whether a text may be the name of a place. What else was typed into the field is not told.
-fn is_name(text: &str) -> bool {
+pub(crate) fn is_name(text: &str) -> bool {
     let allowed = |letter: char| letter.is_alphabetic() || " -'.()".contains(letter);
     // A sign at the begin could be a formula in a spreadsheet.
     text.starts_with(char::is_alphabetic) && text.chars().count() <= 40 && text.chars().all(allowed)

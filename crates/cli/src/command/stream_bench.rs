@@ -42,6 +42,7 @@ pub fn run(args: &BenchArgs, folder: &Path, console: &Console) -> Result<(), Fai
     let stream = Stream::open(Settings {
         folder: out.clone(),
         fewest: 5,
+        noise: None,
         silence: TimeDelta::minutes(30),
         language: console.language(),
         random: *random()?,

@@ -14,6 +14,7 @@ use clap::Args;
 use medveil_syndromes::acknowledgement::Answer;
 use medveil_syndromes::counts::{Counts, Named};
 use medveil_syndromes::intake::Intake;
+use medveil_syndromes::noise::Noise;
 use medveil_syndromes::stream::{Report, Settings, Stream, StreamError};
 use serde_json::{Value, json};
 
@@ -43,8 +44,8 @@ pub struct SyndromesArgs {
     /// The borders of districts, in GeoJSON: the page gets a map for each syndrome
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// A contract for public health: groups have at least its smallest cohort, and nothing new is
-    /// told while it does not hold
+    /// A contract for public health: groups have at least its smallest cohort, noise stays within
+    /// its budget, and nothing new is told while it does not hold
     #[arg(long, value_name = "OWNER/LABEL")]
     pub contract: Option<IdOrLabel>,
     /// The node that is asked about the contract.
@@ -53,6 +54,15 @@ pub struct SyndromesArgs {
     /// The fewest patients that are told together
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u64).range(2..=1000))]
     pub fewest: u64,
+    /// Tell counts with noise in place of groups: the privacy loss of one patient's day
+    #[arg(long, value_name = "E", requires = "districts", conflicts_with = "fewest")]
+    pub epsilon: Option<f64>,
+    /// With noise: the districts that are told, by name or code; all others count as unknown
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "epsilon")]
+    pub districts: Vec<String>,
+    /// With noise: the hours that are told together; longer periods give days with less noise
+    #[arg(long, value_name = "N", default_value_t = 1, requires = "epsilon")]
+    pub hours: u8,
     /// The minutes without a message after which a sender has stopped
     #[arg(long, value_name = "MINUTES", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=10_080))]
     pub silence: i64,
@@ -65,15 +75,20 @@ pub struct SyndromesArgs {
 pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
     let stop = interruptible();
     let held = Arc::default();
+    let noise = args.epsilon.map(|epsilon| Noise::new(epsilon, args.hours, &args.districts));
+    let noise = noise.transpose().map_err(Failure::unusable)?;
     let fewest = match args.contract {
         Some(id) => {
-            syndromes_contract::follow(id, &args.node, args.fewest, Arc::clone(&held), *console)?
+            let (epsilon, held) =
+                (noise.as_ref().map(|noise| noise.epsilon().micros()), Arc::clone(&held));
+            syndromes_contract::follow(id, &args.node, args.fewest, epsilon, held, *console)?
         }
         None => args.fewest,
     };
     let stream = Stream::open(Settings {
         folder: args.out.clone(),
         fewest,
+        noise,
         silence: TimeDelta::minutes(args.silence),
         language: console.language(),
         random: *random()?,

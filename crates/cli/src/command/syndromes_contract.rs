@@ -22,11 +22,13 @@ use crate::ledger::HttpLedger;
 const LOOK: Duration = Duration::from_secs(2);
 
 /// Reads the contract, and keeps `held` set whenever it does not hold or the node cannot tell.
-/// Returns the fewest patients that are told together: the contract's, or more.
+/// Returns the fewest patients that are told together: the contract's, or more. `epsilon` is that
+/// of the noise, in millionths, if counts are told with noise.
 pub(super) fn follow(
     contract: IdOrLabel,
     node: &NodeArgs,
     fewest: u64,
+    epsilon: Option<u64>,
     held: Arc<AtomicBool>,
     console: Console,
 ) -> Result<u64, Failure> {
@@ -35,7 +37,7 @@ pub(super) fn follow(
     let (id, ledger) = (contract.contract(chain), HttpLedger::new(client.clone(), chain));
     let terms = in_force(&client, &ledger, id, &console)?;
     let fewest = fewest.max(terms.min_cohort.into());
-    let holds = move |terms: Terms| match fault(&terms, fewest, clock::now_ms()) {
+    let holds = move |terms: Terms| match fault(&terms, fewest, epsilon, clock::now_ms()) {
         Some(fault) => Err(Failure::Refused(fault.in_language(console.language()).to_owned())),
         None => Ok(()),
     };
@@ -82,8 +84,8 @@ fn in_force(
     })
 }
 
-/// Why terms do not cover counts in groups of `fewest` now.
-fn fault(terms: &Terms, fewest: u64, now_ms: u64) -> Option<Text> {
+/// Why terms do not cover counts in groups of `fewest` now, or else those with noise.
+fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Option<Text> {
     let is_for_health = terms.purposes.iter().any(|it| Purpose::HealthSurveillance.is_within(*it));
     // A stream counts everybody: it does not know the handles of patients.
     let (en, zh) = if !is_for_health || !matches!(terms.consent, ConsentMode::Waiver { .. }) {
@@ -93,12 +95,27 @@ fn fault(terms: &Terms, fewest: u64, now_ms: u64) -> Option<Text> {
         )
     } else if !(terms.term.from_ms..terms.term.until_ms).contains(&now_ms) {
         ("the contract has ended, or not begun", "合同已到期或尚未生效")
-    } else if u64::from(terms.min_cohort) > fewest {
+    } else if epsilon.is_some_and(|epsilon| !is_within_budget(terms, epsilon)) {
+        (
+            "--epsilon is more than the contract allows: for one request, or for all days of its term together",
+            "--epsilon 超出合同允许的范围：单次申请的上限，或合同期内各日之和的上限",
+        )
+    } else if epsilon.is_none() && u64::from(terms.min_cohort) > fewest {
         ("the contract now asks for larger groups: start again", "合同现要求更大的分组：请重新启动")
     } else {
         return None;
     };
     Some(Text { en, zh })
+}
+
+/// Whether the budgets hold even for a patient who comes on every day of the term. A day is taken
+/// for one request.
+fn is_within_budget(terms: &Terms, epsilon: u64) -> bool {
+    // The term may begin and end within a day.
+    let days = terms.term.until_ms.saturating_sub(terms.term.from_ms).div_ceil(86_400_000) + 1;
+    let budget = terms.epsilon;
+    epsilon <= budget.per_request
+        && epsilon.saturating_mul(days) <= budget.total.min(budget.per_recipient)
 }
 
 #[cfg(test)]
@@ -110,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_are_told_within_purpose_term_and_threshold_of_the_contract() {
+    fn counts_are_told_within_purpose_term_threshold_and_budget_of_the_contract() {
         let particulars = Particulars {
             owner: OrganisationId::new("hospital-1").unwrap(),
             datasets: BoundedSet::new([DatasetId([1; 32])]).unwrap(),
@@ -120,11 +137,19 @@ mod tests {
             committee: BoundedSet::new([]).unwrap(),
         };
         let report = Template::PublicHealthReport.terms(&particulars);
-        assert_eq!(fault(&report, 5, 10), None);
-        for (fewest, now_ms) in [(4, 10), (5, 9), (5, report.term.until_ms)] {
-            assert!(fault(&report, fewest, now_ms).is_some());
+        assert_eq!(fault(&report, 5, None, 10), None);
+        assert_eq!(fault(&report, 2, Some(1_000_000), 10), None);
+        assert!(fault(&report, 5, Some(1_000_001), 10).is_some());
+        // The term touches 731 days.
+        for (total, is_enough) in [(731_000, true), (730_999, false)] {
+            let mut scarce = report.clone();
+            scarce.epsilon.total = total;
+            assert_eq!(fault(&scarce, 5, Some(1_000), 10).is_none(), is_enough);
         }
-        assert!(fault(&Template::ClinicalResearch.terms(&particulars), 100, 10).is_some());
-        assert!(fault(&Terms { consent: ConsentMode::OptOut, ..report }, 5, 10).is_some());
+        for (fewest, now_ms) in [(4, 10), (5, 9), (5, report.term.until_ms)] {
+            assert!(fault(&report, fewest, None, now_ms).is_some());
+        }
+        assert!(fault(&Template::ClinicalResearch.terms(&particulars), 100, None, 10).is_some());
+        assert!(fault(&Terms { consent: ConsentMode::OptOut, ..report }, 5, None, 10).is_some());
     }
 }

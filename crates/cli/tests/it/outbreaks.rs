@@ -2,10 +2,13 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::Home;
+use super::nodes::wait_for;
 
 /// Daily counts of two districts; one has an outbreak at the end.
 fn counts(header: &str, delimiter: char) -> String {
@@ -73,6 +76,8 @@ fn records_of_visits_are_counted_by_the_syndromes_of_their_diagnoses() {
     assert!(home.text("s/index.html").contains("Acute respiratory infection"));
 }
 
+const RECEIVE: [&str; 5] = ["syndromes", "--listen", "127.0.0.1:0", "--out", "s"];
+
 /// A receiver that is ended with the test.
 struct Receiver {
     child: Child,
@@ -81,9 +86,11 @@ struct Receiver {
 
 impl Receiver {
     fn new(home: &Home) -> Receiver {
-        let arguments = ["syndromes", "--listen", "127.0.0.1:0", "--out", "s"];
-        let mut child =
-            home.command(&arguments).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+        Self::of(home.command(&RECEIVE))
+    }
+
+    fn of(mut command: Command) -> Receiver {
+        let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let mut address = String::new();
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut address).unwrap();
         Receiver { child, address: address.trim().to_owned() }
@@ -167,4 +174,78 @@ fn messages_that_cannot_be_counted_are_answered_and_the_stream_goes_on() {
         .map(|answer| answer.split("MSA|").nth(1).unwrap()[..2].to_owned())
         .collect();
     assert_eq!(codes, ["AE", "AE", "AR", "AA"]);
+}
+
+#[test]
+fn counts_with_noise_are_told_when_their_period_is_over_and_never_change() {
+    let home = Home::new();
+    let noise = ["--epsilon", "2", "--districts", "Leeds,110108"];
+    // A zone further east lets hours pass.
+    let start = |zone: &str| {
+        let _ = std::fs::remove_file(home.path("s/office/hours.csv"));
+        let mut command = home.command(&[&RECEIVE[..], &noise].concat());
+        command.env("TZ", zone);
+        let receiver = Receiver::of(command);
+        let read = || std::fs::read_to_string(home.path("s/office/hours.csv")).ok();
+        (receiver, wait_for("the hours", Duration::from_secs(60), read))
+    };
+    let (receiver, _) = start("UTC0");
+    let (local, utc) = ("||ADT", chrono::Utc::now().format("%Y%m%d%H%M%S"));
+    let visits = (0..200).map(|patient| {
+        let visit = visit(patient, "A09");
+        format!("MSH|^~\\&|HIS|X|||{utc}{}", &visit[visit.find(local).unwrap()..])
+    });
+    assert!(receiver.send(&visits.collect::<Vec<_>>()).iter().all(|it| it.contains("MSA|AA|")));
+    drop(receiver);
+
+    let (_, first) = start("EAST-3");
+    let cases = |cell: &str| -> Vec<i64> {
+        first.lines().filter_map(|line| line.split_once(cell)?.1.parse().ok()).collect()
+    };
+    let sum: i64 = cases(",Leeds,gastrointestinal,").iter().sum();
+    assert!((130..270).contains(&sum) && cases(",北京市海淀区,rash,").len() >= 3, "{first}");
+    assert!(first.lines().any(|line| line.contains(",-")), "{first}");
+    assert!(start("EAST-3").1.starts_with(&first));
+    let page = home.text("s/office/index.html");
+    assert!(page.contains("epsilon 2 for") && !page.contains("in groups"), "{page}");
+    home.ok(&["outbreaks", "s/office/days.csv"]);
+
+    let without = home.run(&RECEIVE);
+    assert!(without.code == Some(2) && without.stderr.contains("epsilon 2"), "{}", without.all());
+}
+
+#[test]
+fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it_is_frozen() {
+    let network = super::ledger::Network::start_with("", "");
+    let (home, words) = (&network.home, |line: &'static str| line.split(' ').collect::<Vec<_>>());
+    home.write("visits.csv", "patient_id,age\np1,30\n");
+    network.ok(&words("dataset register visits.csv --label visits --key k.key"));
+    network.ok(&words(
+        "contract publish --label report --template public-health-report --dataset hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8",
+    ));
+    let receive = [&RECEIVE[..], &["--contract", "hospital-1/report"]].concat();
+    let said = network.run(&[&receive[..], &words("--epsilon 1.5 --districts Leeds")].concat());
+    assert!(said.code == Some(1) && said.stderr.contains("--epsilon is more"), "{}", said.all());
+
+    let fhir = format!("127.0.0.1:{}", super::nodes::free_ports(1)[0]);
+    let _receiver = Receiver::of(network.command(&[&receive[..], &["--fhir", &fhir]].concat()));
+    let send = |patient: u32, hours_ahead: i64| {
+        let start = (chrono::Utc::now() + chrono::TimeDelta::hours(hours_ahead)).to_rfc3339();
+        let bundle = json!({ "resourceType": "Bundle", "type": "message", "entry": [
+            { "resource": { "resourceType": "Encounter", "period": { "start": start } } },
+            { "resource": { "resourceType": "Patient", "address": [{ "city": "Leeds" }],
+                "identifier": [{ "value": patient.to_string() }] } },
+            { "resource": { "resourceType": "Condition", "code": { "coding": [{ "code": "A09" }] } } },
+        ] });
+        ureq::post(format!("http://{fhir}/$process-message")).send(bundle.to_string())
+    };
+    assert!(matches!(send(0, 2), Err(ureq::Error::StatusCode(422))));
+    (0..8).for_each(|patient| drop(send(patient, 0).unwrap()));
+    let shown = |text: &str| {
+        let page = || std::fs::read_to_string(home.path("s/office/index.html")).ok();
+        wait_for(text, Duration::from_secs(90), || page().filter(|page| page.contains(text)))
+    };
+    assert!(shown("\"n\">8 <small>").contains("groups of at least 8"));
+    network.ok(&words("contract freeze hospital-1/report"));
+    shown("No new counts are told");
 }

@@ -15,6 +15,7 @@ use medveil_deid::report::html::say;
 use sha2::{Digest as _, Sha256};
 
 use crate::map::Map;
+use crate::noise::Noise;
 use crate::sender::Standing;
 use crate::watch::{Found, Watch};
 
@@ -28,6 +29,8 @@ pub struct Live {
     pub at: String,
     /// The fewest patients that are told together.
     pub fewest: u64,
+    /// The noise, if counts are told with noise and not in groups.
+    pub noise: Option<Noise>,
     /// The systems that send messages.
     pub senders: Vec<Standing>,
     /// The seconds after which the page asks for the next one.
@@ -45,6 +48,9 @@ pub fn page(watch: &Watch, live: Option<&Live>, map: Option<&Map>, first: Langua
             p .kicker { (say("Syndromes by district", "各地区症候群")) }
             h1 { (sections::verdict(&found)) }
             p .note { (sections::period(watch, live)) }
+            @if let Some(noise) = live.and_then(|live| live.noise.as_ref()) {
+                p .note { (sections::noise(noise)) }
+            }
             @if live.is_some_and(|live| live.held) { p .wrong { (say(
                 "No new counts are told: the contract does not hold, or the hospital's node cannot tell.",
                 "暂停公布新的计数：合同当前无效，或医院节点无法确认。",
@@ -160,6 +166,7 @@ mod tests {
         let live = Live {
             at: "2026-12-24 18:00:00".into(),
             fewest: 5,
+            noise: None,
             senders: Vec::new(),
             refresh: 2,
             held: false,

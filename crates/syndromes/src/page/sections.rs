@@ -7,6 +7,7 @@ use medveil_deid::report::html::{name, say};
 
 use super::Live;
 use super::chart::{chart, figure};
+use crate::noise::Noise;
 use crate::sender::Trouble;
 use crate::syndrome::{DEFINITIONS, Syndrome};
 use crate::watch::{Found, Line, Method, Series, Watch, iso};
@@ -49,6 +50,20 @@ pub(super) fn period(watch: &Watch, live: Option<&Live>) -> Markup {
         }
         @if let Some(live) = live { " " (say(&format!("As of {}.", live.at), &format!("更新于 {}。", live.at))) }
     }
+}
+
+/// How far counts with noise can be trusted.
+pub(super) fn noise(noise: &Noise) -> Markup {
+    let (epsilon, hours) = (noise.epsilon().to_f64(), noise.hours());
+    let deviation = noise.deviation_of_day();
+    say(
+        &format!(
+            "Counts are told every {hours} h, with noise (epsilon {epsilon} for a patient's day). The noise in a day's count has a standard deviation of {deviation:.1}, so cases are shown where there were none."
+        ),
+        &format!(
+            "计数每 {hours} 小时公布一次，含噪声（每名患者每天 epsilon 为 {epsilon}）。每日计数中噪声的标准差为 {deviation:.1}，因此没有病例的地区也可能显示病例。"
+        ),
+    )
 }
 
 /// The name of a syndrome: that of its definition, or what the table says.
@@ -262,7 +277,7 @@ fn trouble_in_words(trouble: Trouble) -> Markup {
 pub(super) fn methods(live: Option<&Live>) -> Markup {
     html! {
         h2 { (say("How to read this", "说明")) }
-        @if let Some(live) = live { p { (say(
+        @if let Some(live) = live.filter(|live| live.noise.is_none()) { p { (say(
             &format!("Patients are told in groups of at least {}, each patient once a day for a syndrome. A group is told in the hour in which it became large enough, so small districts seem to have few cases, and then several at once.", live.fewest),
             &format!("患者至少满 {} 人才一并计入，每名患者每种症候群每天只计一次。人数凑足时计入当时的小时，因此小地区可能长时间无病例，随后一次出现数例。", live.fewest),
         )) } }
