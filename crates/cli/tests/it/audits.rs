@@ -39,7 +39,12 @@ impl Trial {
     /// Starts four nodes. The first has a custodian for the files that `extract` writes and for the
     /// contract's plan. A committee holds the key of custody.
     pub(super) fn start(plan: &str, extract: impl FnOnce(&Path)) -> Trial {
-        let mut network = Network::new(MEMBERS);
+        Trial::start_with(&[], plan, extract)
+    }
+
+    /// The same with more members, which run no node.
+    pub(super) fn start_with(others: &[&str], plan: &str, extract: impl FnOnce(&Path)) -> Trial {
+        let mut network = Network::with(MEMBERS, "", others);
         let home = network.folder(0);
         std::fs::create_dir_all(home.join("extract")).unwrap();
         std::fs::create_dir_all(home.join("plans")).unwrap();

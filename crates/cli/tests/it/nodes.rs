@@ -43,8 +43,9 @@ impl Network {
         Network::with(seats, "", &[])
     }
 
-    /// The same with more lines at the top of the list, and with members without a seat.
-    fn with(seats: usize, top: &str, seatless: &[&str]) -> Network {
+    /// The same with more lines at the top of the list, and with members without a seat. All are
+    /// hospitals, but for one whose name says that it is an insurer.
+    pub(super) fn with(seats: usize, top: &str, seatless: &[&str]) -> Network {
         let home = Home { folder: tempfile::tempdir().unwrap() };
         let ports = free_ports(2 * (seats + seatless.len()));
         let names = (1..=seats)
@@ -58,8 +59,9 @@ impl Network {
             format!("chain = \"trial\"\n{top}parameters = {{ min-validators = {seats} }}\n");
         for (index, member) in members.iter().enumerate() {
             let Member { name, port, http } = member;
+            let role = if name.starts_with("insurer") { "insurer" } else { "hospital" };
             list += &format!(
-                "[[member]]\norganisation = \"{name}\"\nname = \"{name}\"\nrole = \"hospital\"\nhttp = \"127.0.0.1:{http}\"\n"
+                "[[member]]\norganisation = \"{name}\"\nname = \"{name}\"\nrole = \"{role}\"\nhttp = \"127.0.0.1:{http}\"\n"
             );
             if index < seats {
                 list += &format!("address = \"127.0.0.1:{port}\"\n");

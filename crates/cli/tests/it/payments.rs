@@ -90,6 +90,83 @@ fn uses_are_paid_once_and_to_the_fen_though_every_node_is_killed() {
 }
 
 #[test]
+fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash() {
+    const INSURER: usize = 4;
+    let trial = Trial::start_with(&["insurer-1"], tumours::PLAN, |extract| {
+        std::fs::write(extract.join("visits.csv"), registry()).unwrap();
+    });
+    let (home, folder) = (&trial.network.home, trial.network.dir(0));
+    // Everybody asks the hospital's node.
+    let run = |member: usize, line: &str| trial.run_at(0, member, &words(line));
+    let ok = |member: usize, line: &str| {
+        let said = run(member, &format!("{line} --json"));
+        assert_eq!(said.code, Some(0), "{line}: {}", said.all());
+        said.json()
+    };
+    let first = |list: &str, is_ready: &dyn Fn(&Value) -> bool| {
+        wait_for(list, Duration::from_secs(180), || {
+            let found = trial.network.get(0, &format!("/api/v1/{list}"))?;
+            found["items"].get(0).cloned().filter(is_ready)
+        })
+    };
+    first("datasets", &|_| true);
+    // They are of one sex, so that the risk is low. The last has a wallet, and does not agree.
+    let numbers = [2, 4, 6, 8, 10, 12, 14];
+    let handles = numbers.map(|number| {
+        let invite = format!("patient invite --record P{number:04} --dir {folder}");
+        let invited = ok(0, &format!("{invite} --code-out {number}.txt"));
+        let node = trial.network.url(0);
+        let enrol = format!("patient enrol --code {number}.txt --out {number}.key --node {node}");
+        home.ok(&words(&enrol));
+        if number < 14 {
+            let grant = "consent grant --permit actuarial --recipient insurer --commerce included";
+            ok(0, &format!("{grant} --account {number}.key"));
+        }
+        invited["patient"].as_str().unwrap().to_owned()
+    });
+    ok(
+        0,
+        "contract publish --label licence --template insurance-licence --dataset hospital-1/tumours --plan tumours.toml --min-cohort 5 --max-risk 0.2",
+    );
+    let tariff = "tariff set hospital-1/licence --clearer hospital-2 --access 0.01 --period 0s";
+    ok(0, &format!("{tariff} --reward premium-discount"));
+    ok(CLEARER, "tariff receive hospital-1/licence 10000.01 --payer insurer-1 --reference in-1");
+    ok(INSURER, "request submit hospital-1/licence --epsilon 1");
+    let release = first("releases", &|_| true);
+    ok(INSURER, &format!("release fetch {} --out data", release["id"].as_str().unwrap()));
+    ok(CLEARER, "settlement close hospital-1/licence 1");
+    first("settlements", &|it| it["value"]["payrolls"]["hospital-1"].is_string());
+
+    let export = |member: usize, form: &str| {
+        let line = format!("settlement export hospital-1/licence 1 --for {form} --out {form}");
+        ok(member, &format!("{line} --dir {folder}"));
+        home.text(form)
+    };
+    let files = [export(CLEARER, "bank"), export(0, "payroll"), export(0, "vouchers")];
+    assert_eq!(files.each_ref().map(|file| sum(file)), [1_000_001, 700_000, 700_000]);
+    let [bank, payroll, vouchers] = files;
+    assert!(bank.contains("\"vouchers\",7000.00") && !bank.contains("\"patients\""), "{bank}");
+    assert!(payroll.starts_with("\u{feff}voucher,patient,"), "{payroll}");
+    assert!(vouchers.lines().count() == 7 && !vouchers.contains("P00"), "{vouchers}");
+    ok(CLEARER, "settlement pay hospital-1/licence 1 --reference out-1");
+
+    // What a patient shows is in the insurer's file, once and with the same amount.
+    for (number, handle) in numbers.into_iter().zip(&handles) {
+        let earned = ok(0, &format!("settlement earnings {handle} --account {number}.key"));
+        if number == 14 {
+            assert_eq!((&earned["fen"], &earned["items"]), (&json!(0), &json!([])));
+            continue;
+        }
+        let item = &earned["items"][0];
+        let (voucher, fen) = (&item["reference"], item["fen"].as_u64().unwrap());
+        assert!(item["reward"] == "premium-discount" && fen / 2 == 58_333, "{item}");
+        let amount = format!("{}.{:02},{fen}", fen / 100, fen % 100);
+        assert_eq!(vouchers.matches(&format!("{voucher},{amount}")).count(), 1, "{vouchers}");
+        assert!(payroll.contains(&format!("{voucher},\"P{number:04}\",{amount}")));
+    }
+}
+
+#[test]
 fn a_regulator_runs_a_sandbox_for_a_use_abroad() {
     let members = [("regulator-1", "regulator"), ("abroad-1", "research")].map(|(name, role)| {
         format!("[[member]]\norganisation = \"{name}\"\nname = \"{name}\"\nrole = \"{role}\"\n")

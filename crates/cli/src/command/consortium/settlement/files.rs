@@ -4,6 +4,7 @@
 use medveil_custodian::payroll::Payroll;
 use medveil_ledger::Digest;
 use medveil_ledger::fen::yuan;
+use medveil_ledger::state::tariff::Reward;
 use serde_json::Value;
 
 use crate::failure::Failure;
@@ -60,6 +61,12 @@ impl Csv {
     }
 }
 
+/// The form of the patients' reward in a settlement, as a node tells it.
+pub(super) fn reward(settlement: &Value) -> Reward {
+    let is_discount = settlement["reward"] == Reward::PremiumDiscount.name();
+    if is_discount { Reward::PremiumDiscount } else { Reward::Payment }
+}
+
 /// The transfers of a settlement, as a node tells it. `name_of` gives the name of a payee.
 pub(super) fn bank(
     id: Digest,
@@ -68,7 +75,11 @@ pub(super) fn bank(
 ) -> Result<Csv, Failure> {
     let parts = |name: &str| settlement[name].as_object().into_iter().flatten();
     let own = parts("organisations").map(|(payee, fen)| (payee, "share", fen));
-    let patients = parts("patients").map(|(payee, part)| (payee, "patients", &part["fen"]));
+    let theirs = match reward(settlement) {
+        Reward::Payment => "patients",
+        Reward::PremiumDiscount => "vouchers",
+    };
+    let patients = parts("patients").map(|(payee, part)| (payee, theirs, &part["fen"]));
     let mut file = Csv::new("reference,payee,name,for");
     for (payee, purpose, fen) in own.chain(patients) {
         let reference = format!("MV{}-{}", hex::encode_upper(&id.0[..10]), file.lines + 1);
@@ -81,12 +92,17 @@ pub(super) fn bank(
 }
 
 /// The lines of a payroll, in the order of their references. That of the patients would say whose
-/// each voucher is.
-pub(super) fn patients(payroll: &Payroll, form: Form) -> Csv {
+/// each voucher is. A list of vouchers has another first column, so that no cashier pays it out
+/// too.
+pub(super) fn patients(payroll: &Payroll, form: Form, reward: Reward) -> Csv {
     let mut lines: Vec<_> = payroll.lines.iter().collect();
     lines.sort_unstable_by_key(|(_, earning)| earning.reference);
     let columns = if form == Form::Payroll { 2 } else { 1 };
-    let mut file = Csv::new(&["reference", "patient"][..columns].join(","));
+    let first = match reward {
+        Reward::Payment => "reference",
+        Reward::PremiumDiscount => "voucher",
+    };
+    let mut file = Csv::new(&[first, "patient"][..columns].join(","));
     for (patient, earning) in lines {
         file.push(&[earning.code().as_str(), patient.as_str()][..columns], earning.fen);
     }
@@ -113,8 +129,8 @@ mod tests {
             );
             let lines = [(formula.to_owned(), Earning { fen: 5, reference: [0xe1; 12] })].into();
             let payroll = Payroll { settlement: Digest([1; 32]), lines };
-            assert!(patients(&payroll, Form::Payroll).text.contains(&guarded));
-            assert!(!patients(&payroll, Form::Vouchers).text.contains('\''));
+            assert!(patients(&payroll, Form::Payroll, Reward::Payment).text.contains(&guarded));
+            assert!(!patients(&payroll, Form::Vouchers, Reward::Payment).text.contains('\''));
         }
         settlement["fen"] = json!(6);
         assert!(bank(Digest([1; 32]), &settlement, |_| Ok(String::new())).is_err());

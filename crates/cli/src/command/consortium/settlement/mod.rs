@@ -148,7 +148,7 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
                 (Form::Bank, _) => for_bank(&client, id, &found["value"], console)?,
                 (_, Some(dir)) => {
                     let payroll = payroll(dir, chain, id, &found["value"], console)?;
-                    files::patients(&payroll, *form)
+                    files::patients(&payroll, *form, files::reward(&found["value"]))
                 }
                 (_, None) => {
                     return Err(Failure::unusable(console.text(
