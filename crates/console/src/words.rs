@@ -83,7 +83,10 @@ pub(crate) fn job_fault(look: &Look, name: &str) -> String {
 
 /// A circumstance for which an answer needs larger groups.
 pub(crate) fn circumstance(look: &Look, name: &str) -> String {
-    named(look, name, Circumstance::ALL, |it| it.name(), |it| it.chinese())
+    match name {
+        "has-records" if !look.is_chinese() => "the recipient has had records".to_owned(),
+        _ => named(look, name, Circumstance::ALL, |it| it.name(), |it| it.chinese()),
+    }
 }
 
 fn named<T: Copy>(

@@ -32,22 +32,24 @@ fn rule(look: &Look, names: &Names, rule: &Value) -> Markup {
         [] => html! { "–" },
         members => names.links(members),
     };
-    let important =
-        html! { @for id in parts::items(&rule["important"]) { (parts::link("dataset", id)) " " } };
+    let important = match parts::items(&rule["important"]) {
+        [] => html! { "–" },
+        datasets => html! { @for id in datasets { (parts::link("dataset", id)) " " } },
+    };
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     parts::facts([
         fact(
-            "Assessment from, persons with sensitive information",
+            "Threshold of an assessment, sensitive data",
             "安全评估门槛（敏感个人信息，人）",
             from("sensitive"),
         ),
         fact(
-            "Assessment from, other persons",
+            "Threshold of an assessment, other data",
             "安全评估门槛（其他个人信息，人）",
             from("assessment"),
         ),
         fact(
-            "Contract or certification from, other persons",
+            "Threshold of a contract or certification",
             "标准合同或认证门槛（其他个人信息，人）",
             from("contract"),
         ),

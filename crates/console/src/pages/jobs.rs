@@ -75,7 +75,7 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title).body(html! {
         p .kicker { (names.link(&request["organisation"])) }
-        h1 { (title) ": " (super::requests::purposes(look, request)) }
+        h1 { (title) (look.say(": ", "：")) (super::requests::purposes(look, request)) }
         p { (state(look, job)) }
         (parts::facts([
             fact("Request", "申请", parts::link("request", &found["id"])),
@@ -83,7 +83,7 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
             fact("Patients behind a figure, at least", "每个数字至少涵盖的患者数", html! {
                 (parts::count(&job["fewest"]))
                 @if !circumstances.is_empty() {
-                    (look.say("; raised for: ", "；提高原因：")) (circumstances.join(", "))
+                    (look.say("; raised because: ", "；提高原因：")) (circumstances.join(", "))
                 }
             }),
             fact("Noise", "加噪", html! {

@@ -116,7 +116,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let classes: Vec<String> = classes.map(|class| words::class(look, class)).collect();
     Ok(visit.page(title).body(html! {
         p .kicker { (names.link(&value["organisation"])) }
-        h1 { (title) ": " (purposes(look, value)) }
+        h1 { (title) (look.say(": ", "：")) (purposes(look, value)) }
         p { (status(look, &value["status"])) }
         @if is_job {
             p .links { a href={ "/jobs/" (part(&id)) } { (look.say("The question and how far it is", "查看问题及进度")) } }

@@ -1,5 +1,7 @@
 //! Tariffs with their balances, and settlements.
 
+use std::collections::BTreeMap;
+
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{action::SettlementClose, fen};
@@ -71,6 +73,17 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let list = visit.get(format!("settlements?limit=50{}", cursor.unwrap_or_default())).await?;
     let (tariffs, names) = (visit.all("tariffs", |_| true).await?, Names::ask(&visit).await?);
+    // Every settlement has a tariff, whose id is that of its contract.
+    let mut labels = BTreeMap::new();
+    for tariff in &tariffs {
+        labels.insert(parts::text(&tariff["id"]), label(&visit, &tariff["id"]).await?);
+    }
+    let named = |id: &str| {
+        html! { @match labels.get(id) {
+            Some(label) => bdi { (label) },
+            None => (parts::id(id)),
+        } }
+    };
     let look = &*visit;
     let columns = [
         (look.say("Closed", "结算时间"), false),
@@ -81,10 +94,10 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("State", "状态"), false),
     ];
     let rows = parts::items(&list).iter().map(|item| {
-        let value = &item["value"];
+        let (value, contract) = (&item["value"], parts::text(&item["value"]["contract"]));
         vec![
             html! { a href={ "/settlements/" (part(&parts::text(&item["id"]))) } { (parts::time(&value["until_ms"])) } },
-            parts::link("contract", &value["contract"]),
+            html! { a href={ "/contracts/" (part(&contract)) } { (named(&contract)) } },
             html! { (parts::count(&value["period"])) },
             html! { (parts::count(&value["uses"])) },
             html! { (yuan(&value["fen"])) },
@@ -100,7 +113,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     let tariffs = tariffs.iter().map(|item| {
         let (id, value) = (parts::text(&item["id"]), &item["value"]);
         vec![
-            html! { a href={ "/tariffs/" (part(&id)) } { (parts::id(&id)) } },
+            html! { a href={ "/tariffs/" (part(&id)) } { (named(&id)) } },
             names.link(&value["clearer"]),
             html! { (yuan(&value["access_fen"])) },
             html! { (reward(look, &value["reward"])) },
@@ -159,10 +172,8 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
             fact("Patients get", "患者所得", html! { (reward(look, &value["reward"])) }),
         ]))
         (parts::table(look, &title, &columns, own.chain(patients)))
-        p {
-            (look.say("The file for the bank: ", "导出银行付款文件："))
-            code { "medveil settlement export " (contract) " " (period) " --for bank --out bank.csv" }
-        }
+        h2 { (look.say("The file for the bank", "导出银行付款文件")) }
+        pre .said { "medveil settlement export " (contract) " " (period) " --for bank --out bank.csv" }
         p .links { a href={ "/tariffs/" (part(&contract)) } { (look.say("Tariff and balances", "计费标准与余额")) } }
         (evidence(look, &format!("/api/v1/settlements/{}", part(&id))))
     }))
