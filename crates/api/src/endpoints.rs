@@ -118,6 +118,9 @@ endpoints! {
     Member GET "/api/v1/key-requests/{id}" "a request for a key" "单项托管密钥申请";
     Member GET "/api/v1/key-requests/{id}/partials" "the partial keys that were given for a request" "密钥申请收到的全部分片";
     Member GET "/api/v1/partials/{id}" "a member's partial key" "单个密钥分片";
+    Member GET "/api/v1/offers" "questions about one patient each, which proofs answer" "证明请求列表";
+    Member GET "/api/v1/offers/{id}" "an offer, and whether a proof has answered it" "单项证明请求及其结果";
+    Member GET "/api/v1/members/{id}/credential-key" "a hospital's key for credentials, with its last revocations" "医院的凭证密钥及最近的吊销";
     Supervisor GET "/api/v1/state/{key}" "the bytes that the state has under a key" "状态中某键的字节";
     Signed GET "/api/v1/custody/{id}/{version}/manifest" "its manifest (signed)" "托管对象清单（须签名）";
     Signed PUT "/api/v1/custody/{id}/{version}/manifest" "offers it to the members (signed)" "向成员提交托管对象清单（须签名）";

@@ -76,6 +76,7 @@ mod lookup;
 mod metrics;
 mod monotonic_reads;
 mod objects;
+mod offers;
 mod openapi;
 mod pages;
 mod patients;

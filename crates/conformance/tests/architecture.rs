@@ -30,6 +30,7 @@ const ORDER: &[&str] = &[
     "medveil-syndromes",
     "medveil-synth",
     "medveil-quorum",
+    "medveil-facts",
     "medveil-policy",
     "medveil-ledger",
     "medveil-alerts",

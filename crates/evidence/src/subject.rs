@@ -246,6 +246,10 @@ subjects! {
         Certificate(CertificateId) = "certificate", state::certificate::Certificate;
         /// A certification authority.
         Issuer(IssuerId) = "issuer", state::issuer::Issuer;
+        /// A hospital's key for credentials.
+        CredentialKey(OrganisationId) = "credential-key", state::credential::CredentialKey;
+        /// An offer, and whether a proof has answered it.
+        Offer(Digest) = "offer", state::offer::Offer;
     }
     single {
         /// The constants from the genesis.

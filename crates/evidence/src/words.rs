@@ -303,6 +303,32 @@ impl Value {
                     entry.transaction
                 ),
             ),
+            Value::Offer(offer) => {
+                let (asker, hospital, purpose) =
+                    (offer.asker, offer.terms.hospital, offer.terms.purpose);
+                let question: Vec<String> =
+                    offer.terms.question.iter().map(|it| format!("`{it}`")).collect();
+                let (question, subject) =
+                    (question.join(", "), serde_json::json!(offer.terms.subject));
+                let answer = match &offer.proven {
+                    Some(proven) => words(
+                        format!("proven in transaction {}", proven.transaction),
+                        format!("已获证明，交易 {}", proven.transaction),
+                    ),
+                    None => words("not proven", "未获证明"),
+                };
+                words(
+                    format!(
+                        "`{asker}` asked, for {purpose}, whether `{hospital}` has signed {question} of the patient in the commitment {subject}: {}",
+                        answer.en
+                    ),
+                    format!(
+                        "`{asker}` 为{}之目的，询问承诺 {subject} 所指患者是否有 `{hospital}` 签署的 {question}：{}",
+                        purpose.chinese(),
+                        answer.zh
+                    ),
+                )
+            }
             // The values of these kinds are short enough to read as JSON.
             other => {
                 let json = serde_json::to_string(other).expect("values have string keys");

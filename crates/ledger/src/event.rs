@@ -151,6 +151,11 @@ kinds! {
     "study.closed" "a study was closed" "研究已关闭";
     "certificate.registered" "the certificate of an SM2 key was registered" "已登记 SM2 密钥证书";
     "certificate.revoked" "a certificate was revoked" "证书已吊销";
+    "credential.key-published" "a hospital published its key for credentials" "医院已发布凭证密钥";
+    "credential.revoked" "a hospital revoked the credentials of a patient" "医院已吊销一名患者的凭证";
+    "proof.offered" "the proof of a fact about a patient was asked for" "已请求证明有关一名患者的事实";
+    "proof.accepted" "a fact was proven without the record" "事实已获证明，未出示病历";
+    "proof.rejected" "a proof does not hold" "证明不成立";
     "issuer.admitted" "a certification authority was admitted" "已接纳证书签发机构";
     "issuer.removed" "a certification authority was removed" "证书签发机构已移除";
     "transaction.refused" "a rule refused what a transaction asked for" "交易请求被规则拒绝";

@@ -71,6 +71,8 @@ pub const CATALOGUE: &[&[Reason]] = &[
     crate::state::study::StudyRefusal::ALL,
     crate::state::certificate::CertificateRefusal::ALL,
     crate::state::issuer::IssuerRefusal::ALL,
+    crate::state::credential::CredentialRefusal::ALL,
+    crate::state::offer::ProofRefusal::ALL,
     crate::passkeys::OriginRefusal::ALL,
     crate::genesis::GenesisRefusal::ALL,
 ];

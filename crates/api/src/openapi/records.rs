@@ -32,6 +32,7 @@ pub(super) fn schemas() -> Map<String, Value> {
         people(),
         uses(),
         jobs(),
+        proofs(),
         payments(),
         oversight(),
         safeguards(),
@@ -90,6 +91,25 @@ fn words() -> Named {
                 ("roles", list(named("Role"))),
                 ("organisations", list(name())),
             ]),
+        ),
+    ]
+}
+
+fn proofs() -> Named {
+    let terms = object([
+        ("hospital", name()),
+        ("purpose", names!(Purpose)),
+        ("question", list(text())),
+        ("subject", text()),
+        ("until-ms", time_ms()),
+    ]);
+    let proven =
+        object([("transaction", digest()), ("time-ms", time_ms()), ("key-version", count())]);
+    vec![
+        ("Offer", object([("asker", name()), ("terms", terms), ("proven", nullable(proven))])),
+        (
+            "CredentialKey",
+            object([("key", text()), ("published", count()), ("revoked", list(text()))]),
         ),
     ]
 }

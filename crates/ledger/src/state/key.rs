@@ -128,6 +128,12 @@ pub enum Domain {
     Retirement = 36,
     /// Contracts that have named a disease (plain).
     Classified = 37,
+    /// [`CredentialKey`](super::credential::CredentialKey).
+    CredentialKey = 90,
+    /// [`Offer`](super::offer::Offer).
+    Offer = 91,
+    /// The proofs that the last block with proofs has checked (plain).
+    ProofChecks = 92,
     /// [`Job`](super::job::Job).
     Job = 40,
     /// [`JobQuestion`](super::job::JobQuestion).

@@ -305,7 +305,8 @@ fn life_actions(chain: &Chain) -> Vec<Action> {
 
 pub fn transactions() -> Vec<Transaction> {
     let chain = Chain::new();
-    let all: Vec<Action> = life_actions(&chain).into_iter().chain(actions(&chain)).collect();
+    let mut all: Vec<Action> = life_actions(&chain).into_iter().chain(actions(&chain)).collect();
+    all.extend(crate::proofs::examples());
     assert_eq!(all.len(), ACTIONS.len() + MEASURES.len() - 1);
     all.into_iter().map(|action| chain.body(&key(1), action).sign(&key(1))).collect()
 }
@@ -425,7 +426,8 @@ fn encodings_are_pinned() {
 
 #[test]
 fn each_fault_of_a_transaction_s_bytes_is_named() {
-    let good = transactions().pop().unwrap().encode();
+    let last = transactions().into_iter().rfind(|it| it.body().action.spec().number < 0x100);
+    let good = last.unwrap().encode();
     let fault = |change: &dyn Fn(&mut Vec<u8>)| {
         let mut bytes = good.clone();
         change(&mut bytes);

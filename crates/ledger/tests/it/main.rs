@@ -24,6 +24,7 @@ mod life;
 mod patients;
 mod payments;
 mod policies;
+mod proofs;
 mod releases;
 mod requests;
 mod sandboxes;
