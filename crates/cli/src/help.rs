@@ -26,6 +26,8 @@ mod patient;
 #[cfg(feature = "node")]
 mod payments;
 #[cfg(feature = "node")]
+mod proof;
+#[cfg(feature = "node")]
 mod study;
 #[cfg(feature = "node")]
 mod vault;
@@ -283,6 +285,7 @@ const OF_THE_LEDGER: &[&[Texts]] = &[
     outbreaks::TEXTS,
     patient::TEXTS,
     payments::TEXTS,
+    proof::TEXTS,
     node::TEXTS,
     study::TEXTS,
     vault::TEXTS,

@@ -28,6 +28,7 @@ mod plans;
 mod policies;
 mod population;
 mod privacy;
+mod proofs;
 #[cfg(feature = "node")]
 mod questions;
 mod sheets;

@@ -125,7 +125,7 @@ pub enum Target {
 
 fn parse_target(text: &str) -> Result<Target, String> {
     let expected = || {
-        "expected account/HEX, organisation/NAME, patient/HEX, consent/HEX, dataset/HEX, contract/HEX, request/HEX, job/HEX, release/HEX, access/HEX, challenge/HEX, incident/HEX, budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, validators, validators/EPOCH, trail/KIND/ID, transaction/HEX or event/HEIGHT/INDEX".to_owned()
+        "expected account/HEX, organisation/NAME, patient/HEX, consent/HEX, dataset/HEX, contract/HEX, request/HEX, job/HEX, release/HEX, access/HEX, challenge/HEX, incident/HEX, offer/HEX, budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, validators, validators/EPOCH, trail/KIND/ID, transaction/HEX or event/HEIGHT/INDEX".to_owned()
     };
     if let Some(place) = text.strip_prefix("event/") {
         let (height, index) = place.split_once('/').ok_or_else(expected)?;
@@ -174,6 +174,8 @@ fn path(subject: &Subject) -> Option<String> {
         Subject::Partial(id) => format!("partials/{id}"),
         Subject::Certificate(id) => format!("certificates/{id}"),
         Subject::Issuer(id) => format!("issuers/{id}"),
+        Subject::CredentialKey(name) => format!("members/{name}/credential-key"),
+        Subject::Offer(id) => format!("offers/{id}"),
         _ => return None,
     })
 }

@@ -40,6 +40,7 @@ pub mod network;
 pub mod node;
 pub mod output;
 pub mod patient;
+pub mod proof;
 pub mod references;
 pub mod release;
 pub mod release_bench;
@@ -91,6 +92,8 @@ pub enum Command {
     Vitals(Box<vitals::VitalsArgs>),
     /// Set and show privacy budgets
     Budget(budget::BudgetArgs),
+    /// Prove one fact about a patient without the record
+    Proof(Box<proof::ProofArgs>),
     /// Agree on the quotas of a study, whose key the members hold together
     Study(study::StudyArgs),
     /// Give a patient the same pseudonym in all hospitals of a study
@@ -147,6 +150,7 @@ impl Command {
             Command::Release(args) => release::run(args, console),
             Command::Vitals(args) => vitals::run(args, console),
             Command::Budget(args) => budget::run(args, console),
+            Command::Proof(args) => proof::run(args, console),
             Command::Study(args) => study::run(args, console),
             Command::Linkage(args) => linkage::run(args, console),
             Command::Tariff(args) => tariff::run(args, console),
@@ -201,6 +205,11 @@ pub enum BenchNetwork {
         after_help = "Examples:\n  medveil bench release\n  medveil bench release --patients 50000\n\nThe owner's custodian makes the release, custody keeps it, the requester takes it out with a quorum's partial keys; the share of each step is told."
     )]
     Release(release_bench::ReleaseBenchArgs),
+    /// The size of the proof of a fact, and the time to make and to verify it
+    #[command(
+        after_help = "Examples:\n  medveil bench proof\n  medveil bench proof --revocations 1000\n\nOne thread, without network and ledger."
+    )]
+    Proof(proof::bench::ProofBenchArgs),
     /// From a device's message to the doctor's chart, and from a withdrawal to its end, on four
     /// node processes
     #[command(
@@ -219,6 +228,7 @@ impl BenchNetwork {
             BenchNetwork::Vault(args) => vault_bench::run(args, console),
             BenchNetwork::Linkage(args) => linkage_bench::run(args, console),
             BenchNetwork::Release(args) => release_bench::run(args, console),
+            BenchNetwork::Proof(args) => proof::bench::run(args, console),
             BenchNetwork::Vitals(args) => vitals::bench::run(args, console),
         }
     }

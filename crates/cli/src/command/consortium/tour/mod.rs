@@ -21,6 +21,7 @@ mod fetch;
 mod institute;
 mod joint_study;
 mod patients;
+mod proof;
 mod refusals;
 mod release;
 mod request;
@@ -153,6 +154,7 @@ const STAGES: &[Stage] = &[
         settlement::paid,
     ),
     ("A sandbox, and data that may not leave", "监管沙盒与数据出境", sandbox::supervised),
+    ("A proof: one fact, without the record", "零知识证明：只证事实，不示病历", proof::proven),
     ("Out of scope is refused by name", "超出范围即被拒绝", refusals::out_of_scope),
     ("Expired access is refused", "过期访问被拒绝", expiry::over),
     (

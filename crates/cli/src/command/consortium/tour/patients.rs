@@ -26,7 +26,7 @@ pub(super) struct Wallet {
     /// The patient on the ledger.
     pub(super) handle: AccountId,
     /// The key with which the patient signs.
-    file: KeyFile,
+    pub(super) file: KeyFile,
     /// The number of consents so far.
     pub(super) consents: u32,
     /// The patient's id, which only the hospital knows.
