@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use curve25519_dalek::RistrettoPoint;
-use curve25519_dalek::traits::VartimeMultiscalarMul as _;
+use curve25519_dalek::traits::{MultiscalarMul as _, VartimeMultiscalarMul as _};
+use curve25519_dalek::{RistrettoPoint, Scalar};
 
 use crate::group::{self, Element};
 use crate::key::{Key, Member, Share, lagrange};
@@ -47,6 +47,15 @@ impl Batch {
 
     pub(crate) fn of(points: Vec<RistrettoPoint>) -> Self {
         Self { elements: points.iter().map(group::element).collect(), points }
+    }
+
+    /// The batch of the doubles of these points. Doubles are encoded with one inversion for all.
+    pub(crate) fn of_halves(halves: &[RistrettoPoint]) -> Result<Self, BatchError> {
+        if !(1..=MAX_BATCH).contains(&halves.len()) {
+            return Err(BatchError::Size(halves.len() * 32));
+        }
+        let points = halves.iter().map(|half| half + half).collect();
+        Ok(Self { elements: group::doubles(halves), points })
     }
 
     /// Reads elements that follow each other.
@@ -168,13 +177,7 @@ impl<'a> Tally<'a> {
     /// # Errors
     /// [`TallyError::TooFew`].
     pub fn products(&self) -> Result<Vec<RistrettoPoint>, TallyError> {
-        let needed = self.key.threshold;
-        if !self.is_enough() {
-            return Err(TallyError::TooFew { answers: self.answers.len(), needed });
-        }
-        let (members, answers): (Vec<Member>, Vec<&Batch>) =
-            self.answers.iter().take(needed as usize).map(|(member, it)| (*member, it)).unzip();
-        let weights = lagrange(&members);
+        let (weights, answers) = self.quorum()?;
         let product = |at: usize| {
             RistrettoPoint::vartime_multiscalar_mul(
                 &weights,
@@ -182,6 +185,35 @@ impl<'a> Tally<'a> {
             )
         };
         Ok((0..self.batch.count()).map(product).collect())
+    }
+
+    /// The products at some places of the batch, each multiplied by a secret factor. The factor
+    /// goes into the weights, which saves a second multiplication. This takes constant time.
+    pub(crate) fn scaled<'f>(
+        &self,
+        factors: impl Iterator<Item = (usize, &'f Scalar)>,
+    ) -> Result<Vec<RistrettoPoint>, TallyError> {
+        let (weights, answers) = self.quorum()?;
+        let product = |(at, factor): (usize, &Scalar)| {
+            let weights = weights.iter().map(|weight| weight * factor);
+            RistrettoPoint::multiscalar_mul(weights, answers.iter().map(|it| it.points[at]))
+        };
+        Ok(factors.map(product).collect())
+    }
+
+    pub(crate) fn batch(&self) -> &Batch {
+        self.batch
+    }
+
+    /// The answers of a quorum, and the weights by which they add up to the whole key's.
+    fn quorum(&self) -> Result<(Vec<Scalar>, Vec<&Batch>), TallyError> {
+        let needed = self.key.threshold;
+        if !self.is_enough() {
+            return Err(TallyError::TooFew { answers: self.answers.len(), needed });
+        }
+        let (members, answers): (Vec<Member>, Vec<&Batch>) =
+            self.answers.iter().take(needed as usize).map(|(member, it)| (*member, it)).unzip();
+        Ok((lagrange(&members), answers))
     }
 }
 

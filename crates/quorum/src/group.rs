@@ -19,6 +19,11 @@ pub(crate) fn element(point: &RistrettoPoint) -> Element {
     point.compress().to_bytes()
 }
 
+/// The elements of the doubles of these points.
+pub(crate) fn doubles(halves: &[RistrettoPoint]) -> Vec<Element> {
+    RistrettoPoint::double_and_compress_batch(halves).iter().map(|it| it.to_bytes()).collect()
+}
+
 /// Reads a scalar in its canonical encoding.
 pub(crate) fn scalar(bytes: &[u8; 32]) -> Option<Scalar> {
     Scalar::from_canonical_bytes(*bytes).into()

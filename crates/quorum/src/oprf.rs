@@ -45,8 +45,10 @@ impl Blinded {
         if let Some(at) = inputs.iter().position(|input| u16::try_from(input.len()).is_err()) {
             return Err(BatchError::Input(at));
         }
-        let points = inputs.iter().zip(&blinds).map(|(it, blind)| blind * group::hash_to_group(it));
-        let batch = Batch::new(points.collect())?;
+        let half = Scalar::from(2u8).invert();
+        let blinded = inputs.iter().zip(&blinds);
+        let halves = blinded.map(|(input, blind)| blind * half * group::hash_to_group(input));
+        let batch = Batch::of_halves(&halves.collect::<Vec<_>>())?;
         Ok(Self { inputs: Zeroizing::new(inputs.to_vec()), blinds: Zeroizing::new(blinds), batch })
     }
 
@@ -60,15 +62,36 @@ impl Blinded {
     /// # Errors
     /// [`TallyError::TooFew`].
     pub fn finish(&self, tally: &Tally<'_>) -> Result<Vec<Output>, TallyError> {
-        let products = tally.products()?;
-        let all = self.inputs.iter().zip(self.blinds.iter()).zip(products);
-        let outputs = all.map(|((input, blind), product)| {
-            let element = group::element(&(blind.invert() * product));
-            let length = (input.len() as u16).to_be_bytes();
-            group::hash(&[&length, input, &[0, 32], &element, b"Finalize"])
-        });
-        Ok(outputs.collect())
+        // Half of each product, so that all are encoded at once.
+        let mut factors = Zeroizing::new(Vec::from_iter(self.blinds.iter().map(|it| it + it)));
+        Scalar::invert_batch_alloc(&mut factors);
+        let elements = group::doubles(&tally.scaled(factors.iter().enumerate())?);
+        Ok(self.inputs.iter().zip(&elements).map(|(input, it)| finalize(input, it)).collect())
     }
+
+    /// The blinds, in the order of the inputs. With one of them, a third party can [`recompute`]
+    /// the output for that input, and learns nothing of the others.
+    pub fn blinds(&self) -> impl Iterator<Item = [u8; 32]> {
+        self.blinds.iter().map(Scalar::to_bytes)
+    }
+}
+
+/// The output for the input at one place of a tally's batch. `None` if the element there is not
+/// this input under this blind, or there is no quorum.
+pub fn recompute(tally: &Tally<'_>, at: usize, input: &[u8], blind: &[u8; 32]) -> Option<Output> {
+    let (blind, point) = (group::scalar(blind)?, tally.batch().points().get(at)?);
+    u16::try_from(input.len()).ok()?;
+    // No batch has the identity, so a blind of 0 ends here.
+    if blind * group::hash_to_group(input) != *point {
+        return None;
+    }
+    let product = tally.scaled([(at, &blind.invert())].into_iter()).ok()?.pop()?;
+    Some(finalize(input, &group::element(&product)))
+}
+
+fn finalize(input: &[u8], element: &group::Element) -> Output {
+    let length = (input.len() as u16).to_be_bytes();
+    group::hash(&[&length, input, &[0, 32], element, b"Finalize"])
 }
 
 impl fmt::Debug for Blinded {
@@ -135,6 +158,13 @@ mod tests {
                 tally.add(*member, &answer.encode()).unwrap();
             }
             assert_eq!(list(&vector["Output"]), blinded.finish(&tally).unwrap());
+
+            let (input, blind) = (&list(&vector["Input"])[0], blinded.blinds().next().unwrap());
+            let again = recompute(&tally, 0, input, &blind).unwrap();
+            assert_eq!(list(&vector["Output"])[0], again);
+            assert_eq!(recompute(&tally, 0, b"another input", &blind), None);
+            assert_eq!(recompute(&tally, 0, input, &[0; 32]), None);
+            assert_eq!(recompute(&tally, 2, input, &blind), None);
         }
     }
 
