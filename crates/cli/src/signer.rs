@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, PublicKey, Signature};
+use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, Genesis, PublicKey, Signature};
 use medveil_node::{AccountKey, Refusal};
 use serde_json::{Value, json};
 
@@ -45,6 +45,8 @@ pub struct Signer {
     chain: ChainId,
     account: AccountId,
     wait: bool,
+    /// The genesis that the user has named.
+    genesis: Option<Genesis>,
 }
 
 impl Signer {
@@ -62,8 +64,9 @@ impl Signer {
         let key = AccountKey::open(&file).map_err(|refusal| unusable(&refusal, console))?;
         let client = args.node.client()?;
         let chain = client.status().map_err(|error| error.failure(console))?.chain;
-        if let Some(file) = &args.genesis {
-            let expected = genesis(file)?.chain_id();
+        let genesis = args.genesis.as_deref().map(genesis).transpose()?;
+        if let Some(genesis) = &genesis {
+            let expected = genesis.chain_id();
             if expected != chain {
                 return Err(Failure::Refused(match console.lang() {
                     Lang::En => {
@@ -74,7 +77,7 @@ impl Signer {
             }
         }
         let account = args.node.account_id.unwrap_or_else(|| key.account(chain));
-        Ok(Signer { wait: !args.no_wait, ..Signer::of(client, chain, key, account) })
+        Ok(Signer { wait: !args.no_wait, genesis, ..Signer::of(client, chain, key, account) })
     }
 
     /// Makes a signer for an account whose key is available.
@@ -87,7 +90,7 @@ impl Signer {
         let key = key.into();
         let identity = Identity { key: Key::Open(key.clone()), account: Some(account) };
         let client = client.signing_in(Some(identity));
-        Signer { client, key, chain, account, wait: true }
+        Signer { client, key, chain, account, wait: true, genesis: None }
     }
 
     /// The account that signs.
@@ -98,6 +101,11 @@ impl Signer {
     /// The client of the node.
     pub fn client(&self) -> &Client {
         &self.client
+    }
+
+    /// The genesis that the user has named with `--genesis`.
+    pub fn genesis(&self) -> Option<&Genesis> {
+        self.genesis.as_ref()
     }
 
     /// The public key of the account.

@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use medveil_chain::{Claim, Evidence, StateProof};
+use medveil_ledger::state::Record as _;
 use medveil_ledger::state::study::{Study, StudyRefusal, organisation_of};
-use medveil_ledger::{Canonical as _, Digest, Named as _};
+use medveil_ledger::{Canonical as _, Digest, Genesis, Named as _, Versioned};
 use medveil_node::clock;
 use medveil_node::custody::auth::{Line, REQUEST_HEADER};
 use medveil_quorum::{Batch, Fault, Key, Member, Panel, Tally};
@@ -26,6 +28,49 @@ pub fn record(client: &Client, id: Digest, console: &Console) -> Result<Study, F
     let found = get(client, &format!("/api/v1/studies/{id}"), console)?;
     let bytes = hex::decode(found["record"].as_str().unwrap_or_default());
     Study::decode(&bytes.map_err(Failure::unusable)?).map_err(Failure::unusable)
+}
+
+/// A study as the chain proves it. Without the proof, a node could give a key of its own, and then
+/// compute the hospital's pseudonyms or read its counts.
+fn proven_record(signer: &Signer, id: Digest, console: &Console) -> Result<Study, Failure> {
+    let client = signer.client();
+    let genesis = match signer.genesis() {
+        Some(genesis) => genesis.clone(),
+        None => {
+            let bytes = client.get_bytes("/api/v1/genesis").map_err(|it| it.failure(console))?;
+            Genesis::from_toml(&String::from_utf8_lossy(&bytes)).map_err(Failure::unusable)?
+        }
+    };
+    let path = format!("/api/v1/state/{}", hex::encode(Study::head_key(&id)));
+    let file = client.get_evidence(&path).map_err(|error| error.failure(console))?;
+    let study = match genesis.chain_id() == signer.chain() {
+        true => study_in(&file, &genesis, id),
+        false => Err("its genesis is that of another chain".into()),
+    };
+    let study = study.map_err(|why| {
+        Failure::Refused(match console.lang() {
+            Lang::En => format!("the node's evidence of the study does not hold: {why}"),
+            Lang::Zh => format!("节点给出的研究证据不成立：{why}"),
+        })
+    })?;
+    study.ok_or_else(|| refused(&StudyRefusal::Unknown { study: id }, console))
+}
+
+/// The study that an evidence file proves; `None` if it proves that there is none.
+fn study_in(file: &[u8], genesis: &Genesis, id: Digest) -> Result<Option<Study>, String> {
+    let evidence = Evidence::decode(file).map_err(|error| error.to_string())?;
+    let verified = evidence.verify(&medveil_evidence::chain_genesis(genesis)?);
+    let (verified, wanted) = (verified.map_err(|error| error.to_string())?, Study::head_key(&id));
+    let proof = verified.claims().iter().find_map(|claim| match claim {
+        Claim::State { key, proof } if key.as_slice() == wanted.as_ref() => Some(proof),
+        _ => None,
+    });
+    match proof.ok_or("it proves something else than was asked for")? {
+        StateProof::Absent { .. } => Ok(None),
+        StateProof::Present { value, .. } => {
+            Ok(Some(Versioned::<Study>::decode(value).map_err(|error| error.to_string())?.value))
+        }
+    }
 }
 
 /// A refusal that the ledger would give, before anything is sent.
@@ -52,11 +97,12 @@ impl<'a> StudyClient<'a> {
         Self { signer, id, panel: Panel::default(), console }
     }
 
-    /// The study, which must be in force, with its key and the number of the key's ceremony.
+    /// The study, which must be in force, with its key and the number of the key's ceremony. They
+    /// are checked against the chain.
     pub fn keyed(&self) -> Result<(Study, u64, Key), Failure> {
         let (start, mut has_told) = (Instant::now(), false);
         loop {
-            let study = record(self.signer.client(), self.id, self.console)?;
+            let study = proven_record(self.signer, self.id, self.console)?;
             study.in_force(clock::now_ms()).map_err(|it| refused(&it, self.console))?;
             if let Some((number, key)) = study.key.clone() {
                 return Ok((study, number, key));
