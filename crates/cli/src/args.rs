@@ -171,6 +171,10 @@ pub struct DeidArgs {
     /// The settings of the run.
     #[command(flatten)]
     pub run: RunArgs,
+    /// The way to the members, for a plan that links.
+    #[cfg(feature = "node")]
+    #[command(flatten)]
+    pub linkage: crate::command::consortium::linkage::LinkArgs,
 }
 
 /// `medveil anonymize`.

@@ -12,7 +12,9 @@ use medveil_deid::study::Prf;
 use medveil_deid::table::Order;
 use medveil_ledger::action::AuditAnswer;
 use medveil_ledger::state::challenge::{Challenge, row};
+use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::Request;
 use medveil_ledger::{ChallengeId, Outcome, ReleaseId, Versioned};
 use rand_core::SeedableRng as _;
 
@@ -21,8 +23,12 @@ use crate::error::{CustodianError, JobError, file_fault};
 use crate::interrupt::{Interrupt, Point};
 use crate::keys::{ReleaseKeys, suite};
 use crate::layout::{Layout, SchemaFile};
-use crate::ledger::{Ledger, latest, version};
-use crate::openings::{Fate, IMAGE_BYTES, OpenedFile, OpenedRecord, OpenedRow, Openings, digest};
+use crate::ledger::{Ledger, at, latest, version};
+use crate::linkage::identities::{self, Identity};
+use crate::linkage::study_of;
+use crate::openings::{
+    Fate, IMAGE_BYTES, OpenedFile, OpenedLinks, OpenedRecord, OpenedRow, Openings, digest,
+};
 use crate::reason::Reason;
 use crate::records::Records;
 use crate::run::Private;
@@ -161,7 +167,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 break;
             }
         }
-        sides.open(rows.iter().chain(made_of.iter().flatten()))?;
+        let drawn = || rows.iter().chain(made_of.iter().flatten());
+        let identities = plan.links().then(|| sides.identities(drawn())).transpose()?;
+        let identifying = identities.iter().flat_map(BTreeMap::values).flat_map(|it| &it.rows);
+        sides.open(drawn().chain(identifying))?;
+        let links = identities.map(|it| self.links(posted, it, &sides)).transpose()?;
         let rows = rows.iter().map(|row| self.open_row(&sides, *row)).collect::<Result<_, _>>()?;
         let made_of = made_of
             .iter()
@@ -198,7 +208,27 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 .collect(),
             rows,
             made_of,
+            links,
         })
+    }
+
+    /// The proofs of these patients' linked pseudonyms. Their rows must be open.
+    fn links(
+        &self,
+        posted: &Versioned<Release>,
+        identities: BTreeMap<String, Identity>,
+        sides: &Sides,
+    ) -> Result<OpenedLinks, JobError> {
+        let unknown = || Reason::Ledger { name: "request.unknown".into() };
+        let request =
+            latest::<Request>(&self.ledger, &posted.value.request)?.ok_or_else(unknown)?;
+        let contract = at::<Contract>(&self.ledger, &request.value.ask.contract, posted.height)?;
+        let study = study_of(&contract.ok_or_else(unknown)?.value.terms)?;
+        let record = |row| {
+            let (file, record) = sides.place(row)?;
+            sides.source[file].record(record)
+        };
+        self.open_links((posted.value.dataset, study), identities, &record)
     }
 
     /// The source and the posted release, without opened records.
@@ -266,6 +296,22 @@ impl Sides {
         place(row, self.source.iter().map(|side| side.records.len())).ok_or_else(|| {
             Reason::Source { fault: "a row that was drawn is not in the source".into() }
         })
+    }
+
+    /// The identities of the patients of those rows that are in the release.
+    fn identities<'a>(
+        &self,
+        rows: impl Iterator<Item = &'a u64>,
+    ) -> Result<BTreeMap<String, Identity>, Reason> {
+        let mut wanted = BTreeSet::new();
+        for row in rows {
+            let (file, record) = self.place(*row)?;
+            if matches!(self.fate(file, record), RowFate::Released { .. }) {
+                wanted.extend(self.patients[file].get(record as usize).cloned().flatten());
+            }
+        }
+        let files = self.source.iter().map(|side| &side.records).zip(&self.schema);
+        identities::of_source(files.zip(&self.patients), &wanted)
     }
 
     /// The size of a row that is an image, raw and released; 0 for other rows.

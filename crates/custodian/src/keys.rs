@@ -49,7 +49,12 @@ impl ReleaseKeys {
 
     /// The study under which a plan of a suite is run.
     pub(crate) fn study(&self, release: ReleaseId, suite: Suite) -> Study {
-        Study::new(&self.master(), &release.to_string(), suite, Some(self.seed))
+        self.study_under(&self.master(), release, suite)
+    }
+
+    /// The same study, if `key` is [`ReleaseKeys::master`] with codes.
+    pub(crate) fn study_under(&self, key: &MasterKey, release: ReleaseId, suite: Suite) -> Study {
+        Study::new(key, &release.to_string(), suite, Some(self.seed))
     }
 
     /// The ledger's commitment to both secrets.

@@ -45,6 +45,12 @@ impl SchemaFile {
         Arc::new(self.columns.iter().map(kind).collect())
     }
 
+    /// The name of the first column of a kind.
+    pub(crate) fn first(&self, kind: Kind) -> Option<&str> {
+        let found = self.columns.iter().find(|column| column.kind.as_deref() == Some(kind.name()));
+        found.map(|column| column.name.as_str())
+    }
+
     /// The layout of the original file. [`SchemaFile::layout`] is the layout without the parts that
     /// are no records.
     pub(crate) fn source(&self) -> Option<Layout> {

@@ -45,6 +45,7 @@
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
 //! | [`joint`] | questions that several hospitals answer together |
+//! | `case`, `linkage` | the strength of a release; pseudonyms that all hospitals of a study share |
 //! | `renewal` | posted releases whose consents or term end |
 //! | [`payroll`] | what each patient gets from a settlement |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
@@ -56,6 +57,7 @@
 
 pub mod audit;
 pub mod bundle;
+mod case;
 mod challenge_answer;
 mod cohort;
 mod custodian;
@@ -70,6 +72,7 @@ pub mod joint;
 mod keys;
 mod layout;
 pub mod ledger;
+mod linkage;
 mod live_source;
 pub mod openings;
 mod pacs_source;

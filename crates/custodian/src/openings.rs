@@ -9,6 +9,7 @@
 //!                           each: record, proof · the row it was made of: raw record, proof
 //!
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
+//!  if the plan links: for each released patient, who it is and the members' proven answers
 //!  all of it sealed to the auditor's key
 //! ```
 //!
@@ -17,6 +18,8 @@
 //!
 //! Draws are opened in their order, one of each side at a time. An answer ends early once its
 //! images have [`IMAGE_BYTES`].
+
+use std::io::{self, Read, Write};
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid::merkle::Hash;
@@ -85,6 +88,48 @@ pub enum Fate {
     },
 }
 
+/// The proofs that linked pseudonyms are those which the members computed.
+#[derive(Clone, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct OpenedLinks {
+    /// The patients of the opened rows that are in the release.
+    pub links: Vec<OpenedLink>,
+    /// The batches in which they were evaluated.
+    pub batches: Vec<OpenedBatch>,
+}
+
+/// The origin of one patient's linked pseudonym.
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct OpenedLink {
+    /// The hospital's number of the patient.
+    pub number: String,
+    /// The rows of the source that say who the patient is, by their numbers over all files.
+    pub rows: Vec<(u64, OpenedRecord)>,
+    /// The evaluation; `None` if nothing recognises the patient elsewhere.
+    pub evaluation: Option<OpenedEvaluation>,
+}
+
+/// One element of a batch. The others stay blinded.
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct OpenedEvaluation {
+    /// The digest of the batch.
+    pub batch: Digest,
+    /// The place in it, from 0.
+    pub at: u32,
+    /// The blind.
+    pub blind: [u8; 32],
+}
+
+/// A batch of blinded elements, with the answers of a quorum.
+#[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct OpenedBatch {
+    /// The version of the study's record that has the members' public shares.
+    pub study_version: u64,
+    /// The elements.
+    pub elements: Vec<u8>,
+    /// Each member with its answer, which includes a proof.
+    pub answers: Vec<([u8; 32], Vec<u8>)>,
+}
+
 /// The answer to a challenge. It holds records of patients and the secrets of one release.
 #[derive(Clone, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Openings {
@@ -113,6 +158,19 @@ pub struct Openings {
     /// For each drawn record of the release, in the order of the draw, the source row that it was
     /// made of. The row's fate is this record. `None` if it was made of no row.
     pub made_of: Vec<Option<OpenedRow>>,
+    /// The proofs of linked pseudonyms. Without them, no byte follows the field before.
+    #[borsh(serialize_with = "write_links", deserialize_with = "read_links")]
+    pub links: Option<OpenedLinks>,
+}
+
+fn write_links(links: &Option<OpenedLinks>, to: &mut impl Write) -> io::Result<()> {
+    links.as_ref().map_or(Ok(()), |links| links.serialize(to))
+}
+
+fn read_links(from: &mut impl Read) -> io::Result<Option<OpenedLinks>> {
+    let mut rest = Zeroizing::new(Vec::new());
+    from.read_to_end(&mut rest)?;
+    (!rest.is_empty()).then(|| borsh::from_slice(&rest)).transpose()
 }
 
 impl std::fmt::Debug for Openings {
@@ -130,6 +188,9 @@ impl Drop for Openings {
         self.seed.zeroize();
         for row in self.rows.iter_mut().chain(self.made_of.iter_mut().flatten()) {
             row.raw.record.zeroize();
+        }
+        for link in self.links.iter_mut().flat_map(|opened| &mut opened.links) {
+            link.rows.iter_mut().for_each(|(_, raw)| raw.record.zeroize());
         }
     }
 }

@@ -34,10 +34,13 @@ pub(crate) fn find(folder: &Path, digest: Digest) -> Result<Plan, Reason> {
 
 /// The plan without its requirements for the whole table. The rest is applied to each record alone.
 pub(crate) fn by_record(plan: &Plan) -> Plan {
-    let mut alone = Plan::from_json(&plan.to_json().to_string())
-        .expect("the canonical form of a plan is a plan");
-    alone.privacy = None;
-    alone
+    Plan { privacy: None, ..agreed(plan) }
+}
+
+/// A copy of the plan as its contract names it, without the changes for a case.
+pub(crate) fn agreed(plan: &Plan) -> Plan {
+    let copy = Plan::from_json(&plan.to_json().to_string());
+    copy.expect("the canonical form of a plan is a plan").agreed()
 }
 
 /// The most of `records` that a plan may suppress for its requirements on whole tables. If a

@@ -128,6 +128,18 @@ pub enum Reason {
     /// The release to open has been destroyed.
     #[error("the release has been destroyed")]
     Destroyed,
+    /// The plan asks for pseudonyms of the consortium, which this release cannot have.
+    #[error("the patients cannot be linked: {fault}")]
+    LinkageUnfit {
+        /// The obstacle.
+        fault: String,
+    },
+    /// The study, its quota or its members do not give those pseudonyms at present.
+    #[error("the patients cannot be linked yet: {fault}")]
+    LinkageWaits {
+        /// The obstacle.
+        fault: String,
+    },
 }
 
 impl Reason {
@@ -154,6 +166,8 @@ impl Reason {
             Reason::Ledger { .. } => "custodian.ledger",
             Reason::NotGranted { .. } => "custodian.not_granted",
             Reason::Destroyed => "custodian.destroyed",
+            Reason::LinkageUnfit { .. } => "custodian.linkage_unfit",
+            Reason::LinkageWaits { .. } => "custodian.linkage_waits",
         }
     }
 
@@ -171,6 +185,7 @@ impl Reason {
                 | Reason::DatasetUnknown { .. }
                 | Reason::CohortSmall { .. }
                 | Reason::Held { .. }
+                | Reason::LinkageWaits { .. }
         )
     }
 }

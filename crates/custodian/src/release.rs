@@ -14,6 +14,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use medveil_deid::plan::Case;
 use medveil_ledger::action::ReleasePost;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
@@ -22,6 +23,7 @@ use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{AccountId, CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
 
+use crate::case::plan_for;
 use crate::custodian::Custodian;
 use crate::eligibility::includes_everyone;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -64,7 +66,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let Some(mut figures) = progress.figures.clone() else {
                 let since = Instant::now();
-                progress.figures = Some(self.make(id, job.version, &progress, cohort, &grant)?);
+                let made = self.make(id, job.version, &progress, cohort, &grant);
+                // The ledger has refused to evaluate patients for linkage.
+                if let Err(JobError::Reason(Reason::Held { name })) = &made {
+                    let at = self.ledger.tip()?.height;
+                    progress.refusal = Some(LedgerRefusal { name: name.clone(), at });
+                    job.data = progress.to_text();
+                    self.store.save(job)?;
+                }
+                progress.figures = Some(made?);
                 self.save_progress(job, &progress, Point::Measured)?;
                 self.record_step("run the plan", since);
                 continue;
@@ -159,6 +169,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
     ) -> Result<Figures, JobError> {
         let plan = plans::find(&self.settings.plans, grant.obligations.plan)?;
+        if plan.case().is_some() {
+            let fault = "it is the plan of one release: leave `case` out".into();
+            return Err(Reason::PlanFailed { fault }.into());
+        }
+        let source = (progress.dataset, cohort.dataset_version);
+        let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, study) = self.dataset(progress.dataset)?;
         let dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
         let patients = self.patients_of(progress.dataset, &dataset)?;
@@ -166,10 +182,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let folder = self.release_folder(id, version);
         make_private(&self.releases(id))?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
-        let purpose = Purpose { release: id, version, plan: &plan, keys: &keys, time_ms };
+        let purpose =
+            Purpose { release: id, version, plan: &plan, keys: &keys, codes: None, time_ms };
         let members = self.store.members(id, version)?;
         let everyone = includes_everyone(&grant.request, &grant.terms);
         let patients = Patients { column: &settings.patient, of: &patients };
+        let source = (progress.dataset, &dataset);
+        let link = || self.linked_codes(source, &patients, &members, &purpose, &grant.terms);
+        let codes = plan.links().then(link).transpose()?;
+        let purpose = Purpose { codes: codes.as_ref(), ..purpose };
         let made = run(&dataset, &patients, &members, everyone, &purpose, &folder, &self.settings)?;
         make_private(&folder)?;
         self.write_private(id, version, &made.private)?;
@@ -182,7 +203,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if made.patients < least && grant.request.ask.subject == Subject::Cohort {
             return Err(Reason::CohortSmall { patients: made.patients, least }.into());
         }
-        let (risk_ppm, max_risk_ppm) = (made.risk_ppm, grant.obligations.max_risk_ppm);
+        let for_case = plan.case().map_or(u32::MAX, Case::risk_ppm);
+        let (risk_ppm, max_risk_ppm) =
+            (made.risk_ppm, grant.obligations.max_risk_ppm.min(for_case));
         if risk_ppm > max_risk_ppm {
             return Err(Reason::Risk { risk_ppm, max_risk_ppm }.into());
         }
@@ -198,7 +221,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             records: made.records,
             suppressed: made.suppressed,
             seed: keys.commitment(id, plan.head.suite),
-            plan: Digest(plan.digest()),
+            plan: grant.obligations.plan,
             engine: engine(),
             risk_ppm,
             utility_ppm: made.utility_ppm,

@@ -17,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::keys::ReleaseKeys;
 use crate::layout::Layout;
+use crate::linkage::Codes;
 use crate::plans::suppression_limit;
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
@@ -70,6 +71,8 @@ pub(crate) struct Purpose<'a> {
     pub(crate) version: u64,
     pub(crate) plan: &'a Plan,
     pub(crate) keys: &'a ReleaseKeys,
+    /// The patients' codes, if the plan links.
+    pub(crate) codes: Option<&'a Codes>,
     /// The time of the selection, according to the ledger. Ages refer to its year.
     pub(crate) time_ms: u64,
 }
@@ -194,14 +197,15 @@ pub(crate) fn deidentify(
     out: &Path,
     settings: &Settings,
 ) -> Result<Released, Reason> {
-    let Purpose { release, version, plan, keys, time_ms } = *purpose;
+    let Purpose { release, version, plan, keys, codes, time_ms } = *purpose;
     let suite = plan.head.suite;
+    let key = codes.map_or_else(|| keys.master(), |it| keys.master().with_codes(it.table()));
     let inputs = [PathBuf::from(input)];
     let request = Request {
         inputs: &inputs,
         plan,
-        key: &keys.master(),
-        study: &keys.study(release, suite).in_year_of(time_ms / 1_000),
+        key: &key,
+        study: &keys.study_under(&key, release, suite).in_year_of(time_ms / 1_000),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
         earlier: &[],

@@ -32,6 +32,18 @@ pub trait Vault {
     /// [`VaultError`].
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError>;
 
+    /// Asks holders of a study's key to evaluate a batch that the ledger has granted. The request is
+    /// the number of the key's ceremony in 8 bytes, big-endian, and then the elements. Returns an
+    /// answer for each holder, which the caller checks.
+    fn evaluate(
+        &self,
+        holders: &[OrganisationId],
+        _study: Digest,
+        _request: &[u8],
+    ) -> Vec<Result<Vec<u8>, VaultError>> {
+        holders.iter().map(|holder| Err(VaultError(format!("no way to `{holder}`")))).collect()
+    }
+
     /// Asks another member for a sealed message of a job. The caller checks its digest.
     ///
     /// # Errors
@@ -66,6 +78,15 @@ impl<V: Vault + ?Sized> Vault for std::sync::Arc<V> {
 
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError> {
         (**self).destroy(object)
+    }
+
+    fn evaluate(
+        &self,
+        holders: &[OrganisationId],
+        study: Digest,
+        request: &[u8],
+    ) -> Vec<Result<Vec<u8>, VaultError>> {
+        (**self).evaluate(holders, study, request)
     }
 
     fn message(

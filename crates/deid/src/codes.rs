@@ -17,6 +17,7 @@ use chacha20::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use zeroize::Zeroizing;
 
+use crate::linked_codes::LinkedCode;
 use crate::study::Prf;
 
 /// The first line of a table's file.
@@ -32,6 +33,8 @@ pub type Keep = Box<dyn Fn(&str) -> io::Result<()> + Send + Sync>;
 pub struct CodeTable {
     drawn: Mutex<Drawn>,
     keep: Keep,
+    /// Whether linked codes that are missing are drawn.
+    is_trial: bool,
 }
 
 struct Drawn {
@@ -77,7 +80,31 @@ impl CodeTable {
         Ok(CodeTable {
             drawn: Mutex::new(Drawn { codes, source: ChaCha20Rng::from_seed(seed), new }),
             keep,
+            is_trial: false,
         })
+    }
+
+    /// A table in memory that has these linked codes, by their [digests](LinkedCode::digest).
+    pub fn of_linked(codes: impl IntoIterator<Item = ([u8; BYTES], LinkedCode)>) -> CodeTable {
+        let drawn = Drawn {
+            codes: codes.into_iter().map(|(digest, code)| (digest, code.0)).collect(),
+            source: ChaCha20Rng::from_seed([0; 32]),
+            new: Zeroizing::default(),
+        };
+        CodeTable { drawn: Mutex::new(drawn), keep: Box::new(|_| Ok(())), is_trial: false }
+    }
+
+    /// Lets a run go on with made-up codes where linked ones are missing. Its output must not be
+    /// released.
+    #[must_use]
+    pub fn for_a_trial(self) -> CodeTable {
+        CodeTable { is_trial: true, ..self }
+    }
+
+    /// The linked code with this digest.
+    pub fn linked(&self, digest: &[u8; BYTES]) -> Option<LinkedCode> {
+        let drawn = self.drawn.lock().unwrap_or_else(PoisonError::into_inner);
+        drawn.codes.get(digest).or(self.is_trial.then_some(digest)).copied().map(LinkedCode)
     }
 
     /// The code for the identifier with this digest, as bytes from which a pseudonym is written.
@@ -92,10 +119,7 @@ impl CodeTable {
             let _ = writeln!(new, "{} {}", hex::encode(digest), hex::encode(code));
             code
         });
-        // Long pseudonyms need more bytes than the table keeps. The key is public, because nothing
-        // must be hidden here.
-        Prf::new(crate::study::Suite::International, b"medveil/codes/from/drawn/bytes/1")
-            .tag(&[code.as_slice()])
+        stretch(code)
     }
 
     /// Writes the new codes to the file. Call this before the release leaves. Otherwise, its codes
@@ -108,6 +132,13 @@ impl CodeTable {
         }
         Ok(())
     }
+}
+
+/// The bytes from which the pseudonym of a code is written. Long pseudonyms need more bytes than
+/// the table keeps. The key is public, because nothing must be hidden here.
+pub(crate) fn stretch(code: &[u8; BYTES]) -> [u8; 32] {
+    Prf::new(crate::study::Suite::International, b"medveil/codes/from/drawn/bytes/1")
+        .tag(&[code.as_slice()])
 }
 
 impl fmt::Debug for CodeTable {

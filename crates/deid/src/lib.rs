@@ -73,6 +73,7 @@ pub mod codes;
 pub mod detect;
 pub mod fhirpath;
 pub mod hierarchy;
+pub mod linked_codes;
 pub mod merkle;
 pub mod pipeline;
 pub mod plan;

@@ -35,6 +35,7 @@ use zeroize::Zeroizing;
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
 use crate::kind::Kind;
+use crate::linked_codes::{LinkedPatients, UsedCodes};
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 
 /// The secret of the organisation: 256 uniformly random bits.
@@ -141,6 +142,7 @@ pub struct Study {
     seed: Zeroizing<[u8; 32]>,
     day: Date,
     codes: Option<Arc<CodeTable>>,
+    used: Arc<UsedCodes>,
 }
 
 impl Study {
@@ -156,7 +158,8 @@ impl Study {
             expand(&root, &[b"seed"], &mut seed);
             seed
         }));
-        Study { id: id.to_owned(), suite, root, seed, day: FIRST_DAY, codes: key.codes.clone() }
+        let (codes, used) = (key.codes.clone(), Arc::default());
+        Study { id: id.to_owned(), suite, root, seed, day: FIRST_DAY, codes, used }
     }
 
     /// Sets the day for which ages are calculated. The study never reads the clock. The receipt
@@ -193,6 +196,15 @@ impl Study {
     /// The random codes that are stored with the key.
     pub(crate) fn codes(&self) -> Option<&Arc<CodeTable>> {
         self.codes.as_ref()
+    }
+
+    pub(crate) fn used_codes(&self) -> &Arc<UsedCodes> {
+        &self.used
+    }
+
+    /// The patients who have been given linked pseudonyms with this value of the study.
+    pub fn linked_patients(&self) -> LinkedPatients {
+        self.used.count()
     }
 
     /// The family of cryptographic functions that the study uses.

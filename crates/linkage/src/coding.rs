@@ -1,12 +1,11 @@
 //! Puts the members' outputs into a hospital's table of codes.
 //!
-//! A plan with `pseudonymize = { codes = "random" }` looks each value up in that table, in every
-//! format, and draws a code only for one that is missing. A receipt is checked against the same
-//! table. So runs need no node, and a patient who was not linked gets a pseudonym that matches
-//! nobody.
+//! A plan with `pseudonymize = { linkage = "consortium" }` looks each patient's number up in that
+//! table, in every format. A receipt is checked against the same table. So only the first run needs
+//! a node.
 
 use std::collections::HashMap;
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 use std::fs::OpenOptions;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -14,18 +13,19 @@ use std::path::{Path, PathBuf};
 use medveil_clinical::key_file::{self, KeyFileError};
 use medveil_deid::action::{Action, Cell, Secret, Site};
 use medveil_deid::codes::CODES_HEADER;
-use medveil_deid::kind::Kind;
+use medveil_deid::linked_codes::{KnownBy, LinkedCode};
 use medveil_deid::plan::Plan;
-use medveil_deid::study::{Prf, Study};
+use medveil_deid::study::Study;
 
-use crate::{Link, LinkageError, Register, Token};
+use crate::{Link, LinkageError, Patients, Register, Token};
 
-/// How a plan, a key and a study write the pseudonyms of a register's patients.
+/// The members' outputs, by their inputs.
+pub struct Outputs(HashMap<Vec<u8>, [u8; 64]>);
+
+/// The codes of a plan, a key file and a study.
 #[derive(Debug)]
 pub struct Coding<'a> {
-    register: &'a Register,
     plan: &'a Plan,
-    action: &'a dyn Action,
     key: &'a Path,
     study: Study,
 }
@@ -40,26 +40,55 @@ pub struct Coded {
     pub kept: usize,
 }
 
+/// The code of a patient whom no other hospital can recognise. It follows from the key of the run.
+pub fn unmatched_code(study: &Study, number: &str) -> LinkedCode {
+    LinkedCode::new(&study.subkey(&["linkage", "unmatched", number]), KnownBy::Nothing)
+}
+
+/// The code from the members' output for a patient's input. The other half of the output gives
+/// tokens.
+pub fn matched_code(output: &[u8; 64], known_by: KnownBy) -> LinkedCode {
+    LinkedCode::new(&std::array::from_fn(|at| output[at]), known_by)
+}
+
+impl Outputs {
+    /// Pairs inputs with their outputs, which are in the same order.
+    pub fn new(inputs: Vec<Vec<u8>>, outputs: Vec<[u8; 64]>) -> Self {
+        Self(inputs.into_iter().zip(outputs).collect())
+    }
+
+    fn of(&self, input: Option<&str>) -> Option<&[u8; 64]> {
+        self.0.get(input?.as_bytes())
+    }
+}
+
+impl fmt::Debug for Outputs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Outputs({})", self.0.len())
+    }
+}
+
 impl<'a> Coding<'a> {
-    /// Checks that the plan will use the codes. `study` is the name that the run will be given.
+    /// Reads the key. `study` is the name that the run will be given.
     ///
     /// # Errors
-    /// The key cannot be read, or the plan treats the patients' numbers in another way.
-    pub fn new(
-        register: &'a Register,
-        plan: &'a Plan,
-        key: &'a Path,
-        study: &str,
-    ) -> Result<Self, LinkageError> {
-        let subject = &register.subject;
-        let rule = plan.rule_for_column(&subject.name, subject.kind);
-        let action = rule.map(|rule| plan.rules[rule].action.as_ref()).filter(|action| {
-            let parameters = action.parameters();
-            parameters["codes"] == "random" && parameters["scope"] != "file"
-        });
-        let action = action.ok_or_else(|| LinkageError::Rule(subject.name.clone()))?;
+    /// The key cannot be read.
+    pub fn new(plan: &'a Plan, key: &'a Path, study: &str) -> Result<Self, LinkageError> {
         let study = Study::new(&key_file::read(key)?, study, plan.head.suite, None);
-        Ok(Self { register, plan, action, key, study })
+        Ok(Self { plan, key, study })
+    }
+
+    /// The action that links the patients of a register.
+    ///
+    /// # Errors
+    /// The plan treats their numbers in another way.
+    pub fn action(&self, register: &Register) -> Result<&'a dyn Action, LinkageError> {
+        let (plan, subject) = (self.plan, &register.subject);
+        let rule = plan.rule_for_column(&subject.name, subject.kind);
+        let rule = rule.filter(|_| plan.links_column(&subject.name, subject.kind));
+        Ok(plan.rules[rule.ok_or_else(|| LinkageError::Rule(subject.name.clone()))?]
+            .action
+            .as_ref())
     }
 
     /// The secret from which the blinds are derived. It is the same in every run with this key and
@@ -68,40 +97,63 @@ impl<'a> Coding<'a> {
         *self.study.subkey(&["linkage", "blinds"])
     }
 
-    /// Enters the codes. `outputs` are those for [`Register::inputs`], in their order.
+    /// Leaves only the patients who have no code yet.
+    ///
+    /// # Errors
+    /// The table of codes cannot be read.
+    pub fn retain_new(&self, patients: &mut Patients) -> Result<(), LinkageError> {
+        if let Some(table) = key_file::read_to_repeat(self.key)?.codes() {
+            patients.retain(|it, _| table.linked(&LinkedCode::digest(&self.study, it)).is_none());
+        }
+        Ok(())
+    }
+
+    /// Enters the codes of patients. One whose output is missing gets none. Returns the number of
+    /// those who had another code before, and keep it.
     ///
     /// # Errors
     /// The table of codes cannot be read or written.
-    pub fn enter(&self, outputs: &[[u8; 64]]) -> Result<Coded, LinkageError> {
-        let outputs: HashMap<Vec<u8>, &[u8; 64]> =
-            self.register.inputs().into_iter().zip(outputs).collect();
-        let output = |input: &Option<String>| outputs.get(input.as_ref()?.as_bytes()).copied();
+    pub fn enter(&self, patients: &Patients, outputs: &Outputs) -> Result<usize, LinkageError> {
+        // A damaged table is named before anything is added to it.
+        key_file::read_to_repeat(self.key)?;
+        let codes = patients.iter().filter_map(|(number, patient)| {
+            let code = match patient.known_by() {
+                KnownBy::Nothing => unmatched_code(&self.study, number),
+                known_by => matched_code(outputs.of(patient.input())?, known_by),
+            };
+            Some((hex::encode(LinkedCode::digest(&self.study, number)), hex::encode(code.0)))
+        });
         let mut table = self.key.as_os_str().to_owned();
         table.push(".codes");
         let table = PathBuf::from(table);
-        let failed = |fault: String| KeyFileError { path: table.display().to_string(), fault };
+        let failed = |error: io::Error| KeyFileError {
+            path: table.display().to_string(),
+            fault: error.to_string(),
+        };
+        Ok(append(&table, codes).map_err(failed)?)
+    }
 
-        // A damaged table is named before anything is added to it.
-        key_file::read_to_repeat(self.key)?;
-        let digests = self.digests();
-        let codes = self.register.patients.iter().filter_map(|(subject, patient)| {
-            let code = &output(&patient.by_id).or(output(&patient.by_name))?[..16];
-            Some((hex::encode(&digests.tag(&[subject.as_bytes()])[..16]), hex::encode(code)))
-        });
-        let kept = append(&table, codes).map_err(|error| failed(error.to_string()))?;
+    /// Enters the codes of a register, and makes its links. `outputs` are those for
+    /// [`Register::inputs`].
+    ///
+    /// # Errors
+    /// Those of [`Coding::action`] and [`Coding::enter`].
+    pub fn link(&self, register: &Register, outputs: &Outputs) -> Result<Coded, LinkageError> {
+        let (action, subject) = (self.action(register)?, &register.subject);
+        let kept = self.enter(&register.patients, outputs)?;
 
         // The plan's own action writes the pseudonyms, so they are those of the release.
-        let key = key_file::read_to_draw(self.key)?;
+        let key = key_file::read_to_repeat(self.key)?;
         let study = Study::new(&key, self.study.id(), self.plan.head.suite, None);
-        let subject = &self.register.subject;
         let refused = || LinkageError::Rule(subject.name.clone());
         let site = Site { study: &study, kind: subject.kind, label: &subject.name };
-        let transform = self.action.prepare(&site).map_err(|_| refused())?;
+        let transform = action.prepare(&site).map_err(|_| refused())?;
         let noise = study.noise("");
         let record = noise.record(0, [0; 32]);
-        let token = |input: &Option<String>| output(input)?.last_chunk().copied().map(Token);
-        let mut links = Vec::with_capacity(self.register.patients.len());
-        for (number, patient) in &self.register.patients {
+        let token =
+            |input: &Option<String>| outputs.of(input.as_deref())?.last_chunk().copied().map(Token);
+        let mut links = Vec::with_capacity(register.patients.len());
+        for (number, patient) in &register.patients {
             let cell =
                 Cell { value: Secret(number), subject: None, record: &record, occurrence: 0 };
             let mut pseudonym = String::new();
@@ -112,20 +164,10 @@ impl<'a> Coding<'a> {
                 by_name: token(&patient.by_name),
             });
         }
-        if let Some(codes) = key.codes() {
-            codes.keep().map_err(|error| failed(error.to_string()))?;
-        }
         // The order of the hospital's numbers would tell when each patient first came.
         links.sort_unstable();
         links.dedup();
         Ok(Coded { links, kept })
-    }
-
-    /// The function under whose values `pseudonymize` looks codes up.
-    fn digests(&self) -> Prf {
-        let parameters = self.action.parameters();
-        let of_kind = self.register.subject.kind.unwrap_or(Kind::UniqueId).namespace();
-        self.study.prf(&["pseudonym", parameters["namespace"].as_str().unwrap_or(of_kind), ""])
     }
 }
 

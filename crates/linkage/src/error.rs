@@ -33,7 +33,7 @@ pub enum LinkageError {
     )]
     NoIdentity,
     /// The plan would not use the codes.
-    #[error("the plan must treat `{0}` with `pseudonymize = {{ codes = \"random\" }}`")]
+    #[error("the plan must treat `{0}` with `pseudonymize = {{ linkage = \"consortium\" }}`")]
     Rule(String),
     /// A row of a file of links is not as it was written.
     #[error("{file}: record {record} is no link")]
@@ -66,7 +66,7 @@ impl LinkageError {
                 "没有患者具备有效的身份证号，或姓名与出生日期；请用 `--id`、`--name`、`--born` 指定相应的列".into()
             }
             Self::Rule(column) => {
-                format!("方案须以 `pseudonymize = {{ codes = \"random\" }}` 处理 `{column}`")
+                format!("方案须以 `pseudonymize = {{ linkage = \"consortium\" }}` 处理 `{column}`")
             }
             Self::Link { file, record } => format!("{file}：第 {record} 条记录不是关联记录"),
             Self::OtherStudy(file) => format!("{file}：这些关联记录属于另一项研究"),

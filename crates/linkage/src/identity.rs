@@ -4,7 +4,7 @@
 //! needs another number in their prefixes.
 
 use medveil_deid::cell;
-use medveil_deid::code::calendar::Date;
+use medveil_deid::code::calendar::{Date, Local, Order, Orders, Precision};
 use medveil_deid::code::resident_id::ResidentId;
 use medveil_identifiers::{name::is_han, traditional::simplified};
 
@@ -21,11 +21,14 @@ const NO_NAME: &[&str] = &["无名", "无名氏", "未知", "不详", "姓名不
 /// Newborns are called after the mother. Twins then share name and birth date.
 const NEWBORN: &[&str] = &["之子", "之女", "之婴", "之宝", "婴儿", "宝宝", "新生儿"];
 
-/// The inputs for one record: by identity number, and by name with birth date.
+/// The inputs of one record: by identity number, and by name with birth date.
+pub type Inputs = (Option<String>, Option<String>);
+
+/// The inputs for one record.
 ///
 /// A number counts only if its check character and its date are right, since a mistyped one may be
 /// somebody else's. Numbers of 15 digits count as those of 18.
-pub fn inputs(id: &str, name: &str, born: Option<Date>) -> (Option<String>, Option<String>) {
+pub fn inputs(id: &str, name: &str, born: Option<Date>) -> Inputs {
     // 1900-01-01 is what systems write for an unknown day.
     let born = born.filter(|born| born.year() > 1900);
     let is_own =
@@ -37,7 +40,19 @@ pub fn inputs(id: &str, name: &str, born: Option<Date>) -> (Option<String>, Opti
     (by_id, by_name.map(|((y, m, d), name)| format!("name/1/{y:04}-{m:02}-{d:02}/{name}")))
 }
 
-fn resident_id(cell: &str) -> Option<ResidentId> {
+/// The day of a birth date. A month or a year alone is none. `03/04/1980` is read in this order;
+/// without one, `23/04/1980` is read in the only order that fits.
+pub fn birth_day(cell: &str, order: Option<Order>) -> Option<Date> {
+    let text = cell::text(cell);
+    let whole = |text: &str| {
+        Date::parse(text).filter(|it| it.precision == Precision::Day).map(|it| it.date)
+    };
+    let order = || order.or_else(|| Orders::of(&text)?.only());
+    // The inputs must not depend on the year of the run.
+    whole(&text).or_else(|| whole(Local::read(&text, order()?, 2029)?.plain()))
+}
+
+pub(crate) fn resident_id(cell: &str) -> Option<ResidentId> {
     let text = cell::identity(cell);
     let compact: String = text.chars().filter(|c| !matches!(c, ' ' | '-')).collect();
     // Fifteen ones are a valid number, and a common way to fill the field.

@@ -10,7 +10,7 @@
 //!
 //! A patient is known by the resident identity number, or else by name and birth date
 //! ([`identity`]). The function's output for that becomes the code of the hospital's own patient
-//! number. So a plan that draws codes writes the same pseudonym in every hospital.
+//! number. So a plan with `linkage = "consortium"` writes the same pseudonym in every hospital.
 //!
 //! A patient who has a number in one hospital and none in another gets two pseudonyms. [`Matches`]
 //! joins them by tokens, which are further outputs of the function. It needs no name.
@@ -21,11 +21,13 @@ pub mod identity;
 mod links;
 mod matches;
 mod register;
+mod resources;
 #[cfg(test)]
 mod tests;
 
-pub use coding::{Coded, Coding};
+pub use coding::{Coded, Coding, Outputs, matched_code, unmatched_code};
 pub use error::LinkageError;
 pub use links::{Link, Token, read_links, write_links};
 pub use matches::{Matches, Rates};
-pub use register::{Columns, Patient, Register};
+pub use register::{Columns, Patient, Patients, Register, gather};
+pub use resources::patients_of_resource;

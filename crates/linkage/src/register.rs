@@ -2,18 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, TableColumns};
+use medveil_clinical::dataset::{self, DatasetError, Format, TableColumns};
 use medveil_deid::cell;
-use medveil_deid::code::calendar::{Date, Local, Order, Orders, Precision};
+use medveil_deid::code::calendar::{Date, Order, Orders};
 use medveil_deid::detect::ColumnFinding;
 use medveil_deid::kind::Kind;
+use medveil_deid::linked_codes::KnownBy;
+use medveil_deid::plan::Plan;
 use medveil_deid::table::{Job, subject_of};
 use medveil_deid::utility::Column;
 use serde::Serialize;
 
-use crate::{LinkageError, identity};
+use crate::identity::{self, Inputs};
+use crate::{LinkageError, patients_of_resource};
+
+/// Patients by the hospital's own numbers.
+pub type Patients = BTreeMap<String, Patient>;
 
 /// The columns of a table of patients. Those that are not named are recognised.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -29,7 +36,7 @@ pub struct Columns {
 }
 
 /// A patient, with the inputs of the members' function. `Debug` shows nothing of them.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Patient {
     /// The input by identity number.
     pub by_id: Option<String>,
@@ -46,7 +53,7 @@ pub struct Register {
     /// The column of the hospital's own numbers.
     pub subject: ColumnFinding,
     /// The patients by these numbers.
-    pub patients: BTreeMap<String, Patient>,
+    pub patients: Patients,
     /// The number of records that name no patient.
     pub unnamed: usize,
 }
@@ -57,30 +64,13 @@ impl Register {
     /// # Errors
     /// [`LinkageError`]: it cannot be read, a column is missing, or nobody in it can be linked.
     pub fn read(input: PathBuf, named: &Columns, job: &Job<'_>) -> Result<Self, LinkageError> {
-        let wanted = |_: &str, findings: &[ColumnFinding]| {
-            let Columns { subject, id, name, born } = named.among(findings);
-            [subject, id, name, born].into_iter().flatten().collect()
-        };
+        let wanted = |_: &str, findings: &[ColumnFinding]| named.among(findings).names();
         let tables = dataset::columns(&[input], &wanted, job)?;
         let [table] = &tables[..] else { return Err(LinkageError::Tables(tables.len())) };
         let columns = named.among(&table.findings);
-        let find = |name: &Option<String>| name.as_deref().map(|it| column(table, it)).transpose();
-        let subjects = find(&columns.subject)?.ok_or(LinkageError::NoSubject)?;
-        let (ids, names, births) = (find(&columns.id)?, find(&columns.name)?, find(&columns.born)?);
-        let days = births.map(|births| days(births, job.hints.dates)).unwrap_or_default();
-
-        let (mut patients, mut unnamed) = (BTreeMap::<String, Patient>::new(), 0);
-        for row in 0..subjects.rows() {
-            let subject = cell::identity(value(Some(subjects), row));
-            if cell::is_missing(&subject) {
-                unnamed += 1;
-                continue;
-            }
-            let born = births.and_then(|births| days[births.codes[row] as usize]);
-            let (by_id, by_name) = identity::inputs(value(ids, row), value(names, row), born);
-            patients.entry(subject.into_owned()).or_default().add(by_id, by_name);
-        }
-        if patients.values().all(|it| it.by_id.is_none() && it.by_name.is_none()) {
+        let mut patients = Patients::new();
+        let unnamed = add_table(&mut patients, table, &columns, job)?;
+        if patients.values().all(|it| it.input().is_none()) {
             return Err(LinkageError::NoIdentity);
         }
         let subject = table.findings.iter().find(|it| Some(&it.name) == columns.subject.as_ref());
@@ -95,9 +85,95 @@ impl Register {
     }
 }
 
+/// The patients in all inputs of a run that say who somebody is: tables with identity numbers, or
+/// with names and birth dates, and `Patient` resources. Columns are recognised.
+///
+/// # Errors
+/// An input cannot be read.
+pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients, LinkageError> {
+    let columns = |findings: &[ColumnFinding]| {
+        let named = Columns { subject: plan.head.subject.clone(), ..Columns::default() };
+        let mut columns = named.among(findings);
+        let linked = || findings.iter().filter(|it| plan.links_column(&it.name, it.kind));
+        let subject = linked().find(|it| Some(&it.name) == columns.subject.as_ref());
+        columns.subject = Some(subject.or(linked().next())?.name.clone());
+        let identifies = columns.id.is_some() || columns.name.is_some() && columns.born.is_some();
+        identifies.then_some(columns)
+    };
+    let wanted =
+        |_: &str, findings: &[ColumnFinding]| columns(findings).unwrap_or_default().names();
+    let mut patients = Patients::new();
+    for table in dataset::columns(inputs, &wanted, job)? {
+        if let Some(columns) = columns(&table.findings) {
+            add_table(&mut patients, &table, &columns, job)?;
+        }
+    }
+    for source in dataset::discover(inputs).map_err(DatasetError::from)?.files {
+        let end = match source.format {
+            Format::FhirNdjson => b'\n',
+            // JSON has no such byte, so the file is one record.
+            Format::FhirJson => 0,
+            _ => continue,
+        };
+        let failed = |error| DatasetError::File { file: source.name.clone(), error };
+        let mut file = BufReader::new(source.open().map_err(failed)?);
+        let (mut record, longest) = (Vec::new(), job.max_record as u64);
+        // A longer record is read in pieces, which are no JSON. The run then names it.
+        let mut next = |record: &mut Vec<u8>| {
+            record.clear();
+            std::io::Read::take(&mut file, longest).read_until(end, record).map_err(failed)
+        };
+        while next(&mut record)? > 0 {
+            for (id, inputs) in patients_of_resource(&record) {
+                patients.entry(cell::identity(&id).into_owned()).or_default().add(inputs);
+            }
+        }
+    }
+    Ok(patients)
+}
+
+/// Adds the patients of a table. Returns the number of records that name none.
+fn add_table(
+    patients: &mut Patients,
+    table: &TableColumns,
+    columns: &Columns,
+    job: &Job<'_>,
+) -> Result<usize, LinkageError> {
+    let find = |name: &Option<String>| name.as_deref().map(|it| column(table, it)).transpose();
+    let subjects = find(&columns.subject)?.ok_or(LinkageError::NoSubject)?;
+    let (ids, names, births) = (find(&columns.id)?, find(&columns.name)?, find(&columns.born)?);
+    let days = births.map(|births| days(births, job.hints.dates)).unwrap_or_default();
+    let mut unnamed = 0;
+    for row in 0..subjects.rows() {
+        let subject = cell::identity(value(Some(subjects), row));
+        if cell::is_missing(&subject) {
+            unnamed += 1;
+            continue;
+        }
+        let born = births.and_then(|births| days[births.codes[row] as usize]);
+        let inputs = identity::inputs(value(ids, row), value(names, row), born);
+        patients.entry(subject.into_owned()).or_default().add(inputs);
+    }
+    Ok(unnamed)
+}
+
 impl Patient {
+    /// The input whose output gives the pseudonym.
+    pub fn input(&self) -> Option<&str> {
+        self.by_id.as_deref().or(self.by_name.as_deref())
+    }
+
+    /// The kind of that input.
+    pub fn known_by(&self) -> KnownBy {
+        match (&self.by_id, &self.by_name) {
+            (Some(_), _) => KnownBy::Id,
+            (None, Some(_)) => KnownBy::Name,
+            (None, None) => KnownBy::Nothing,
+        }
+    }
+
     /// Takes in another record. The name beside an identity number has precedence.
-    fn add(&mut self, by_id: Option<String>, by_name: Option<String>) {
+    pub fn add(&mut self, (by_id, by_name): Inputs) {
         if self.is_contradictory || by_id.is_some() && self.by_id.is_some() && by_id != self.by_id {
             *self = Self { is_contradictory: true, ..Self::default() };
         } else if by_id.is_some() && self.by_id.is_none() {
@@ -109,6 +185,10 @@ impl Patient {
 }
 
 impl Columns {
+    fn names(self) -> Vec<String> {
+        [self.subject, self.id, self.name, self.born].into_iter().flatten().collect()
+    }
+
     fn among(&self, findings: &[ColumnFinding]) -> Columns {
         let chosen = |named: &Option<String>, kind| match named {
             Some(name) => {
@@ -151,16 +231,11 @@ pub(crate) fn value(column: Option<&Column>, row: usize) -> &str {
     column.map_or("", |column| &column.labels[column.codes[row] as usize])
 }
 
-/// The day of each label. A month or a year alone is none. `03/04/1980` is read in the declared
-/// order, or in the only one that fits the whole column.
+/// The day of each label. `03/04/1980` is read in the declared order, or in the only one that fits
+/// the whole column.
 fn days(column: &Column, declared: Order) -> Vec<Option<Date>> {
     let texts: Vec<_> = column.labels.iter().map(|label| cell::text(label)).collect();
     let orders = || texts.iter().filter_map(|text| Orders::of(text)).reduce(Orders::and);
     let order = Orders::declared(declared).or_else(orders).and_then(Orders::only);
-    let whole = |text: &str| {
-        Date::parse(text).filter(|it| it.precision == Precision::Day).map(|it| it.date)
-    };
-    // The inputs must not depend on the year of the run.
-    let local = |text: &str| whole(Local::read(text, order?, 2029)?.plain());
-    texts.iter().map(|text| whole(text).or_else(|| local(text))).collect()
+    texts.iter().map(|text| identity::birth_day(text, order)).collect()
 }

@@ -5,8 +5,12 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use medveil_clinical::dataset::{self, DatasetError, Released, Request};
+use medveil_clinical::key_file;
+use medveil_deid::detect::Language;
+use medveil_deid::linked_codes::LinkedPatients;
 use medveil_deid::plan::Plan;
-use medveil_deid::study::MasterKey;
+use medveil_deid::study::{MasterKey, Study};
 use medveil_deid::table::{Hints, Job};
 use sha2::{Digest as _, Sha512};
 
@@ -21,7 +25,7 @@ unmatched = "drop"
 
 [[rule]]
 match = { kind = "patient-id" }
-action = { pseudonymize = { codes = "random" } }
+action = { pseudonymize = { linkage = "consortium" } }
 "#;
 
 fn job() -> Job<'static> {
@@ -51,9 +55,12 @@ fn link(folder: &Path, hospital: u8, rows: &str) -> Coded {
     let key =
         file(folder, &format!("{hospital}.key"), &MasterKey::from_bytes([hospital; 32]).to_text());
     let (register, plan) = (register(folder, rows).unwrap(), Plan::from_toml(PLAN).unwrap());
-    let outputs: Vec<[u8; 64]> =
-        register.inputs().iter().map(|it| Sha512::digest(it).into()).collect();
-    Coding::new(&register, &plan, &key, "study").unwrap().enter(&outputs).unwrap()
+    Coding::new(&plan, &key, "study").unwrap().link(&register, &outputs(register.inputs())).unwrap()
+}
+
+fn outputs(inputs: Vec<Vec<u8>>) -> Outputs {
+    let outputs = inputs.iter().map(|it| Sha512::digest(it).into()).collect();
+    Outputs::new(inputs, outputs)
 }
 
 const FIRST: &str = "A1,11010519491231002X,张丽,1949-12-31
@@ -133,9 +140,11 @@ fn what_would_link_nobody_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     assert!(matches!(register(folder, "A1,,无名氏,\n"), Err(LinkageError::NoIdentity)));
-    let keyed = Plan::from_toml(&PLAN.replace("codes = \"random\"", "length = 20")).unwrap();
+    let keyed = Plan::from_toml(&PLAN.replace("linkage = \"consortium\"", "length = 20")).unwrap();
     let register = register(folder, FIRST).unwrap();
-    assert!(matches!(Coding::new(&register, &keyed, folder, "s"), Err(LinkageError::Rule(_))));
+    let key = file(folder, "key", &MasterKey::from_bytes([1; 32]).to_text());
+    let coding = Coding::new(&keyed, &key, "s").unwrap();
+    assert!(matches!(coding.action(&register), Err(LinkageError::Rule(_))));
 
     let read = |rows: &str| {
         let text = format!("study,hospital,pseudonym,id_token,name_token\ns,h1,P1,,\n{rows}\n");
@@ -146,4 +155,83 @@ fn what_would_link_nobody_is_refused() {
     for row in ["s,h2,P2,t12,", "s,h2,=1+1,,"] {
         assert!(matches!(read(row), Err(LinkageError::Link { record: 2, .. })), "{row}");
     }
+}
+
+/// A plan for tables and FHIR that removes values which it cannot read.
+fn lenient() -> Plan {
+    let rule = |path: &str| {
+        format!(
+            "[[rule]]\nmatch = {{ fhir = \"{path}\" }}\naction = {{ pseudonymize = {{ linkage = \"consortium\" }} }}\n"
+        )
+    };
+    let head = PLAN.replace("unmatched", "invalid = \"redact\"\nunmatched");
+    Plan::from_toml(&[head, rule("Patient.id"), rule("Observation.subject.reference")].concat())
+        .unwrap()
+}
+
+fn release(key: &Path, study: &str, input: PathBuf, out: &Path) -> Result<Released, DatasetError> {
+    let (plan, key) = (lenient(), key_file::read_to_draw(key).unwrap());
+    let request = Request {
+        inputs: &[input],
+        plan: &plan,
+        key: &key,
+        study: &Study::new(&key, study, plan.head.suite, None),
+        folder: None,
+        output_leaf_key: [0; 32],
+        earlier: &[],
+        time: "",
+        language: Language::En,
+        settled: &BTreeMap::new(),
+    };
+    dataset::deidentify(&request, out, true, &job())
+}
+
+fn observation(patient: &str) -> String {
+    format!(
+        r#"{{"resourceType":"Observation","status":"final","code":{{"text":"a"}},"subject":{{"reference":"Patient/{patient}"}}}}"#
+    ) + "\n"
+}
+
+#[test]
+fn a_patient_without_a_code_stops_the_run_even_if_the_plan_removes_bad_values() {
+    let folder = tempfile::tempdir().unwrap();
+    let (folder, out) = (folder.path(), folder.path().join("out"));
+    link(folder, 1, FIRST);
+    let run = |study, name, text: &str| {
+        release(&folder.join("1.key"), study, file(folder, name, text), &out)
+    };
+    for (study, name, text) in [
+        ("study", "visits.csv", "patient_id,n\nA1,1\nA7,2\n"),
+        ("another", "visits.csv", "patient_id,n\nA1,1\n"),
+        ("study", "visits.ndjson", observation("A7").as_str()),
+    ] {
+        let refused = run(study, name, text).err().unwrap().to_string();
+        assert!(refused.contains("no pseudonym of the consortium"), "{refused}");
+        assert!(!refused.contains("A7") && !out.exists());
+    }
+    let released = run("study", "visits.csv", "patient_id,n\nA1,1\nA1,2\nA2,3\nA5,4\nA6,5\n");
+    let expected = LinkedPatients { by_id: 2, by_name: 1, unidentified: 1 };
+    assert_eq!(released.unwrap().report.linkage, Some(expected));
+}
+
+#[test]
+fn resources_with_uuids_get_the_pseudonym_of_another_hospitals_table() {
+    let folder = tempfile::tempdir().unwrap();
+    let (folder, out) = (folder.path(), folder.path().join("out"));
+    let pseudonym = link(folder, 1, "A1,11010519491231002X,,\n").links.remove(0).pseudonym;
+    let id = "dc9335d0-bbdd-4120-8ae9-baa6604343b6";
+    let patient = format!(
+        r#"{{"resourceType":"Patient","id":"{id}","identifier":[{{"value":"110105491231002"}}]}}"#
+    );
+    let input = file(folder, "all.ndjson", &format!("{patient}\n{}", observation(id)));
+    let (key, plan) = (file(folder, "2.key", &MasterKey::from_bytes([2; 32]).to_text()), lenient());
+    let mut patients = gather(std::slice::from_ref(&input), &plan, &job()).unwrap();
+    let inputs = patients.values().map(|it| it.input().unwrap().into()).collect();
+    let coding = Coding::new(&plan, &key, "study").unwrap();
+    coding.enter(&patients, &outputs(inputs)).unwrap();
+    coding.retain_new(&mut patients).unwrap();
+    assert!(patients.is_empty());
+    release(&key, "study", input, &out).unwrap();
+    let text = std::fs::read_to_string(out.join("all.ndjson")).unwrap();
+    assert_eq!((text.matches(&pseudonym).count(), text.contains(id)), (2, false), "{text}");
 }

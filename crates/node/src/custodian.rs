@@ -168,6 +168,26 @@ impl Vault for NodeVault {
         Ok(())
     }
 
+    fn evaluate(
+        &self,
+        holders: &[OrganisationId],
+        study: Digest,
+        request: &[u8],
+    ) -> Vec<Result<Vec<u8>, VaultError>> {
+        let (runtime, asker) = (&self.ledger.runtime, self.ledger.organisation());
+        let ask = |holder: &OrganisationId| {
+            let (custody, holder, request) = (self.custody.clone(), *holder, request.to_vec());
+            runtime.spawn(async move { custody.evaluate_at(holder, asker, study, &request).await })
+        };
+        // All are asked before the first answer is awaited.
+        let asked: Vec<_> = holders.iter().map(ask).collect();
+        let answers = asked.into_iter().map(|task| match runtime.block_on(task) {
+            Ok(answer) => answer.map_err(|error| VaultError(error.to_string())),
+            Err(error) => Err(VaultError(error.to_string())),
+        });
+        answers.collect()
+    }
+
     fn message(
         &self,
         _: OrganisationId,

@@ -9,6 +9,7 @@ use medveil_clinical::key_file;
 use medveil_deid::assess::Joined;
 use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
 use medveil_deid::kind::Kind;
+use medveil_deid::linked_codes::LinkedPatients;
 use medveil_deid::plan::{Match, Plan, builtin};
 use medveil_deid::receipt::{FileReceipt, Receipt};
 use medveil_deid::report::{IDENTIFIERS_REMOVED, Report, Warning};
@@ -41,6 +42,12 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         plan.head.subject.clone_from(&args.subject);
     }
     let plan = plan;
+    #[cfg(feature = "node")]
+    if plan.links() {
+        // Before anything is taken from a quota.
+        check(args)?;
+        super::consortium::linkage::prepare_run(args, &plan, console)?;
+    }
     let key = match &args.key {
         Some(path) if plan.draws_codes() => {
             key_file::read_to_draw(path).map_err(Failure::unusable)?
@@ -111,6 +118,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "risk": figures.risk,
             "linked": receipt.linked,
             "earlier": receipt.earlier,
+            "linkage": released.report.linkage,
             "utility": figures.utility,
             "steward_report": steward,
             "skipped": released.skipped,
@@ -276,6 +284,16 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
                 found.suppressed,
             ));
         }
+    }
+    if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
+        console.note(match console.lang() {
+            Lang::En => format!(
+                "pseudonyms of the consortium: {by_id} patients by identity number, {by_name} by name and birth date; {unidentified} have neither and match nobody elsewhere"
+            ),
+            Lang::Zh => format!(
+                "联盟假名：{by_id} 名患者按身份证号，{by_name} 名按姓名与出生日期；{unidentified} 名两者皆无，与他院均不匹配"
+            ),
+        });
     }
     let joined = |what: &str, joined: &Joined| {
         console.note(format_args!(

@@ -14,7 +14,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "提出本机构的研究，或其新条款"),
             (
                 "after",
-                "示例：\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\n关联每名患者需两次求值。每次求值都可用来查找一个人，因此只申请所需的数量。",
+                "示例：\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\n每名患者的假名需一次求值，`linkage make` 需两次。每次求值都可用来查找一个人，因此只申请所需的数量。",
             ),
             ("label", "研究的标签：a-z、0-9 和连字符；标签是公开的"),
             ("quota", "一家医院及其合计最多可申请的求值次数；每家医院给出一次"),
@@ -72,6 +72,10 @@ pub(super) const TEXTS: &[Texts] = &[
             STUDY,
         ],
     ),
+    (
+        "deid",
+        &[("genesis", "用于要求联盟假名的方案：按此创世文件核验研究的密钥，不论节点如何声称")],
+    ),
     ("linkage", &[("about", "使同一患者在一项研究的各家医院得到同一假名")]),
     (
         "linkage make",
@@ -79,7 +83,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "向成员取得本院患者在该研究中的假名；成员看不到任何患者"),
             (
                 "after",
-                "示例：\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\n方案须以 `pseudonymize = { codes = \"random\" }` 处理患者编号。对同一个表再次执行不扣除配额。",
+                "示例：\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\n方案须以 `pseudonymize = { linkage = \"consortium\" }` 处理患者编号。对同一个表再次执行不扣除配额。",
             ),
             STUDY,
             ("input", "列有该研究患者的表"),

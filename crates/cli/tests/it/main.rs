@@ -16,6 +16,8 @@ mod joint_jobs;
 mod keys;
 mod ledger;
 mod life;
+#[cfg(feature = "node")]
+mod linked_releases;
 mod nodes;
 mod notes;
 #[cfg(feature = "node")]

@@ -27,7 +27,7 @@ unmatched = "drop"
 
 [[rule]]
 match = { kind = "patient-id" }
-action = { pseudonymize = { codes = "random" } }
+action = { pseudonymize = { linkage = "consortium" } }
 "#;
 
 /// Runs a command as a member's administrator, at the first member's node.

@@ -269,7 +269,8 @@ pub(super) fn deidentify_into(
         images.as_ref().map(|of| of.met.as_slice()),
     );
     let report = Report::new(request.plan, request.study.id(), reports).at(request.time);
-    let report = report.with_idle_rules(request.plan, &unused);
+    let linkage = request.plan.links().then(|| request.study.linked_patients());
+    let report = Report { linkage, ..report.with_idle_rules(request.plan, &unused) };
     let tables: Vec<Table<'_>> =
         followed.iter().map(|(name, columns, persons)| Table { name, columns, persons }).collect();
     let contributions = request.plan.privacy.as_ref().and_then(|privacy| privacy.contributions);

@@ -133,6 +133,7 @@ fn in_chinese(refusal: Refusal) -> (&'static str, &'static str) {
         Refusal::ForeignLetters => "含 A 至 Z 以外的字母，无法做保留格式加密",
         Refusal::DomainTooSmall => "过短，无法做保留格式加密",
         Refusal::TooLong { .. } => "过长，超出该处可容纳的长度",
+        Refusal::Unlinked => "该患者在此研究中尚无联盟假名",
         Refusal::Unknown(what) => match what {
             "ICD-10 code" => "不是已知的 ICD-10 编码",
             "ZIP code" => "不是已知的美国邮政编码",

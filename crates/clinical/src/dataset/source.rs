@@ -64,7 +64,7 @@ impl Source {
     }
 
     /// Opens the content at its start.
-    pub(super) fn open(&self) -> std::io::Result<File> {
+    pub fn open(&self) -> std::io::Result<File> {
         match &self.text {
             Some(text) => text.open(),
             None => File::open(&self.path),

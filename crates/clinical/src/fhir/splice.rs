@@ -331,11 +331,11 @@ impl Splicer<'_> {
 
     pub(super) fn refuse(&mut self, at: &Place<'_>, refusal: Refusal) -> Result<Effect, Refused> {
         match self.invalid {
-            Invalid::Redact => {
+            Invalid::Redact if refusal != Refusal::Unlinked => {
                 self.work.invalid += 1;
                 Ok(Effect::Removed)
             }
-            Invalid::Fail => Err(Refused { offset: at.entry.value as usize, refusal }),
+            _ => Err(Refused { offset: at.entry.value as usize, refusal }),
         }
     }
 

@@ -134,7 +134,7 @@ fn release(
 ) -> Result<Value, Failed> {
     // Nobody is protected by this key, since nobody is in the data.
     let codes = CodeTable::new("", [0; 32], Box::new(|_| Ok(()))).map_err(Failed::new)?;
-    let key = MasterKey::from_bytes([0; 32]).with_codes(codes);
+    let key = MasterKey::from_bytes([0; 32]).with_codes(codes.for_a_trial());
     let now = chrono::Utc::now().timestamp().unsigned_abs();
     let request = Request {
         inputs: &[input.to_owned()],

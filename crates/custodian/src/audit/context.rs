@@ -33,14 +33,14 @@ pub(super) struct Context<'a> {
 impl<'a> Context<'a> {
     /// Returns a row if its raw record is at the stated place in the registered source.
     pub(super) fn proven(&self, opened: &'a OpenedRow) -> Option<Row<'a>> {
-        let (file, record) =
-            place(opened.row, self.openings.source.iter().map(|file| file.records))?;
-        let source = &self.openings.source[file];
-        holds(self.source_suite, source, record, &opened.raw).then_some(Row {
-            opened,
-            file,
-            record,
-        })
+        let (file, record) = self.place_of(opened.row, &opened.raw)?;
+        Some(Row { opened, file, record })
+    }
+
+    /// The file and the number of a raw record, if it is this row of the registered source.
+    pub(super) fn place_of(&self, row: u64, raw: &OpenedRecord) -> Option<(usize, u64)> {
+        let (file, record) = place(row, self.openings.source.iter().map(|file| file.records))?;
+        holds(self.source_suite, &self.openings.source[file], record, raw).then_some((file, record))
     }
 
     /// Whether a record is at this place in a file of the release.
@@ -54,9 +54,17 @@ impl<'a> Context<'a> {
 
     /// The patient that a row names.
     pub(super) fn patient(&self, row: &Row<'_>) -> Option<String> {
-        let header =
-            self.openings.source[row.file].header.as_ref().map(|header| header.record.as_slice());
-        patient_of(self.layouts[row.file], header, &row.opened.raw.record, &self.openings.patient)
+        self.patient_in(row.file, &row.opened.raw.record)
+    }
+
+    /// The patient that a record of a file of the source names.
+    pub(super) fn patient_in(&self, file: usize, record: &[u8]) -> Option<String> {
+        patient_of(self.layouts[file], self.header(file), record, &self.openings.patient)
+    }
+
+    /// The header of a file of the source.
+    pub(super) fn header(&self, file: usize) -> Option<&[u8]> {
+        self.openings.source[file].header.as_ref().map(|header| header.record.as_slice())
     }
 
     pub(super) fn columns(&self, file: usize, rerun: Option<&Rerun>) -> Columns<'_> {

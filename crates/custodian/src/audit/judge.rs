@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use medveil_deid::linked_codes::LinkedCode;
 use medveil_deid::plan::{Knows, Plan};
 use medveil_deid::receipt::repeats;
 use medveil_deid::table::Order;
@@ -16,14 +17,17 @@ use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree};
 use super::context::{Context, Row, header_holds, sides};
+use super::links::proven_codes;
 use super::rerun::{Opened, Rerun, rerun};
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
+use crate::case::plan_for;
 use crate::eligibility::{Eligibility, includes_everyone, prefetch};
 use crate::keys::{ReleaseKeys, suite};
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{LedgerError, Reader, at, latest, version};
+use crate::linkage::{Codes, study_of};
 use crate::openings::{Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
-use crate::plans::{by_record, looks_at_table, suppression_limit};
+use crate::plans::{agreed, by_record, looks_at_table, suppression_limit};
 use crate::run::Purpose;
 use crate::source::{place, root};
 
@@ -189,8 +193,10 @@ impl Audit<'_> {
         self.check_order(&context, &rows);
         self.check_ties(&context, &rows);
         self.check_suppression(&context);
+        self.check_strength(&context)?;
+        let codes = context.plan.links().then(|| self.codes(&context, &rows)).transpose()?;
         let (may, must) = self.admitted(&context, &rows)?;
-        let made = self.rerun_plan(&context, &rows, &may, scratch)?;
+        let made = self.rerun_plan(&context, &rows, &may, codes.as_ref(), scratch)?;
         self.check_fates(&context, &rows, (&may, &must), &made);
         Ok(())
     }
@@ -205,7 +211,8 @@ impl Audit<'_> {
         }
         let plan = Plan::from_json(&openings.plan).ok();
         let plan = plan.filter(|plan| {
-            plan.digest() == figures.plan.0 && plan.digest() == self.case.contract.terms.plan.0
+            let digest = agreed(plan).digest();
+            digest == figures.plan.0 && digest == self.case.contract.terms.plan.0
         });
         if plan.is_none() {
             wrong.push((Verdict::OtherPlan, Fault::Plan));
@@ -399,6 +406,42 @@ impl Audit<'_> {
         }
     }
 
+    /// Checks that the plan was strengthened for the case that the ledger shows.
+    fn check_strength(&mut self, context: &Context<'_>) -> Result<(), LedgerError> {
+        let Case { request, posted, .. } = self.case;
+        let RequestStatus::Granted(obligations) = &request.status else { return Ok(()) };
+        let figures = &posted.value.figures;
+        let source = (posted.value.dataset, figures.dataset_version);
+        let due = plan_for(self.ledger, agreed(&context.plan), (request, obligations), source)?;
+        if due.digest() != context.plan.digest()
+            || due.case().is_some_and(|case| figures.risk_ppm > case.risk_ppm())
+        {
+            self.find(Verdict::OtherPlan, Fault::Strength, None, None, None);
+        }
+        Ok(())
+    }
+
+    /// The linked codes that are proven. The patient of each released row must have one.
+    fn codes(
+        &mut self,
+        context: &Context<'_>,
+        rows: &BTreeMap<(usize, u64), Row<'_>>,
+    ) -> Result<Codes, LedgerError> {
+        let secrets = context.keys.study(self.case.challenge.release, context.plan.head.suite);
+        let proven = match study_of(&self.case.contract.terms) {
+            Ok(study) => proven_codes(self.ledger, context, rows.values(), (study, &secrets))?,
+            Err(_) => BTreeMap::new(),
+        };
+        for row in rows.values().filter(|row| matches!(row.opened.fate, Fate::Released { .. })) {
+            if context.patient(row).is_some_and(|number| !proven.contains_key(&number)) {
+                let name = context.schema[row.file].path.as_str();
+                self.find(Verdict::OtherPlan, Fault::Link, Some(name), Some(row.opened.row), None);
+            }
+        }
+        let known = proven.iter().map(|(it, code)| (LinkedCode::digest(&secrets, it), *code));
+        Ok(Codes { known: known.collect(), may_lack: true })
+    }
+
     /// The rows whose patients may be in the release by the ledger's rule, and those whose patients
     /// must be. A later version may leave out patients who were in none before, since REL-5 only
     /// allows many of them together.
@@ -475,6 +518,7 @@ impl Audit<'_> {
         context: &Context<'_>,
         rows: &BTreeMap<(usize, u64), Row<'_>>,
         admitted: &BTreeSet<(usize, u64)>,
+        codes: Option<&Codes>,
         scratch: &Path,
     ) -> Result<BTreeMap<usize, Rerun>, AuditError> {
         let plan = by_record(&context.plan);
@@ -483,6 +527,7 @@ impl Audit<'_> {
             version: self.case.challenge.version,
             plan: &plan,
             keys: &context.keys,
+            codes,
             time_ms: self.ledger.time_ms(self.case.posted.value.figures.cohort_at)?,
         };
         let mut made = BTreeMap::new();

@@ -23,13 +23,16 @@
 //!   all. A person left out of one table is left out of the others. Numbers beyond a plan's
 //!   `contributions` are left out. Such treatment of a row is accepted, within the limit of
 //!   suppressed records.
+//! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no record
+//!   says who a patient is can only be refuted by a drawn row.
 //!
-//! `context.rs` checks the proofs, `rerun.rs` applies the plan,
+//! `context.rs` checks the proofs, `links.rs` those of linkage, `rerun.rs` applies the plan,
 //! `compare.rs` compares the values, and `judge.rs` reaches the verdict.
 
 mod compare;
 mod context;
 mod judge;
+mod links;
 mod rerun;
 mod soundness;
 
@@ -128,6 +131,10 @@ pub enum Fault {
     Label,
     /// A record differs only in its form, such as quotes and line ends.
     Form,
+    /// The plan was not strengthened as the case demands, or the posted risk is too high for it.
+    Strength,
+    /// A linked pseudonym is not proven to be the one that the members computed for the patient.
+    Link,
 }
 
 /// A fault that was found. It contains no value of a patient.

@@ -18,12 +18,14 @@ mod figures;
 mod formats;
 mod images;
 mod joint;
+mod linkage;
 mod messages;
 mod pacs;
 mod payrolls;
 mod refusals;
 mod releases;
 mod sources;
+mod strength;
 mod temporary_refusals;
 mod world;
 

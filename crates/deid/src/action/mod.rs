@@ -455,6 +455,11 @@ pub enum Refusal {
         /// The highest possible length in bytes.
         limit: usize,
     },
+    /// The plan asks for the consortium's pseudonym, and the members have not computed this one.
+    #[error(
+        "this patient has no pseudonym of the consortium in this study; check `--study`, and add a table with the patient's identity number to the inputs, or run `medveil linkage make` on it"
+    )]
+    Unlinked,
 }
 
 /// Reads the name of a code system. Each name is kept once, for the life of the process.
@@ -474,7 +479,7 @@ impl Refusal {
     /// Whether the run stops, even if the plan removes unreadable values. Someone who knows the
     /// file can resolve such a value.
     pub fn stops(self) -> bool {
-        matches!(self, Refusal::DateOrder | Refusal::Rounded)
+        matches!(self, Refusal::DateOrder | Refusal::Rounded | Refusal::Unlinked)
     }
 }
 

@@ -8,6 +8,9 @@
 //! With `codes = "random"`, a pseudonym is drawn instead of computed. The [table](crate::codes) of
 //! these codes is kept with the key.
 //!
+//! With `linkage = "consortium"`, it is written from the patient's [code](crate::linked_codes) in a
+//! study of the consortium, which is the same in all hospitals.
+//!
 //! A reversible pseudonym is AES-SIV (RFC 5297) under the study's key, a deterministic
 //! authenticated encryption. `medveil reidentify` decrypts it for the holder of the key. Values are
 //! padded, so that the length of a token does not reveal a rare one.
@@ -30,8 +33,9 @@ use super::{
     Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
     Site, Tagged, Takes, Transform,
 };
-use crate::codes::CodeTable;
+use crate::codes::{CodeTable, stretch};
 use crate::kind::{Kind, Text};
+use crate::linked_codes::{UsedCodes, digests};
 use crate::study::{Prf, RecentPrf, Study};
 
 /// Replaces an identifier by a pseudonym.
@@ -45,6 +49,15 @@ pub struct Pseudonymize {
     prefix: String,
     namespace: Option<String>,
     codes: Codes,
+    linkage: Linkage,
+}
+
+/// The hospitals in which a patient has the same pseudonym.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Linkage {
+    Local,
+    Consortium,
 }
 
 /// The origin of a pseudonym.
@@ -83,6 +96,7 @@ impl Default for Pseudonymize {
             prefix: String::new(),
             namespace: None,
             codes: Codes::Keyed,
+            linkage: Linkage::Local,
         }
     }
 }
@@ -154,6 +168,15 @@ pub(super) const METHOD: Method = Method {
                 zh: "keyed：由密钥对值计算；random：随机抽取并存入密钥文件旁的对照表，适用于严格解读 45 CFR 164.514(c)(1) 者",
             },
         },
+        Parameter {
+            name: "linkage",
+            shape: Shape::Choice(&["local", "consortium"]),
+            default: Some("\"local\""),
+            doc: Text {
+                en: "consortium: for the patient's number; the members compute a pseudonym that is the same in all hospitals of a study, and a patient without one stops the run",
+                zh: "consortium：用于患者编号；由联盟成员算出在同一研究各医院都相同的假名，遇到尚无此假名的患者则终止运行",
+            },
+        },
     ],
     guarantee: Text {
         en: "without the key a pseudonym reveals only which records share a value; with it, who a guessed value is (and reversible ones, the value itself)",
@@ -181,6 +204,15 @@ pub(super) const METHOD: Method = Method {
         if action.codes == Codes::Random && computed {
             return Err(ParameterError(
                 "`codes = \"random\"` excludes `reversible` and `alphabet = \"preserve\"`, which are computed from the value".into(),
+            ));
+        }
+        let is_local = computed
+            || action.codes == Codes::Random
+            || action.scope == Scope::File
+            || action.namespace.is_some();
+        if action.linkage == Linkage::Consortium && is_local {
+            return Err(ParameterError(
+                "`linkage = \"consortium\"` excludes `reversible`, `codes`, `namespace`, `scope` and `alphabet = \"preserve\"`, whose results differ between hospitals".into(),
             ));
         }
         Ok(Box::new(action))
@@ -224,19 +256,27 @@ impl Action for Pseudonymize {
                 ..Reversible::new(site.study, &self.prefix)
             }));
         }
-        let drawn = match (self.codes, site.study.codes()) {
-            (Codes::Keyed, _) => None,
-            (Codes::Random, Some(table)) => Some(Arc::clone(table)),
-            (Codes::Random, None) => {
-                return Err(ParameterError(
-                    "random codes are kept in a table beside a key file: give --key FILE".into(),
-                ));
+        let table = |what: &str| {
+            let missing = format!("{what} are kept in a table beside a key file: give --key FILE");
+            site.study.codes().cloned().ok_or(ParameterError(missing))
+        };
+        let local = || site.study.prf(&["pseudonym", namespace, scope]);
+        let (origin, prf) = match (self.linkage, self.codes) {
+            (Linkage::Local, Codes::Keyed) => (Origin::Keyed, local()),
+            (Linkage::Local, Codes::Random) => (Origin::Drawn(table("random codes")?), local()),
+            (Linkage::Consortium, _) => {
+                let used = Arc::clone(site.study.used_codes());
+                (Origin::Linked(table("linked pseudonyms")?, used), digests(site.study))
             }
         };
         Ok(Box::new(Pseudonymizer {
-            drawn,
-            prf: RecentPrf::new(site.study.prf(&["pseudonym", namespace, scope])),
-            alphabet: self.alphabet,
+            origin,
+            prf: RecentPrf::new(prf),
+            alphabet: match (self.linkage, self.alphabet) {
+                // One hospital's numbers may be UUIDs, and another's not.
+                (Linkage::Consortium, Alphabet::Auto) => Alphabet::Base32,
+                (_, alphabet) => alphabet,
+            },
             length: self.length,
             prefix: self.prefix.clone(),
             merged: (self.bits() < Merged::BITS).then(Merged::default),
@@ -255,10 +295,16 @@ fn namespace(kind: Option<Kind>) -> &'static str {
     kind.unwrap_or(Kind::UniqueId).namespace()
 }
 
+/// The source of the bytes from which a pseudonym is written.
+enum Origin {
+    Keyed,
+    Drawn(Arc<CodeTable>),
+    Linked(Arc<CodeTable>, Arc<UsedCodes>),
+}
+
 /// Maps values of one identity space to pseudonyms.
 struct Pseudonymizer {
-    /// The table of codes, if they are drawn and not computed.
-    drawn: Option<Arc<CodeTable>>,
+    origin: Origin,
     prf: RecentPrf,
     alphabet: Alphabet,
     length: usize,
@@ -300,7 +346,16 @@ impl Tagged for Pseudonymizer {
         identity: &[u8; 32],
         out: &mut String,
     ) -> Result<Effect, Refusal> {
-        let drawn = self.drawn.as_ref().map(|table| table.code(identity));
+        let drawn = match &self.origin {
+            Origin::Keyed => None,
+            Origin::Drawn(table) => Some(table.code(identity)),
+            Origin::Linked(table, used) => {
+                let digest = std::array::from_fn(|at| identity[at]);
+                let code = table.linked(&digest).ok_or(Refusal::Unlinked)?;
+                used.add(code);
+                Some(stretch(&code.0))
+            }
+        };
         let tag = drawn.as_ref().unwrap_or(identity);
         let start = out.len();
         out.push_str(&self.prefix);
@@ -746,5 +801,6 @@ mod tests {
         assert!(parse(json!({ "length": 4 })).contains("length"));
         assert!(parse(json!({ "reversible": true, "alphabet": "hex" })).contains("alphabet"));
         assert!(parse(json!({ "reversible": true, "codes": "random" })).contains("reversible"));
+        assert!(parse(json!({ "linkage": "consortium", "scope": "file" })).contains("linkage"));
     }
 }

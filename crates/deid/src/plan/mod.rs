@@ -9,7 +9,7 @@
 //!
 //! `parse` reads plans, and [`schema`] publishes their format. [`builtin`] has the built-in plans.
 //! `images` has the options for DICOM. [`microsoft`] imports configurations, with `yaml` for those
-//! in YAML.
+//! in YAML. `case` strengthens a plan for one release under a contract.
 //!
 //! ```
 //! use medveil_deid::plan::Plan;
@@ -44,12 +44,14 @@ use crate::study::Suite;
 use crate::table::{TableError, text_of};
 
 pub mod builtin;
+mod case;
 mod images;
 pub mod microsoft;
 mod parse;
 pub mod schema;
 mod yaml;
 
+pub use case::{Case, Circumstance, Strength};
 pub use images::{BurnedIn, Clean, Images, Retain};
 pub(crate) use medveil_anonymity::suggest;
 pub use parse::PlanError;
@@ -163,6 +165,12 @@ pub struct Rule {
     pub source: Option<String>,
 }
 
+impl Rule {
+    fn links(&self) -> bool {
+        self.action.parameters()["linkage"] == "consortium"
+    }
+}
+
 /// The columns, elements or tags to which a rule applies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -263,6 +271,12 @@ pub struct Privacy {
     /// The reaction if several tables of a run together make a patient stand out.
     #[serde(skip_serializing_if = "is_default_linked")]
     pub linked: Linked,
+    /// Whether a release under a contract must meet more than these requirements.
+    #[serde(skip_serializing_if = "Strength::is_fixed")]
+    pub strength: Strength,
+    /// The case for which the requirements were raised.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub case: Option<Case>,
 }
 
 /// The knowledge that a recipient may have about a person before he sees the release.
@@ -456,9 +470,19 @@ impl Plan {
             .or_else(|| hierarchy.map(|column| format!("hierarchy of `{column}`")).next())
     }
 
-    /// Whether a rule draws random codes, which needs a table of codes.
+    /// Whether a rule needs a table of codes: it draws random ones, or it [links](Plan::links).
     pub fn draws_codes(&self) -> bool {
-        self.rules.iter().any(|rule| rule.action.parameters()["codes"] == "random")
+        self.links() || self.rules.iter().any(|rule| rule.action.parameters()["codes"] == "random")
+    }
+
+    /// Whether a rule writes the pseudonyms of a study of the consortium.
+    pub fn links(&self) -> bool {
+        self.rules.iter().any(Rule::links)
+    }
+
+    /// Whether a column gets such pseudonyms.
+    pub fn links_column(&self, name: &str, kind: Option<Kind>) -> bool {
+        self.rule_for_column(name, kind).is_some_and(|rule| self.rules[rule].links())
     }
 
     /// Whether a rule computes ages on the day of the run.

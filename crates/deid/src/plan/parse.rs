@@ -231,6 +231,7 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
     };
     share("suppression", privacy.suppression)?;
     share("max-risk", privacy.max_risk)?;
+    privacy.check_strength()?;
     if privacy.contributions.is_some_and(|most| !(1..=MOST_CONTRIBUTIONS).contains(&most)) {
         return Err(format!("`contributions` must be from 1 to {MOST_CONTRIBUTIONS}"));
     }

@@ -454,6 +454,23 @@ fn privacy() -> Value {
                 "description": "What happens where a patient stands out by several tables of a run together. · 同次运行的多个表联合后患者可被区分出来时的处理：拒绝或仅报告。",
                 "default": "refuse",
             },
+            "strength": {
+                "enum": ["fixed", "case"],
+                "description": "With case, these requirements are the least: each release under a contract gets the classes that its risk threshold and the circumstances of the request demand. · 设为 case 时，以上要求为下限：合同项下的每次发布按风险阈值与申请情形加大等价类。",
+                "default": "fixed",
+            },
+            "case": {
+                "type": "object",
+                "description": "Written by a custodian into the plan of a receipt: the case for which k was raised. · 由托管程序写入回执中的方案：据以提高 k 的情形。",
+                "additionalProperties": false,
+                "required": ["max-risk-ppm", "circumstances", "k-before", "k"],
+                "properties": {
+                    "max-risk-ppm": { "type": "integer" },
+                    "circumstances": { "type": "array", "items": { "enum": super::Circumstance::ALL } },
+                    "k-before": { "type": "integer" },
+                    "k": { "type": "integer" },
+                },
+            },
             "hierarchies": {
                 "type": "object",
                 "description": "How the values of a column are generalised, by column. · 各列取值的泛化层次，以列名为键。",

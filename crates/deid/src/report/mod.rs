@@ -18,8 +18,9 @@ use serde_json::Value;
 use crate::assess::{Assessment, Breach, Earlier, Evaluation, Joined, evaluate};
 use crate::detect::Language;
 use crate::kind::Kind;
+use crate::linked_codes::LinkedPatients;
 use crate::merkle::{Hash, hex_hash};
-use crate::plan::{Linked, Plan, ReleaseModel, Unmatched};
+use crate::plan::{Case, Linked, Plan, ReleaseModel, Unmatched};
 use crate::receipt::{ENGINE, Receipt, RuleReceipt};
 use crate::search::{Comparison, SearchResult, Searched};
 use crate::table::{BoundColumn, Counts, Side, TableOutcome};
@@ -78,6 +79,12 @@ pub struct Report {
     /// The rules that matched nothing in the whole run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub idle_rules: Vec<IdleRule>,
+    /// The case for which the plan was strengthened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub case: Option<Case>,
+    /// The patients with pseudonyms of the consortium, if the plan asks for those.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub linkage: Option<LinkedPatients>,
 }
 
 /// A rule that matched nothing.
@@ -240,7 +247,7 @@ pub struct RuleCounts {
 impl Report {
     /// A report on a run of `plan`.
     pub fn new(plan: &Plan, study: &str, files: Vec<FileReport>) -> Report {
-        let plan = PlanSummary::new(plan);
+        let (case, plan) = (plan.case().cloned(), PlanSummary::new(plan));
         let worst = |part: fn(&Loss) -> f64| {
             files.iter().filter_map(|file| file.loss.as_ref()).map(part).fold(0.0, f64::max)
         };
@@ -263,6 +270,8 @@ impl Report {
             earlier: None,
             reasons: Vec::new(),
             idle_rules: Vec::new(),
+            case,
+            linkage: None,
         }
     }
 

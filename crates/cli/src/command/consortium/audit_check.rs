@@ -377,5 +377,7 @@ fn chinese(fault: Fault) -> &'static str {
         Fault::Loss => "噪声的隐私损失高于登记值",
         Fault::Label => "相同值的标签不同",
         Fault::Form => "记录形式不符",
+        Fault::Strength => "保护强度不符合本次情形",
+        Fault::Link => "联盟假名未获成员的证明",
     }
 }

@@ -1,24 +1,28 @@
 //! `medveil linkage`: one pseudonym for a patient in all hospitals of a study.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use medveil_deid::plan::Plan;
 use medveil_ledger::Digest;
 use medveil_ledger::action::StudyEvaluate;
 use medveil_ledger::state::Record as _;
 use medveil_ledger::state::study::{Evaluation, StudyRefusal, batch_digest, evaluation_id};
 use medveil_linkage::{
-    Coding, Columns, LinkageError, Matches, Patient, Register, read_links, write_links,
+    Coding, Columns, LinkageError, Matches, Outputs, Patient, Register, gather, read_links,
+    write_links,
 };
 use medveil_quorum::MAX_BATCH;
-use medveil_quorum::oprf::{Blinded, Output};
+use medveil_quorum::oprf::Blinded;
 use serde_json::json;
 
 use super::arguments::TransactionArgs;
 use super::output::{self, get};
 use super::references::IdOrLabel;
 use super::study_client::{StudyClient, refused};
-use crate::args::RunArgs;
+use crate::args::{DeidArgs, RunArgs};
+use crate::client::NodeArgs;
 use crate::command::deid::load_plan;
 use crate::command::{job, write_new};
 use crate::console::{Console, Lang, interruptible};
@@ -38,7 +42,7 @@ pub struct LinkageArgs {
 pub enum LinkageCommand {
     /// Get the study's pseudonyms of your patients from the members, who see none of them
     #[command(
-        after_help = "Example:\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\nThe plan treats the patient's number with `pseudonymize = { codes = \"random\" }`. The same table again takes nothing from the quota."
+        after_help = "Example:\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\nThe plan treats the patient's number with `pseudonymize = { linkage = \"consortium\" }`. The same table again takes nothing from the quota."
     )]
     Make(Box<MakeArgs>),
     /// Join the links of a study's hospitals to persons, and tell the match rates
@@ -108,6 +112,55 @@ pub struct MatchArgs {
     pub run: RunArgs,
 }
 
+/// The arguments of `medveil deid` for a plan that links.
+#[derive(Args, Debug)]
+pub struct LinkArgs {
+    /// The node that is asked, and the account that signs.
+    #[command(flatten)]
+    pub node: NodeArgs,
+    /// For a plan that links: check the study's key against this genesis, whatever the node says
+    #[arg(long, value_name = "FILE")]
+    pub genesis: Option<PathBuf>,
+}
+
+/// Before a run of `medveil deid`, gets the codes of the patients who are new to the study. If
+/// there are none, no node is asked.
+pub fn prepare_run(args: &DeidArgs, plan: &Plan, console: &Console) -> Result<(), Failure> {
+    let failed = |error| failed(error, console);
+    let study =
+        args.study.as_deref().and_then(|name| Some((name, name.parse::<IdOrLabel>().ok()?)));
+    let (Some(key), Some((name, study))) = (&args.key, study) else {
+        return Err(Failure::unusable(console.text(
+            "the plan asks for the consortium's pseudonyms: give --key FILE and --study SPONSOR/LABEL",
+            "方案要求使用联盟假名：请给出 --key FILE 和 --study 发起机构/标签",
+        )));
+    };
+    let coding = Coding::new(plan, key, name).map_err(failed)?;
+    let cancelled = Default::default();
+    let patients = gather(&args.inputs, plan, &job(&args.run, &cancelled, &|_| ()));
+    let mut patients = patients.map_err(failed)?;
+    // Then the columns were not recognised. The run names the first patient who has no code.
+    if patients.values().all(|patient| patient.input().is_none()) {
+        return Ok(());
+    }
+    coding.retain_new(&mut patients).map_err(failed)?;
+    if patients.is_empty() {
+        return Ok(());
+    }
+    let (LinkArgs { node, genesis }, new) = (&args.linkage, patients.len());
+    console.note(match console.lang() {
+        Lang::En => format!("{new} patients are new to {name}; the members are asked for them"),
+        Lang::Zh => format!("{new} 名患者尚未加入 {name}，现向成员请求其假名"),
+    });
+    let sign = SignArgs { node: node.clone(), genesis: genesis.clone(), no_wait: false };
+    let signer = Signer::new(&sign, console)?;
+    let mut client = StudyClient::new(&signer, Digest(study.study(signer.chain()).0), console);
+    let inputs: BTreeSet<&str> = patients.values().filter_map(Patient::input).collect();
+    let inputs = inputs.into_iter().map(Vec::from).collect();
+    let (outputs, _) = evaluate(&mut client, inputs, &coding.seed(), console)?;
+    coding.enter(&patients, &outputs).map(drop).map_err(failed)
+}
+
 /// Runs the command.
 pub fn run(args: &LinkageArgs, console: &Console) -> Result<(), Failure> {
     match &args.command {
@@ -162,13 +215,11 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
         let mut client =
             StudyClient::new(&signer, Digest(args.study.study(signer.chain()).0), console);
         let (record, ..) = client.keyed()?;
-        if record.variants().is_some() {
-            return Err(refused(&StudyRefusal::Kind {}, console));
-        }
         let study = format!("{}/{}", record.sponsor, record.label);
-        let coding = Coding::new(&register, &plan, &args.key, &study).map_err(failed)?;
-        let (outputs, charged) = evaluate(&mut client, &inputs, &coding.seed(), console)?;
-        let coded = coding.enter(&outputs).map_err(failed)?;
+        let coding = Coding::new(&plan, &args.key, &study).map_err(failed)?;
+        coding.action(&register).map_err(failed)?;
+        let (outputs, charged) = evaluate(&mut client, inputs, &coding.seed(), console)?;
+        let coded = coding.link(&register, &outputs).map_err(failed)?;
         let hospital = signer.state(console)?.organisation;
         let links = write_links(&study, hospital.as_str(), &coded.links);
         write_new(&args.out, links.as_bytes(), args.overwrite, false)?;
@@ -192,12 +243,16 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
 /// The members' outputs, and the number of evaluations that were taken from the quota for them.
 fn evaluate(
     client: &mut StudyClient<'_>,
-    inputs: &[Vec<u8>],
+    inputs: Vec<Vec<u8>>,
     seed: &[u8; 32],
     console: &Console,
-) -> Result<(Vec<Output>, u64), Failure> {
+) -> Result<(Outputs, u64), Failure> {
     let (signer, study) = (client.signer, client.id);
-    let left = client.keyed()?.0.left(signer.state(console)?.organisation);
+    let (record, ..) = client.keyed()?;
+    if record.variants().is_some() {
+        return Err(refused(&StudyRefusal::Kind {}, console));
+    }
+    let left = record.left(signer.state(console)?.organisation);
     // All batches are made first: a quota that covers only some of them is not touched.
     let (mut batches, mut count) = (Vec::new(), 0);
     for inputs in inputs.chunks(MAX_BATCH) {
@@ -222,7 +277,7 @@ fn evaluate(
         let tally = client.ask((number, &key), blinded.batch(), blinded.batch().as_bytes())?;
         outputs.extend(blinded.finish(&tally).map_err(Failure::unusable)?);
     }
-    Ok((outputs, count))
+    Ok((Outputs::new(inputs, outputs), count))
 }
 
 fn join(args: &MatchArgs, console: &Console) -> Result<(), Failure> {

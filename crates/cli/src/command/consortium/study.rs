@@ -33,7 +33,7 @@ pub struct StudyArgs {
 pub enum StudyCommand {
     /// Propose a study of your organisation, or other terms of it
     #[command(
-        after_help = "Example:\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\nLinking takes two evaluations a patient. Each evaluation can look one person up, so ask for no more than is needed."
+        after_help = "Example:\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\nA pseudonym takes one evaluation a patient, and `linkage make` takes two. Each evaluation can look one person up, so ask for no more than is needed."
     )]
     Propose {
         /// The study's label: a-z, 0-9 and hyphens; it is public

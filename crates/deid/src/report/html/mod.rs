@@ -8,14 +8,17 @@
 //! `maud` and is inside a `bdi` element. So it can neither add markup nor change the reading
 //! direction around it.
 //!
-//! `section` has most sections of the page. `generalisation`, `idle` and `joined` have one each.
+//! `section` has most sections of the page. `case`, `generalisation`, `idle`, `joined` and
+//! `linkage` have one each.
 //! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
 
+mod case;
 mod chart;
 mod figure;
 mod generalisation;
 mod idle;
 mod joined;
+mod linkage;
 mod search;
 mod section;
 
@@ -35,6 +38,8 @@ const SCRIPT: &str = include_str!("language.js");
 pub(super) fn page(report: &Report, first: Language) -> String {
     let body = html! {
         (section::head(report))
+        (case::section(report))
+        (linkage::section(report))
         (section::column_effects(report))
         (generalisation::section(report))
         (idle::section(report))

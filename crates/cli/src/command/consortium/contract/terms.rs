@@ -157,9 +157,9 @@ impl TermsArgs {
         now_ms: u64,
     ) -> Result<Terms, Failure> {
         let ethics = self.ethics_of.as_deref().map(digest_of).transpose()?;
-        let plan =
-            self.plan.as_deref().map(|plan| load_plan(plan).map(|plan| Digest(plan.digest())));
-        let plan = plan.transpose()?;
+        let plan = self.plan.as_deref().map(load_plan).transpose()?;
+        let links = plan.as_ref().is_some_and(|plan| plan.links());
+        let plan = plan.map(|plan| Digest(plan.digest()));
         let datasets = self.dataset.iter().map(|dataset| dataset.dataset(chain));
         let mut terms = match (&self.terms, self.template) {
             (Some(file), _) => read(file)?,
@@ -191,6 +191,11 @@ impl TermsArgs {
         }
         if let Some(study) = self.study {
             terms.study = Some(study.study(chain));
+        }
+        if links && terms.study.is_none() {
+            return Err(Failure::unusable(
+                "the plan asks for the pseudonyms of a study; name it with --study SPONSOR/LABEL",
+            ));
         }
         if !self.purpose.is_empty() {
             terms.purposes = bounded("purpose", self.purpose.iter().copied())?;

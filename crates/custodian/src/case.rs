@@ -1,0 +1,70 @@
+//! The case of a release: the circumstances for which its plan is strengthened (R29).
+//!
+//! All of them are on the ledger, and none changes afterwards. So the custodian and an auditor come
+//! to the same plan.
+
+use medveil_deid::plan::{Circumstance, Plan, Strength};
+use medveil_ledger::DatasetId;
+use medveil_ledger::state::dataset::Dataset as Registered;
+use medveil_ledger::state::exposure::{self, Exposure};
+use medveil_ledger::state::request::{Obligations, Request};
+use medveil_ledger::vocabulary::DataClass;
+
+use crate::ledger::{LedgerError, Reader, at, version};
+
+/// The level of the most sensitive datasets.
+const HIGHEST_LEVEL: u8 = 5;
+
+/// The plan that must be run on a version of a dataset for a granted request.
+pub(crate) fn plan_for(
+    ledger: &dyn Reader,
+    agreed: Plan,
+    (request, obligations): (&Request, &Obligations),
+    (dataset, number): (DatasetId, u64),
+) -> Result<Plan, LedgerError> {
+    if agreed.privacy.as_ref().is_none_or(|privacy| privacy.strength == Strength::Fixed) {
+        return Ok(agreed);
+    }
+    let source = version::<Registered>(ledger, &dataset, number)?;
+    let source =
+        source.ok_or_else(|| LedgerError(format!("no version {number} of `{dataset}`")))?;
+    // As of the decision, so that a release does not count as an earlier one for its own versions.
+    // A recipient has one open request for a dataset, so no other release comes in between.
+    let exposure = exposure::id(request.organisation, dataset);
+    let exposure = at::<Exposure>(ledger, &exposure, obligations.decided_at)?;
+    let ask = &request.ask;
+    let is_sensitive = source.value.fingerprint.level.number() == HIGHEST_LEVEL
+        || [DataClass::Genomics, DataClass::Restricted].iter().any(|it| ask.classes.contains(it));
+    let found = [
+        (
+            ask.commercial || ask.purposes.iter().any(|it| it.is_commercial()),
+            Circumstance::Commercial,
+        ),
+        (ask.abroad.is_some(), Circumstance::Abroad),
+        (is_sensitive, Circumstance::Sensitive),
+        (exposure.is_some_and(|it| it.value.releases > 0), Circumstance::HasRecords),
+        (agreed.links(), Circumstance::Linked),
+    ];
+    let circumstances = found.into_iter().filter_map(|(holds, it)| holds.then_some(it));
+    Ok(agreed.for_case(obligations.max_risk_ppm, circumstances.collect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid::plan::Case;
+    use medveil_ledger::answer_rules::{self, fewest_patients};
+
+    use super::*;
+
+    #[test]
+    fn releases_and_answers_of_jobs_need_the_same_groups() {
+        for max_risk_ppm in [0, 50_000, 90_910, 200_000, 333_334] {
+            for count in 0..=4 {
+                let circumstances = Circumstance::ALL.into_iter().take(count).collect();
+                let case = Case { max_risk_ppm, circumstances, k_before: 0, k: 0 };
+                let of_job = answer_rules::Circumstance::ALL.iter().copied().take(count).collect();
+                assert_eq!(case.demanded(), u64::from(fewest_patients(max_risk_ppm, &of_job)));
+            }
+        }
+    }
+}

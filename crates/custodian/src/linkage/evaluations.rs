@@ -1,0 +1,103 @@
+//! The batches that the members have evaluated for one dataset in one study.
+//!
+//! Each batch is a file with its outputs, and with the members' answers for an auditor. So a
+//! patient is paid for once, whatever the number of releases and versions.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, BufReader, Write as _};
+use std::path::{Path, PathBuf};
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid::study::{Prf, Study};
+use medveil_ledger::state::study::batch_digest;
+use medveil_ledger::{DatasetId, Digest};
+use medveil_quorum::oprf::Output;
+
+use crate::error::{CustodianError, file_fault};
+use crate::files::make_private;
+use crate::openings::OpenedBatch;
+
+/// The evaluations of a dataset's patients.
+pub(super) struct Evaluations {
+    folder: PathBuf,
+    /// Inputs are found by their digests under the dataset's key.
+    digests: Prf,
+    known: BTreeMap<[u8; 32], (Digest, Evaluated)>,
+}
+
+/// The evaluation of one input.
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
+pub(super) struct Evaluated {
+    /// Its place in its batch.
+    pub(super) at: u32,
+    pub(super) blind: [u8; 32],
+    pub(super) output: Output,
+}
+
+/// The first part of a batch's file. The [`OpenedBatch`] follows it.
+type Entries = Vec<([u8; 32], Evaluated)>;
+
+impl Evaluations {
+    /// Reads those that are in a custodian's folder. `key` is the study of the dataset's leaves.
+    pub(super) fn open(
+        home: &Path,
+        dataset: DatasetId,
+        key: &Study,
+        study: Digest,
+    ) -> Result<Self, CustodianError> {
+        let folder = home.join("linkage").join(format!("{dataset}-{study}"));
+        let files = match fs::read_dir(&folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            files => files.and_then(|files| files.collect::<Result<Vec<_>, _>>()),
+        };
+        let mut known = BTreeMap::new();
+        for file in files.map_err(file_fault(&folder))? {
+            // A file that was not finished has another name.
+            let name = file.file_name().to_str().and_then(|name| name.parse::<Digest>().ok());
+            let Some(batch) = name else { continue };
+            let entries = read::<Entries>(&file.path())?.into_iter();
+            known.extend(entries.map(|(digest, evaluated)| (digest, (batch, evaluated))));
+        }
+        Ok(Self { folder, digests: key.prf(&["linkage", "inputs", &study.to_string()]), known })
+    }
+
+    /// The evaluation of an input, and the digest of its batch.
+    pub(super) fn of(&self, input: &str) -> Option<&(Digest, Evaluated)> {
+        self.known.get(&self.digests.tag(&[input.as_bytes()]))
+    }
+
+    /// A batch with the members' answers.
+    pub(super) fn batch(&self, batch: Digest) -> Result<OpenedBatch, CustodianError> {
+        Ok(read::<(Entries, OpenedBatch)>(&self.folder.join(batch.to_string()))?.1)
+    }
+
+    /// Stores a batch with the evaluations of its inputs.
+    pub(super) fn add(
+        &mut self,
+        batch: &OpenedBatch,
+        inputs: &[Vec<u8>],
+        evaluated: impl Iterator<Item = Evaluated>,
+    ) -> Result<(), CustodianError> {
+        let digests = inputs.iter().map(|input| self.digests.tag(&[input.as_slice()]));
+        let entries: Entries = digests.zip(evaluated).collect();
+        let name = batch_digest(&batch.elements);
+        let (partial, path) = (self.folder.join("partial"), self.folder.join(name.to_string()));
+        make_private(&self.folder)?;
+        let write = || {
+            let mut file = File::create(&partial)?;
+            file.write_all(&borsh::to_vec(&(&entries, batch))?)?;
+            file.sync_all()?;
+            fs::rename(&partial, &path)
+        };
+        write().map_err(file_fault(&path))?;
+        self.known.extend(entries.into_iter().map(|(digest, it)| (digest, (name, it))));
+        Ok(())
+    }
+}
+
+/// Reads the beginning of a file.
+fn read<T: BorshDeserialize>(path: &Path) -> Result<T, CustodianError> {
+    let read = File::open(path).and_then(|file| T::deserialize_reader(&mut BufReader::new(file)));
+    read.map_err(file_fault(path))
+}
