@@ -52,14 +52,23 @@ pub fn save(
     let fail = |error: PacsError| Failure::unusable(format!("{address}: {error}"));
     let cancelled = interruptible();
     let pacs = Pacs::open(&address, run.memory as u64, &cancelled).map_err(fail)?;
-    let (studies, mut images) = (pacs.studies().map_err(fail)?, 0);
+    let (studies, mut images, mut withheld) = (pacs.studies().map_err(fail)?, 0, Vec::new());
     for study in &studies {
         let to = kept.path().join(study.folder());
         std::fs::create_dir_all(&to).map_err(|error| fail(PacsError::Write(error)))?;
-        images += pacs.retrieve(study, &to).map_err(fail)?;
+        let retrieved = pacs.retrieve(study, &to).map_err(fail)?;
+        images += retrieved.images;
+        let saved = folder.join(study.folder());
+        withheld.extend(retrieved.withheld.iter().map(|name| saved.join(name)));
     }
     if images == 0 {
-        let none = console.text("the search finds no image", "未检索到任何图像");
+        let none = match withheld.is_empty() {
+            true => console.text("the search finds no image", "未检索到任何图像"),
+            false => console.text(
+                "none of the images has the header of a DICOM file",
+                "所有图像都没有 DICOM 文件头",
+            ),
+        };
         return Err(Failure::unusable(format!("{address}: {none}")));
     }
     kept.publish().map_err(Failure::unusable)?;
@@ -69,5 +78,15 @@ pub fn save(
         console.text("studies", "项检查"),
         console.text("images", "幅图像")
     ));
+    for path in withheld {
+        console.note(format_args!(
+            "{} {}",
+            console.text(
+                "withheld, since it came without the header of a DICOM file:",
+                "缺少 DICOM 文件头，不予发布："
+            ),
+            path.display()
+        ));
+    }
     Ok(folder.clone())
 }

@@ -5,6 +5,7 @@
 //! - It only reads, and only from the address that it was given: no redirect, no proxy.
 //! - The same studies give the same files under the same names, and no name tells a patient.
 //! - A study that comes with fewer images than the PACS counts is an error, not a smaller study.
+//! - An image without the header of a DICOM file is set aside and named. The others go on.
 //! - No address holds a secret. No message holds a secret, a value of a patient, or words of the
 //!   PACS.
 //!
@@ -31,5 +32,5 @@ mod study;
 
 pub use address::{Address, AddressError, SecretError};
 pub use error::PacsError;
-pub use pacs::Pacs;
+pub use pacs::{Pacs, Retrieved};
 pub use study::Study;

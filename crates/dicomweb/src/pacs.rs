@@ -27,6 +27,16 @@ pub struct Pacs<'a> {
     cancelled: &'a AtomicBool,
 }
 
+/// The files of a study that was retrieved.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Retrieved {
+    /// The number of its DICOM files.
+    pub images: u64,
+    /// The names of the files that came without the header of a DICOM file. They end in
+    /// `.withheld`, so they are not read with the images.
+    pub withheld: Vec<String>,
+}
+
 /// The studies that are asked for at once. A PACS may give fewer.
 const PAGE: usize = 200;
 /// The bytes of a page.
@@ -95,14 +105,14 @@ impl<'a> Pacs<'a> {
     }
 
     /// Writes the images of a study into a folder, as the PACS has stored them. Each is named by
-    /// the digest of its bytes, and only its owner can read it. Returns their number.
+    /// the digest of its bytes, and only its owner can read it.
     ///
     /// # Errors
     /// [`PacsError`]. The folder may then have some of the images, each of them whole.
-    pub fn retrieve(&self, study: &Study, folder: &Path) -> Result<u64, PacsError> {
+    pub fn retrieve(&self, study: &Study, folder: &Path) -> Result<Retrieved, PacsError> {
         // A PACS may list a study whose images were all rejected.
         if study.images() == Some(0) {
-            return Ok(0);
+            return Ok(Retrieved::default());
         }
         for _ in 1..ATTEMPTS {
             match self.retrieve_once(study, folder) {
@@ -162,7 +172,7 @@ impl<'a> Pacs<'a> {
         results.iter().map(Study::of).collect()
     }
 
-    fn retrieve_once(&self, study: &Study, folder: &Path) -> Result<u64, PacsError> {
+    fn retrieve_once(&self, study: &Study, folder: &Path) -> Result<Retrieved, PacsError> {
         let answer =
             self.get(&format!("{}/studies/{}", self.address.root(), study.uid), AS_STORED)?;
         match answer.status().as_u16() {
@@ -176,7 +186,8 @@ impl<'a> Pacs<'a> {
         let boundary =
             boundary.ok_or(PacsError::Malformed("a study is not `multipart/related`"))?;
         let (mut parts, mut found) = (Parts::new(answer.into_body().into_reader(), &boundary)?, 0);
-        while self.write_next(&mut parts, folder)? {
+        let mut retrieved = Retrieved::default();
+        while self.write_next(&mut parts, folder, &mut retrieved)? {
             found += 1;
             if found > MAX_IMAGES {
                 return Err(PacsError::TooMany { most: MAX_IMAGES, of: "images in a study" });
@@ -185,7 +196,7 @@ impl<'a> Pacs<'a> {
         // More may have arrived since the search.
         match study.images().unwrap_or(1) {
             counted if found < counted => Err(PacsError::Incomplete { counted, found }),
-            _ => Ok(found),
+            _ => Ok(retrieved),
         }
     }
 
@@ -194,6 +205,7 @@ impl<'a> Pacs<'a> {
         &self,
         parts: &mut Parts<impl std::io::Read>,
         folder: &Path,
+        retrieved: &mut Retrieved,
     ) -> Result<bool, PacsError> {
         let mut file = tempfile::NamedTempFile::new_in(folder).map_err(PacsError::Write)?;
         let (mut digest, mut head, mut size) = (Sha256::new(), Vec::new(), 0);
@@ -210,11 +222,15 @@ impl<'a> Pacs<'a> {
         if !is_part {
             return Ok(false);
         }
-        if head.get(HEAD - 4..) != Some(b"DICM") {
-            return Err(PacsError::Malformed("a part of a study is no DICOM file"));
+        // Without a header, nothing says that it is an image, or how its pixels are encoded.
+        let has_header = head.get(HEAD - 4..) == Some(b"DICM");
+        let ending = if has_header { "dcm" } else { "withheld" };
+        let name = format!("{}.{ending}", hex::encode(&digest.finalize()[..16]));
+        file.persist(folder.join(&name)).map_err(|error| PacsError::Write(error.error))?;
+        match has_header {
+            true => retrieved.images += 1,
+            false => retrieved.withheld.push(name),
         }
-        let name = format!("{}.dcm", hex::encode(&digest.finalize()[..16]));
-        file.persist(folder.join(name)).map_err(|error| PacsError::Write(error.error))?;
         Ok(true)
     }
 

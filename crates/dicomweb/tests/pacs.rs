@@ -94,12 +94,24 @@ fn pacs_that_gives_a_study_in_part_or_something_else_is_refused() {
         (answer(206, "", b""), "only a part"),
         (answer(410, "", b""), "removed"),
         (answer(200, JSON, b"[]"), "not `multipart/related`"),
-        (multipart(&[b"P0000".to_vec()]), "no DICOM file"),
         (multipart(&[image(0, 1).repeat(20)]), "more than 1048576 bytes in an image"),
     ] {
         let found = refusal("/studies/", bytes);
         assert!(found.contains(said), "{found}");
     }
+}
+
+#[test]
+fn image_without_a_header_is_set_aside_and_those_behind_it_are_read() {
+    let (mock, bare) = (archive(1), image(0, 3)[132..].to_vec());
+    mock.archive().studies[0].images.insert(1, bare.clone());
+    let (address, never): (Address, _) = (mock.address().parse().unwrap(), AtomicBool::new(false));
+    let (pacs, folder) =
+        (Pacs::open(&address, 1 << 20, &never).unwrap(), tempfile::tempdir().unwrap());
+    let retrieved = pacs.retrieve(&pacs.studies().unwrap()[0], folder.path()).unwrap();
+    assert_eq!((retrieved.images, retrieved.withheld.len()), (2, 1));
+    assert!(retrieved.withheld[0].ends_with(".withheld"));
+    assert!(std::fs::read(folder.path().join(&retrieved.withheld[0])).unwrap() == bare);
 }
 
 #[test]

@@ -67,6 +67,34 @@ fn images_of_a_pacs_are_saved_released_and_verified() {
 }
 
 #[test]
+fn image_of_a_pacs_without_a_header_is_withheld_and_named() {
+    let home = Home::new();
+    synth(&home, "3", "hospital");
+    let mut images = files(&home.path("hospital/dicom"));
+    let whole = images.len() - 1;
+    // (0002,0000) tells the length of the rest of the header.
+    let header = 144 + u32::from_le_bytes(images[0][140..144].try_into().unwrap()) as usize;
+    images[0].drain(..header);
+    let pacs = MockPacs::start(vec![Stored { uid: "1.2".into(), patient: "P1".into(), images }]);
+    home.write("scans.toml", PLAN);
+    home.ok(&["key", "new", "--out", "pacs.key"]);
+    let deid = |input: &[&str], out| {
+        let run = ["deid", "--plan", "scans.toml", "--key", "pacs.key", "--out", out];
+        home.ok(&[&run[..], input].concat())
+    };
+    let said = deid(&[&pacs.address(), "--save-extract", "extract"], "out");
+    let named = said.stderr.lines().find_map(|line| line.split_once("header of a DICOM file: "));
+    let named = home.path(named.unwrap().1);
+    assert_eq!(files(&home.path("out/images")).len(), whole);
+    home.ok(&["verify", "out/receipt.json", "--raw", "extract", "--key", "pacs.key"]);
+
+    // A steward who has looked at it can have it read.
+    std::fs::rename(&named, named.with_extension("dcm")).unwrap();
+    deid(&["extract"], "again");
+    assert_eq!(files(&home.path("again/images")).len(), whole + 1);
+}
+
+#[test]
 fn images_of_a_running_custodian_are_fetched_and_audited() {
     let trial = Trial::start(PLAN, |extract| synth(&Home::new(), "30", extract.to_str().unwrap()));
     let release = trial.released();

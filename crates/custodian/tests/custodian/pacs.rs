@@ -60,6 +60,17 @@ fn pacs_is_registered_released_from_audited_and_followed() {
 }
 
 #[test]
+fn pacs_with_an_image_without_a_header_is_registered_without_it() {
+    let world = World::new(1).holding([], &plan());
+    let pacs = MockPacs::start((1..=3).map(study).collect());
+    pacs.archive().studies[1].images[0].drain(..132);
+    assert_eq!((turn(&world, &pacs, 1), registered(&world)), (None, Some((1, 5))));
+    // The study is complete, so it is not retrieved again.
+    assert_eq!((turn(&world, &pacs, 2), registered(&world)), (None, Some((1, 5))));
+    assert_eq!(pacs.retrievals(), 3);
+}
+
+#[test]
 fn pacs_that_fails_is_named_and_read_again_when_it_answers() {
     let world = World::new(1).holding([], &plan());
     let pacs = MockPacs::start((1..=3).map(study).collect());
