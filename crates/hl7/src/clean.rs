@@ -187,6 +187,7 @@ impl Executor {
             copied,
             subject,
             separators: message.separators,
+            misplaced: 0,
         };
         let mut patients = 0;
         for (number, line) in lines.iter().enumerate() {
@@ -273,6 +274,9 @@ pub(crate) fn line_ends(bytes: &[u8]) -> u64 {
 /// The shortest value that may contain an identifier.
 const SHORTEST: usize = 9;
 
+/// The last field that is counted by its own number, so that the counts stay small.
+const LAST_FIELD: usize = 99;
+
 /// The number of remembered values; a power of two.
 const SEEN: usize = 4096;
 
@@ -298,6 +302,8 @@ struct Walk<'a, 'b> {
     /// The patient of the segment.
     subject: String,
     separators: Separators,
+    /// The number of misplaced identifiers in the present field.
+    misplaced: u64,
 }
 
 impl Walk<'_, '_> {
@@ -340,6 +346,12 @@ impl Walk<'_, '_> {
                 }
                 self.field(&rules.fields[usize::from(rule)], at..end)
                     .map_err(|stop| (number, stop))?;
+                if self.misplaced > 0 {
+                    let field = if number <= LAST_FIELD { number } else { 0 };
+                    let place = Place { segment: *name, field, component: 0, subcomponent: 0 };
+                    *self.scratch.tally.misplaced.entry(place).or_default() +=
+                        std::mem::take(&mut self.misplaced);
+                }
             }
             at = end + 1;
             number += 1;
@@ -483,6 +495,7 @@ impl Walk<'_, '_> {
                 _ => Left::Something,
             };
             if left != Left::Something {
+                self.misplaced += 1;
                 self.count(decision, |counts| &mut counts.removed);
                 self.copy(value.start);
                 self.copied = value.end;

@@ -177,6 +177,8 @@ struct Builder<'a> {
     /// Rules of fields that no rule names by place. Fields with the same type and meaning share
     /// them.
     alike: HashMap<(&'static str, Meaning), u16>,
+    /// Whether kept values are searched for misplaced identifiers.
+    watches: bool,
 }
 
 impl<'a> Builder<'a> {
@@ -190,7 +192,7 @@ impl<'a> Builder<'a> {
         };
         let places = plan.rules.iter().enumerate().map(place).collect::<Result<_, _>>()?;
         let (fields, actions, bound, alike) = Default::default();
-        Ok(Builder { plan, study, places, fields, actions, bound, alike })
+        Ok(Builder { plan, study, places, fields, actions, bound, alike, watches: hides_identifiers(plan) })
     }
 
     fn build(mut self) -> Result<Rules, PlanFault> {
@@ -343,7 +345,8 @@ impl<'a> Builder<'a> {
             .rules
             .get(usize::from(decision.rule))
             .is_some_and(|rule| matches!(rule.matcher, Match::Hl7(_)));
-        let watched = decision.fate == Fate::Keep && !by_place && may_hide(part.meaning);
+        let is_kept = decision.fate == Fate::Keep;
+        let watched = self.watches && is_kept && !by_place && may_hide(part.meaning);
         Ok(PartRule { decision, alone, beside: part.beside, minor: part.minor, form, watched })
     }
 
@@ -418,6 +421,19 @@ impl<'a> Builder<'a> {
         self.bound.insert((rule, kind), at);
         Ok(at)
     }
+}
+
+/// Whether a plan changes or removes any kind of direct identifier. A plan that keeps them all in
+/// their own fields gains nothing if a misplaced one is removed.
+fn hides_identifiers(plan: &Plan) -> bool {
+    let hides = |kind: &Kind| {
+        let of_kind = |matcher: &Match| matches!(matcher, Match::Kind(wanted) if wanted == kind);
+        match plan.rules.iter().find(|rule| of_kind(&rule.matcher)) {
+            Some(rule) => rule.action.method().name != "keep",
+            None => plan.head.unmatched == Unmatched::Drop,
+        }
+    };
+    Kind::ALL.iter().filter(|kind| kind.class() == Class::DirectIdentifier).any(hides)
 }
 
 /// Whether values of this meaning may contain a misplaced identifier. A plan that keeps identifiers

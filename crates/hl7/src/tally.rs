@@ -1,9 +1,12 @@
 //! Counts of a run, without values.
 
+use std::collections::BTreeMap;
+
 use medveil_deid::report::Loss;
 use medveil_deid::table::Counts;
 
 use crate::clean::larger;
+use crate::place::Place;
 
 /// The counts of messages and of their values.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,6 +25,9 @@ pub struct Tally {
     /// Values, fields and segments that were removed because no rule governs them, or because they
     /// contain an identifier that does not belong there.
     pub unmatched: u64,
+    /// Values that the plan keeps, but that were removed as misplaced identifiers, by field. A
+    /// field after the 99th counts for its segment.
+    pub misplaced: BTreeMap<Place, u64>,
     /// The highest privacy loss from noise of a written message: in millionths of epsilon, and
     /// delta in units of `10^-12`.
     pub most: (u64, u64),
@@ -34,6 +40,9 @@ impl Tally {
         self.dropped += other.dropped;
         self.invalid += other.invalid;
         self.unmatched += other.unmatched;
+        for (place, values) in &other.misplaced {
+            *self.misplaced.entry(*place).or_default() += values;
+        }
         self.rules.resize(self.rules.len().max(other.rules.len()), Counts::default());
         self.rules.iter_mut().zip(&other.rules).for_each(|(sum, more)| *sum += *more);
         self.met.resize(self.met.len().max(other.met.len()), false);

@@ -173,6 +173,22 @@ fn identifiers_where_none_belong_go_with_what_stands_beside_them() {
 }
 
 #[test]
+fn misplaced_identifiers_are_counted_by_field_unless_the_plan_keeps_all_identifiers() {
+    let message = b"MSH|^~\\&|||||||ADT^A01|1|P|2.5\rAL1|1||^Penicillin, call 13800138000\r";
+    let misplaced = |rules: &[(&str, &str)]| {
+        let done = run(&plan("unmatched = \"keep\"", rules), message, &job(1, 1 << 20)).unwrap();
+        let counts = done.outcome.tally.misplaced.iter();
+        let counts: Vec<_> = counts.map(|(place, n)| format!("{place} {n}")).collect();
+        assert_eq!(done.out == message, counts.is_empty());
+        counts
+    };
+    let names = ("kind = \"person-name\"", "\"redact\"");
+    assert_eq!(misplaced(&[names]), ["AL1-3 1"]);
+    assert!(misplaced(&[("hl7 = \"AL1-3\"", "\"keep\""), names]).is_empty());
+    assert!(misplaced(&[("hl7 = \"PID-5\"", "\"redact\"")]).is_empty());
+}
+
+#[test]
 fn components_of_which_nothing_is_left_are_empty() {
     let plan = plan("unmatched = \"keep\"", &[("kind = \"institution\"", "\"redact\"")]);
     assert_eq!(left(&plan, "PID|1||9^^^H&1.2&ISO^MR^HOSP&&L"), "PID|1||9^^^^MR");

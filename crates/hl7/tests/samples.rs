@@ -42,15 +42,17 @@ fn fields_that_no_rule_changes_leave_byte_for_byte() {
         let done =
             run(&plan, &bytes, &job(1, 1 << 20)).unwrap_or_else(|error| panic!("{name}: {error}"));
         let bytes = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes);
-        let fields = |bytes: &[u8]| -> Vec<Vec<u8>> {
-            bytes.split(|byte| *byte == b'|').map(<[u8]>::to_vec).collect()
-        };
-        let (before, after) = (fields(bytes), fields(&done.out));
-        assert_eq!(before.len(), after.len(), "{name}");
-        let changed = before.iter().zip(&after).filter(|(before, after)| before != after);
-        let others = changed.filter(|(_, after)| !after.is_empty()).count() as u64;
-        // Identifiers that do not belong in their places.
-        assert!(others <= done.outcome.tally.unmatched, "{name}: {others}");
+        let mut expected = Vec::new();
+        for line in bytes.split_inclusive(|byte| matches!(byte, b'\r' | b'\n')) {
+            let text = line.trim_ascii_end();
+            let mut fields: Vec<&[u8]> = text.split(|byte| *byte == b'|').collect();
+            if text.starts_with(b"PID|") && fields.len() > 5 {
+                fields[5] = b"";
+            }
+            expected.extend(fields.join(&b'|'));
+            expected.extend(&line[text.len()..]);
+        }
+        assert!(done.out == expected, "{name}");
     }
 }
 

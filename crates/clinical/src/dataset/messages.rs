@@ -1,6 +1,7 @@
 //! Files of HL7 v2 messages in a run.
 
 use medveil_deid::assess::Assessor;
+use medveil_deid::report::{IDENTIFIERS_REMOVED, Warning, Words};
 use medveil_deid::table::Job;
 use medveil_hl7::{Executor, FORMAT, Letters, Tally, Terms};
 
@@ -48,7 +49,7 @@ impl RecordFormat for Messages {
             dropped: done.dropped,
             dropped_records: done.dropped_records,
             origins: None,
-            warnings: Vec::new(),
+            warnings: misplaced(&done.tally).into_iter().collect(),
             notes: Vec::new(),
         })
     }
@@ -62,6 +63,27 @@ impl RecordFormat for Messages {
             met: self.tally.met,
         }
     }
+}
+
+/// The warning that values were removed although the plan keeps their fields.
+fn misplaced(tally: &Tally) -> Option<Warning> {
+    const SHOWN: usize = 40;
+    let shown = tally.misplaced.iter().take(SHOWN);
+    let mut fields: Vec<String> = shown.map(|(place, n)| format!("{place} ({n})")).collect();
+    if tally.misplaced.len() > SHOWN {
+        fields.push("..".to_owned());
+    }
+    let words = Words {
+        en: format!(
+            "values were removed from kept fields, since they hold an identifier or are too long for a code: {}; a rule for the place, such as hl7 = \"PV2-3\", keeps them",
+            fields.join(", ")
+        ),
+        zh: format!(
+            "保留的字段中有取值含标识符，或过长而不像代码，已删除：{}；按位置写规则（如 hl7 = \"PV2-3\"）可予保留",
+            fields.join("、")
+        ),
+    };
+    (!fields.is_empty()).then_some(Warning { code: IDENTIFIERS_REMOVED, words })
 }
 
 /// The encoding that the user names, for messages that name none.
