@@ -456,6 +456,12 @@ pub struct CleanTextArgs {
     /// The readiness to remove doubtful words, from 0 to 100
     #[arg(long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION, value_parser = clap::value_parser!(u8).range(0..=100))]
     pub caution: u8,
+    /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
+    #[arg(long, value_name = "FILE")]
+    pub explain: Option<PathBuf>,
+    /// With --explain: add the words themselves. The file then identifies patients
+    #[arg(long, requires = "explain")]
+    pub quote: bool,
     /// Replace what exists
     #[arg(long)]
     pub overwrite: bool,

@@ -543,6 +543,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("out", "存放处理后文本的文件夹"),
             ("known", "已知姓名、号码与地址的清单，每行一个：患者、员工"),
             ("caution", "对存疑词语的谨慎程度，0 至 100"),
+            ("explain", "将每项判定的位置、类别、识别层与理由写入此文件（JSON Lines）"),
+            ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
         ],
     ),
     #[cfg(feature = "desk")]

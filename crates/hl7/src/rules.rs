@@ -192,7 +192,16 @@ impl<'a> Builder<'a> {
         };
         let places = plan.rules.iter().enumerate().map(place).collect::<Result<_, _>>()?;
         let (fields, actions, bound, alike) = Default::default();
-        Ok(Builder { plan, study, places, fields, actions, bound, alike, watches: hides_identifiers(plan) })
+        Ok(Builder {
+            plan,
+            study,
+            places,
+            fields,
+            actions,
+            bound,
+            alike,
+            watches: hides_identifiers(plan),
+        })
     }
 
     fn build(mut self) -> Result<Rules, PlanFault> {

@@ -13,6 +13,7 @@ use crate::known::{self, Known, Squeezed};
 use crate::lexicon::{self, Sense};
 use crate::markup;
 use crate::model::{self, Guess, Model};
+use crate::reason::Reason;
 use crate::stand_in::StandIns;
 use crate::token::{Sort, Token, tokens};
 
@@ -43,7 +44,7 @@ impl Layer {
 }
 
 /// A piece of a text that identifies somebody.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// What it is.
     pub kind: Kind,
@@ -51,8 +52,15 @@ pub struct Finding {
     pub start: usize,
     /// The byte behind its last one. Both lie on character boundaries.
     pub end: usize,
-    /// What found it.
-    pub layer: Layer,
+    /// Why it was found.
+    pub reason: Reason,
+}
+
+impl Finding {
+    /// The layer that found it.
+    pub fn layer(&self) -> Layer {
+        self.reason.layer()
+    }
 }
 
 /// Finds and replaces what identifies people in texts.
@@ -90,12 +98,15 @@ impl<'a> Cleaner<'a> {
 
     /// What identifies people in a text, in order and without overlap.
     pub fn find(&self, text: &str, known: &[&Known]) -> Vec<Finding> {
+        self.decide(text, known, &mut Vec::new())
+    }
+
+    /// As [`find`](Self::find). Guesses that stay as medical terms are added to `terms`.
+    fn decide(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let mut found = Vec::new();
         if known.iter().any(|known| !known.is_empty()) {
             let squeezed = Squeezed::of(text);
-            for (kind, start, end) in known.iter().flat_map(|known| known.find(&squeezed, text)) {
-                found.push(Finding { kind, start, end, layer: Layer::Record });
-            }
+            found.extend(known.iter().flat_map(|known| known.find(&squeezed, text)));
         }
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
@@ -104,13 +115,13 @@ impl<'a> Cleaner<'a> {
             kind: span.kind,
             start,
             end: span.end,
-            layer: Layer::Pattern,
+            reason: Reason::of_pattern(span.kind, &text[span.start..span.end]),
         };
         found.extend(others.iter().map(|span| match span.kind {
             Kind::Phone => of(span, with_country(text, span.start)),
             _ => of(span, span.start),
         }));
-        self.guess(text, &mut found);
+        self.guess(text, &mut found, terms);
         found.retain(|finding| !self.kept.contains(finding.kind));
         let mut found = merged(found);
         if !self.kept.contains(Kind::PersonName) {
@@ -134,11 +145,24 @@ impl<'a> Cleaner<'a> {
         stand_ins: &dyn StandIns,
         out: &mut String,
     ) -> Vec<Finding> {
-        let text = &*markup::with_letters(text);
+        self.replace(&markup::with_letters(text), known, stand_ins, out).0
+    }
+
+    /// Cleans a text whose references to letters are resolved. Returns what was removed, and the
+    /// guesses that stay as medical terms.
+    pub(crate) fn replace(
+        &self,
+        text: &str,
+        known: &[&Known],
+        stand_ins: &dyn StandIns,
+        out: &mut String,
+    ) -> (Vec<Finding>, Vec<Finding>) {
+        let mut terms = Vec::new();
         let found = match markup::hidden(text) {
-            Some(plain) => markup::outside(text, self.find(&plain, known)),
-            None => self.find(text, known),
+            Some(plain) => markup::outside(text, self.decide(&plain, known, &mut terms)),
+            None => self.decide(text, known, &mut terms),
         };
+        terms.retain(|term| !touches(&found, term.start, term.end));
         let chinese = text.chars().any(is_han);
         let mut at = 0;
         for finding in &found {
@@ -147,11 +171,11 @@ impl<'a> Cleaner<'a> {
             at = finding.end;
         }
         out.push_str(&text[at..]);
-        found
+        (found, terms)
     }
 
     /// The third layer.
-    fn guess(&self, text: &str, found: &mut Vec<Finding>) {
+    fn guess(&self, text: &str, found: &mut Vec<Finding>, terms: &mut Vec<Finding>) {
         let tokens = tokens(text);
         let has_capitals = tokens.iter().any(|token| {
             token.sort == Sort::Word
@@ -159,7 +183,7 @@ impl<'a> Cleaner<'a> {
                 && text[token.start..].starts_with(char::is_uppercase)
         });
         let patterns: Vec<Finding> =
-            found.iter().filter(|found| found.layer == Layer::Pattern).copied().collect();
+            found.iter().filter(|found| found.layer() == Layer::Pattern).copied().collect();
         let mut names = BTreeSet::new();
         for guess in model::guesses(text, &tokens, self.model, self.caution) {
             for (first, mut behind) in apart(&guess, &tokens, &patterns) {
@@ -174,9 +198,16 @@ impl<'a> Cleaner<'a> {
                 let pieces = &tokens[first..behind];
                 let (mut start, mut end) = (pieces[0].start, pieces[pieces.len() - 1].end);
                 let (piece, piece_end) = (&text[start..end], end);
-                if is_protected(text, &tokens, first, piece, end)
-                    || !is_plausible(guess.kind, pieces, text, has_capitals)
-                {
+                if is_protected(text, &tokens, first, piece, end) {
+                    terms.push(Finding {
+                        kind: guess.kind,
+                        start,
+                        end,
+                        reason: Reason::MedicalTerm,
+                    });
+                    continue;
+                }
+                if !is_plausible(guess.kind, pieces, text, has_capitals) {
                     continue;
                 }
                 if guess.kind == Kind::Institution {
@@ -191,7 +222,8 @@ impl<'a> Cleaner<'a> {
                         names.insert(&text[start..end]);
                     }
                 }
-                found.push(Finding { kind: guess.kind, start, end, layer: Layer::Model });
+                let reason = Reason::Guess { lead: guess.lead };
+                found.push(Finding { kind: guess.kind, start, end, reason });
             }
         }
         // Who is named once is meant wherever the same words stand.
@@ -209,7 +241,12 @@ impl<'a> Cleaner<'a> {
                 && (letter(text[..start].chars().next_back())
                     || letter(text[end..].chars().next()));
             if !cut {
-                found.push(Finding { kind: Kind::PersonName, start, end, layer: Layer::Model });
+                found.push(Finding {
+                    kind: Kind::PersonName,
+                    start,
+                    end,
+                    reason: Reason::Repeated,
+                });
             }
         }
     }
@@ -417,17 +454,17 @@ fn is_plausible(kind: Kind, pieces: &[Token], text: &str, has_capitals: bool) ->
 /// The findings in order, each place in one of them: what overlaps is removed as a whole, as what
 /// the longer one is.
 fn merged(mut found: Vec<Finding>) -> Vec<Finding> {
-    found.sort_by_key(|finding| (finding.start, std::cmp::Reverse(finding.end), finding.layer));
+    found.sort_by_key(|finding| (finding.start, std::cmp::Reverse(finding.end), finding.layer()));
     let mut out: Vec<Finding> = Vec::with_capacity(found.len());
     for finding in found {
         match out.last_mut().filter(|last| finding.start < last.end) {
             Some(last) => {
                 let longer = finding.end - finding.start > last.end - last.start;
                 let same = (finding.start, finding.end) == (last.start, last.end)
-                    && finding.layer < last.layer;
+                    && finding.layer() < last.layer();
                 let end = finding.end.max(last.end);
                 if longer || same {
-                    (last.kind, last.layer) = (finding.kind, finding.layer);
+                    (last.kind, last.reason) = (finding.kind, finding.reason);
                 }
                 last.end = end;
             }
@@ -499,18 +536,18 @@ mod tests {
 
     #[test]
     fn what_overlaps_is_removed_as_one_piece() {
-        let finding = |start, end, kind, layer| Finding { start, end, kind, layer };
+        let finding = |start, end, kind, reason| Finding { start, end, kind, reason };
         let merged = merged(vec![
-            finding(4, 9, Kind::Phone, Layer::Pattern),
-            finding(0, 6, Kind::Address, Layer::Model),
-            finding(9, 12, Kind::PersonName, Layer::Model),
-            finding(9, 12, Kind::PersonName, Layer::Record),
+            finding(4, 9, Kind::Phone, Reason::Form),
+            finding(0, 6, Kind::Address, Reason::Repeated),
+            finding(9, 12, Kind::PersonName, Reason::Repeated),
+            finding(9, 12, Kind::PersonName, Reason::Known),
         ]);
         assert_eq!(
             merged,
             [
-                finding(0, 9, Kind::Address, Layer::Model),
-                finding(9, 12, Kind::PersonName, Layer::Record)
+                finding(0, 9, Kind::Address, Reason::Repeated),
+                finding(9, 12, Kind::PersonName, Reason::Known)
             ]
         );
     }

@@ -11,6 +11,9 @@
 //! medicine that must stay, for who wants that measured. The exports of Doccano (`label: [[2, 4,
 //! "PERSON"]]`) and the data sets of Presidio (`full_text`, `entity_type`, `start_position`) are
 //! read as they are.
+//!
+//! `record` is optional: the values of the patient's record, as objects with `kind` and `value`.
+//! Labels with `"own": true` are then measured with and without it.
 
 use std::io::{self, BufRead};
 
@@ -26,6 +29,8 @@ pub struct Example {
     pub spans: Vec<Label>,
     /// Words of medicine that must stay, as ranges of bytes.
     pub terms: Vec<(usize, usize)>,
+    /// The values of the patient's record, if it is given.
+    pub record: Vec<(Kind, String)>,
 }
 
 /// A labelled piece of a text; its ends are bytes.
@@ -37,6 +42,8 @@ pub struct Label {
     pub start: usize,
     /// The byte behind its last one.
     pub end: usize,
+    /// Whether it is something that the patient's record holds, in any spelling.
+    pub own: bool,
 }
 
 /// Why a labelled file cannot be read. No text of it is in the message.
@@ -157,11 +164,24 @@ impl Example {
                 .ok_or_else(|| fault("a label has no `kind`"))?;
             let kind =
                 kind(word).ok_or_else(|| CorpusError::Kind { note, kind: word.to_owned() })?;
-            example.spans.push(Label { kind, start, end });
+            example.spans.push(Label { kind, start, end, own: span["own"] == true });
         }
         example.spans.sort_by_key(|span| (span.start, span.end));
         for term in value.get("terms").and_then(Value::as_array).into_iter().flatten() {
             example.terms.push(ends(term)?);
+        }
+        let record = match &value["record"] {
+            Value::Null => &[][..],
+            record => record.as_array().ok_or_else(|| fault("`record` is no list"))?,
+        };
+        for entry in record {
+            let kind = entry["kind"].as_str().and_then(kind);
+            let entry = kind.zip(entry["value"].as_str().map(str::to_owned));
+            example.record.push(
+                entry.ok_or_else(|| {
+                    fault("an entry of `record` needs a known `kind` and a `value`")
+                })?,
+            );
         }
         Ok(example)
     }
@@ -180,14 +200,27 @@ impl Example {
         let spans: Vec<Value> = self
             .spans
             .iter()
-            .map(|span| json!({"start": character(span.start), "end": character(span.end), "kind": span.kind.name()}))
+            .map(|span| {
+                let (start, end) = (character(span.start), character(span.end));
+                let mut object = json!({"start": start, "end": end, "kind": span.kind.name()});
+                if span.own {
+                    object["own"] = true.into();
+                }
+                object
+            })
             .collect();
         let terms: Vec<Value> = self
             .terms
             .iter()
             .map(|(start, end)| json!({"start": character(*start), "end": character(*end)}))
             .collect();
-        json!({"text": self.text, "spans": spans, "terms": terms})
+        let mut object = json!({"text": self.text, "spans": spans, "terms": terms});
+        if !self.record.is_empty() {
+            let entry =
+                |(kind, value): &(Kind, String)| json!({"kind": kind.name(), "value": value});
+            object["record"] = self.record.iter().map(entry).collect();
+        }
+        object
     }
 }
 
@@ -235,9 +268,14 @@ impl Writer {
 
     /// Appends what identifies somebody.
     pub fn labelled(&mut self, kind: Kind, text: &str) {
+        self.labelled_as(kind, text, false);
+    }
+
+    /// Appends what identifies somebody, and says whether the patient's record holds it.
+    pub fn labelled_as(&mut self, kind: Kind, text: &str, own: bool) {
         let start = self.0.text.len();
         self.0.text.push_str(text);
-        self.0.spans.push(Label { kind, start, end: self.0.text.len() });
+        self.0.spans.push(Label { kind, start, end: self.0.text.len(), own });
     }
 
     /// Appends a word of medicine.
@@ -273,7 +311,9 @@ mod tests {
         writer.labelled(Kind::PersonName, "张伟");
         writer.plain("，");
         writer.term("霍奇金淋巴瘤");
-        let example = writer.finish();
+        writer.labelled_as(Kind::Phone, "138 1234 5678", true);
+        let example =
+            Example { record: vec![(Kind::Phone, "13812345678".into())], ..writer.finish() };
         let line = example.to_json().to_string();
         let written: Value = serde_json::from_str(&line).unwrap();
         let span = serde_json::json!({ "start": 2, "end": 4, "kind": "person-name" });
@@ -297,6 +337,10 @@ mod tests {
             |text: &str| read(text).err().map(|error| error.to_string()).unwrap_or_default();
         assert!(fault("{\"text\":\"a\",\"spans\":[]}\nnonsense").starts_with("note 2: not JSON"));
         assert_eq!(fault(r#"{"spans":[]}"#), "note 1: `text` is missing");
+        for record in ["{}", r#"[{"kind":"Ann","value":"x"}]"#, r#"[{"kind":"phone"}]"#] {
+            let said = fault(&format!(r#"{{"text":"a","spans":[],"record":{record}}}"#));
+            assert!(said.contains("`record`") && !said.contains("Ann"), "{said}");
+        }
         let label = |label: &str| fault(&format!(r#"{{"text":"abc","spans":[{label}]}}"#));
         assert!(label(r#"{"start":2,"end":9,"kind":"phone"}"#).contains("from 2 to 9"));
         assert!(label(r#"{"start":0,"end":2,"kind":"shoe"}"#).contains("unknown kind `shoe`"));

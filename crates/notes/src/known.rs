@@ -12,7 +12,7 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::name::{self, is_han};
 
-use crate::lexicon;
+use crate::{Finding, Reason, lexicon};
 
 /// Values that stand in a record, ready to be looked for.
 ///
@@ -25,7 +25,7 @@ use crate::lexicon;
 /// let found = Cleaner::default().find(text, &[&known]);
 /// let pieces: Vec<&str> = found.iter().map(|finding| &text[finding.start..finding.end]).collect();
 /// assert_eq!(pieces, ["王 芳", "138-1234-5678", "王"]);
-/// assert!(found.iter().all(|finding| finding.layer == Layer::Record));
+/// assert!(found.iter().all(|finding| finding.layer() == Layer::Record));
 /// ```
 pub struct Known {
     words: Option<AhoCorasick>,
@@ -40,6 +40,8 @@ struct Entry {
     taken: usize,
     /// Whether it must begin with a capital letter: `Will` is a name, `will` is none.
     proper: bool,
+    /// Whether it is only a part or another spelling of the value.
+    variant: bool,
 }
 
 impl std::fmt::Debug for Known {
@@ -56,10 +58,10 @@ impl Known {
         for (kind, value) in values {
             let value = value.trim();
             let mut add = |text: &str, taken: usize, proper: bool| {
-                let text = Squeezed::of(text).text;
+                let (variant, text) = (text != value, Squeezed::of(text).text);
                 let least = if text.chars().any(is_han) { 2 } else { 3 };
                 if text.chars().count() >= least {
-                    spellings.push((text, Entry { kind, taken, proper }));
+                    spellings.push((text, Entry { kind, taken, proper, variant }));
                 }
             };
             match kind {
@@ -79,7 +81,8 @@ impl Known {
                 _ => {}
             }
         }
-        spellings.sort_by(|a, b| a.0.cmp(&b.0).then(a.1.taken.cmp(&b.1.taken)));
+        let rank = |entry: &Entry| (entry.taken, entry.variant);
+        spellings.sort_by(|a, b| a.0.cmp(&b.0).then(rank(&a.1).cmp(&rank(&b.1))));
         spellings.dedup_by(|a, b| a.0 == b.0);
         let build = || {
             let texts = spellings.iter().map(|(text, _)| text);
@@ -94,8 +97,8 @@ impl Known {
         self.entries.is_empty()
     }
 
-    /// Where the values stand in a text: kind, first byte and the one behind the last.
-    pub(crate) fn find(&self, text: &Squeezed, original: &str) -> Vec<(Kind, usize, usize)> {
+    /// Where the values stand in a text.
+    pub(crate) fn find(&self, text: &Squeezed, original: &str) -> Vec<Finding> {
         let Some(words) = &self.words else { return Vec::new() };
         let mut found = Vec::new();
         // All of them: a longer name may only seem to stand where a shorter one does.
@@ -114,11 +117,12 @@ impl Known {
                 let length: usize = piece.chars().take(entry.taken).map(char::len_utf8).sum();
                 end = text.end(hit.start() + length);
             }
-            found.push((entry.kind, start, end));
+            let reason = if entry.variant { Reason::Variant } else { Reason::Known };
+            found.push(Finding { kind: entry.kind, start, end, reason });
         }
-        found.sort_by_key(|(_, start, end)| (*start, Reverse(*end)));
+        found.sort_by_key(|found| (found.start, Reverse(found.end)));
         let mut last = 0;
-        found.retain(|(_, _, end)| {
+        found.retain(|Finding { end, .. }| {
             let is_new = *end > last;
             last = last.max(*end);
             is_new
@@ -275,7 +279,7 @@ mod tests {
         known
             .find(&Squeezed::of(text), text)
             .iter()
-            .map(|(_, a, b)| text[*a..*b].to_owned())
+            .map(|found| text[found.start..found.end].to_owned())
             .collect()
     }
 

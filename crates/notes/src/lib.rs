@@ -18,6 +18,8 @@
 //! assert_eq!(out, "患者[姓名]，电话[电话号码]。");
 //! ```
 //!
+//! Each [finding](Finding) has its [reason](Reason).
+//!
 //! Words of medicine stay, also where they are called after people: 霍奇金淋巴瘤, a Foley catheter.
 //!
 //! A pure function: no clock, no randomness, no I/O, integers alone, so that a text is cleaned
@@ -30,6 +32,7 @@ mod known;
 mod lexicon;
 mod markup;
 pub mod model;
+mod reason;
 pub mod score;
 mod stand_in;
 mod stream;
@@ -40,5 +43,6 @@ pub use known::Known;
 pub use lexicon::{COMMON_WORDS, GENERAL_WORDS};
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
+pub use reason::Reason;
 pub use stand_in::{Key, StandIns, Surrogates, Tags};
-pub use stream::{Removed, StreamError};
+pub use stream::{Decision, Removed, StreamError};

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use medveil_identifiers::kind::Kind;
 use serde::Serialize;
 
-use crate::corpus::Example;
+use crate::corpus::{Example, Label};
 use crate::{Cleaner, Finding, Known, Layer};
 
 /// Counts of one kind, or of all.
@@ -60,6 +60,17 @@ fn share(part: u64, whole: u64) -> f64 {
     if whole == 0 { 1.0 } else { part as f64 / whole as f64 }
 }
 
+/// How many of the patients' own identifiers are found.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Own {
+    /// Labelled pieces.
+    pub labelled: u64,
+    /// Of these, removed as a whole if nothing is known of the patient.
+    pub without_record: u64,
+    /// Of these, removed as a whole if the patient's record is given.
+    pub with_record: u64,
+}
+
 /// The score of many notes.
 #[derive(Clone, Debug, Default)]
 pub struct Score {
@@ -69,6 +80,8 @@ pub struct Score {
     pub layers: BTreeMap<Layer, u64>,
     /// Labelled words of medicine, and how many were removed or cut.
     pub terms: (u64, u64),
+    /// The patients' own identifiers, in notes that come with a record.
+    pub own: Own,
     /// Notes.
     pub notes: u64,
     /// Their characters.
@@ -92,20 +105,23 @@ fn stays(kind: Kind) -> bool {
     )
 }
 
+/// Whether each letter and digit of a labelled piece is removed.
+fn is_covered(text: &str, span: &Label, findings: &[Finding]) -> bool {
+    text[span.start..span.end].char_indices().all(|(at, c)| {
+        let at = span.start + at;
+        !c.is_alphanumeric() || findings.iter().any(|found| (found.start..found.end).contains(&at))
+    })
+}
+
 impl Score {
     /// Adds a note with what was removed from it.
     pub fn add(&mut self, example: &Example, findings: &[Finding]) {
         self.notes += 1;
         self.characters += example.text.chars().count() as u64;
         for span in example.spans.iter().filter(|span| !stays(span.kind)) {
-            let covered = example.text[span.start..span.end].char_indices().all(|(at, c)| {
-                let at = span.start + at;
-                !c.is_alphanumeric()
-                    || findings.iter().any(|found| (found.start..found.end).contains(&at))
-            });
             let counts = self.kinds.entry(span.kind).or_default();
             counts.labelled += 1;
-            counts.found += u64::from(covered);
+            counts.found += u64::from(is_covered(&example.text, span, findings));
         }
         for found in findings {
             let right =
@@ -113,7 +129,7 @@ impl Score {
             let counts = self.kinds.entry(found.kind).or_default();
             counts.removed += 1;
             counts.right += u64::from(right);
-            *self.layers.entry(found.layer).or_default() += 1;
+            *self.layers.entry(found.layer()).or_default() += 1;
         }
         for (start, end) in &example.terms {
             self.terms.0 += 1;
@@ -122,11 +138,23 @@ impl Score {
         }
     }
 
-    /// Cleans each note and adds it. Nothing is known of the patients.
+    /// Cleans each note and adds it. Nothing is known of the patients, except for
+    /// [`Own::with_record`].
     pub fn of(cleaner: &Cleaner<'_>, examples: &[Example]) -> Score {
         let (mut score, nobody) = (Score::default(), Known::new([]));
         for example in examples {
-            score.add(example, &cleaner.find(&example.text, &[&nobody]));
+            let (text, found) = (&example.text, cleaner.find(&example.text, &[&nobody]));
+            score.add(example, &found);
+            if example.record.is_empty() {
+                continue;
+            }
+            let record = example.record.iter().map(|(kind, value)| (*kind, value.as_str()));
+            let informed = cleaner.find(text, &[&Known::new(record)]);
+            for span in example.spans.iter().filter(|span| span.own && !stays(span.kind)) {
+                score.own.labelled += 1;
+                score.own.without_record += u64::from(is_covered(text, span, &found));
+                score.own.with_record += u64::from(is_covered(text, span, &informed));
+            }
         }
         score
     }
@@ -145,6 +173,16 @@ mod tests {
     use crate::corpus::Writer;
 
     #[test]
+    fn own_identifiers_are_counted_by_their_labels_with_and_without_the_record() {
+        let line = r#"{"text": "安静，正常", "record": [{"kind": "person-name", "value": "安静"}],
+            "spans": [{"start": 0, "end": 2, "kind": "PER", "own": true},
+                      {"start": 3, "end": 5, "kind": "PER", "own": true}]}"#;
+        let examples = Example::read_all(line.replace('\n', "").as_bytes()).unwrap();
+        let own = Score::of(&Cleaner::default(), &examples).own;
+        assert_eq!(own, Own { labelled: 2, without_record: 0, with_record: 1 });
+    }
+
+    #[test]
     fn recall_asks_for_whole_pieces_and_precision_for_any_touch() {
         let mut writer = Writer::default();
         writer.labelled(Kind::PersonName, "张建国");
@@ -154,7 +192,8 @@ mod tests {
         writer.term("帕金森病");
         writer.labelled(Kind::Age, "80岁");
         let example = writer.finish();
-        let found = |start, end, kind| Finding { kind, start, end, layer: Layer::Model };
+        let found =
+            |start, end, kind| Finding { kind, start, end, reason: crate::Reason::Repeated };
         let mut score = Score::default();
         // Half of the name, all of the date though no hyphen in the middle, the term.
         score.add(

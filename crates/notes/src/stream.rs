@@ -6,7 +6,7 @@ use std::io::{self, Read, Write};
 use encoding_rs::{Decoder, DecoderResult, Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE};
 use medveil_identifiers::kind::Kind;
 
-use crate::{Cleaner, Known, Layer, StandIns};
+use crate::{Cleaner, Finding, Known, Layer, Reason, StandIns, markup};
 
 /// Why a text cannot be cleaned. What was written until then is no release: write beside the
 /// destination, and rename.
@@ -40,6 +40,28 @@ pub struct Removed {
     pub layers: BTreeMap<Layer, u64>,
 }
 
+/// A decision about a piece of a text. It is for the steward: `text` is the patient's.
+#[derive(Clone, Copy)]
+pub struct Decision<'a> {
+    /// The line where the piece begins, from 1.
+    pub line: u64,
+    /// Its first character in that line, from 1.
+    pub column: u64,
+    /// The piece.
+    pub text: &'a str,
+    /// What it was taken for.
+    pub kind: Kind,
+    /// Why it was removed, or why it stays.
+    pub reason: Reason,
+}
+
+impl Decision<'_> {
+    /// Whether the piece was removed.
+    pub fn is_removed(&self) -> bool {
+        self.reason != Reason::MedicalTerm
+    }
+}
+
 impl Cleaner<'_> {
     /// Cleans a text of any length. It is UTF-8, UTF-16 with a mark, or GB18030, as its beginning
     /// shows; what is written is UTF-8.
@@ -56,7 +78,23 @@ impl Cleaner<'_> {
         stand_ins: &dyn StandIns,
         output: &mut dyn Write,
     ) -> Result<Removed, StreamError> {
+        self.explain_stream(input, known, stand_ins, output, &mut |_| Ok(()))
+    }
+
+    /// As [`clean_stream`](Self::clean_stream), and tells each decision, in the order of the text.
+    ///
+    /// # Errors
+    /// Bytes that are no text, and the errors of `tell`.
+    pub fn explain_stream(
+        &self,
+        input: &mut dyn Read,
+        known: &[&Known],
+        stand_ins: &dyn StandIns,
+        output: &mut dyn Write,
+        tell: &mut dyn FnMut(&Decision<'_>) -> io::Result<()>,
+    ) -> Result<Removed, StreamError> {
         let mut source = Source::open(input)?;
+        let mut position = Position { line: 1, column: 1, after_return: false };
         let (mut removed, mut held, mut out) = (Removed::default(), String::new(), String::new());
         loop {
             let more = source.read(&mut held)?;
@@ -65,15 +103,48 @@ impl Cleaner<'_> {
             }
             let end = if more { end_of_part(&held) } else { held.len() };
             out.clear();
-            for finding in self.clean(&held[..end], known, stand_ins, &mut out) {
+            let part = markup::with_letters(&held[..end]);
+            let (mut found, terms) = self.replace(&part, known, stand_ins, &mut out);
+            for finding in &found {
                 *removed.kinds.entry(finding.kind).or_default() += 1;
-                *removed.layers.entry(finding.layer).or_default() += 1;
+                *removed.layers.entry(finding.layer()).or_default() += 1;
             }
+            found.extend(terms);
+            found.sort_by_key(|finding| finding.start);
+            let mut at = 0;
+            for Finding { kind, start, end, reason } in found {
+                position.pass(&part[at..start]);
+                at = start;
+                let Position { line, column, .. } = position;
+                tell(&Decision { line, column, text: &part[start..end], kind, reason })?;
+            }
+            position.pass(&part[at..]);
             output.write_all(out.as_bytes())?;
             held.drain(..end);
             if !more {
                 return Ok(removed);
             }
+        }
+    }
+}
+
+/// A place in a text, as editors count it. A line ends with CR, LF or both.
+#[derive(Clone, Copy)]
+struct Position {
+    line: u64,
+    column: u64,
+    after_return: bool,
+}
+
+impl Position {
+    fn pass(&mut self, text: &str) {
+        for c in text.chars() {
+            match c {
+                '\n' if self.after_return => {}
+                '\n' | '\r' => (self.line, self.column) = (self.line + 1, 1),
+                _ => self.column += 1,
+            }
+            self.after_return = c == '\r';
         }
     }
 }
@@ -177,6 +248,43 @@ mod tests {
         assert_eq!(out, "随访电话[电话号码]，一般情况好。\n".repeat(20_000));
         // Without an end of a line or a sentence, and without any word's end.
         assert_eq!(clean("正常".repeat(50_000).as_bytes()).unwrap().chars().count(), 100_000);
+    }
+
+    /// Line, column, text and reason of each decision.
+    fn decisions(text: &str, known: &Known) -> Vec<String> {
+        let mut all = Vec::new();
+        let mut tell = |decision: &Decision<'_>| {
+            let Decision { line, column, text, reason, .. } = decision;
+            all.push(format!("{line}:{column} {text} {}", reason.name()));
+            Ok(())
+        };
+        let (input, out) = (&mut text.as_bytes(), &mut io::sink());
+        Cleaner::default().explain_stream(input, &[known], &Tags, out, &mut tell).unwrap();
+        all
+    }
+
+    #[test]
+    fn each_decision_has_its_place_and_its_reason() {
+        let text = "患者冷清秋，清秋诉头痛。\r\n身份证11010519491231002X，住院号：A77031\r\
+                    电话13812345678\n医师签名：张建国\n患者帕金森，男，72岁。";
+        assert_eq!(
+            decisions(text, &Known::new([(Kind::PersonName, "冷清秋")])),
+            [
+                "1:3 冷清秋 known",
+                "1:7 清秋 variant",
+                "2:4 11010519491231002X check-digit",
+                "2:27 A77031 context",
+                "3:3 13812345678 form",
+                "4:6 张建国 guess",
+                "5:3 帕金森 medical-term",
+            ]
+        );
+    }
+
+    #[test]
+    fn lines_are_counted_over_the_parts_of_a_long_text() {
+        let text = "一般情况好。\r\n".repeat(8_000) + "电话13812345678";
+        assert_eq!(decisions(&text, &Known::new([])), ["8001:3 13812345678 form"]);
     }
 
     #[test]

@@ -102,6 +102,9 @@ fn report(name: &str, cleaner: &Cleaner<'_>, examples: &[Example], show: usize) 
         "\n{name}: {} notes, {:.1} million characters a second; terms cut: {} of {}",
         score.notes, rate, score.terms.1, score.terms.0
     );
+    if score.own.labelled > 0 {
+        println!("{:?}", score.own);
+    }
     for (kind, counts) in score
         .kinds
         .iter()
@@ -145,7 +148,7 @@ fn report(name: &str, cleaner: &Cleaner<'_>, examples: &[Example], show: usize) 
         });
         for line in missed
             .map(|s| format!("- {} {}", s.kind, text(s.start, s.end)))
-            .chain(wrong.map(|f| format!("+ {} {:?} {}", f.kind, f.layer, text(f.start, f.end))))
+            .chain(wrong.map(|f| format!("+ {} {:?} {}", f.kind, f.reason, text(f.start, f.end))))
         {
             if shown < show {
                 println!("{line}");

@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use medveil_clinical::dataset::Stage;
 use medveil_deid::kind::Kind;
-use medveil_notes::{Cleaner, Known, Layer, Model, Tags};
+use medveil_notes::{Cleaner, Decision, Known, Layer, Model, Tags};
 use serde_json::json;
 
+use super::explanation::Explanation;
 use crate::args::CleanTextArgs;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -31,6 +32,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
         named.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
     let known = Known::new(lines.map(|line| (kind(line), line)));
     let cleaner = Cleaner::new(Model::built_in(), args.caution);
+    let mut explanation = Explanation::begin(args, console)?;
     let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut kinds: BTreeMap<Kind, u64> = BTreeMap::new();
     let mut layers: BTreeMap<Layer, u64> = BTreeMap::new();
@@ -44,8 +46,11 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
         }
         let mut input = File::open(path).map_err(|error| failed(&error))?;
         let mut output = BufWriter::new(File::create(&target).map_err(|error| failed(&error))?);
+        let mut tell = |decision: &Decision<'_>| {
+            explanation.as_mut().map_or(Ok(()), |explanation| explanation.add(name, decision))
+        };
         let removed = cleaner
-            .clean_stream(&mut input, &[&known], &Tags, &mut output)
+            .explain_stream(&mut input, &[&known], &Tags, &mut output, &mut tell)
             .map_err(|error| failed(&error))?;
         output.flush().map_err(|error| failed(&error))?;
         removed.kinds.iter().for_each(|(kind, count)| *kinds.entry(*kind).or_default() += count);
@@ -54,6 +59,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
             .iter()
             .for_each(|(layer, count)| *layers.entry(*layer).or_default() += count);
     }
+    explanation.map(Explanation::finish).transpose()?;
     stage.publish().map_err(Failure::unusable)?;
     if args.json {
         let kinds: BTreeMap<&str, u64> =
@@ -67,6 +73,9 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let counts: Vec<String> =
         kinds.iter().map(|(kind, count)| format!("{} {count}", kind.name())).collect();
     console.note(format_args!("{} {}", console.text("removed:", "已移除："), counts.join(", ")));
+    let counts: Vec<String> =
+        layers.iter().map(|(layer, count)| format!("{} {count}", layer.name())).collect();
+    console.note(format_args!("{} {}", console.text("found by:", "识别方式："), counts.join(", ")));
     console.note(console.text(
         "file names are kept: if they name patients, rename the inputs and run again",
         "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",

@@ -22,6 +22,7 @@ pub mod consortium;
 pub mod deid;
 #[cfg(feature = "desk")]
 pub mod desk;
+mod explanation;
 #[cfg(feature = "node")]
 pub mod job;
 #[cfg(feature = "node")]

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::BufReader;
 
 use medveil_notes::corpus::Example;
-use medveil_notes::score::{Counts, Score};
+use medveil_notes::score::{Counts, Own, Score};
 use medveil_notes::{Cleaner, Layer};
 use medveil_synth::Hospital;
 use medveil_synth::notes::Notes;
@@ -59,7 +59,7 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
         return console.json(&json!({
             "benchmark": "text", "notes": score.notes, "characters": score.characters,
             "characters_per_processor_second": rate, "all": counts(&score.all()), "kinds": kinds, "layers": layers,
-            "terms": { "labelled": score.terms.0, "removed": score.terms.1 },
+            "terms": { "labelled": score.terms.0, "removed": score.terms.1 }, "own": score.own,
         }));
     }
     let heading = ["recall", "precision", "F2", "labelled", "removed"];
@@ -84,6 +84,19 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
         .filter_map(|layer| Some(format!("{} {}", layer.name(), score.layers.get(layer)?)))
         .collect();
     console.print(format!("{}: {}", console.text("found by", "识别方式"), layers.join(", ")))?;
+    let Own { labelled, without_record, with_record } = score.own;
+    if labelled > 0 {
+        let recall =
+            |found: u64| format!("{:.4} ({found}/{labelled})", found as f64 / labelled as f64);
+        console.print(format!(
+            "{}: {} {}, {} {}",
+            console.text("recall of the patient's own identifiers", "患者本人标识的召回率"),
+            console.text("with the record", "提供患者记录时"),
+            recall(with_record),
+            console.text("without it", "不提供时"),
+            recall(without_record),
+        ))?;
+    }
     if score.terms.0 > 0 {
         let (all, cut) = score.terms;
         let share = 100.0 * cut as f64 / all as f64;

@@ -306,8 +306,31 @@ impl Scene for Chinese<'_> {
                 return true;
             }
         };
-        out.labelled(kind, &text);
+        let own = match gap {
+            "name" | "id" | "phone" | "mrn" | "insurance" | "birth" => true,
+            "address" | "short_address" => true,
+            "relative" => text == self.relative,
+            "employer" => self.employer.as_ref() == Some(&text),
+            _ => false,
+        };
+        out.labelled_as(kind, &text, own);
         true
+    }
+
+    fn record(&self) -> Vec<(Kind, String)> {
+        let (year, month, day) = self.birth.civil();
+        let mut record = vec![
+            (Kind::PersonName, self.name.clone()),
+            (Kind::BirthDate, format!("{year}-{month:02}-{day:02}")),
+            (Kind::CnResidentId, self.id.clone()),
+            (Kind::Phone, self.phone.clone()),
+            (Kind::MedicalRecordNumber, self.record.clone()),
+            (Kind::InsuranceNumber, self.insurance.clone()),
+            (Kind::Address, self.address.0.clone()),
+            (Kind::PersonName, self.relative.clone()),
+        ];
+        record.extend(self.employer.clone().map(|employer| (Kind::Employer, employer)));
+        record
     }
 }
 

@@ -230,8 +230,12 @@ impl Scene for English {
             }
         };
         let text = if self.careless && kind != Kind::Address { text.to_lowercase() } else { text };
-        out.labelled(kind, &text);
+        out.labelled_as(kind, &text, gap == "name" && !self.learning);
         true
+    }
+
+    fn record(&self) -> Vec<(Kind, String)> {
+        vec![(Kind::PersonName, format!("{} {}", self.given, self.surname))]
     }
 }
 

@@ -10,6 +10,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
 
+use medveil_identifiers::kind::Kind;
 use medveil_notes::corpus::{Example, Writer};
 
 use crate::dice::Dice;
@@ -29,6 +30,9 @@ use template::Templates;
 trait Scene {
     /// Writes what stands in a gap; `false` where there is nothing of that name.
     fn fill(&mut self, gap: &str, dice: &mut Dice, out: &mut Writer) -> bool;
+
+    /// The values of the patient's record.
+    fn record(&self) -> Vec<(Kind, String)>;
 }
 
 /// Writes `notes.jsonl`: for each patient a Chinese note, and for every third an English one about
@@ -145,8 +149,8 @@ fn word(list: &'static str, dice: &mut Dice) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use medveil_identifiers::kind::Kind;
-    use medveil_notes::{Cleaner, Known};
+    use medveil_notes::Cleaner;
+    use medveil_notes::score::Score;
 
     use super::*;
 
@@ -191,35 +195,10 @@ mod tests {
     fn what_the_record_says_is_found_in_every_note() {
         let hospital = Hospital::new(3);
         let notes = Notes::new(&hospital);
-        let cleaner = Cleaner::default();
-        let mut said = 0;
-        for index in 0..400 {
-            let patient = hospital.patient(index);
-            let (name, phone) = (patient.name.full(), patient.phone.to_string());
-            let (record, insurance) =
-                (format!("{:010}", patient.record_no), format!("{:014}", patient.insurance_no));
-            let address = patient.address.full();
-            let values = [
-                (Kind::PersonName, name.as_str()),
-                (Kind::CnResidentId, patient.resident_id()),
-                (Kind::Phone, phone.as_str()),
-                (Kind::MedicalRecordNumber, record.as_str()),
-                (Kind::InsuranceNumber, insurance.as_str()),
-                (Kind::Address, address.as_str()),
-                (Kind::Address, patient.address.line.as_str()),
-            ];
-            let known = Known::new(values);
-            let (_, note) = &notes.of(index)[0];
-            let found = cleaner.find(&note.text, &[&known]);
-            for (_, value) in values {
-                for (start, piece) in note.text.match_indices(value) {
-                    said += 1;
-                    let whole =
-                        found.iter().any(|f| f.start <= start && start + piece.len() <= f.end);
-                    assert!(whole, "something of patient {index} stays");
-                }
-            }
-        }
-        assert!(said > 500, "{said}");
+        let notes: Vec<Example> =
+            (0..400).flat_map(|index| notes.of(index)).map(|(_, note)| note).collect();
+        let own = Score::of(&Cleaner::default(), &notes).own;
+        assert!(own.labelled > 700, "{own:?}");
+        assert_eq!(own.with_record, own.labelled);
     }
 }

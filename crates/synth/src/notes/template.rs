@@ -66,7 +66,7 @@ impl Templates {
             }
             self.fill(line, scene, dice, &mut out);
         }
-        out.finish()
+        Example { record: scene.record(), ..out.finish() }
     }
 
     /// A few lines of any headings, as lessons: what stands next to what should not be learnt by
