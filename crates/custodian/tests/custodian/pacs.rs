@@ -65,9 +65,9 @@ fn pacs_with_an_image_without_a_header_is_registered_without_it() {
     let pacs = MockPacs::start((1..=3).map(study).collect());
     pacs.archive().studies[1].images[0].drain(..132);
     assert_eq!((turn(&world, &pacs, 1), registered(&world)), (None, Some((1, 5))));
-    // The study is complete, so it is not retrieved again.
+    // Only that study is retrieved again, in case the image was mended.
     assert_eq!((turn(&world, &pacs, 2), registered(&world)), (None, Some((1, 5))));
-    assert_eq!(pacs.retrievals(), 3);
+    assert_eq!(pacs.retrievals(), 3 + 1);
 }
 
 #[test]
