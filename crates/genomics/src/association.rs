@@ -24,14 +24,25 @@ pub struct Association {
 impl Association {
     /// The test of these counts.
     pub fn of(alleles: [u64; 4]) -> Self {
+        Self::with_noise(alleles, 0.0)
+    }
+
+    /// The test of counts that each have independent noise of this variance. Pearson's statistic is
+    /// the squared difference of two frequencies divided by its variance. The noise's part is added
+    /// to that variance, and to Woolf's, by the delta method.
+    pub fn with_noise(alleles: [u64; 4], variance: f64) -> Self {
         let [a, b, c, d] = alleles.map(|count| count as f64);
         let finite = |value: f64| value.is_finite().then_some(value);
         let margins = (a + b) * (c + d) * (a + c) * (b + d);
-        let chi_square = finite((a + b + c + d) * (a * d - b * c).powi(2) / margins);
+        let (cases, controls, all) = (a + b, c + d, a + b + c + d);
+        let squares = ((a + c).powi(2) + (b + d).powi(2)) * (cases.powi(2) + controls.powi(2));
+        let chi_square =
+            finite(all * (a * d - b * c).powi(2) / (margins + variance * squares / all));
         // The function refuses 0, whose p-value is 1.
         let p = chi_square.map(|it| checked_gamma_ur(0.5, it / 2.0).unwrap_or(1.0));
         let odds_ratio = finite(a * d / (b * c));
-        let spread = finite((Z * (1.0 / a + 1.0 / b + 1.0 / c + 1.0 / d).sqrt()).exp());
+        let woolf: f64 = [a, b, c, d].iter().map(|it| (1.0 + variance / it) / it).sum();
+        let spread = finite((Z * woolf.sqrt()).exp());
         let interval = odds_ratio.zip(spread).map(|(it, spread)| [it / spread, it * spread]);
         Self { alleles, chi_square, p, odds_ratio, interval }
     }

@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
+use medveil_deid::cell;
+
 use crate::error::{Fault, GenomicsError};
 use crate::lines::each_line;
 use crate::variants::{Variant, plain_chromosome};
@@ -36,6 +38,8 @@ pub struct Counts {
     /// For each variant with a call: its alleles and all others among the cases, then the same
     /// among the controls.
     pub alleles: Vec<Option<[u32; 4]>>,
+    /// The samples that were counted.
+    pub samples: BTreeSet<String>,
 }
 
 /// How well a record fits a variant. The best one counts, and of equal ones the first.
@@ -58,21 +62,36 @@ pub fn count(
     phenotypes: &Phenotypes,
     absent: Absent,
 ) -> Result<Counts, GenomicsError> {
+    count_at_least(FEWEST_IN_GROUP, files, variants, phenotypes, absent)
+}
+
+/// The same with another smallest number of cases and of controls. With 0, counts of nobody are
+/// no fault.
+///
+/// # Errors
+/// The first fault, with its place.
+pub fn count_at_least(
+    fewest: u32,
+    files: &[PathBuf],
+    variants: &Variants,
+    phenotypes: &Phenotypes,
+    absent: Absent,
+) -> Result<Counts, GenomicsError> {
     let mut places: BTreeMap<String, BTreeMap<u64, Vec<usize>>> = BTreeMap::new();
     for (at, (variant, _)) in variants.0.iter().enumerate() {
         let chromosome = places.entry(variant.chromosome.clone()).or_default();
         chromosome.entry(variant.position).or_default().push(at);
     }
     let mut found: Vec<Option<(Fit, [u32; 4])>> = vec![None; variants.0.len()];
-    let (mut cases, mut controls) = (0, 0);
+    let (mut cases, mut controls, mut samples) = (0, 0, BTreeSet::new());
     for file in files {
         let mut groups: Option<Vec<Option<bool>>> = None;
         each_line(file, &mut |line| {
             if line.starts_with("#CHROM") {
-                let header = header(line, phenotypes)?;
+                let header = header(line, phenotypes, &mut samples)?;
                 let size = |group| header.iter().filter(|it| **it == Some(group)).count() as u32;
-                if size(true).min(size(false)) < FEWEST_IN_GROUP {
-                    return Err(Fault::Few(size(true), size(false)));
+                if size(true).min(size(false)) < fewest {
+                    return Err(Fault::Few(size(true), size(false), fewest));
                 }
                 (cases, controls) = (cases.max(size(true)), controls.max(size(false)));
                 groups = Some(header);
@@ -95,8 +114,8 @@ pub fn count(
                 let fit = fit(&variants.0[at].0, position, reference, &alleles);
                 let is_better = |(fit, _): &(Fit, _)| found[at].is_none_or(|(best, _)| *fit > best);
                 let Some((fit, allele)) = fit.filter(is_better) else { continue };
-                let is_called =
-                    matches!(filter, "PASS" | ".") && format.split(':').next() == Some("GT");
+                let is_called = (filter.trim() == "." || cell::meaning(filter) == "pass")
+                    && format.split(':').next() == Some("GT");
                 let counts =
                     if is_called { tally(samples, groups, allele, alleles.len())? } else { [0; 4] };
                 found[at] = Some((fit, counts));
@@ -116,10 +135,10 @@ pub fn count(
     let otherwise = (absent == Absent::Reference).then_some([0, 2 * cases, 0, 2 * controls]);
     let alleles = found.iter().map(|it| it.map(|(_, counts)| counts).or(otherwise));
     let alleles: Vec<_> = alleles.map(|it| it.filter(|counts| *counts != [0; 4])).collect();
-    if alleles.iter().all(Option::is_none) {
+    if fewest > 0 && alleles.iter().all(Option::is_none) {
         return Err(Fault::NoCalls.at(&names.join(", "), 0));
     }
-    Ok(Counts { cases, controls, absent: lacking, alleles })
+    Ok(Counts { cases, controls, absent: lacking, alleles, samples })
 }
 
 impl Counts {
@@ -136,15 +155,21 @@ impl fmt::Debug for Counts {
     }
 }
 
-/// For each sample's column, whether it is a case, if it takes part.
-fn header(line: &str, phenotypes: &Phenotypes) -> Result<Vec<Option<bool>>, Fault> {
-    let samples: Vec<&str> = line.split('\t').skip(FIXED).collect();
+/// For each sample's column, whether it is a case, if it takes part. Adds those to `counted`.
+fn header(
+    line: &str,
+    phenotypes: &Phenotypes,
+    counted: &mut BTreeSet<String>,
+) -> Result<Vec<Option<bool>>, Fault> {
+    let samples: Vec<String> =
+        line.split('\t').skip(FIXED).map(|name| cell::identity(name).into_owned()).collect();
     if samples.is_empty() {
         return Err(Fault::NoHeader);
     } else if samples.iter().collect::<BTreeSet<_>>().len() < samples.len() {
         return Err(Fault::Sample);
     }
-    Ok(samples.iter().map(|sample| phenotypes.0.get(sample.trim()).copied()).collect())
+    counted.extend(samples.iter().filter(|it| phenotypes.0.contains_key(*it)).cloned());
+    Ok(samples.iter().map(|sample| phenotypes.0.get(sample).copied()).collect())
 }
 
 /// How a record fits a variant, and the number of the variant's allele in it.

@@ -5,7 +5,7 @@ use std::fmt;
 use medveil_clinical::dataset::DatasetError;
 use medveil_words::Language;
 
-use crate::{FEWEST_IN_GROUP, MAX_VARIANTS};
+use crate::MAX_VARIANTS;
 
 /// Why alleles cannot be counted.
 #[derive(Debug, thiserror::Error)]
@@ -50,8 +50,8 @@ pub enum Fault {
     Variants,
     /// The table of phenotypes lacks this column.
     Column(String),
-    /// There are so few cases and controls.
-    Few(u32, u32),
+    /// There are so few cases and controls, and the third number of each is needed.
+    Few(u32, u32, u32),
     /// So many of the study's variants are in no file.
     Absent(usize),
     /// None of the study's variants has a call.
@@ -63,14 +63,14 @@ impl Fault {
         GenomicsError::File { file: file.to_string(), line, fault: self }
     }
 
-    fn words(&self) -> (String, String) {
+    pub(crate) fn words(&self) -> (String, String) {
         let both = |en: &str, zh: &str| (en.to_owned(), zh.to_owned());
         match self {
             Self::Read(what) => (format!("cannot be read: {what}"), format!("无法读取：{what}")),
             Self::Long => both("the line is longer than 64 MiB", "该行超过 64 MiB"),
             Self::NoText => both(
-                "this is no VCF text; convert BCF with `bcftools view`",
-                "不是 VCF 文本；BCF 请用 `bcftools view` 转换",
+                "this is no VCF text in UTF-8; convert BCF with `bcftools view`",
+                "不是 UTF-8 的 VCF 文本；BCF 请用 `bcftools view` 转换",
             ),
             Self::NoHeader => {
                 both("there is no line `#CHROM` with samples", "缺少含样本的 `#CHROM` 行")
@@ -94,12 +94,12 @@ impl Fault {
             Self::Column(name) => {
                 (format!("there is no column `{name}`"), format!("没有 `{name}` 列"))
             }
-            Self::Few(cases, controls) => (
+            Self::Few(cases, controls, fewest) => (
                 format!(
-                    "{cases} samples are cases and {controls} are controls, {FEWEST_IN_GROUP} of each are needed; check the samples' names, `--case` and `--control`"
+                    "{cases} samples are cases and {controls} are controls, {fewest} of each are needed; check the samples' names, `--case` and `--control`"
                 ),
                 format!(
-                    "样本中有 {cases} 个病例、{controls} 个对照，各需至少 {FEWEST_IN_GROUP} 个；请检查样本名称、`--case` 和 `--control`"
+                    "样本中有 {cases} 个病例、{controls} 个对照，各需至少 {fewest} 个；请检查样本名称、`--case` 和 `--control`"
                 ),
             ),
             Self::Absent(count) => (

@@ -4,6 +4,9 @@
 //! controls ([`Phenotypes`]), and encrypts the [`Counts`] with the crate `quorum`. From the sums
 //! follows each variant's [`Association`], and the [`Report`].
 //!
+//! In a job, an [`AssociationQuestion`] names the variants and the cases. Hospitals may add
+//! [`Noise`], and the [`Answer`] has what the rules of disclosure let through.
+//!
 //! ```
 //! use medveil_genomics::Association;
 //!
@@ -13,21 +16,29 @@
 //! assert!((found.odds_ratio.unwrap() - 12.0 / 7.0).abs() < 1e-12);
 //! ```
 
+mod answer;
 mod association;
 mod counts;
 mod error;
 mod lines;
+mod noise;
 mod phenotypes;
+mod question;
 mod report;
+mod results;
 #[cfg(test)]
 mod tests;
 mod variants;
 
+pub use answer::Answer;
 pub use association::Association;
-pub use counts::{Absent, Counts, count};
+pub use counts::{Absent, Counts, count, count_at_least};
 pub use error::{Fault, GenomicsError};
+pub use noise::Noise;
 pub use phenotypes::{Labels, Phenotypes};
-pub use report::{Contributor, Report, Row};
+pub use question::{AssociationQuestion, KIND, TEMPLATE};
+pub use report::{Contributor, Report};
+pub use results::{Hidden, Row};
 pub use variants::{Variant, Variants};
 
 /// The most variants of a study. Their four counts each are one batch of the members.

@@ -5,6 +5,7 @@ use std::io::{self, BufRead, BufReader, Read as _};
 use std::path::Path;
 
 use flate2::bufread::MultiGzDecoder;
+use medveil_deid::table::text_of;
 
 use crate::error::{Fault, GenomicsError};
 
@@ -21,6 +22,14 @@ pub(crate) fn each_line(
     // A file of bgzip is many gzip members in a row.
     let mut text: Box<dyn BufRead> = match file.fill_buf().map_err(unread)? {
         [0x1f, 0x8b, ..] => Box::new(BufReader::with_capacity(1 << 16, MultiGzDecoder::new(file))),
+        // Spreadsheets and PowerShell write UTF-16. Such files are small.
+        [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
+            let mut bytes = Vec::new();
+            let is_whole =
+                file.take(LONGEST).read_to_end(&mut bytes).map_err(unread)? as u64 != LONGEST;
+            let text = is_whole.then(|| text_of(&bytes).ok()).flatten();
+            Box::new(io::Cursor::new(text.ok_or_else(|| Fault::NoText.at(&path.display(), 0))?))
+        }
         _ => Box::new(file),
     };
     let mut bytes = Vec::new();
@@ -31,10 +40,12 @@ pub(crate) fn each_line(
             _ if bytes.starts_with(b"BCF") || bytes.contains(&0) => Err(Fault::NoText),
             length if length as u64 == LONGEST => Err(Fault::Long),
             // Remarks in headers come in any encoding.
-            _ => match String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').trim() {
-                "" => Ok(()),
-                line => take(line),
-            },
+            // Old programs for the Mac end lines with a carriage return alone.
+            _ => String::from_utf8_lossy(&bytes)
+                .split('\r')
+                .map(|line| line.trim_start_matches('\u{feff}').trim())
+                .filter(|line| !matches!(*line, "" | "\x1a"))
+                .try_for_each(&mut *take),
         };
         taken.map_err(|fault| fault.at(&path.display(), number))?;
     }

@@ -1,6 +1,6 @@
 //! Which samples are cases, and which are controls.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::path::Path;
 
@@ -11,12 +11,17 @@ use medveil_deid::table::Job;
 
 use crate::error::{Fault, GenomicsError};
 
+/// The usual names of the columns, in lower case and without gaps.
+const SAMPLE: &[&str] = &["sample", "sampleid", "iid", "样本", "样本号", "样本编号"];
+const STATUS: &[&str] = &["status", "phenotype", "pheno", "group", "状态", "表型", "分组"];
+const PATIENT: &[&str] = &["patient", "patientid", "患者", "患者编号", "患者id"];
+
 /// How a table says it.
 #[derive(Clone, Debug, Default)]
 pub struct Labels {
-    /// The column of the samples' names; the first by default.
+    /// The column of the samples' names; by default one with a usual name, or the first.
     pub sample: Option<String>,
-    /// The column of their status; the second by default.
+    /// The column of their status; by default one with a usual name, or the second.
     pub status: Option<String>,
     /// The status of cases; `case` or `病例` by default. Numbers are never guessed: 1 is a case in
     /// most tables, and a control in those of PLINK.
@@ -34,45 +39,95 @@ impl Phenotypes {
     /// # Errors
     /// It cannot be read, lacks a column, or has a sample as case and as control.
     pub fn read(path: &Path, labels: &Labels, job: &Job<'_>) -> Result<Self, GenomicsError> {
-        let chosen = |findings: &[ColumnFinding]| {
-            [(&labels.sample, 0, "sample"), (&labels.status, 1, "status")].map(
-                |(named, at, otherwise)| {
-                    let found = match named {
-                        Some(name) => findings.iter().find(|it| cell::same_header(&it.name, name)),
-                        None => findings.get(at),
-                    };
-                    found.map_or(named.as_deref().unwrap_or(otherwise), |it| &it.name).to_owned()
-                },
-            )
-        };
-        let tables =
-            dataset::columns(&[path.to_owned()], &|_, findings| chosen(findings).into(), job)?;
-        let is = |value: &str, label: &Option<String>, usual: [&str; 2]| match label {
-            Some(label) => cell::identity(value).eq_ignore_ascii_case(&cell::identity(label)),
-            None => usual.iter().any(|it| cell::text(value).eq_ignore_ascii_case(it)),
+        let is = |value: &str, label: &Option<String>, usual: [&str; 3]| match label {
+            Some(label) => {
+                let (label, meaning) = (cell::identity(label), cell::meaning(value));
+                value == label || !meaning.is_empty() && meaning == cell::meaning(&label)
+            }
+            None => usual.contains(&&*cell::meaning(value)),
         };
         let mut groups = HashMap::new();
-        for table in &tables {
-            let [samples, statuses] = chosen(&table.findings).map(|name| {
-                let found = table.columns.iter().find(|(other, _)| *other == name);
-                found
-                    .map(|(_, column)| column)
-                    .ok_or_else(|| Fault::Column(name).at(&path.display(), 0))
-            });
-            let (samples, statuses) = (samples?, statuses?);
-            for (sample, status) in samples.codes.iter().zip(&statuses.codes) {
-                let status = &statuses.labels[*status as usize];
-                let is_case = is(status, &labels.case, ["case", "病例"]);
-                let sample = cell::text(&samples.labels[*sample as usize]).into_owned();
-                if (is_case || is(status, &labels.control, ["control", "对照"]))
-                    && groups.insert(sample, is_case) == Some(!is_case)
-                {
-                    return Err(Fault::Sample.at(&path.display(), 0));
-                }
+        for [sample, status] in
+            pairs(path, [(&labels.sample, SAMPLE), (&labels.status, STATUS)], job)?
+        {
+            let is_case = is(&status, &labels.case, ["case", "病例", "病例组"]);
+            if (is_case || is(&status, &labels.control, ["control", "对照", "对照组"]))
+                && groups.insert(sample, is_case) == Some(!is_case)
+            {
+                return Err(Fault::Sample.at(&path.display(), 0));
             }
         }
         Ok(Self(groups))
     }
+
+    /// Reads a table of samples and their patients. Returns the sample of each patient. Of
+    /// several, the first counts.
+    ///
+    /// # Errors
+    /// It cannot be read, has one column, or has a sample for two patients.
+    pub fn samples(path: &Path, job: &Job<'_>) -> Result<BTreeMap<String, String>, GenomicsError> {
+        let (mut samples, mut patients) = (BTreeMap::new(), HashMap::new());
+        for [sample, patient] in pairs(path, [(&None, SAMPLE), (&None, PATIENT)], job)? {
+            if sample.is_empty() || patient.is_empty() {
+                continue;
+            } else if *patients.entry(sample.clone()).or_insert_with(|| patient.clone()) != patient
+            {
+                return Err(Fault::Sample.at(&path.display(), 0));
+            }
+            samples.entry(patient).or_insert(sample);
+        }
+        Ok(samples)
+    }
+}
+
+impl FromIterator<(String, bool)> for Phenotypes {
+    fn from_iter<T: IntoIterator<Item = (String, bool)>>(samples: T) -> Self {
+        Self(samples.into_iter().collect())
+    }
+}
+
+/// The values of two columns in their normal form. A column that is not named is found by one of
+/// its usual names, or is the first that is left.
+fn pairs(
+    path: &Path,
+    names: [(&Option<String>, &[&str]); 2],
+    job: &Job<'_>,
+) -> Result<Vec<[String; 2]>, GenomicsError> {
+    let chosen = |findings: &[ColumnFinding]| {
+        let plain = |name: &str| cell::text(name).to_lowercase().replace([' ', '_', '-', '#'], "");
+        let known = names.map(|(named, usual)| {
+            let found = findings.iter().find(|it| match named {
+                Some(name) => cell::same_header(&it.name, name),
+                None => usual.contains(&plain(&it.name).as_str()),
+            });
+            found.map(|it| it.name.clone()).or_else(|| named.clone())
+        });
+        let mut left = findings
+            .iter()
+            .map(|it| it.name.clone())
+            .filter(|it| !known.contains(&Some(it.clone())));
+        [0, 1].map(|at| {
+            known[at].clone().or_else(|| left.next()).unwrap_or_else(|| names[at].1[0].to_owned())
+        })
+    };
+    let tables = dataset::columns(&[path.to_owned()], &|_, findings| chosen(findings).into(), job)?;
+    let mut pairs = Vec::new();
+    for table in &tables {
+        // A table without a header has its first sample there. A real header names no sample.
+        let header = chosen(&table.findings);
+        pairs.push(header.each_ref().map(|name| cell::identity(name).into_owned()));
+        let [first, second] = header.map(|name| {
+            let found = table.columns.iter().find(|(other, _)| *other == name);
+            found
+                .map(|(_, column)| column)
+                .ok_or_else(|| Fault::Column(name).at(&path.display(), 0))
+        });
+        let columns = [first?, second?];
+        pairs.extend((0..columns[0].codes.len()).map(|row| {
+            columns.map(|it| cell::identity(&it.labels[it.codes[row] as usize]).into_owned())
+        }));
+    }
+    Ok(pairs)
 }
 
 impl fmt::Debug for Phenotypes {

@@ -38,8 +38,8 @@ fn counted(
 ) -> Result<Vec<Option<[u32; 4]>>, (u64, Fault)> {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let status = |at: usize| ["Case", "对照", "NA"][at / 5];
-    let rows: String = (0..11).map(|at| format!("S{at},{}\n", status(at))).collect();
+    let status = |at: usize| ["Case.", "对照", "NA"][at / 5];
+    let rows: String = (0..11).map(|at| format!("{},S{at}\n", status(at))).collect();
     let job = Job {
         threads: NonZeroUsize::MIN,
         memory: 64 << 20,
@@ -48,7 +48,7 @@ fn counted(
         cancelled: &Default::default(),
         progress: &|_| (),
     };
-    let table = file(folder, "status.csv", format!("sample,status\n{rows}"));
+    let table = file(folder, "status.csv", format!("Status,Sample ID\n{rows}"));
     let phenotypes = Phenotypes::read(&table, &Labels::default(), &job).unwrap();
     let variants = Variants::read(&file(folder, "list.txt", list));
     let counts =
@@ -98,6 +98,21 @@ fn every_spelling_of_a_site_and_a_call_is_counted_as_it_is_meant() {
 }
 
 #[test]
+fn lists_and_cohorts_are_read_as_spreadsheets_and_other_systems_save_them() {
+    let text = vcf(&["1 1000 A C,G pass 0/1 2/2"]);
+    let wide: Vec<u8> =
+        format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for (list, cohort) in [
+        ("CHROM,POS,ID,REF,ALT\n1,\"1,000\",,A,\"C,G\",x\n,,,,\n", text.clone().into_bytes()),
+        ("sep=;\n1;1000.0;rs1;A;C,G\n\x1a", wide),
+        ("\"#CHROM\"\r1\t1000\t\tA\t\"C,G\"\r", text.replace('\n', "\r").into_bytes()),
+    ] {
+        let expected = vec![Some([1, 9, 0, 10]), Some([2, 8, 0, 10])];
+        assert_eq!(counted(list, cohort, Absent::Refused), Ok(expected), "{list}");
+    }
+}
+
+#[test]
 fn an_absent_variant_means_what_the_hospital_says() {
     let of =
         |absent| counted("1 1 . A C\n1 2 . A C", vcf(&["1 1 A C PASS"]), absent).map(|it| it[1]);
@@ -117,7 +132,7 @@ fn each_fault_is_named_with_its_line() {
         (vcf(&["1 1 G T PASS"]), (0, Fault::Absent(1))),
         (good[..good.len() - 20].to_owned(), (3, Fault::Fields)),
         (good.replace("S10", "S0"), (2, Fault::Sample)),
-        (good.replace("S4", "other"), (2, Fault::Few(4, 5))),
+        (good.replace("S4", "other"), (2, Fault::Few(4, 5, 5))),
         (good.replace("#CHROM", "##"), (3, Fault::NoHeader)),
         (String::new(), (0, Fault::NoHeader)),
         ("BCF\x02\x02".to_owned(), (1, Fault::NoText)),
@@ -129,6 +144,7 @@ fn each_fault_is_named_with_its_line() {
     let many: String = (0..=MAX_VARIANTS).map(|at| format!("1 {at} . A C\n")).collect();
     for (list, expected) in [
         ("1 1 . A C\nchr1 1 . AT CT", (2, Fault::Twice)),
+        ("#REF! 1 . A C", (1, Fault::Site)),
         ("=1 1 . A C", (1, Fault::Site)),
         ("1 1 . A <DEL>", (1, Fault::Site)),
         ("", (0, Fault::Variants)),
@@ -196,6 +212,7 @@ fn the_report_has_every_variant_and_no_markup_of_others() {
         cases: 0,
         controls: 0,
         absent: 0,
+        samples: Default::default(),
         alleles: vec![Some([60, 140, 40, 160]), None, Some([0, 4, 0, 4])],
     };
     let sums = counts.by_place().into_iter().map(|(place, it)| (place, (it.into(), 3))).collect();

@@ -1,9 +1,10 @@
 //! The variants of a study, in one spelling.
 
-use std::collections::BTreeSet;
+use std::borrow::Cow;
 use std::fmt;
 use std::path::Path;
 
+use medveil_deid::cell;
 use serde::Serialize;
 
 use crate::MAX_VARIANTS;
@@ -58,49 +59,72 @@ impl Variants {
     /// # Errors
     /// The first fault, with its line.
     pub fn read(path: &Path) -> Result<Self, GenomicsError> {
-        let (mut variants, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut variants = Self(Vec::new());
         each_line(path, &mut |line| {
-            let fields: Vec<&str> = line.split_whitespace().take(5).collect();
-            if line.starts_with('#') || fields[0].eq_ignore_ascii_case("CHROM") {
+            let fields = fields(line);
+            let fields: Vec<&str> = fields.iter().map(AsRef::as_ref).collect();
+            // `#REF!` is a spreadsheet's error, and no remark.
+            let is_remark = fields[0].starts_with('#')
+                && (fields[0].ends_with('#') || !cell::is_missing(fields[0]));
+            let is_header = is_remark || fields[0].eq_ignore_ascii_case("CHROM");
+            if is_header || line.starts_with("sep=") || fields.iter().all(|it| it.is_empty()) {
                 return Ok(());
             }
             let [chromosome, position, name, reference, alternatives] = fields[..] else {
                 return Err(Fault::Site);
             };
-            let position = position.parse().map_err(|_| Fault::Site)?;
-            // These are written into a table again, where they must not become formulas.
-            let is_word = |text: &str| {
-                text.starts_with(|c: char| c.is_ascii_alphanumeric())
-                    && text.chars().all(|c| c.is_ascii_alphanumeric() || "._:;-".contains(c))
-            };
-            let are_bases = |it: &str| !it.is_empty() && it.chars().all(|c| "ACGTacgt".contains(c));
-            for alternative in alternatives.split(',') {
-                let variant = Variant::new(chromosome, position, reference, alternative);
-                let is_sound =
-                    is_word(&variant.chromosome) && are_bases(reference) && are_bases(alternative);
-                if !is_sound || variant.reference == variant.alternative {
-                    return Err(Fault::Site);
-                } else if !seen.insert(variant.clone()) {
-                    return Err(Fault::Twice);
-                } else if seen.len() > MAX_VARIANTS {
-                    return Err(Fault::Variants);
-                }
-                variants
-                    .push((variant, if is_word(name) { name.to_owned() } else { String::new() }));
-            }
-            Ok(())
+            alternatives.split(',').try_for_each(|alternative| {
+                variants.add([chromosome, position, name, reference, alternative]).map(drop)
+            })
         })?;
-        if variants.is_empty() {
-            Err(Fault::Variants.at(&path.display(), 0))
-        } else {
-            Ok(Self(variants))
+        if variants.0.is_empty() {
+            return Err(Fault::Variants.at(&path.display(), 0));
         }
+        Ok(variants)
+    }
+
+    /// Adds a variant by its CHROM, POS, ID, REF and one ALT.
+    pub(crate) fn add(&mut self, fields: [&str; 5]) -> Result<&Variant, Fault> {
+        let [chromosome, position, name, reference, alternative] = fields;
+        let position = position.parse().map_err(|_| Fault::Site)?;
+        // These are written into a table again, where they must not become formulas.
+        let is_word = |text: &str| {
+            text.starts_with(|c: char| c.is_ascii_alphanumeric())
+                && text.chars().all(|c| c.is_ascii_alphanumeric() || "._:;-".contains(c))
+        };
+        let are_bases = |it: &str| !it.is_empty() && it.chars().all(|c| "ACGTacgt".contains(c));
+        let variant = Variant::new(chromosome, position, reference, alternative);
+        let is_sound =
+            is_word(&variant.chromosome) && are_bases(reference) && are_bases(alternative);
+        if !is_sound || variant.reference == variant.alternative {
+            return Err(Fault::Site);
+        } else if self.0.iter().any(|(it, _)| it.position == variant.position && *it == variant) {
+            return Err(Fault::Twice);
+        } else if self.0.len() == MAX_VARIANTS {
+            return Err(Fault::Variants);
+        }
+        self.0.push((variant, if is_word(name) { name.to_owned() } else { String::new() }));
+        Ok(&self.0[self.0.len() - 1].0)
     }
 
     /// The variants, one a line. The ledger has the digest of this text.
     pub fn canonical(&self) -> String {
         self.0.iter().map(|(variant, _)| format!("{variant}\n")).collect()
     }
+}
+
+/// The first five fields of a line, at least one. A list that was saved by a spreadsheet has commas
+/// or semicolons, quotes, and thousands separators.
+fn fields(line: &str) -> Vec<Cow<'_, str>> {
+    let first = line.chars().find(|c| ",;\t ".contains(*c)).unwrap_or(' ');
+    let separator = if line.contains('\t') { '\t' } else { first };
+    let mut is_quoted = false;
+    let fields = line.split(|c| {
+        is_quoted ^= c == '"';
+        c == separator && !is_quoted
+    });
+    let fields = fields.filter(|field| separator != ' ' || !field.is_empty()).take(5);
+    fields.map(|field| cell::identity(field.trim().trim_matches('"'))).collect()
 }
 
 /// `chr1` is `1`; `chrM` is `MT`; PLINK's 23, 24 and 26 are `X`, `Y` and `MT`.

@@ -21,6 +21,7 @@ mod census;
 mod counts;
 mod design;
 mod error;
+mod groups;
 pub mod joint;
 mod learning;
 mod network;
@@ -42,6 +43,7 @@ mod words;
 
 pub use answer::{Answer, Found};
 pub use error::JobError;
+pub use groups::GenotypedGroups;
 pub use learning::{Input, Learning, Model, Step, Trained};
 pub use network::Network;
 pub use noise::{Noise, Privacy};

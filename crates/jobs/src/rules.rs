@@ -63,12 +63,12 @@ impl Rules {
     }
 
     /// Whether a cell with this many patients may be shown.
-    pub(crate) fn allows(&self, patients: u64) -> bool {
+    pub fn allows(&self, patients: u64) -> bool {
         patients >= self.fewest || patients == 0 && self.zero
     }
 
     /// A count as it is shown.
-    pub(crate) fn rounded(&self, count: u64) -> u64 {
+    pub fn rounded(&self, count: u64) -> u64 {
         (count + self.round / 2) / self.round * self.round
     }
 }
