@@ -98,5 +98,7 @@ pub use error::CustodianError;
 pub use interrupt::{Interrupt, Interrupted, Never, Point};
 pub use ledger::{Done, Ledger, LedgerError, Reader, Tip};
 pub use reason::Reason;
-pub use settings::{DatabaseSource, DatasetSettings, PacsSource, Place, Settings};
+pub use settings::{
+    DatabaseSource, DatasetSettings, GenotypeSettings, PacsSource, Place, Settings,
+};
 pub use vault::{Vault, VaultError, custody_label};

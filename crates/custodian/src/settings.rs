@@ -27,6 +27,8 @@ pub struct Settings {
     /// The datasets.
     #[serde(rename = "dataset")]
     pub datasets: Vec<DatasetSettings>,
+    /// The genotypes of datasets' patients, for jobs of the kind `association`.
+    pub genotypes: Vec<GenotypeSettings>,
     /// The access to the buckets of datasets.
     #[serde(skip)]
     pub buckets: Buckets,
@@ -40,6 +42,7 @@ impl Default for Settings {
             threads: NonZeroUsize::MIN,
             memory_mib: NonZeroUsize::new(256).expect("256 is not 0"),
             datasets: Vec::new(),
+            genotypes: Vec::new(),
             buckets: Buckets::default(),
         }
     }
@@ -67,6 +70,23 @@ pub struct DatasetSettings {
     /// Whether additions automatically become new versions.
     #[serde(default = "yes")]
     pub watch: bool,
+}
+
+/// The genotypes of a dataset's patients. They are counted for jobs, and never released.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub struct GenotypeSettings {
+    /// The label of the dataset.
+    pub dataset: Slug,
+    /// A VCF, or a folder of such with the same samples.
+    pub path: PathBuf,
+    /// A table with a sample and its patient's id in each row. Without it, samples are named by
+    /// these ids.
+    #[serde(default)]
+    pub samples: Option<PathBuf>,
+    /// Whether everybody has the reference where no file has a record. Otherwise nobody has a call.
+    #[serde(default)]
+    pub absent_is_reference: bool,
 }
 
 /// The place of a source: a folder or file on this machine, the objects of a bucket below a prefix,
@@ -166,6 +186,10 @@ impl Settings {
     pub fn within(mut self, home: &Path) -> Self {
         self.folder = home.join(&self.folder);
         self.plans = home.join(&self.plans);
+        for genotypes in &mut self.genotypes {
+            genotypes.path = home.join(&genotypes.path);
+            genotypes.samples = genotypes.samples.as_ref().map(|path| home.join(path));
+        }
         for dataset in &mut self.datasets {
             match &mut dataset.path {
                 Place::Folder(path) | Place::Database(DatabaseSource { queries: path, .. }) => {

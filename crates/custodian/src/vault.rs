@@ -34,7 +34,8 @@ pub trait Vault {
 
     /// Asks holders of a study's key to evaluate a batch that the ledger has granted. The request is
     /// the number of the key's ceremony in 8 bytes, big-endian, and then the elements. Returns an
-    /// answer for each holder, which the caller checks.
+    /// answer for each holder, which the caller checks. For the sum of a job, a `SumRequest` stands
+    /// in place of the elements.
     fn evaluate(
         &self,
         holders: &[OrganisationId],

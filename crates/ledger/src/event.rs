@@ -117,6 +117,7 @@ kinds! {
     "export.reviewed" "papers for an export were confirmed or revoked" "出境材料已确认或撤销";
     "export.counted" "data have left the country" "数据已出境并计数";
     "job.submitted" "a question was put to hospitals" "已提交联合计算任务";
+    "job.key-ordered" "the members make a key for a job" "成员开始为联合计算任务生成密钥";
     "job.joined" "a hospital joined a job" "医院已加入联合计算";
     "job.begun" "the rounds of a job have begun" "联合计算已开始";
     "job.shared" "a hospital committed to its share of a round" "医院已提交本轮份额";
@@ -148,6 +149,7 @@ kinds! {
     "study.evaluation-granted" "a hospital took evaluations from its quota" "医院已使用研究配额";
     "study.contributed" "a hospital committed to its encrypted counts" "医院已登记加密计数";
     "study.finalised" "the counts whose sum is decrypted were fixed" "参与合计的计数已确定";
+    "study.reader-named" "the sponsor named a key that opens a study's sums" "发起机构已指定可打开合计的密钥";
     "study.closed" "a study was closed" "研究已关闭";
     "certificate.registered" "the certificate of an SM2 key was registered" "已登记 SM2 密钥证书";
     "certificate.revoked" "a certificate was revoked" "证书已吊销";

@@ -78,6 +78,18 @@ impl Sum {
     /// # Errors
     /// A summand is not its party's, or there is nothing to add.
     pub fn of(summands: &[(&Summand, &[u8])]) -> Result<Self, SumError> {
+        Self::of_at_least(summands, FEWEST)
+    }
+
+    /// The same, but only at the places that all parties have counted.
+    ///
+    /// # Errors
+    /// A summand is not its party's, or there is nothing to add.
+    pub fn of_all(summands: &[(&Summand, &[u8])]) -> Result<Self, SumError> {
+        Self::of_at_least(summands, FEWEST.max(summands.len()))
+    }
+
+    fn of_at_least(summands: &[(&Summand, &[u8])], fewest: usize) -> Result<Self, SumError> {
         let mut sums: BTreeMap<u16, (usize, RistrettoPoint)> = BTreeMap::new();
         for (at, (summand, context)) in summands.iter().enumerate() {
             let randoms = summand.checked(context).ok_or(SumError::Summand(at))?;
@@ -86,7 +98,7 @@ impl Sum {
                 (*parties, *sum) = (*parties + 1, *sum + random);
             }
         }
-        sums.retain(|_, (parties, _)| *parties >= FEWEST);
+        sums.retain(|_, (parties, _)| *parties >= fewest);
         if sums.is_empty() {
             return Err(SumError::TooFew);
         }

@@ -11,6 +11,7 @@ use medveil_jobs::{
 };
 use serde_json::json;
 
+use super::consortium::job::question::AnyQuestion;
 use super::job_joint::{self, Site};
 use super::{job, read_key, total_size};
 use crate::args::RunArgs;
@@ -98,21 +99,20 @@ fn parse_budget(text: &str) -> Result<f64, String> {
 pub fn run(command: &JobCommand, console: &Console) -> Result<(), Failure> {
     match command {
         JobCommand::Templates { name: None } => {
-            TEMPLATES.iter().try_for_each(|(name, _)| console.print(name))
+            templates().try_for_each(|(name, _)| console.print(name))
         }
         JobCommand::Templates { name: Some(name) } => {
-            let found = TEMPLATES.iter().find(|(other, _)| other == name);
+            let found = templates().find(|(other, _)| other == name);
             let (_, text) =
                 found.ok_or_else(|| Failure::unusable(format!("there is no template `{name}`")))?;
             console.print(text.trim_end())
         }
         JobCommand::Joint(args) => answer_jointly(args, console),
         JobCommand::Check { question, json } => {
-            let question = read(question)?;
+            let question = AnyQuestion::read(question)?;
             let words = question.in_words();
             if *json {
-                let digest: String = question.digest().iter().map(|b| format!("{b:02x}")).collect();
-                return console.json(&json!({ "question": digest, "asks": words }));
+                return console.json(&json!({ "question": question.digest(), "asks": words }));
             }
             console.print(console.text(&words.en, &words.zh))
         }
@@ -121,11 +121,19 @@ pub fn run(command: &JobCommand, console: &Console) -> Result<(), Failure> {
     }
 }
 
+fn templates() -> impl Iterator<Item = (&'static str, &'static str)> {
+    TEMPLATES.into_iter().chain([(medveil_genomics::KIND, medveil_genomics::TEMPLATE)])
+}
+
+/// Reads a question that can be answered on this machine.
 pub(super) fn read(path: &std::path::Path) -> Result<Question, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
-    Question::parse(&text).map_err(|error| fail(&error))
+    match AnyQuestion::read(path)? {
+        AnyQuestion::Tables(question) => Ok(*question),
+        AnyQuestion::Association(_) => Err(Failure::unusable(format!(
+            "{}: only a consortium answers an association; use `medveil job submit`",
+            path.display()
+        ))),
+    }
 }
 
 /// The key of the patients' fingerprints.

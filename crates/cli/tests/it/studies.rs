@@ -101,9 +101,11 @@ fn contribute_counts(network: &Network) -> [[u64; 4]; 3] {
     let status = (0..20).map(|at| format!("S{at},{}\n", ["case", "control"][at / 10]));
     home.write("status.csv", format!("sample,status\n{}", String::from_iter(status)));
     let quotas = "--quota hospital-1=20 --quota hospital-2=20 --quota hospital-3=20";
-    done(run(network, 0, &format!("study propose t2d --variants variants.txt {quotas}")));
+    let propose = format!("study propose t2d --variants variants.txt {quotas}");
+    assert!(run(network, 0, &propose).stderr.contains("study.sponsor"));
+    done(run(network, 3, &propose));
     for member in 0..3 {
-        done(run(network, member, "study approve hospital-1/t2d --revision 1"));
+        done(run(network, member, "study approve hospital-4/t2d --revision 1"));
     }
     let mut sums = [[0; 4]; 3];
     for member in 0..3 {
@@ -124,7 +126,7 @@ fn contribute_counts(network: &Network) -> [[u64; 4]; 3] {
         done(run(
             network,
             member,
-            &format!("genomics contribute hospital-1/t2d cohort.vcf {files} --absent missing"),
+            &format!("genomics contribute hospital-4/t2d cohort.vcf {files} --absent missing"),
         ));
     }
     sums
@@ -134,9 +136,9 @@ fn finalise_counts(network: &Network, sums: &[[u64; 4]; 3]) {
     let finalise = |files: &str| {
         run(
             network,
-            0,
+            3,
             &format!(
-                "genomics finalise hospital-1/t2d {files} --variants variants.txt --out result"
+                "genomics finalise hospital-4/t2d {files} --variants variants.txt --out result"
             ),
         )
     };
@@ -231,7 +233,7 @@ fn hospitals_release_the_same_pseudonyms_within_their_quotas_and_add_encrypted_c
 
     finalise_counts(&network, &sums);
     done(run(&network, 1, &format!("study close {STUDY}")));
-    done(run(&network, 0, "study close hospital-1/t2d"));
+    done(run(&network, 0, "study close hospital-4/t2d"));
     wait_for("the shares to be erased", Duration::from_secs(60), || {
         (0..3).all(|member| secrets(&network, member).is_empty()).then_some(())
     });

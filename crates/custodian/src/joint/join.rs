@@ -8,6 +8,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::cell::same_header;
 use medveil_deid::table::{Hints, Job as Run, subject_of};
+use medveil_genomics::AssociationQuestion;
 use medveil_jobs::joint::{Terms, public_key};
 use medveil_jobs::{JobError as QuestionError, Question, Rules};
 use medveil_ledger::action::JobJoin;
@@ -143,7 +144,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     pub(super) fn terms_of(&self, part: &Part) -> Result<Terms, Stop> {
         let text = latest::<JobQuestion>(&self.ledger, &part.id)?;
         let text = text.ok_or(Stop::Leave(JobFault::Question))?.value.text;
-        let question = Question::parse(&text).map_err(|error| part.leave(&error))?;
+        let question = match AssociationQuestion::is_meant(&text) {
+            true => AssociationQuestion::parse(&text).map(|it| it.cases),
+            false => Question::parse(&text),
+        };
+        let question = question.map_err(|error| part.leave(&error))?;
         let is_paid = match question.spend() {
             Some((epsilon, _)) => epsilon <= part.grant.obligations.epsilon,
             None => !part.job.rules.noise,

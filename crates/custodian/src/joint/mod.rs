@@ -19,12 +19,16 @@
 //! | `rounds` | shares and their sum |
 //! | `seal` | messages that only their readers can open |
 //! | `parcel` | the answer as the requester gets it |
+//! | `association`, `genotypes`, `sums` | genomic association: its steps, counts and decryption |
 
+mod association;
 mod folder;
+mod genotypes;
 mod join;
 mod parcel;
 mod rounds;
 mod seal;
+mod sums;
 
 use std::collections::BTreeMap;
 
@@ -49,6 +53,7 @@ pub(crate) use folder::JobFolder;
 pub use folder::message_file;
 pub use parcel::{Parcel, ParcelError};
 pub use seal::{MAX_MESSAGE, message_digest};
+pub use sums::SumRequest;
 
 /// The pause after a refusal whose cause the custodian cannot see, in milliseconds.
 const RETRY_MS: u64 = 60_000;
@@ -199,6 +204,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     due_ms = due_ms.saturating_add(patience_ms);
                 }
                 Err(Stop::Needs(*other))
+            }
+            Some(_) if let Some(question) = self.association(part)? => {
+                self.associate(part, &question)
             }
             Some(_) if job.round == 0 => self.join(part),
             Some(_) if job.has_all_shares() => self.combine(part),

@@ -4,6 +4,7 @@
 //! the same text again, so it does not matter which of the two the ledger takes.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use medveil_deid::detect::Language;
 use medveil_deid::study::{Prf, Suite};
@@ -30,7 +31,7 @@ const SHARE: &str = "medveil/job-share/1";
 const CALL: &str = "medveil/job-call/1";
 
 impl Part {
-    fn place(&self, purpose: &'static str, round: u32) -> Place {
+    pub(super) fn place(&self, purpose: &'static str, round: u32) -> Place {
         Place { purpose, job: self.id, attempt: self.job.attempt, round }
     }
 
@@ -42,7 +43,7 @@ impl Part {
     }
 
     /// Writes a message of a round. Returns its digest; `None` if it is too large.
-    fn keep(&self, round: u32, sealed: &[u8]) -> Result<Option<Digest>, CustodianError> {
+    pub(super) fn keep(&self, round: u32, sealed: &[u8]) -> Result<Option<Digest>, CustodianError> {
         let message = message_digest(sealed);
         if sealed.len() > MAX_MESSAGE {
             return Ok(None);
@@ -162,6 +163,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// The hospital's side of the rounds, with all that the recipient has been told so far.
     fn hospital(&self, part: &Part, terms: Terms, seed: &[u8; 32]) -> Result<Hospital, Stop> {
         let tables = self.tables(part, &terms.question)?;
+        let ((key, told), name) = (self.told(part)?, self.ledger.organisation());
+        Hospital::new(terms, name.as_str(), seed, tables, key, Some(told))
+            .map_err(|error| part.leave(&error))
+    }
+
+    /// The key of patients' fingerprints, and the folder with what the recipient has been told.
+    pub(super) fn told(&self, part: &Part) -> Result<(Prf, PathBuf), Stop> {
         // One key for all datasets, so that answers from two of them are compared too.
         let folder = self.settings.folder.join("told");
         let path = folder.join("fingerprints.key");
@@ -170,14 +178,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let key = read(&path)?.unwrap_or_default();
         let key = key.as_slice().try_into().map_err(|_| Stop::Leave(JobFault::Source))?;
-        let (key, name) = (Prf::new(Suite::International, key), self.ledger.organisation());
         let told = folder.join(part.grant.request.organisation.as_str());
-        Hospital::new(terms, name.as_str(), seed, tables, key, Some(told))
-            .map_err(|error| part.leave(&error))
+        Ok((Prf::new(Suite::International, key), told))
     }
 
     /// A message that the ledger names, from this hospital's folder or from its sender.
-    fn message(
+    pub(super) fn message(
         &self,
         part: &Part,
         sender: OrganisationId,

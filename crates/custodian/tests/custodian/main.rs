@@ -8,6 +8,7 @@
     reason = "these are tests"
 )]
 
+mod association;
 mod audits;
 mod buckets;
 mod challenge;

@@ -20,7 +20,7 @@ use crate::transaction::Body;
 /// sums would be the counts of a hospital.
 ///
 /// # Rules
-/// > STU-8: the sponsor finalises once, with the contributions of at least three hospitals.
+/// > STU-8: the sponsor finalises once, with the contributions of all hospitals of the terms.
 ///
 /// See `docs/spec/studies.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -58,7 +58,7 @@ impl Execute for StudyFinalise {
         if organisation != study.sponsor {
             return Err(StudyRefusal::NotYours { organisation }.into());
         }
-        study.in_force(call.now_ms())?;
+        let terms = study.in_force(call.now_ms())?;
         if let Some(since) = study.finalised {
             return Err(StudyRefusal::Finalised { since }.into());
         }
@@ -67,7 +67,10 @@ impl Execute for StudyFinalise {
                 return Err(StudyRefusal::Contribution { organisation }.into());
             }
         }
-        study.contributions.retain(|hospital, _| self.files.contains_key(hospital));
+        // Each hospital has approved the others among which its counts are hidden.
+        if let Some(&organisation) = terms.quotas.keys().find(|it| !self.files.contains_key(it)) {
+            return Err(StudyRefusal::LeftOut { organisation }.into());
+        }
         study.finalised = Some(call.height());
         let people: u64 = study.contributions.values().map(|it| it.people).sum();
         let facts = vec![

@@ -23,6 +23,8 @@ use crate::transaction::Body;
 /// # Rules
 /// > STU-1: terms name 2 to 64 hospitals with their quotas; later terms name all hospitals of the
 /// > granted ones.
+/// >
+/// > STU-7: the sponsor of an association is none of its hospitals.
 ///
 /// See `docs/spec/studies.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -48,7 +50,7 @@ impl Execute for StudyPropose {
             key: KeyUse::Master,
             while_frozen: false,
         },
-        rules: &["STU-1"],
+        rules: &["STU-1", "STU-7"],
     };
 
     fn verify(&self, _: ChainId) -> Result<(), Halt> {
@@ -65,6 +67,9 @@ impl Execute for StudyPropose {
         let (until_ms, now_ms) = (self.terms.until_ms, call.now_ms());
         if until_ms <= now_ms {
             return Err(StudyRefusal::Over { until_ms, now_ms }.into());
+        }
+        if self.terms.variants.is_some() && self.terms.quotas.contains_key(&sponsor) {
+            return Err(StudyRefusal::Sponsor { organisation: sponsor }.into());
         }
         for &organisation in self.terms.quotas.keys().filter(|it| !study.has(**it)) {
             let found = call.state.organisation_in(organisation, &[Status::Active])?;

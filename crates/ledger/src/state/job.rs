@@ -22,6 +22,7 @@ use super::key::Domain;
 use super::organisation::{Organisation, Status};
 use super::request::{Obligations, Request, RequestStatus};
 use super::{Record, Versioned};
+use crate::action::JobKey;
 use crate::answer_rules::{AnswerRules, Circumstance};
 use crate::border::Crossing;
 use crate::call::{Call, Halt};
@@ -182,6 +183,9 @@ refusals! {
         /// JOB-1: the contract asks for noise.
         Noise {} = "noise",
             "the contract asks for noise, so the job needs an epsilon above 0", "合同要求加噪，须申请隐私预算";
+        /// SUM-1: the request does not have the class `genomics`.
+        Class {} = "class",
+            "genotypes are counted only for a request with the class `genomics`", "统计基因型的申请须包含 `genomics` 类别";
         /// JOB-2: too few hospitals.
         Hospitals { found: u64, least: u64 } = "hospitals",
             "datasets of {found} hospitals, at least {least} are asked for", "参与医院不足";
@@ -405,6 +409,7 @@ impl OpenJob {
             call.state.append_version(&self.id, version, request);
             call.emit("request.ended", object, vec![fact("reason", reason)]);
         }
+        JobKey::close(call, self.id)?;
         call.order_destruction(object, DestructionCause::TermEnded, terms.term.destroy_ms)?;
         (self.job.end, self.job.due_ms) = (Some(end), None);
         self.save(call)

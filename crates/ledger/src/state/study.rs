@@ -47,7 +47,7 @@ pub struct Study {
     pub ceremonies: u64,
     /// The key, with the number of the ceremony that gave its present shares.
     pub key: Option<(u64, medveil_quorum::Key)>,
-    /// The hospitals' encrypted counts. Once it is finalised: those that are added.
+    /// The hospitals' encrypted counts.
     pub contributions: BTreeMap<OrganisationId, Contribution>,
     /// The height at which the contributions were fixed.
     pub finalised: Option<u64>,
@@ -93,7 +93,7 @@ impl Contribution {
     pub const MAX_PEOPLE: u64 = 100_000;
 }
 
-/// A batch that members may evaluate.
+/// A batch that members may evaluate. With a count of 0, it is a reader of sums (SUM-2).
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Evaluation {
     /// The organisation that asked for it.
@@ -328,6 +328,12 @@ refusals! {
         /// STU-7: the counts are of too many people, or of none.
         People { people: u64, max: u64 } = "people",
             "the counts of {people} people, at most {max} are allowed", "人数不在允许范围内";
+        /// STU-7: the sponsor could subtract its own counts from the sums.
+        Sponsor { organisation: OrganisationId } = "sponsor",
+            "`{organisation}` is the sponsor, so it cannot be a hospital of the association", "发起机构不得同时是该关联分析的参与医院";
+        /// SUM-2: the contributions are not fixed yet.
+        NotFinalised {} = "not_finalised",
+            "the study is not finalised", "研究尚未定案";
         /// STU-8: the contributions are fixed.
         Finalised { since: u64 } = "finalised",
             "the study was finalised at height {since}", "研究已定案";

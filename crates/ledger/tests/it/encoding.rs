@@ -278,6 +278,8 @@ fn life_actions(chain: &Chain) -> Vec<Action> {
         StudyClose { study: Digest([0x50; 32]) }.into(),
         crate::studies::contribute(Digest([0x50; 32]), 3, 700).into(),
         crate::studies::finalise(Digest([0x50; 32]), &[1, 2, 3]).into(),
+        JobKey { job: request, attempt: 2 }.into(),
+        StudyNameReader { study: Digest([0x50; 32]), reader: Digest([0x54; 32]) }.into(),
         CommitteePost { session: 1, round: 2, payload: OpaqueBytes::new(vec![0x26; 9]).unwrap() }
             .into(),
         CertificateRegister {

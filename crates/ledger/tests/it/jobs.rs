@@ -133,6 +133,31 @@ impl Study {
 }
 
 #[test]
+fn the_key_of_a_job_is_ordered_once_serves_nothing_else_and_ends_with_it() {
+    let order = |it: &Study| JobKey { job: it.id, attempt: 1 }.into();
+    assert_eq!(Study::granted(3).refused(1, order), "job.class");
+    let genomic = |hospitals: u8| {
+        let study = Study::under(|terms| {
+            terms.classes = set([DataClass::Genomics]);
+            terms.plan = AnswerRules { hospitals, ..RULES }.plan();
+        });
+        let mut question = study.question(hospitals.into());
+        question.ask.classes = set([DataClass::Genomics]);
+        study.submit(question)
+    };
+    assert_eq!(genomic(1).refused(1, order), "job.hospitals");
+    let mut study = genomic(3);
+    assert_eq!(study.refused(4, order), "job.no_part");
+    study.act(1, order);
+    assert_eq!(study.refused(2, order), "job.turn");
+    let id = JobKey::study(study.id);
+    assert_eq!(study.refused(1, |_| crate::studies::contribute(id, 1, 1).into()), "study.people");
+    assert_eq!(study.refused(1, |_| StudyClose { study: id }.into()), "study.not_yours");
+    study.act(1, |it| it.dropping(1, JobFault::Source));
+    assert!(study.chain.latest::<state::study::Study>(&id).unwrap().value.closed.is_some());
+}
+
+#[test]
 fn a_job_goes_through_rounds_to_an_answer_and_orders_destruction() {
     let mut study = Study::granted(4);
     let submitted = ["request.submitted", "request.granted", "job.submitted"];

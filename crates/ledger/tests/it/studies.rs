@@ -276,36 +276,41 @@ pub fn finalise(study: Digest, hospitals: &[u8]) -> StudyFinalise {
 }
 
 #[test]
-fn the_key_of_an_association_opens_one_sum_of_three_hospitals_and_nothing_else() {
+fn the_key_of_an_association_opens_one_sum_of_all_its_hospitals_for_the_sponsor_alone() {
     let (mut chain, linkage) = keyed();
     let association =
         |hospitals| StudyTerms { variants: Some(Digest([7; 32])), ..terms(hospitals, 100) };
-    assert_eq!(
-        chain.refused(&key(1), propose("t2d", association(&ALL[..2]))).name,
-        "study.hospitals"
-    );
-    let study = grant(&mut chain, "t2d", association(&ALL[..4]));
+    for (hospitals, reason) in [(&ALL[1..3], "study.hospitals"), (&ALL[..4], "study.sponsor")] {
+        assert_eq!(chain.refused(&key(1), propose("t2d", association(hospitals))).name, reason);
+    }
+    let study = grant(&mut chain, "t2d", association(&ALL[1..5]));
     play(&mut chain, study, &ALL.repeat(3));
-    for number in 1..=3 {
+    for number in 2..=4 {
         chain.apply_action(&key(number), contribute(study, 9, 50));
         chain.apply_action(&key(number), contribute(study, number, 100));
     }
-    let refused: [(u8, Action, &str); 8] = [
-        (1, evaluate(study, 1, 1).into(), "study.kind"),
-        (1, propose("t2d", terms(&ALL[..4], 100)).into(), "study.kind"),
+    let reader = StudyNameReader { study, reader: Digest([8; 32]) };
+    let refused: [(u8, Action, &str); 10] = [
+        (2, evaluate(study, 1, 1).into(), "study.kind"),
+        (1, propose("t2d", terms(&ALL[1..5], 100)).into(), "study.kind"),
         (1, contribute(linkage, 1, 10).into(), "study.kind"),
-        (4, contribute(study, 4, 101).into(), "study.people"),
-        (5, contribute(study, 5, 1).into(), "study.people"),
-        (1, finalise(study, &[1, 2]).into(), "study.hospitals"),
-        (1, finalise(study, &[1, 2, 4]).into(), "study.contribution"),
-        (2, finalise(study, &[1, 2, 3]).into(), "study.not_yours"),
+        (5, contribute(study, 5, 101).into(), "study.people"),
+        (1, contribute(study, 1, 1).into(), "study.people"),
+        (1, finalise(study, &[2, 3]).into(), "study.hospitals"),
+        (1, finalise(study, &[2, 3, 4]).into(), "study.left_out"),
+        (1, finalise(study, &ALL[1..5]).into(), "study.contribution"),
+        (2, finalise(study, &[2, 3, 4]).into(), "study.not_yours"),
+        (1, reader.clone().into(), "study.not_finalised"),
     ];
     for (by, action, reason) in refused {
         assert_eq!(chain.refused(&key(by), action).name, reason);
     }
-    chain.apply_action(&key(4), contribute(study, 4, 100));
-    chain.apply_action(&key(1), finalise(study, &[1, 2, 4]));
-    assert!(record(&chain, study).contributions.into_keys().eq([1, 2, 4].map(name)));
-    assert_eq!(chain.refused(&key(1), finalise(study, &[1, 2, 3, 4])).name, "study.finalised");
+    chain.apply_action(&key(5), contribute(study, 5, 100));
+    chain.apply_action(&key(1), finalise(study, &ALL[1..5]));
+    assert_eq!(chain.refused(&key(1), finalise(study, &ALL[1..5])).name, "study.finalised");
     assert_eq!(chain.refused(&key(3), contribute(study, 3, 10)).name, "study.finalised");
+    assert_eq!(chain.refused(&key(2), reader.clone()).name, "study.not_yours");
+    chain.apply_action(&key(1), reader.clone());
+    assert_eq!(chain.latest::<Evaluation>(&reader.id()).unwrap().value.organisation, name(1));
+    assert_eq!(chain.refused(&key(1), reader).name, "study.repeated");
 }

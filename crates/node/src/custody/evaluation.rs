@@ -1,16 +1,16 @@
 //! Multiplies batches by this member's share of a study's key, if the ledger allows them.
 //!
 //! A request is the number of the ceremony whose shares are meant, in 8 bytes, big-endian, and then
-//! the elements, or for an association study the list of its hospitals' summands in Borsh.
-//! The answer is that of [`medveil_quorum::Answer::encode`].
+//! the elements, or for an association study a `SumRequest` in Borsh. The answer is that of
+//! [`medveil_quorum::Answer::encode`]. For a sum it is sealed.
 
 use std::time::Duration;
 
 use medveil_ledger::{
-    Canonical as _, Digest, OrganisationId,
-    state::study::{Evaluation, Study, StudyRefusal, batch_digest, evaluation_id, summand_context},
+    Digest, OrganisationId,
+    state::study::{Evaluation, Study, StudyRefusal, batch_digest, evaluation_id},
 };
-use medveil_quorum::{Batch, BatchError, Sum, SumError, Summand};
+use medveil_quorum::{Batch, BatchError, SumError};
 use tokio::runtime::Handle;
 
 use super::{Custody, PeerError, random, studies::StudyError};
@@ -80,14 +80,11 @@ impl Custody {
         let is_present = study.key.as_ref().is_some_and(|(of, _)| *of == number);
         let share = self.study_share(id, &study).await?.filter(|_| is_present);
         let (share, elements) = (share.ok_or(EvaluationError::NoShare(number))?, elements.to_vec());
+        if study.variants().is_some() {
+            return self.part_of_sum(id, study, share, &elements).await;
+        }
         let seed = random().map_err(StudyError::from)?;
-        let answer = move || {
-            let answer = match study.variants() {
-                None => share.answer(&Batch::decode(&elements)?, &seed),
-                Some(_) => share.answer(sum(id, &study, &elements)?.batch(), &seed),
-            };
-            Ok(answer.encode())
-        };
+        let answer = move || Ok(share.answer(&Batch::decode(&elements)?, &seed).encode());
         tokio::task::spawn_blocking(answer).await.map_err(|_| StudyError::Stopped)?
     }
 
@@ -113,7 +110,7 @@ impl Custody {
                         return Err(EvaluationError::NotGranted);
                     }
                     Some(grant) => Some(grant.organisation),
-                    None => study.finalised.map(|_| study.sponsor),
+                    None => self.reader_of_sum(id, &study, elements).await?,
                 };
                 if let Some(asker) = asker {
                     study.in_force(clock::now_ms())?;
@@ -127,53 +124,7 @@ impl Custody {
     }
 }
 
-/// Adds the summands of a request, which must be exactly those that the ledger has fixed.
-fn sum(id: Digest, study: &Study, request: &[u8]) -> Result<Sum, EvaluationError> {
-    let summands = Vec::<Summand>::decode(request).map_err(|_| EvaluationError::NotGranted)?;
-    let given = summands.iter().map(|summand| batch_digest(&summand.encode()));
-    if study.finalised.is_none() || !given.eq(study.contributions.values().map(|it| it.summand)) {
-        return Err(EvaluationError::NotGranted);
-    }
-    let contexts: Vec<_> = study.contributions.keys().map(|it| summand_context(id, *it)).collect();
-    Ok(Sum::of(&summands.iter().zip(contexts.iter().map(Vec::as_slice)).collect::<Vec<_>>())?)
-}
-
 fn split(request: &[u8]) -> Result<(u64, &[u8]), BatchError> {
     let (number, elements) = request.split_first_chunk().ok_or(BatchError::Size(0))?;
     Ok((u64::from_be_bytes(*number), elements))
-}
-
-#[cfg(test)]
-mod tests {
-    use medveil_ledger::{Slug, state::study::Contribution};
-    use medveil_quorum::{Counters, Member, ceremony::rehearse};
-
-    use super::*;
-
-    #[test]
-    fn a_member_adds_exactly_the_contributions_that_the_ledger_has_fixed() {
-        let (id, (key, _)) = (Digest([1; 32]), rehearse(&[Member([1; 32])], &[1; 32]).unwrap());
-        let hospital = |number: u8| OrganisationId::new(&format!("hospital-{number}")).unwrap();
-        let summand = |number: u8, seed: u8| {
-            let context = summand_context(id, hospital(number));
-            let counters =
-                Counters::encrypt(&key.public, &[(0, 1)].into(), 2, &context, &[seed; 32]);
-            counters.unwrap().summand().clone()
-        };
-        let fixed: Vec<Summand> = (1..=4).map(|number| summand(number, number)).collect();
-        let contribution = |it: &Summand| Contribution {
-            people: 1,
-            summand: batch_digest(&it.encode()),
-            file: id,
-        };
-        let mut study = Study::new(hospital(1), Slug::new("t2d").unwrap());
-        study.contributions = (1..=4).map(hospital).zip(fixed.iter().map(contribution)).collect();
-        let adds = |study: &Study, summands: &[Summand]| {
-            sum(id, study, &summands.to_vec().encode()).is_ok()
-        };
-        assert!(!adds(&study, &fixed));
-        study.finalised = Some(9);
-        assert!(adds(&study, &fixed) && !adds(&study, &fixed[..3]));
-        assert!(!adds(&study, &[&fixed[..3], &[summand(4, 9)]].concat()));
-    }
 }

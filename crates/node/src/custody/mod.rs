@@ -29,7 +29,7 @@
 //! | `roster` | the committee, with the organisation of each member |
 //! | `secrets` | this member's key, share and seeds |
 //! | `shards`, `shard_exchange` | the shards of this member; access to those of the others |
-//! | `studies`, `evaluation` | making the keys of studies; using this member's shares of them |
+//! | `studies`, `evaluation`, `sums` | making the keys of studies; using this member's shares |
 //! | `upkeep` | regular checks and repairs |
 
 pub mod auth;
@@ -52,6 +52,7 @@ pub mod session;
 mod shard_exchange;
 mod shards;
 mod studies;
+mod sums;
 mod upkeep;
 
 use std::{

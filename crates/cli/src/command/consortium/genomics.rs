@@ -8,16 +8,18 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_clinical::dataset::Stage;
+use medveil_custodian::joint::SumRequest;
 use medveil_genomics::{
     Absent, Contributor, GenomicsError, Labels, Phenotypes, Report, Row, Variants, count,
 };
-use medveil_ledger::action::{StudyContribute, StudyFinalise};
+use medveil_ledger::action::{StudyContribute, StudyFinalise, StudyNameReader};
 use medveil_ledger::state::study::{
     Contribution, Study, StudyRefusal, batch_digest, check_hospitals, summand_context,
 };
 use medveil_ledger::{Canonical as _, Digest, OrganisationId};
 use medveil_node::clock;
 use medveil_quorum::{Checked, Counters, Key, Sum, SumError};
+use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
@@ -75,10 +77,10 @@ pub struct ContributeArgs {
     /// A table that says which samples are cases and which are controls
     #[arg(long, value_name = "FILE")]
     pub phenotypes: PathBuf,
-    /// Its column of samples [default: the first]
+    /// Its column of samples [default: `sample`, or the first]
     #[arg(long, value_name = "COLUMN")]
     pub sample: Option<String>,
-    /// Its column of their status [default: the second]
+    /// Its column of their status [default: `status`, or the second]
     #[arg(long, value_name = "COLUMN")]
     pub status: Option<String>,
     /// The status of cases [default: case]
@@ -118,7 +120,7 @@ pub enum AbsentArg {
 pub struct FinaliseArgs {
     /// The study: SPONSOR/LABEL or its id
     pub study: IdOrLabel,
-    /// The files of at least three hospitals
+    /// The files of all the study's hospitals
     #[arg(required = true, value_name = "COUNTS")]
     pub inputs: Vec<PathBuf>,
     /// The study's list of variants
@@ -242,16 +244,22 @@ fn finalise(args: &FinaliseArgs, console: &Console) -> Result<(), Failure> {
         ),
         error => Failure::unusable(error),
     })?;
-    let left_out = study.contributions.keys().find(|it| !files.contains_key(it));
-    match (study.finalised, left_out) {
-        (None, _) => drop(signer.act(StudyFinalise { study: id, files }, console)?),
-        (Some(since), Some(_)) => return Err(refused(&StudyRefusal::Finalised { since }, console)),
-        (Some(_), None) => {}
+    let mut hospitals = study.granted.iter().flat_map(|terms| terms.quotas.keys());
+    if let Some(&organisation) = hospitals.find(|it| !files.contains_key(it)) {
+        return Err(refused(&StudyRefusal::LeftOut { organisation }, console));
     }
+    if study.finalised.is_none() {
+        signer.act(StudyFinalise { study: id, files }, console)?;
+    }
+    let secret = OneTimeSecret::from_bytes(&*random()?);
+    let reader = Digest(secret.key().0);
+    signer.act(StudyNameReader { study: id, reader }, console)?;
 
     let (study, number, key) = client.keyed()?;
-    let request = parts.iter().map(|it| it.summand().clone()).collect::<Vec<_>>().encode();
-    let tally = client.ask((number, &key), sum.batch(), &request)?;
+    let summands = parts.iter().map(|it| it.summand().clone()).collect();
+    let request = SumRequest { reader, summands }.encode();
+    let open = |sealed: Vec<u8>| SumRequest::open(id, &sealed, &secret).unwrap_or_default();
+    let tally = client.ask_sealed((number, &key), sum.batch(), &request, &open)?;
     let sums = sum.decrypt(&parts, &tally).map_err(Failure::unusable)?;
     let contributors = study.contributions.iter().map(|(hospital, it)| Contributor {
         hospital: hospital.to_string(),
@@ -317,8 +325,8 @@ fn checked(
     );
     let checked = checked.filter(|it| batch_digest(&it.summand().encode()) == on_ledger.summand);
     let false_counts = match console.lang() {
-        Lang::En => format!("the proofs of {organisation} do not hold; leave the file out"),
-        Lang::Zh => format!("{organisation} 的证明不成立；请去掉此文件"),
+        Lang::En => format!("the proofs of {organisation} do not hold; it must contribute again"),
+        Lang::Zh => format!("{organisation} 的证明不成立；该院须重新提交"),
     };
     Ok((organisation, checked.ok_or_else(|| about(path, &false_counts))?))
 }

@@ -125,6 +125,17 @@ impl<'a> StudyClient<'a> {
         batch: &'b Batch,
         request: &[u8],
     ) -> Result<Tally<'b>, Failure> {
+        self.ask_sealed((number, key), batch, request, &|answer| answer)
+    }
+
+    /// The same for answers that `open` must open first.
+    pub fn ask_sealed<'b>(
+        &mut self,
+        (number, key): (u64, &'b Key),
+        batch: &'b Batch,
+        request: &[u8],
+        open: &(dyn Fn(Vec<u8>) -> Vec<u8> + Sync),
+    ) -> Result<Tally<'b>, Failure> {
         let (signer, id, console) = (self.signer, self.id, self.console);
         let status = signer.client().status().map_err(|error| error.failure(console))?;
         let receiver = status.organisation.unwrap_or(signer.state(console)?.organisation);
@@ -141,7 +152,7 @@ impl<'a> StudyClient<'a> {
             let (header, _) = signed.map_err(|refusal| refusal.to_string())?;
             let answer =
                 signer.client().send("POST", &path, (REQUEST_HEADER, &header), &body, TIMEOUT);
-            answer.map_err(|error| error.to_string())
+            answer.map(open).map_err(|error| error.to_string())
         };
         let known = self.panel.faults().clone();
         let tally = self.panel.ask(key, batch, &ask);

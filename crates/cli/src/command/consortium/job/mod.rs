@@ -1,14 +1,15 @@
 //! The commands of `medveil job` that put a question to the hospitals of a consortium.
 
 pub mod fetch;
+pub mod question;
 pub mod submit;
 
 use clap::Subcommand;
-use medveil_jobs::Question;
 use medveil_ledger::RequestId;
 use medveil_ledger::state::job::JobFault;
 use serde_json::{Value, json};
 
+use self::question::AnyQuestion;
 use super::arguments::ListArgs;
 use super::output::{self, get};
 use super::request::status;
@@ -94,7 +95,7 @@ fn fault(name: &Value, console: &Console) -> String {
 }
 
 /// How far a job has come, and who has left it and why.
-fn in_words(job: &Value, console: &Console) -> String {
+pub fn in_words(job: &Value, console: &Console) -> String {
     let (attempt, round) = (&job["attempt"], &job["round"]);
     let why = fault(&job["end"]["failed"], console);
     let (en, zh) = match stage(job) {
@@ -131,10 +132,10 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
         found["destroyed"] = attested;
         return console.json(&found);
     }
-    let asks = match Question::parse(&text) {
+    let asks = match AnyQuestion::parse(&text) {
         Ok(question) => {
             let words = question.in_words();
-            format!("{}: {}", question.title, console.text(&words.en, &words.zh))
+            format!("{}: {}", question.title(), console.text(&words.en, &words.zh))
         }
         Err(error) => error.to_string(),
     };

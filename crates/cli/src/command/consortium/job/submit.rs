@@ -3,12 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use medveil_genomics::AssociationQuestion;
 use medveil_identifiers::find_spans;
 use medveil_identifiers::kind::Class;
 use medveil_jobs::Question;
 use medveil_ledger::action::JobSubmit;
 use medveil_ledger::state::job::MAX_QUESTION;
 use medveil_ledger::state::request::Ask;
+use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId};
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::{Value, json};
@@ -19,6 +21,7 @@ use super::super::references::IdOrLabel;
 use super::super::request::{UseArgs, status};
 use super::super::{output, secret_file};
 use super::SECRET;
+use super::question::AnyQuestion;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -54,11 +57,14 @@ pub struct Submitted {
 }
 
 pub(super) fn run(args: &SubmitJobArgs, console: &Console) -> Result<(), Failure> {
-    let question = crate::command::job::read(&args.question)?;
+    let question = AnyQuestion::read(&args.question)?;
     let signer = Signer::new(&args.common.sign, console)?;
     let ask = args.used.ask(&signer, args.contract, console)?;
-    let Submitted { id, secret, answer } =
-        submit(&signer, ask, &question, args.secret.as_deref(), Path::new(""), console)?;
+    let (file, here) = (args.secret.as_deref(), Path::new(""));
+    let Submitted { id, secret, answer } = match &question {
+        AnyQuestion::Tables(it) => submit(&signer, ask, it, file, here, console)?,
+        AnyQuestion::Association(it) => submit_association(&signer, ask, it, file, here, console)?,
+    };
     let found = signer.client().get(&format!("/api/v1/requests/{id}")).unwrap_or(Value::Null);
     let (status, file) = (status(&found["value"]["status"]), secret.display());
     let said = match console.lang() {
@@ -90,7 +96,42 @@ pub fn submit(
         )));
     }
     let question = public_text(question, console)?;
-    let ask = Ask { query: JobSubmit::query(&question), epsilon, ..ask };
+    submit_text(signer, Ask { epsilon, ..ask }, question, file, folder, console)
+}
+
+/// The same for a genomic association.
+///
+/// # Errors
+/// Those of [`submit`], and a use without the class `genomics` or with fewer than three hospitals.
+pub fn submit_association(
+    signer: &Signer,
+    ask: Ask,
+    question: &AssociationQuestion,
+    file: Option<&Path>,
+    folder: &Path,
+    console: &Console,
+) -> Result<Submitted, Failure> {
+    if !ask.classes.contains(&DataClass::Genomics) || ask.datasets.len() < medveil_quorum::FEWEST {
+        return Err(Failure::Refused(console.text(
+            "an association needs the class `genomics` in contract and request, and the datasets of at least three hospitals",
+            "关联分析要求合同和申请均包含 `genomics` 类别，且至少涉及三家医院的数据集",
+        ).to_owned()));
+    }
+    let epsilon = question.cases.spend().map_or(0, |(epsilon, _)| epsilon);
+    // The position of a variant may look like the number of a person.
+    let text = checked_text(question.to_json(), &question.wording(), console)?;
+    submit_text(signer, Ask { epsilon, ..ask }, text, file, folder, console)
+}
+
+fn submit_text(
+    signer: &Signer,
+    ask: Ask,
+    question: String,
+    file: Option<&Path>,
+    folder: &Path,
+    console: &Console,
+) -> Result<Submitted, Failure> {
+    let ask = Ask { query: JobSubmit::query(&question), ..ask };
     let secret = OneTimeSecret::from_bytes(&*random()?);
     let reader = Digest(secret.key().0);
     // The job has no name yet, so the file is first named after the key.
@@ -117,6 +158,11 @@ pub(super) fn secret_of(folder: &Path, id: RequestId) -> PathBuf {
 /// The question as the ledger keeps it for ever. It must not identify a person.
 fn public_text(question: &Question, console: &Console) -> Result<String, Failure> {
     let text = serde_json::to_string(question).map_err(Failure::unusable)?;
+    checked_text(text.clone(), &text, console)
+}
+
+/// The text, if it fits the ledger and its `wording` identifies nobody.
+fn checked_text(text: String, wording: &str, console: &Console) -> Result<String, Failure> {
     if text.len() > MAX_QUESTION {
         let bytes = text.len();
         return Err(Failure::unusable(console.text(
@@ -124,7 +170,7 @@ fn public_text(question: &Question, console: &Console) -> Result<String, Failure
             &format!("问题有 {bytes} 字节，账本最多接受 {MAX_QUESTION} 字节"),
         )));
     }
-    let found = find_spans(&text).find(|span| span.kind.class() == Class::DirectIdentifier);
+    let found = find_spans(wording).find(|span| span.kind.class() == Class::DirectIdentifier);
     match found.map(|span| span.kind.name()) {
         None => Ok(text),
         Some(kind) => Err(Failure::Refused(

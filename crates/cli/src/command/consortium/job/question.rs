@@ -1,0 +1,62 @@
+//! A written question of any kind that a consortium answers.
+
+use std::path::Path;
+
+use medveil_deid::report::Words;
+use medveil_genomics::AssociationQuestion;
+use medveil_jobs::{JobError, Question};
+use medveil_ledger::Digest;
+use medveil_ledger::action::JobSubmit;
+
+use crate::failure::Failure;
+
+/// A question about tables, or about genotypes.
+pub enum AnyQuestion {
+    /// One that `medveil job run` answers too.
+    Tables(Box<Question>),
+    /// A genomic association.
+    Association(Box<AssociationQuestion>),
+}
+
+impl AnyQuestion {
+    /// Reads a text in TOML or JSON.
+    pub fn parse(text: &str) -> Result<Self, JobError> {
+        Ok(match AssociationQuestion::is_meant(text) {
+            true => Self::Association(AssociationQuestion::parse(text)?.into()),
+            false => Self::Tables(Question::parse(text)?.into()),
+        })
+    }
+
+    /// Reads a file.
+    pub fn read(path: &Path) -> Result<Self, Failure> {
+        let fail = |error: &dyn std::fmt::Display| {
+            Failure::unusable(format!("{}: {error}", path.display()))
+        };
+        let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
+        Self::parse(&text).map_err(|error| fail(&error))
+    }
+
+    /// Its title.
+    pub fn title(&self) -> &str {
+        match self {
+            Self::Tables(question) => &question.title,
+            Self::Association(question) => &question.cases.title,
+        }
+    }
+
+    /// The question in plain words.
+    pub fn in_words(&self) -> Words {
+        match self {
+            Self::Tables(question) => question.in_words(),
+            Self::Association(question) => question.in_words(),
+        }
+    }
+
+    /// The digest that names it on the ledger.
+    pub fn digest(&self) -> Digest {
+        match self {
+            Self::Tables(question) => Digest(question.digest()),
+            Self::Association(question) => JobSubmit::query(&question.to_json()),
+        }
+    }
+}
