@@ -16,7 +16,7 @@ use medveil_node::{Folder, Members, clock};
 use medveil_synth::{csv, fhir};
 use serde_json::{Value, json};
 
-use super::demo_layout::{CUSTODIAN, DATA_KEY, PATIENTS, TABLE, VISITS};
+use super::demo_layout::{CUSTODIAN, DATA_KEY, GENOTYPES, PATIENTS, TABLE, VISITS};
 use super::tour;
 use crate::client::NodeArgs;
 use crate::cluster::{Cluster, ClusterError, LOG, free_ports};
@@ -167,7 +167,7 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
         crate::command::key::write(&key, false)?;
     }
     let section = format!(
-        "\n# The demo's dataset, of which the custodian of this node makes releases. 演示数据集，由本节点的托管程序生成发布。\n[releases]\nfolder = \"{CUSTODIAN}\"\nplans = \"plans\"\n\n[[releases.dataset]]\nlabel = \"{VISITS}\"\npath = \"{PATIENTS}/{TABLE}\"\nkey = \"{DATA_KEY}\"\npatient = \"patient_id\"\n"
+        "\n# The demo's dataset, of which the custodian of this node makes releases. 演示数据集，由本节点的托管程序生成发布。\n[releases]\nfolder = \"{CUSTODIAN}\"\nplans = \"plans\"\n\n[[releases.dataset]]\nlabel = \"{VISITS}\"\npath = \"{PATIENTS}/{TABLE}\"\nkey = \"{DATA_KEY}\"\npatient = \"patient_id\"\n\n[[releases.genotypes]]\ndataset = \"{VISITS}\"\npath = \"{PATIENTS}/{GENOTYPES}\"\n"
     );
     add_settings(folder, &section)
 }
@@ -202,6 +202,7 @@ fn members(http: u16, ports: &[u16]) -> String {
 fn synthesise(out: &Path, patients: u64, seed: u64) -> Result<(), String> {
     let stage = Stage::new(out, &[], false).map_err(|error| error.to_string())?;
     csv::write_all(stage.path(), patients, seed, &mut |_| {}).map_err(|error| error.to_string())?;
+    super::demo_genotypes::write(stage.path(), seed).map_err(|error| error.to_string())?;
     fhir::write_all(stage.path(), patients, seed, fhir::Layout::Ndjson, &mut |_| {})
         .map_err(|error| error.to_string())?;
     stage.publish().map_err(|error| error.to_string())

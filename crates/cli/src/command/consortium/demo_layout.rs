@@ -9,6 +9,9 @@ pub const VISITS: &str = "visits";
 /// The registered table, in [`PATIENTS`].
 pub const TABLE: &str = "visits.csv";
 
+/// The genotypes of its patients, in [`PATIENTS`].
+pub const GENOTYPES: &str = "genotypes.vcf";
+
 /// The key of a hospital's leaves and releases, in its folder.
 pub const DATA_KEY: &str = "keys/data.key";
 

@@ -22,6 +22,7 @@ pub mod consent;
 pub mod contract;
 pub mod dataset;
 pub mod demo;
+mod demo_genotypes;
 mod demo_layout;
 pub mod destruction;
 pub mod drill;

@@ -15,6 +15,7 @@ mod consultation;
 mod contract;
 mod dataset;
 mod destruction;
+mod encrypted_count;
 mod evidence;
 mod expiry;
 mod fetch;
@@ -141,6 +142,11 @@ const STAGES: &[Stage] = &[
     ),
     ("A challenge is passed", "质询通过", challenge::passed),
     ("A patient is seen elsewhere, for a moment", "异地会诊，仅限片刻", expiry::begun),
+    (
+        "An encrypted count: only the sums of five hospitals are decrypted",
+        "加密计数：只解密五家医院的合计",
+        encrypted_count::counted,
+    ),
     (
         "Five hospitals answer a question together, and hand out no record",
         "五家医院联合作答，不交出任何记录",
