@@ -67,6 +67,8 @@ pub(crate) struct Hours {
     /// On how many past days somebody acted, and in which hours.
     days: u16,
     by_hour: [u16; 24],
+    /// The time of the last act that was not unusual.
+    usual_ms: u64,
 }
 
 /// The active days before hours are judged.
@@ -78,6 +80,9 @@ const HALVED: u16 = 120;
 /// An hour is unusual if somebody acted in it, or up to two hours before or after, on less than one
 /// of so many days.
 const RARE: u16 = 50;
+
+/// Work that goes on with shorter pauses is overtime, and not unusual however late it gets.
+const PAUSE_MS: u64 = DAY / 12;
 
 impl Hours {
     /// Records an act, and returns whether its hour is unusual.
@@ -98,7 +103,12 @@ impl Hours {
         }
         self.seen |= 1 << hour;
         let near: u16 = (22..=26).map(|shift| self.by_hour[(hour + shift) % 24]).sum();
-        self.days >= JUDGED && near * RARE < self.days
+        let is_overtime = time_ms.saturating_sub(self.usual_ms) < PAUSE_MS;
+        let is_unusual = self.days >= JUDGED && near * RARE < self.days && !is_overtime;
+        if !is_unusual {
+            self.usual_ms = time_ms;
+        }
+        is_unusual
     }
 }
 
@@ -131,6 +141,14 @@ mod tests {
         (3..=70).for_each(|day| habit.note(day * DAY, 2));
         assert_eq!(habit.usual(71 * DAY), Some(2));
         assert!(habit.past.len() <= DAYS);
+    }
+
+    #[test]
+    fn overtime_is_not_unusual_and_coming_back_at_night_is() {
+        let mut hours = Hours::default();
+        (0..30).for_each(|day| assert!(!hours.note(day * DAY + 9 * HOUR)));
+        (9..20).for_each(|hour| assert!(!hours.note(30 * DAY + hour * HOUR), "{hour}"));
+        assert!(hours.note(30 * DAY + 22 * HOUR) && hours.note(30 * DAY + 23 * HOUR));
     }
 
     #[test]

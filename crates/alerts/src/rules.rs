@@ -126,9 +126,20 @@ pub struct Rule {
     /// Only acts about one of these classes of data.
     #[serde(default)]
     pub classes: Vec<DataClass>,
+    /// Another rule that warns of the same. While one of them has an alert about somebody, the
+    /// other adds its events to that alert, unless its own level is higher.
+    #[serde(default)]
+    pub joins: Option<Slug>,
 }
 
 impl Rule {
+    /// Whether it adds its events to an alert of the other rule, which may be itself. An alert of a
+    /// lower level must not hide them.
+    pub(crate) fn adds_to(&self, other: &Rule) -> bool {
+        self.joins.unwrap_or(self.name) == other.joins.unwrap_or(other.name)
+            && self.level <= other.level
+    }
+
     /// The digest of all that decides when it warns.
     pub(crate) fn digest(&self) -> Digest {
         let Self { name, acts, by, different, same, least, within, times, newcomers, .. } = self;
@@ -256,6 +267,11 @@ impl Rules {
                 return Err(fault(text, name.span().start, said));
             }
         }
+        let can_be_joined = |name: &Slug| {
+            let own = rule.iter().map(Spanned::get_ref);
+            let mut all = own.chain(built_in.into_iter().flat_map(Rules::iter));
+            all.find(|other| other.name == *name).is_some_and(|other| other.joins.is_none())
+        };
         let mut names = BTreeSet::new();
         for (index, found) in rule.iter().enumerate() {
             let rule = found.get_ref();
@@ -267,6 +283,8 @@ impl Rules {
                 "`times` needs `by = \"account\"` or `by = \"organisation\"`".to_owned()
             } else if rule.newcomers.is_some() && rule.times.is_none() {
                 "`newcomers` needs `times`".to_owned()
+            } else if rule.joins.is_some_and(|name| !can_be_joined(&name)) {
+                "`joins` needs the name of a rule that joins no other".to_owned()
             } else if index >= Self::MAX {
                 format!("there are more than {} rules", Self::MAX)
             } else {
@@ -324,6 +342,8 @@ within = "1h"
             (OWN.replace("自定", ""), 4, 9, "1 to 200 bytes"),
             (OWN.replace("[\"look-up\"]", "[]"), 6, 8, "at least one act"),
             ("# 自\nwithout = [\"nothing\"]".to_owned(), 2, 12, "no built-in rule `nothing`"),
+            (format!("{OWN}joins = \"nothing\""), 2, 1, "`joins` needs"),
+            (format!("{OWN}joins = \"own-rule\""), 2, 1, "`joins` needs"),
             (twice, 11, 1, "`own-rule` stands twice"),
             (format!("{OWN}least = 4"), 10, 1, "duplicate key"),
             (OWN.replace("by = \"account\"", "by = \"patient\"\ntimes = 2"), 2, 1, "`times` needs"),

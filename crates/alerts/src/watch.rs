@@ -59,7 +59,7 @@ type Key = (ObjectRef, u64);
 pub struct SavedFault;
 
 /// The format of a saved watch.
-const FORMAT: u8 = 1;
+const FORMAT: u8 = 2;
 
 impl Watch {
     /// A watch that has seen nothing yet.
@@ -124,6 +124,8 @@ impl Watch {
                 *last_ms = act.time_ms;
                 hours.note(act.time_ms)
             });
+        // The alerts that name this act already.
+        let mut named: Vec<Digest> = Vec::new();
         for (rule, digest) in self.rules.iter().zip(&self.digests) {
             if act.kind == ActKind::LookUp && is_about_refused(rule) {
                 // The patient has agreed meanwhile, so the refusal before was no misuse.
@@ -140,18 +142,50 @@ impl Watch {
                 continue;
             }
             let Some(key) = key(rule, act) else { continue };
-            let groups = groups.entry(*digest).or_default();
-            trim(groups, |group| group.last_ms);
-            let group = groups.entry(key).or_default();
-            if let Some(alert) = apply(rule, key.0, act, group) {
-                found.insert(alert.id, alert.clone());
-            }
+            let own = groups.entry(*digest).or_default();
+            trim(own, |group| group.last_ms);
+            let Some((count, limit)) = reached(rule, act, own.entry(key).or_default()) else {
+                continue;
+            };
+            // An alert that still grows takes the act, also one of a rule that shares its alerts.
+            let all = self.rules.iter().zip(&self.digests);
+            let growing = all.filter(|(other, _)| rule.adds_to(other)).find_map(|(other, id)| {
+                let theirs = self::key(other, act).filter(|theirs| theirs.0 == key.0)?;
+                let alert = groups.get(id)?.get(&theirs)?.alert.as_ref()?;
+                (act.time_ms < alert.raised_ms.saturating_add(GROWS_MS)).then_some((*id, theirs))
+            });
+            let (id, theirs) = growing.unwrap_or((*digest, key));
+            let group = groups.entry(id).or_default().entry(theirs).or_default();
+            let alert = match (growing, &mut group.alert) {
+                (Some(_), Some(alert)) if named.contains(&alert.id) => continue,
+                (Some(_), Some(alert)) => {
+                    alert.add(act.at, act.time_ms);
+                    alert.clone()
+                }
+                _ => {
+                    let events = group.places();
+                    let alert = Alert {
+                        id: alert::id(&rule.name, &key.0, act.at),
+                        rule: rule.name,
+                        about: key.0,
+                        raised_ms: act.time_ms,
+                        last_ms: act.time_ms,
+                        found: count,
+                        limit,
+                        total: count.max(events.len() as u32),
+                        events,
+                    };
+                    group.alert.insert(alert).clone()
+                }
+            };
+            named.push(alert.id);
+            found.insert(alert.id, alert);
         }
     }
 }
 
-/// Adds an act to a group, and returns the alert that it made or joined.
-fn apply<'a>(rule: &Rule, about: ObjectRef, act: &Act, group: &'a mut Group) -> Option<&'a Alert> {
+/// Adds an act to a group. Returns its count and its limit, if the limit is reached.
+fn reached(rule: &Rule, act: &Act, group: &mut Group) -> Option<(u32, u32)> {
     let Act { at, time_ms, .. } = *act;
     let what = match rule.different {
         None => None,
@@ -173,28 +207,7 @@ fn apply<'a>(rule: &Rule, about: ObjectRef, act: &Act, group: &'a mut Group) -> 
             }
         }
     };
-    if count < limit {
-        return None;
-    }
-    if let Some(alert) = &mut group.alert
-        && time_ms < alert.raised_ms.saturating_add(GROWS_MS)
-    {
-        alert.add(at, time_ms);
-    } else {
-        let events = group.places();
-        group.alert = Some(Alert {
-            id: alert::id(&rule.name, &about, at),
-            rule: rule.name,
-            about,
-            raised_ms: time_ms,
-            last_ms: time_ms,
-            found: count,
-            limit,
-            total: count.max(events.len() as u32),
-            events,
-        });
-    }
-    group.alert.as_ref()
+    (count >= limit).then_some((count, limit))
 }
 
 /// Whether a rule counts patients who have not agreed.

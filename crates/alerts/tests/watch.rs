@@ -138,7 +138,7 @@ fn what_is_usual_for_an_account_raises_no_alert() {
     days.extend(morning(40, 10));
     assert!(found(&days).is_empty(), "less than twice the usual number");
     days.extend(morning(41, 12));
-    assert_eq!(rules(&found(&days)), ["one-by-one", "many-patients"]);
+    assert_eq!(rules(&found(&days)), ["one-by-one"]);
 }
 
 #[test]
@@ -173,10 +173,49 @@ fn many_accounts_that_look_up_one_patient_are_an_alert_about_the_patient() {
 fn a_refused_request_in_other_words_is_noticed_and_a_repeated_one_is_not() {
     let purposes = &Purpose::ALL[..5];
     let others: Vec<Deed> =
-        purposes.iter().zip(1..).map(|(it, at)| refused(at * MINUTE, 1, *it)).collect();
+        purposes.iter().zip(1..).map(|(it, at)| refused(10 * at * MINUTE, 1, *it)).collect();
     assert_eq!(rules(&found(&others)), ["other-words"]);
     let same: Vec<Deed> = (1..9).map(|at| refused(at * MINUTE, 1, purposes[0])).collect();
     assert!(found(&same).is_empty());
+}
+
+#[test]
+fn a_quick_rule_warns_first_and_the_rule_that_it_joins_adds_to_its_alert() {
+    let minutes = [0, 1, 2, 3, 60, 120].into_iter().zip(Purpose::ALL);
+    let deeds: Vec<Deed> = minutes.map(|(at, purpose)| refused(at * MINUTE, 1, *purpose)).collect();
+    let alerts = found(&deeds);
+    assert_eq!(rules(&alerts), ["quick-other-words"]);
+    assert_eq!((alerts[0].raised_ms, alerts[0].total), (2 * MINUTE, 6));
+    assert!(alerts[0].events.iter().map(|at| at.height).eq(1..=6));
+}
+
+/// Account 1 has looked one patient up at noon of each of 30 days.
+fn known() -> Vec<Deed> {
+    (0..30).map(|day| look_up(day * DAY + DAY / 2, 1, 100)).collect()
+}
+
+#[test]
+fn two_patients_within_minutes_are_an_alert_at_night_and_four_by_day() {
+    for (start, patients, rule) in [(0, 2, "quick-at-night"), (DAY / 2, 4, "quick-look-ups")] {
+        let mut deeds = known();
+        for patient in 0..patients {
+            assert!(found(&deeds).is_empty());
+            deeds.push(look_up(30 * DAY + start + u64::from(patient) * MINUTE, 1, 100 + patient));
+        }
+        assert_eq!(rules(&found(&deeds)), [rule]);
+    }
+}
+
+#[test]
+fn an_alert_of_a_lower_level_does_not_hide_a_later_one() {
+    let mut deeds = known();
+    let minutes = (0..10).map(|it| it * 20).chain(200..204);
+    let noon = 30 * DAY + DAY / 2;
+    deeds.extend(minutes.zip(100..).map(|(at, patient)| look_up(noon + at * MINUTE, 1, patient)));
+    let alerts = found(&deeds);
+    let mut names = rules(&alerts);
+    names.sort_unstable();
+    assert_eq!(names, ["many-patients", "quick-look-ups"]);
 }
 
 /// Requests of account 1 for data of member 9, which a custodian of `by` declines for its reason.

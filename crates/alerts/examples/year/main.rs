@@ -7,8 +7,8 @@
 //! ```
 //!
 //! The numbers are seeds. The same seed gives the same year on any machine. `--rules` adds your own
-//! rules, and `--alarms` lists the false alarms. The built-in rules were chosen on the seeds 1 to 5,
-//! so figures are reported for others.
+//! rules, and `--alarms` lists the false alarms. The built-in rules were chosen on the seeds 1 to
+//! 10, so figures are reported for others.
 //!
 //! # The scenario
 //! 50 organisations, with some 700 accounts, from 1 January 2026 on. `people` describes what

@@ -64,10 +64,11 @@ fn an_alert_names_its_events_and_is_acknowledged_and_settled_by_a_freeze() {
         assert_eq!(answer["outcome"]["refused"]["name"], "decision.purpose", "{answer}");
     }
     server.until("there is an alert", || !alerts(&server, "").is_empty());
-    let alert = &alerts(&server, "?status=open&rule=other-words")[0];
+    let alert = &alerts(&server, "?status=open&rule=quick-other-words")[0];
     let about = ObjectRef::account(researcher.id);
     assert_eq!(alert["about"], about.to_string());
     let path = format!("/api/v1/alerts/{}", alert["id"].as_str().unwrap());
+    server.until("it has the last event", || server.ok(&path)["total"] == 4);
     let whole = server.ok(&path);
     assert_eq!(whole["events"].as_array().unwrap().len(), 4);
     assert_eq!(whole["events"][0]["kind"], "transaction.refused");

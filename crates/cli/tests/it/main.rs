@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test stops where something is missing")]
 
 mod access;
+mod alerts;
 mod anonymize;
 mod audits;
 mod bad_input;
