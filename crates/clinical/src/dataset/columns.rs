@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use medveil_deid::detect::ColumnFinding;
-use medveil_deid::table::Job;
+use medveil_deid::table::{Hold, Job};
 use medveil_deid::utility::Column;
 
 use super::deidentify::open;
@@ -17,7 +17,7 @@ pub struct TableColumns {
     pub name: String,
     /// All columns of the table, with their kinds.
     pub findings: Vec<ColumnFinding>,
-    /// The wanted columns with all records.
+    /// The wanted columns with the records that are held.
     pub columns: Vec<(String, Column)>,
 }
 
@@ -31,17 +31,32 @@ pub fn columns(
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Vec<String>,
     job: &Job<'_>,
 ) -> Result<Vec<TableColumns>, DatasetError> {
+    held(inputs, &|file, findings| (wanted(file, findings), Hold::default()), job)
+}
+
+/// The names of the wanted columns of a table, and the records of which they are held.
+type Wish<'a> = (Vec<String>, Hold<'a>);
+
+/// Like [`columns`], for only some of the records.
+///
+/// # Errors
+/// An input that cannot be read, with the place of the fault, and columns that take too much memory.
+pub fn held<'a>(
+    inputs: &[PathBuf],
+    wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,
+    job: &Job<'_>,
+) -> Result<Vec<TableColumns>, DatasetError> {
     let mut all = Vec::new();
     for source in &discover(inputs)?.files {
         let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
         let job = &source.job(job);
         let Some(table) = source.format.table() else { continue };
         let findings = table.kinds(open(source)?, &|_| true, job).map_err(fail)?;
-        let wanted = wanted(&source.name, &findings);
+        let (wanted, hold) = wanted(&source.name, &findings);
         let columns = match wanted.is_empty() {
             true => Vec::new(),
             false => table
-                .columns(open(source)?, &|name| wanted.iter().any(|other| other == name), 1, job)
+                .held(open(source)?, &|name| wanted.iter().any(|other| other == name), &hold, job)
                 .map_err(fail)?,
         };
         all.push(TableColumns { name: source.name.clone(), findings, columns });

@@ -42,7 +42,7 @@ mod verify;
 
 pub use anonymize::{Anonymization, Table, count, count_by};
 pub use assess::{Assessed, assess, measure};
-pub use columns::{TableColumns, columns};
+pub use columns::{TableColumns, columns, held};
 pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify_and_deliver};
 pub use distinct::distinct_values;
 pub use error::DatasetError;

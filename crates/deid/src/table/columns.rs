@@ -1,21 +1,34 @@
 //! Columns of a table in memory, for analyses that need records side by side. They hold every n-th
-//! record.
+//! record, or the records that pass some tests.
 
-use std::collections::HashMap;
 use std::fs::File;
 use std::io::Read;
 
-use foldhash::fast::FixedState;
-
 use super::csv::{Block, RawBlock};
 use super::csv_run::open;
-use super::error::TableError;
+use super::dictionary::{Dictionary, Values};
+use super::error::{TableError, Trouble};
 use super::execute::Rows;
 use super::job::Job;
 use super::parquet_file::Source;
 use super::parquet_run::{BatchText, next, width};
 use crate::pipeline;
 use crate::utility::Column;
+
+/// A test of a value. It is asked once for each distinct value.
+pub type Test<'a> = Box<dyn Fn(&str) -> bool + 'a>;
+
+/// The records that are held in memory. By default they all are.
+#[derive(Default)]
+pub struct Hold<'a> {
+    /// Tests for wanted columns, by their names. A record is held if it passes all.
+    pub tests: Vec<(String, Test<'a>)>,
+    /// A column without a test that gets the labels of the held records only. The other columns get
+    /// those of all records, so the tests don't change how their values are read.
+    pub narrow: Option<String>,
+    /// The most bytes of the columns.
+    pub most: Option<usize>,
+}
 
 /// Reads every `stride`-th record of a CSV file, in the columns whose names `wanted` accepts.
 ///
@@ -27,26 +40,7 @@ pub fn columns_csv(
     stride: u64,
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
-    let mut opened = open(input, job)?;
-    let (dialect, columns) = (opened.dialect, opened.names.len());
-    let header_rows = u64::from(dialect.header);
-    let mut growing = GrowingColumns::new(&opened.names, wanted);
-    let numbers = growing.numbers.clone();
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            Ok((sampled(&block, block.first_record - header_rows, &numbers, stride), size))
-        },
-        |(part, size)| {
-            growing.absorb(part);
-            (job.progress)(size);
-            Ok(())
-        },
-    )?;
-    Ok(growing.finish(&opened.names))
+    held_csv(input, wanted, (stride, &Hold::default()), job)
 }
 
 /// Reads every `stride`-th record of a Parquet file, in the columns whose names `wanted` accepts.
@@ -59,10 +53,40 @@ pub fn columns_parquet(
     stride: u64,
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
+    held_parquet(file, wanted, (stride, &Hold::default()), job)
+}
+
+pub(super) fn held_csv(
+    input: impl Read + Send,
+    wanted: &dyn Fn(&str) -> bool,
+    (stride, hold): (u64, &Hold<'_>),
+    job: &Job<'_>,
+) -> Result<Vec<(String, Column)>, TableError> {
+    let mut opened = open(input, job)?;
+    let (dialect, columns) = (opened.dialect, opened.names.len());
+    let header_rows = u64::from(dialect.header);
+    let (mut growing, numbers) = GrowingColumns::new(&opened.names, wanted, hold);
+    pipeline::run(
+        job.width(),
+        || opened.next_block(job),
+        |raw: RawBlock| {
+            let size = raw.bytes.len() as u64;
+            let block = Block::parse(&raw, &dialect, Some(columns))?;
+            Ok((sampled(&block, block.first_record - header_rows, &numbers, stride), size))
+        },
+        |(part, size)| growing.absorb(&part).map(|()| (job.progress)(size)),
+    )?;
+    Ok(growing.finish())
+}
+
+pub(super) fn held_parquet(
+    file: File,
+    wanted: &dyn Fn(&str) -> bool,
+    (stride, hold): (u64, &Hold<'_>),
+    job: &Job<'_>,
+) -> Result<Vec<(String, Column)>, TableError> {
     let source = Source::open(file)?;
-    let names = source.names()?;
-    let mut growing = GrowingColumns::new(&names, wanted);
-    let numbers = growing.numbers.clone();
+    let (mut growing, numbers) = GrowingColumns::new(&source.names()?, wanted, hold);
     let cut = source.cut(0);
     let mut batches = source.batches(cut.batch_rows)?;
     pipeline::run(
@@ -72,56 +96,98 @@ pub fn columns_parquet(
             let text = BatchText::of_readable(&batch, job.max_record)?;
             Ok((sampled(&text, batch.first, &numbers, stride), batch.bytes))
         },
-        |(part, bytes)| {
-            growing.absorb(part);
-            (job.progress)(bytes);
-            Ok(())
-        },
+        |(part, bytes)| growing.absorb(&part).map(|()| (job.progress)(bytes)),
     )?;
-    Ok(growing.finish(&names))
+    Ok(growing.finish())
 }
 
 /// The values of the sampled records of a block, column by column.
-fn sampled(rows: &impl Rows, first: u64, columns: &[usize], stride: u64) -> Vec<Vec<String>> {
-    let chosen = (0..rows.rows()).filter(|row| (first + *row as u64).is_multiple_of(stride.max(1)));
-    let of_column =
-        |column: &usize| chosen.clone().map(|row| rows.text(row, *column).to_owned()).collect();
+fn sampled(rows: &impl Rows, first: u64, columns: &[usize], stride: u64) -> Vec<Values> {
+    let chosen = (0..rows.rows()).filter(|row| (first + *row as u64).is_multiple_of(stride));
+    let of_column = |column: &usize| match stride {
+        0 | 1 => Values::of(rows.column(*column)),
+        _ => Values::of(chosen.clone().map(|row| rows.text(row, *column))),
+    };
     columns.iter().map(of_column).collect()
 }
 
 /// Columns that grow with each block.
-struct GrowingColumns {
-    numbers: Vec<usize>,
-    known: Vec<HashMap<String, u32, FixedState>>,
-    codes: Vec<Vec<u32>>,
+struct GrowingColumns<'a> {
+    columns: Vec<Growing>,
+    hold: &'a Hold<'a>,
 }
 
-impl GrowingColumns {
-    fn new(names: &[String], wanted: &dyn Fn(&str) -> bool) -> GrowingColumns {
-        let numbers: Vec<usize> =
-            (0..names.len()).filter(|column| wanted(&names[*column])).collect();
-        let (known, codes) =
-            (vec![HashMap::default(); numbers.len()], vec![Vec::new(); numbers.len()]);
-        GrowingColumns { numbers, known, codes }
+struct Growing {
+    name: String,
+    dictionary: Dictionary,
+    codes: Vec<u32>,
+    /// For each label, whether it passes the tests. `None` for a column without any.
+    passes: Option<Vec<bool>>,
+    is_narrow: bool,
+}
+
+impl<'a> GrowingColumns<'a> {
+    /// The empty columns, and their places in the table.
+    fn new(
+        names: &[String],
+        wanted: &dyn Fn(&str) -> bool,
+        hold: &'a Hold<'a>,
+    ) -> (GrowingColumns<'a>, Vec<usize>) {
+        let numbers: Vec<usize> = (0..names.len()).filter(|at| wanted(&names[*at])).collect();
+        let column = |at: &usize| {
+            let name = names[*at].clone();
+            // Of two columns with one name, the first is meant.
+            let is_tested =
+                hold.tests.iter().any(|(of, _)| *of == name) && !names[..*at].contains(&name);
+            Growing {
+                dictionary: Dictionary::default(),
+                codes: Vec::new(),
+                passes: is_tested.then(Vec::new),
+                is_narrow: !is_tested && hold.narrow.as_ref() == Some(&name),
+                name,
+            }
+        };
+        (GrowingColumns { columns: numbers.iter().map(column).collect(), hold }, numbers)
     }
 
-    fn absorb(&mut self, part: Vec<Vec<String>>) {
-        for ((known, codes), values) in self.known.iter_mut().zip(&mut self.codes).zip(part) {
-            for value in values {
-                let next = known.len() as u32;
-                codes.push(*known.entry(value).or_insert(next));
+    fn absorb(&mut self, part: &[Values]) -> Result<(), TableError> {
+        let rows = part.first().map_or(0, Values::len);
+        let before = self.columns.first().map_or(0, |column| column.codes.len());
+        let mut held: Vec<usize> = (0..rows).collect();
+        for (column, values) in self.columns.iter_mut().zip(part).filter(|(of, _)| !of.is_narrow) {
+            let Growing { name, dictionary, codes, passes, .. } = column;
+            codes.extend((0..rows).map(|row| dictionary.code(values, row)));
+            let Some(passes) = passes else { continue };
+            let tests = self.hold.tests.iter().filter(|(of, _)| of == name);
+            let new = &dictionary.labels()[passes.len()..];
+            passes.extend(new.iter().map(|label| tests.clone().all(|(_, test)| test(label))));
+            held.retain(|row| passes[codes[before + row] as usize]);
+        }
+        for (Growing { dictionary, codes, is_narrow, .. }, values) in
+            self.columns.iter_mut().zip(part)
+        {
+            if *is_narrow {
+                codes.extend(held.iter().map(|row| dictionary.code(values, *row)));
+            } else if held.len() < rows {
+                let new = &mut codes[before..];
+                held.iter().enumerate().for_each(|(to, from)| new[to] = new[*from]);
+                codes.truncate(before + held.len());
             }
         }
+        let size = |column: &Growing| 4 * column.codes.len() + column.dictionary.size();
+        match self.hold.most {
+            Some(limit) if self.columns.iter().map(size).sum::<usize>() > limit => {
+                Err(TableError::new(Trouble::TooMuchToHold { limit }))
+            }
+            _ => Ok(()),
+        }
     }
 
-    fn finish(self, names: &[String]) -> Vec<(String, Column)> {
-        let mut columns = Vec::with_capacity(self.numbers.len());
-        for ((number, known), codes) in self.numbers.into_iter().zip(self.known).zip(self.codes) {
-            let mut labels = vec![String::new(); known.len()];
-            known.into_iter().for_each(|(label, code)| labels[code as usize] = label);
-            columns.push((names[number].clone(), Column { codes, labels }));
-        }
-        columns
+    fn finish(self) -> Vec<(String, Column)> {
+        let whole = |Growing { name, dictionary, codes, .. }| {
+            (name, Column { codes, labels: dictionary.into_labels() })
+        };
+        self.columns.into_iter().map(whole).collect()
     }
 }
 

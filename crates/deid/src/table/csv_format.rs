@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use super::alike::{self, Alike, Look, Terms, Wanted};
+use super::columns::Hold;
 use super::dialect::{Dialect, Hints};
 use super::distinct::{Distinct, distinct_csv};
 use super::error::TableError;
@@ -76,6 +77,16 @@ impl TableFormat for Csv {
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
         columns::columns_csv(input, wanted, stride, job)
+    }
+
+    fn held(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        hold: &Hold<'_>,
+        job: &Job<'_>,
+    ) -> Result<Vec<(String, Column)>, TableError> {
+        columns::held_csv(input, wanted, (1, hold), job)
     }
 
     fn measure(

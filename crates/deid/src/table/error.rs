@@ -39,6 +39,12 @@ pub enum Trouble {
     /// The run was interrupted.
     #[error("interrupted")]
     Interrupted,
+    /// The columns that are to be held in memory are too large.
+    #[error("the columns that are needed take more than {limit} bytes")]
+    TooMuchToHold {
+        /// The most bytes.
+        limit: usize,
+    },
     /// The file has no record.
     #[error("the file is empty")]
     Empty,

@@ -10,6 +10,7 @@ use std::io::Write;
 use std::path::Path;
 
 use super::alike::{Alike, Look, Terms, Wanted};
+use super::columns::Hold;
 use super::dialect::Hints;
 use super::distinct::Distinct;
 use super::error::TableError;
@@ -82,6 +83,15 @@ pub trait TableFormat: Debug + Sync {
         input: File,
         wanted: &dyn Fn(&str) -> bool,
         stride: u64,
+        job: &Job<'_>,
+    ) -> Result<Vec<(String, Column)>, TableError>;
+
+    /// The records that `hold` selects, in the columns that `wanted` names.
+    fn held(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        hold: &Hold<'_>,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError>;
 

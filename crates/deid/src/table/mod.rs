@@ -31,6 +31,7 @@ mod csv_format;
 mod csv_look;
 mod csv_run;
 mod dialect;
+mod dictionary;
 mod distinct;
 mod encoding;
 mod error;
@@ -70,7 +71,7 @@ mod watch;
 pub use alike::{Alike, Beside, Grain, Look, Terms, Wanted};
 pub(crate) use bind::SUBJECT_KINDS;
 pub use bind::{Binding, BoundColumn, Fate, subject_of};
-pub use columns::{columns_csv, columns_parquet};
+pub use columns::{Hold, Test, columns_csv, columns_parquet};
 pub use csv_format::Csv;
 pub use csv_look::{
     assess as assess_csv, count_in as count_in_csv, hash as hash_csv, kinds as kinds_csv,

@@ -5,6 +5,7 @@ use std::io::Write;
 use std::path::Path;
 
 use super::alike::{self, Alike, Look, Terms, Wanted};
+use super::columns::Hold;
 use super::dialect::Hints;
 use super::distinct::{Distinct, distinct_parquet};
 use super::error::{TableError, Trouble};
@@ -82,6 +83,16 @@ impl TableFormat for Parquet {
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
         columns::columns_parquet(input, wanted, stride, job)
+    }
+
+    fn held(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        hold: &Hold<'_>,
+        job: &Job<'_>,
+    ) -> Result<Vec<(String, Column)>, TableError> {
+        columns::held_parquet(input, wanted, (1, hold), job)
     }
 
     fn measure(

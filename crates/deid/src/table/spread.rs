@@ -24,6 +24,7 @@ use arrow_schema::SchemaRef;
 use borsh::BorshDeserialize;
 
 use super::alike::{Alike, Look, Terms, Wanted};
+use super::columns::Hold;
 use super::contributions::Contributions;
 use super::dialect::Hints;
 use super::distinct::Distinct;
@@ -346,6 +347,16 @@ impl TableFormat for Spread {
         _: File,
         _: &dyn Fn(&str) -> bool,
         _: u64,
+        _: &Job<'_>,
+    ) -> Result<Vec<(String, utility::Column)>, TableError> {
+        Err(not_here())
+    }
+
+    fn held(
+        &self,
+        _: File,
+        _: &dyn Fn(&str) -> bool,
+        _: &Hold<'_>,
         _: &Job<'_>,
     ) -> Result<Vec<(String, utility::Column)>, TableError> {
         Err(not_here())
