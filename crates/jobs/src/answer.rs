@@ -15,6 +15,7 @@ use crate::regression::Regression;
 use crate::rules::Rules;
 use crate::selection::Selection;
 use crate::sketch::People;
+use crate::strength::Strength;
 use crate::survival::Survival;
 use crate::table::Table;
 use crate::told::Told;
@@ -28,6 +29,9 @@ pub struct Answer {
     pub question: String,
     /// The rules that were applied.
     pub rules: Rules,
+    /// The reasons for the fewest patients of these rules, if they follow from a case.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub strength: Option<Strength>,
     /// The hospitals, if the answer was made in rounds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub joint: Option<Joint>,
@@ -72,6 +76,7 @@ impl Answer {
         rules: Rules,
         told: &Told,
     ) -> Result<Answer, JobError> {
+        told.check()?;
         let (found, people) = match question.kind {
             Kind::Table if question.privacy.is_none() => {
                 let selection = Selection::new(question, tables, key)?;
@@ -80,7 +85,10 @@ impl Answer {
                     let (of, people) = counts.people(figure);
                     people.is_some_and(|people| told.tells(of, people, rules.fewest))
                 };
-                let (table, shown) = Table::new(&counts, rules, &tells);
+                let mut quantile = |figure: &Figure, rank| {
+                    counts.ranked(figure).expect("a shown figure has patients").value(rank)
+                };
+                let (table, shown) = Table::new(&counts, rules, &tells, &mut quantile);
                 let behind = |figure: &Figure| {
                     let (of, people) = counts.people(figure);
                     Some((of.to_owned(), people?.clone()))
@@ -104,7 +112,8 @@ impl Answer {
 
     pub(crate) fn of(question: &Question, rules: Rules, found: Found) -> Answer {
         let (title, question) = (question.title.clone(), hex::encode(question.digest()));
-        Answer { title, question, rules, joint: None, noise: None, found, people: Vec::new() }
+        let (strength, joint, noise, people) = (None, None, None, Vec::new());
+        Answer { title, question, rules, strength, joint, noise, found, people }
     }
 
     /// The answer as JSON.

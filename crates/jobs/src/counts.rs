@@ -1,7 +1,10 @@
 //! Counts distinct patients in every cell of a table, and sums their amounts.
 //!
-//! SQLite groups the records. It gets only those that count, with numbers in place of values. Its
-//! file is temporary and has no name; it is gone when the counting ends.
+//! SQLite sums the amounts of each patient in each cell. It gets only the records that count, with
+//! numbers in place of values. Its file is temporary and has no name; it is gone when the counting
+//! ends. A question without amounts has nothing to sum, and goes without it.
+//!
+//! One pass over the patients then adds each to its cells and their totals.
 
 use std::collections::BTreeMap;
 
@@ -11,13 +14,17 @@ use rusqlite::Connection;
 
 use crate::error::JobError;
 use crate::prepared::{Groups, groups, numbers, within};
+use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
 use crate::selection::{Seen, Selection};
 use crate::sketch::People;
-use crate::totals::Key;
+use crate::totals::{self, Key};
 
 /// The highest number of cells, totals included.
 const MOST_CELLS: usize = 4096;
+
+/// From this size on, a sum of amounts loses whole units.
+const LARGEST: f64 = 1e15;
 
 /// A column, with a number for each label.
 pub(crate) type Numbered<'a> = (&'a Column, Vec<Option<f64>>);
@@ -70,7 +77,7 @@ pub(crate) struct Counts {
     /// For each column, the number of small groups that were joined to make its last one.
     pub(crate) joined: Vec<usize>,
     /// The columns that are measured.
-    pub(crate) measures: Vec<String>,
+    pub(crate) measures: Vec<Measure>,
     pub(crate) cells: BTreeMap<Key, Tally>,
     /// Records without a patient. They are left out.
     pub(crate) nobody: u64,
@@ -101,12 +108,14 @@ pub(crate) struct Amounts {
     pub(crate) whole: f64,
     /// The sum of the fourth powers of the patients' sums. Its fourth root is at least `largest`.
     pub(crate) fourth: f64,
+    /// The patients' amounts, if quantiles are asked for. The combiner does not have them.
+    pub(crate) ranked: Ranked,
 }
 
 impl Amounts {
     /// Adds the amounts of one patient: their number, and the sums of values and squares, both
     /// around `center`.
-    fn add(&mut self, fingerprint: u64, (values, sum, squares): (u64, f64, f64), center: f64) {
+    fn add(&mut self, fingerprint: u64, (values, sum, squares): Moments, center: f64) {
         if values == 0 {
             return;
         }
@@ -143,23 +152,33 @@ impl Counts {
             let present: Vec<_> = present.map(|(name, _)| Some(name.clone())).collect();
             by.push((column, groups.renamed(names.map_or(&present, |names| &names[at]))));
         }
-        check_size(by.iter().map(|(_, groups)| groups.names.len()))?;
-        let mut measures = measured(question, tables)?;
-        // Values around 0 keep their digits when they are squared.
-        let centers: Vec<f64> = measures.iter().map(|(_, amounts)| center(amounts)).collect();
-        for ((_, amounts), center) in measures.iter_mut().zip(&centers) {
-            amounts.iter_mut().flatten().for_each(|amount| *amount -= center);
+        let sizes: Vec<usize> = by.iter().map(|(_, groups)| groups.names.len()).collect();
+        check_size(sizes.iter().copied())?;
+        if sizes.contains(&0) && !selection.records.is_empty() {
+            return Err(JobError::Protocol("the agreed groups have no place for some records"));
         }
-        let cells = match by.is_empty() && measures.is_empty() {
-            true => cohort(selection),
-            false => cells_of(&Records::new(selection, &by, &measures)?, &centers)?,
-        };
+        let (measures, places) = (measured(question, tables)?, Places::new(selection, &by));
+        let keys = totals::cells(&sizes);
+        let empty =
+            Tally { measures: vec![Amounts::default(); measures.len()], ..Tally::default() };
+        let mut tallies = vec![empty; keys.len()];
+        places.count(selection, &mut tallies);
+        if !measures.is_empty() {
+            places.sum(selection, &measures, &mut tallies)?;
+        }
+        for (at, measure) in question.measure.iter().enumerate() {
+            if !measure.quantiles.is_empty() {
+                let ranked = quantiles::rank(selection, &places, &measures[at], keys.len())?;
+                tallies.iter_mut().zip(ranked).for_each(|(of, all)| of.measures[at].ranked = all);
+            }
+        }
+        let cells = keys.into_iter().zip(tallies).filter(|(_, tally)| tally.records > 0).collect();
         let names = question.by.iter().zip(by);
         Ok(Counts {
             cells,
             joined: vec![0; question.by.len()],
             groups: names.map(|(by, (_, groups))| (by.column.clone(), groups.names)).collect(),
-            measures: question.measure.iter().map(|measure| measure.column.clone()).collect(),
+            measures: question.measure.clone(),
             nobody: selection.nobody,
         })
     }
@@ -169,148 +188,160 @@ impl Counts {
         self.groups.iter().map(|(_, names)| names.len()).collect()
     }
 
+    /// The patients' amounts in a figure, if it has any.
+    pub(crate) fn ranked(&self, (key, measure): &Figure) -> Option<&Ranked> {
+        Some(&self.cells.get(key)?.measures[(*measure)?].ranked)
+    }
+
     /// The name of what a figure measures, or nothing for counts, and its patients.
     pub(crate) fn people(&self, (key, measure): &Figure) -> (&str, Option<&People>) {
         let tally = self.cells.get(key);
         match *measure {
             None => ("", tally.map(|tally| &tally.people)),
-            Some(at) => (&self.measures[at], tally.map(|tally| &tally.measures[at].people)),
+            Some(at) => (&self.measures[at].column, tally.map(|tally| &tally.measures[at].people)),
         }
     }
 }
 
-/// The one cell of a question without groups and amounts.
-fn cohort(selection: &Selection) -> BTreeMap<Key, Tally> {
-    let (people, records) = (selection.people(|_| true), selection.records.len() as u64);
-    let tally = (records > 0).then_some(Tally { people, records, measures: Vec::new() });
-    tally.map(|tally| (Key::new(), tally)).into_iter().collect()
+/// The cells of the selected records, by their places among [all cells](totals::cells).
+pub(crate) struct Places {
+    /// The cell of each record.
+    pub(crate) of_record: Vec<u16>,
+    /// For each cell, its totals and itself.
+    totals: Vec<Vec<u16>>,
 }
 
-/// The selected records in SQLite.
-struct Records<'a> {
-    /// The table `records` has a row for each: `patient`, its groups `g0`, `g1` and so on, and its
-    /// amounts `v0`, `v1` and so on.
-    database: Connection,
-    groups: usize,
-    amounts: usize,
-    fingerprints: &'a [u64],
-}
+/// The number of some amounts, their sum, and the sum of their squares.
+type Moments = (u64, f64, f64);
 
-impl<'a> Records<'a> {
-    fn new(
-        selection: &'a Selection,
-        groups: &[(&Column, Groups)],
-        amounts: &[Numbered<'_>],
-    ) -> rusqlite::Result<Records<'a>> {
+impl Places {
+    /// INVARIANT: the size of the table has been checked, so places fit into 16 bits.
+    fn new(selection: &Selection, by: &[(&Column, Groups)]) -> Places {
+        let (mut of_record, mut totals) = (vec![0; selection.records.len()], vec![vec![0]]);
+        for (column, groups) in by {
+            // The total of a column comes before its groups.
+            let width = groups.names.len() as u16 + 1;
+            for (place, label) in of_record.iter_mut().zip(selection.labels(column)) {
+                *place = *place * width + groups.of_label[label] as u16 + 1;
+            }
+            let longer = |totals: &Vec<u16>, group: u16| -> Vec<u16> {
+                let own = totals.iter().filter(|_| group > 0).map(|place| place * width + group);
+                totals.iter().map(|place| place * width).chain(own).collect()
+            };
+            let each = totals.iter().flat_map(|of| (0..width).map(move |group| longer(of, group)));
+            totals = each.collect();
+        }
+        Places { of_record, totals }
+    }
+
+    /// A cell and its totals.
+    pub(crate) fn with_totals(&self, cell: u16) -> impl Iterator<Item = usize> {
+        self.totals[usize::from(cell)].iter().map(|place| usize::from(*place))
+    }
+
+    /// Counts patients and records.
+    fn count(&self, selection: &Selection, tallies: &mut [Tally]) {
+        let (mut last, mut records) = (vec![None; tallies.len()], vec![0; tallies.len()]);
+        for ((patient, _), cell) in selection.records.iter().zip(&self.of_record) {
+            records[usize::from(*cell)] += 1;
+            if last[usize::from(*cell)] == Some(*patient) {
+                continue;
+            }
+            for place in self.with_totals(*cell) {
+                if last[place].replace(*patient) != Some(*patient) {
+                    tallies[place].people.add(selection.fingerprints[*patient as usize]);
+                }
+            }
+        }
+        for (cell, records) in (0..).zip(records) {
+            self.with_totals(cell).for_each(|place| tallies[place].records += records);
+        }
+    }
+
+    /// Adds up the amounts.
+    fn sum(
+        &self,
+        selection: &Selection,
+        measures: &[Numbered<'_>],
+        tallies: &mut [Tally],
+    ) -> Result<(), JobError> {
+        // Values around 0 keep their digits when they are squared.
+        let centers = measures.iter().map(|of| center(selection, of));
+        let centers = centers.collect::<Result<Vec<f64>, JobError>>()?;
+        let database = self.database(selection, measures, &centers)?;
+        let sums = list(measures.len(), "count(v{}), total(v{}), total(v{} * v{})");
+        let mut select = database
+            .prepare(&format!("SELECT part, {sums} FROM records GROUP BY part ORDER BY part"))?;
+        let mut rows = select.query([])?;
+        // The sums of one patient, by cell and measure.
+        let (mut patient, mut own) = (0, BTreeMap::<(usize, usize), Moments>::new());
+        loop {
+            let row = rows.next()?;
+            let part = row.map(|row| row.get::<_, i64>(0)).transpose()?;
+            if part.is_none_or(|part| part >> 16 != patient) {
+                for ((place, at), moments) in std::mem::take(&mut own) {
+                    let fingerprint = selection.fingerprints[patient as usize];
+                    tallies[place].measures[at].add(fingerprint, moments, centers[at]);
+                }
+            }
+            let Some((row, part)) = row.zip(part) else { return Ok(()) };
+            patient = part >> 16;
+            for at in 0..measures.len() {
+                let values = row.get::<_, i64>(1 + 3 * at)? as u64;
+                let (sum, squares): (f64, f64) = (row.get(2 + 3 * at)?, row.get(3 + 3 * at)?);
+                for place in self.with_totals(part as u16) {
+                    let of = own.entry((place, at)).or_default();
+                    *of = (of.0 + values, of.1 + sum, of.2 + squares);
+                }
+            }
+        }
+    }
+
+    /// The table `records` has a row for each: in `part` its patient and, in the low 16 bits, its
+    /// cell; then its amounts `v0`, `v1` and so on.
+    fn database(
+        &self,
+        selection: &Selection,
+        measures: &[Numbered<'_>],
+        centers: &[f64],
+    ) -> rusqlite::Result<Connection> {
         // An empty path is a temporary file without a name. It is only written if the cache is full.
         let mut database = Connection::open("")?;
-        database.execute_batch(
-            "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -65536; PRAGMA temp_store = FILE;",
-        )?;
-        let columns = [
-            "patient INTEGER NOT NULL".to_owned(),
-            list(groups.len(), "g{} INTEGER NOT NULL"),
-            list(amounts.len(), "v{} REAL"),
-        ];
-        database.execute_batch(&format!("CREATE TABLE records ({})", joined(&columns)))?;
-        let places = vec!["?"; 1 + groups.len() + amounts.len()].join(", ");
+        database.execute_batch(&format!(
+            "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -65536;
+            PRAGMA temp_store = FILE; CREATE TABLE records (part INTEGER NOT NULL, {})",
+            list(measures.len(), "v{} REAL")
+        ))?;
         let change = database.transaction()?;
-        let mut insert = change.prepare(&format!("INSERT INTO records VALUES ({places})"))?;
-        for (patient, row) in &selection.records {
-            let label = |column: &Column| column.codes[*row as usize] as usize;
-            insert.raw_bind_parameter(1, patient)?;
-            for (at, (column, groups)) in groups.iter().enumerate() {
-                insert.raw_bind_parameter(2 + at, groups.of_label[label(column)])?;
-            }
-            for (at, (column, amounts)) in amounts.iter().enumerate() {
-                insert.raw_bind_parameter(2 + groups.len() + at, amounts[label(column)])?;
+        let values = list(1 + measures.len(), "?");
+        let mut insert = change.prepare(&format!("INSERT INTO records VALUES ({values})"))?;
+        for ((patient, row), cell) in selection.records.iter().zip(&self.of_record) {
+            insert.raw_bind_parameter(1, i64::from(*patient) << 16 | i64::from(*cell))?;
+            for (at, ((column, amounts), center)) in measures.iter().zip(centers).enumerate() {
+                let amount = amounts[column.codes[*row as usize] as usize];
+                insert.raw_bind_parameter(2 + at, amount.map(|amount| amount - center))?;
             }
             insert.raw_execute()?;
         }
         drop(insert);
         change.commit()?;
-        let fingerprints = &selection.fingerprints;
-        Ok(Records { database, groups: groups.len(), amounts: amounts.len(), fingerprints })
+        Ok(database)
     }
 }
 
-/// The middle of the distinct amounts.
-fn center(amounts: &[Option<f64>]) -> f64 {
-    let known = amounts.iter().flatten();
-    let (count, sum) = known.fold((0.0, 0.0), |(count, sum), amount| (count + 1.0, sum + amount));
-    if count > 0.0 { sum / count } else { 0.0 }
-}
-
-/// The figures of every cell and total.
-fn cells_of(records: &Records<'_>, centers: &[f64]) -> rusqlite::Result<BTreeMap<Key, Tally>> {
-    let groups = list(records.groups, "g{}");
-    let sums =
-        list(records.amounts, "count(v{}) AS n{}, total(v{}) AS s{}, total(v{} * v{}) AS q{}");
-    // One row for each patient in each cell.
-    records.database.execute_batch(&format!(
-        "CREATE TABLE parts AS SELECT {} FROM records GROUP BY {}",
-        joined(&["patient".to_owned(), groups.clone(), "count(*) AS n".to_owned(), sums]),
-        joined(&[groups, "patient".to_owned()]),
-    ))?;
-    let mut cells = BTreeMap::new();
-    for shown in 0..1_u32 << records.groups {
-        add_totals(records, shown, centers, &mut cells)?;
+/// A usual one of the selected amounts. It is no mean, since one wild amount would then take the
+/// digits of all others.
+fn center(selection: &Selection, (column, amounts): &Numbered<'_>) -> Result<f64, JobError> {
+    let known = || selection.labels(column).filter_map(|label| amounts[label]);
+    if known().any(|amount| amount.abs() >= LARGEST) {
+        return Err(JobError::Overflow);
     }
-    Ok(cells)
-}
-
-/// Adds the cells over all groups of some columns. `shown` has a bit for each other column.
-fn add_totals(
-    records: &Records<'_>,
-    shown: u32,
-    centers: &[f64],
-    cells: &mut BTreeMap<Key, Tally>,
-) -> rusqlite::Result<()> {
-    let is_shown = |at: usize| shown & 1 << at != 0;
-    let groups = (0..records.groups).filter(|at| is_shown(*at)).map(|at| format!("g{at}"));
-    let key = joined(&[groups.collect::<Vec<_>>().join(", "), "patient".to_owned()]);
-    let sums = list(records.amounts, "sum(n{}), total(s{}), total(q{})");
-    let mut select = records.database.prepare(&format!(
-        "SELECT {} FROM parts GROUP BY {key} ORDER BY {key}",
-        joined(&[key.clone(), "sum(n)".to_owned(), sums])
-    ))?;
-    let mut rows = select.query([])?;
-    let mut last: Option<(Key, Tally)> = None;
-    while let Some(row) = rows.next()? {
-        let mut at = 0;
-        let mut next = || {
-            at += 1;
-            at - 1
-        };
-        let mut key = Key::with_capacity(records.groups);
-        for group in 0..records.groups {
-            key.push(if is_shown(group) { Some(row.get(next())?) } else { None });
-        }
-        if last.as_ref().is_none_or(|(other, _)| *other != key) {
-            let measures = vec![Amounts::default(); records.amounts];
-            cells.extend(last.replace((key, Tally { measures, ..Tally::default() })));
-        }
-        let Some((_, tally)) = &mut last else { continue };
-        let fingerprint = records.fingerprints[row.get::<_, i64>(next())? as usize];
-        tally.people.add(fingerprint);
-        tally.records += row.get::<_, i64>(next())? as u64;
-        for (amounts, center) in tally.measures.iter_mut().zip(centers) {
-            let values = row.get::<_, i64>(next())? as u64;
-            let sums = (values, row.get(next())?, row.get(next())?);
-            amounts.add(fingerprint, sums, *center);
-        }
-    }
-    cells.extend(last);
-    Ok(())
+    let mut first: Vec<f64> = known().take(101).collect();
+    first.sort_by(f64::total_cmp);
+    Ok(first.get(first.len() / 2).copied().unwrap_or_default())
 }
 
 /// Repeats a text for each column, with its number in place of `{}`.
 fn list(columns: usize, text: &str) -> String {
     (0..columns).map(|at| text.replace("{}", &at.to_string())).collect::<Vec<_>>().join(", ")
-}
-
-/// Joins the parts that are not empty.
-fn joined(parts: &[String]) -> String {
-    let parts = parts.iter().filter(|part| !part.is_empty());
-    parts.map(String::as_str).collect::<Vec<_>>().join(", ")
 }

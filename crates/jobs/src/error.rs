@@ -76,6 +76,14 @@ pub enum JobError {
         /// The limit.
         most: usize,
     },
+    /// The records that the question selects do not fit into memory.
+    #[error(
+        "the question needs more than {megabytes} MB for a table; select fewer records or columns, or raise `--memory`"
+    )]
+    Memory {
+        /// The limit.
+        megabytes: usize,
+    },
     /// A regression would tell too much about few patients.
     #[error("no answer: {0}")]
     Disclosure(&'static str),
@@ -84,7 +92,7 @@ pub enum JobError {
         "the regression has no solution: a predictor follows from the others, or decides the outcome"
     )]
     Singular,
-    /// An amount is too large for a sum over hospitals, or is no number.
+    /// An amount is too large for a sum, or is no number.
     #[error("an amount is too large to be added up: use a larger unit, or `range`")]
     Overflow,
     /// A message between hospitals would be too large.
@@ -115,6 +123,14 @@ pub enum JobError {
     /// The records of earlier answers cannot be read or written.
     #[error("the record of earlier answers: {0}")]
     Told(String),
+    /// The recipient has had more figures than can be compared.
+    #[error(
+        "the recipient has had figures about over {most} groups, and gets answers with noise only"
+    )]
+    ToldTooMuch {
+        /// The limit.
+        most: usize,
+    },
     /// The counting failed, for example because the disk is full.
     #[error("cannot count: {0}")]
     Counting(#[from] rusqlite::Error),

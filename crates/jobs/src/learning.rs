@@ -18,7 +18,7 @@ pub(crate) const MOST_PARAMETERS: usize = 500_000;
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Learning {
-    /// `logistic`, `network`, or the name of a [step](Step) of your own.
+    /// `logistic`, `network`, `hinge`, or the name of a [step](Step) of your own.
     pub model: String,
     /// The units of each hidden layer of a network.
     pub hidden: Vec<usize>,
@@ -48,6 +48,9 @@ impl Default for Learning {
 /// masks. So the guarantee of privacy holds for every step that keeps nothing from one record to
 /// the next. A step is code that the hospital chose to run: a question only names it.
 ///
+/// For the command and its custodians, list the step in `src/steps.rs` of this crate. A program of
+/// your own passes it to both sides:
+///
 /// ```
 /// use std::sync::Arc;
 ///
@@ -72,9 +75,9 @@ impl Default for Learning {
 ///     }
 /// }
 ///
-/// // The question says: learning = { model = "hinge" }
+/// // The question says: learning = { model = "mine" }
 /// fn at_home(hospital: Hospital) -> Hospital {
-///     hospital.with_step("hinge", Arc::new(Hinge))
+///     hospital.with_step("mine", Arc::new(Hinge))
 /// }
 /// fn combiner(terms: Terms, roster: &[Member]) -> Result<Combiner, JobError> {
 ///     Combiner::with_step(terms, roster, &Hinge)
@@ -178,14 +181,15 @@ impl Learning {
         question.learning.clone().unwrap_or_default()
     }
 
-    /// The step, if it is built in.
+    /// The network, if the model is one.
     pub(crate) fn network(&self) -> Option<Network> {
         let is_known = ["logistic", "network"].contains(&self.model.as_str());
         is_known.then(|| Network { hidden: self.hidden.clone() })
     }
 
     pub(crate) fn unknown(&self) -> JobError {
-        let problem = format!("there is no model `{}`; use `logistic` or `network`", self.model);
+        let known = crate::steps::names().collect::<Vec<_>>().join(", ");
+        let problem = format!("there is no model `{}`; this build has {known}", self.model);
         JobError::question("learning", problem)
     }
 }
@@ -220,15 +224,18 @@ pub(crate) fn design(question: &Question) -> Design {
 }
 
 impl Model {
-    /// The weights for spreadsheets. Those of logistic regression have their inputs beside them.
+    /// The weights for spreadsheets. Those of a linear model have their inputs beside them.
     pub(crate) fn to_csv(&self) -> String {
         let head = line(&["parameter", "column", "group", "weight"].map(ToOwned::to_owned));
         let rows = self.weights.iter().enumerate().map(|(at, weight)| {
-            let (column, group) = match (self.model == "logistic", at.checked_sub(1)) {
-                (true, None) => ("(constant)".to_owned(), None),
-                (true, Some(at)) => (self.inputs[at].column.clone(), self.inputs[at].group.clone()),
-                (false, _) => (String::new(), None),
-            };
+            let (column, group) =
+                match (["logistic", "hinge"].contains(&&*self.model), at.checked_sub(1)) {
+                    (true, None) => ("(constant)".to_owned(), None),
+                    (true, Some(at)) => {
+                        (self.inputs[at].column.clone(), self.inputs[at].group.clone())
+                    }
+                    (false, _) => (String::new(), None),
+                };
             line(&[at.to_string(), column, group.unwrap_or_default(), weight.to_string()])
         });
         std::iter::once(head).chain(rows).collect()

@@ -11,7 +11,7 @@
 //! [`joint`] answers the same questions over several hospitals, which send masked sums only. It
 //! also adds [noise](Privacy), and [trains models](Step).
 //!
-//! `selection` finds the records that count. `counts` and `table` answer one kind of question.
+//! `selection` finds the records that count. `counts`, `quantiles` and `table` answer a table.
 //! `regression` and `survival` answer others from `observations`, their `census` and a `design`.
 //! `totals` hides cells that follow from others. `sketch` and `span` compare groups of patients
 //! without naming them.
@@ -28,6 +28,7 @@ mod network;
 mod noise;
 mod observations;
 mod prepared;
+mod quantiles;
 mod question;
 mod regression;
 mod report;
@@ -35,6 +36,8 @@ mod rules;
 mod selection;
 mod sketch;
 mod span;
+mod steps;
+mod strength;
 mod survival;
 mod table;
 mod told;
@@ -47,6 +50,7 @@ pub use groups::GenotypedGroups;
 pub use learning::{Input, Learning, Model, Step, Trained};
 pub use network::Network;
 pub use noise::{Noise, Privacy};
+pub use quantiles::Quantile;
 pub use question::{
     Baseline, Bound, Cohort, Condition, Group, Kind, Measure, Outcome, Period, Question, TEMPLATES,
     Time,
@@ -54,6 +58,7 @@ pub use question::{
 pub use regression::{Coefficient, Regression};
 pub use rules::{PRESETS, Rules};
 pub use selection::read;
+pub use strength::Strength;
 pub use survival::{Curve, LogRank, Point, Survival};
 pub use table::{Cell, Figures, Hidden, Measured, Shown, Table};
 pub use told::Told;

@@ -9,22 +9,27 @@ use medveil_deid::utility::Column;
 use crate::error::JobError;
 use crate::question::{Bound, Condition, Group, Period};
 
-/// For each label of a column, whether a condition holds. A missing value satisfies none.
-pub(crate) fn holds(condition: &Condition, column: &Column) -> Result<Vec<bool>, JobError> {
-    let meanings: Vec<String> =
-        column.labels.iter().map(|label| cell::meaning(label).into_owned()).collect();
+/// Whether a value satisfies a condition, but for its bounds. A missing value satisfies none.
+pub(crate) fn holds_as_text(condition: &Condition) -> impl Fn(&str) -> bool + use<> {
     let read = |texts: &[String]| -> Vec<String> {
         texts.iter().map(|text| cell::meaning(text).into_owned()).collect()
     };
     let (is, is_not) = (read(&condition.is), read(&condition.is_not));
     let starts = read(&condition.starts_with);
-    let by_text = |text: &String| {
+    move |label: &str| {
+        let text = cell::meaning(label);
+        let is_in = |texts: &[String]| texts.iter().any(|other| *other == text);
         !text.is_empty()
-            && (is.is_empty() || is.contains(text))
-            && !is_not.contains(text)
+            && (is.is_empty() || is_in(&is))
+            && !is_in(&is_not)
             && (starts.is_empty() || starts.iter().any(|start| text.starts_with(start)))
-    };
-    let mut holds: Vec<bool> = meanings.iter().map(by_text).collect();
+    }
+}
+
+/// For each label of a column, whether a condition holds.
+pub(crate) fn holds(condition: &Condition, column: &Column) -> Result<Vec<bool>, JobError> {
+    let as_text = holds_as_text(condition);
+    let mut holds: Vec<bool> = column.labels.iter().map(|label| as_text(label)).collect();
     for (bound, is_lower) in [(&condition.from, true), (&condition.below, false)] {
         let Some(bound) = bound else { continue };
         let (limit, places) = match bound {

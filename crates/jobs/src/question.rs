@@ -27,6 +27,7 @@ use crate::error::JobError;
 use crate::learning::Learning;
 use crate::noise::Privacy;
 use crate::prepared::OTHER;
+use crate::quantiles;
 
 /// A question. It is written in TOML or JSON.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
@@ -92,7 +93,7 @@ pub enum Baseline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// Counts and means in groups.
+    /// Counts, means and quantiles in groups.
     Table,
     /// A linear regression, or a logistic one if the outcome is a yes or no.
     Regression,
@@ -127,7 +128,7 @@ pub struct Condition {
 
 /// A number, or a day such as `2024-01-31`.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(untagged)]
+#[serde(untagged, expecting = "expected a number, or a day in quotes")]
 pub enum Bound {
     /// A number.
     Number(f64),
@@ -162,7 +163,7 @@ pub struct Group {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub period: Option<Period>,
     /// The groups, if they shall not come from the data. All other values make one more group.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "one_or_many", skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<String>,
     /// A predictor is an amount between these limits. One beyond them counts as the limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -188,6 +189,9 @@ pub struct Measure {
     /// An amount beyond these limits counts as the limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub range: Option<[f64; 2]>,
+    /// The shares for which each cell has a quantile, such as 0.5 for the median.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub quantiles: Vec<f64>,
 }
 
 /// The outcome of a regression: an amount, or whether the value is one of some.
@@ -203,7 +207,7 @@ pub struct Outcome {
 
 /// The time until the event, or until a patient was last seen without it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
-#[serde(untagged, deny_unknown_fields)]
+#[serde(untagged, deny_unknown_fields, expecting = "expected `column`, or `since` and `until`")]
 pub enum Time {
     /// An amount, in any unit.
     Amount {
@@ -231,8 +235,9 @@ impl Time {
 }
 
 /// Questions to begin with, by name.
-pub const TEMPLATES: [(&str, &str); 5] = [
+pub const TEMPLATES: [(&str, &str); 6] = [
     ("table", include_str!("templates/table.toml")),
+    ("distribution", include_str!("templates/distribution.toml")),
     ("regression", include_str!("templates/regression.toml")),
     ("survival", include_str!("templates/survival.toml")),
     ("learning", include_str!("templates/learning.toml")),
@@ -333,6 +338,10 @@ impl Question {
         for (at, measure) in self.measure.iter().enumerate() {
             let named = |problem| JobError::question(format!("measure {}", at + 1), problem);
             check_range(measure.range).map_err(named)?;
+            quantiles::check(&measure.quantiles).map_err(named)?;
+            if self.measure[..at].iter().any(|other| other.column == measure.column) {
+                return Err(named("its column is measured already"));
+            }
         }
         let conditions = |place: &str, conditions: &[Condition]| {
             conditions.iter().enumerate().try_for_each(|(at, condition)| {
@@ -421,17 +430,27 @@ fn check_range(range: Option<[f64; 2]>) -> Result<(), &'static str> {
     }
 }
 
-/// Reads a text or a list of texts.
+/// Reads a value or a list of values. Codes such as 1 and 2 need no quotes.
 fn one_or_many<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Vec<String>, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
-    enum Texts {
-        One(String),
-        Many(Vec<String>),
+    enum Value {
+        Text(String),
+        Code(i64),
     }
-    Ok(match Texts::deserialize(from)? {
-        Texts::One(text) => vec![text],
-        Texts::Many(texts) => texts,
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "expected a text in quotes, a whole number, or a list of them")]
+    enum Values {
+        One(Value),
+        Many(Vec<Value>),
+    }
+    let text = |value| match value {
+        Value::Text(text) => text,
+        Value::Code(code) => code.to_string(),
+    };
+    Ok(match Values::deserialize(from)? {
+        Values::One(value) => vec![text(value)],
+        Values::Many(values) => values.into_iter().map(text).collect(),
     })
 }
 
@@ -475,6 +494,13 @@ mod tests {
             ("privacy = { epsilon = 1, records = 0 }", "`records` is from 1"),
             ("learning = { rounds = 3 }", "belongs to the kind `learning`"),
             ("baseline = \"hospital\"", "belongs to survival"),
+            ("measure = [{ column = \"a\", quantiles = [0.0, 1.0] }]", "1: `quantiles` rise"),
+            ("measure = [{ column = \"a\", quantiles = [0.51] }]", "multiples of 0.05"),
+            ("measure = [{ column = \"a\", quantiles = [0.5, 0.5] }]", "`quantiles` rise"),
+            ("measure = [{ column = \"a\" }, { column = \"a\" }]", "measured already"),
+            ("where = [{ column = \"a\", from = 2024-01-01 }]", "a day in quotes"),
+            ("where = [{ column = \"a\", is = true }]", "a text in quotes"),
+            ("by = [{ column = \"a\", values = [1, \"1\"] }]", "different texts"),
             ("having = 3", "unknown field `having`"),
             ("outcome = { column = \"died\" }", "belong to a regression"),
         ] {

@@ -8,13 +8,13 @@
 
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::study::Prf;
-use medveil_deid::utility::{least_squares, logistic};
 use serde::Serialize;
 
 use crate::answer::line;
 use crate::census::{Census, EARLIER};
 use crate::design::Design;
 use crate::error::JobError;
+use crate::joint::fit_alone;
 use crate::observations::{Observations, are_amounts};
 use crate::question::Question;
 use crate::rules::Rules;
@@ -83,12 +83,7 @@ impl Regression {
             return Err(JobError::Disclosure(EARLIER));
         }
         let design = Design::new(question, &data.amounts, &names, &census)?;
-        let (x, width) = (data.matrix(&design)?.rows(), design.terms.len());
-        let solved = match question.is_yes_or_no() {
-            true => logistic(&x, &data.outcomes, width),
-            false => least_squares(&x, &data.outcomes, width),
-        };
-        let solved = solved.ok_or(JobError::Singular)?;
+        let solved = fit_alone(&data, &design, question.is_yes_or_no())?;
         Ok((Regression::new(question, &census, &design, &solved, rules), people))
     }
 

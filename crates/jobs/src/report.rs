@@ -8,6 +8,7 @@ use crate::answer::{Answer, Found};
 use crate::joint::Joint;
 use crate::learning::Model;
 use crate::noise::Noise;
+use crate::quantiles::Quantile;
 use crate::question::{Baseline, Question};
 use crate::regression::{Coefficient, Regression};
 use crate::survival::{Curve, LogRank, Survival};
@@ -40,11 +41,30 @@ impl Answer {
                 &format!("加噪后的人数少于 {} 的数字不予公开。", self.rules.fewest),
             )) } }
             p .note { (name(self.rules.source)) }
+            (self.case())
             h2 { (say("Evidence", "凭据")) }
             p { (say("SHA-256 of the question:", "问题的 SHA-256：")) " " span .hash { (self.question) } }
             p { (say("SHA-256 of answer.json:", "answer.json 的 SHA-256：")) " " span .hash { (self.digest()) } }
         };
         document(&self.title, &body, first)
+    }
+
+    /// What the case and the recipient's earlier answers have changed.
+    fn case(&self) -> Markup {
+        let earlier = match &self.found {
+            Found::Table(table) => table.hidden().filter(|of| *of == Hidden::Earlier).count(),
+            _ => 0,
+        };
+        html! {
+            @if self.strength.is_some() || earlier > 0 {
+                h2 { (say("Strength for this case", "本次答复的保护强度")) }
+            }
+            @if let Some(strength) = &self.strength { (strength.to_html()) }
+            @if earlier > 0 { p { (say(
+                &format!("Figures that are hidden because of the recipient's earlier answers: {earlier}."),
+                &format!("因接收方此前已获得的答复而不予公开的数字：{earlier} 项。"),
+            )) } }
+        }
     }
 
     fn rules(&self) -> Markup {
@@ -173,10 +193,10 @@ impl Table {
     }
 
     fn to_html(&self) -> Markup {
-        let measures = self.measures();
+        let (measures, quantiles) = (self.measures(), self.quantiles());
         let figures = |cell: &Cell| match &cell.figures {
             Figures::Hidden { hidden } => html! {
-                td .n colspan=(2 + measures.len()) { (reason(*hidden)) }
+                td .n colspan=(2 + measures.len() + quantiles.len()) { (reason(*hidden)) }
             },
             Figures::Shown(shown) => html! {
                 td .n { (shown.patients) }
@@ -188,6 +208,13 @@ impl Table {
                         None => "–",
                     } }
                 }
+                @for (column, at, _) in &quantiles {
+                    td .n { @match shown.quantiles.get(*column).map(|all| all[*at]) {
+                        Some(Quantile { value: Some(value), .. }) => (value),
+                        Some(Quantile { hidden: Some(hidden), .. }) => (reason(hidden)),
+                        _ => "–",
+                    } }
+                }
             },
         };
         html! {
@@ -197,6 +224,7 @@ impl Table {
                     th .n scope="col" { (say("Patients", "患者")) }
                     th .n scope="col" { (say("Records", "记录")) }
                     @for column in &measures { th .n scope="col" { (name(column)) " " (say("mean ± sd", "均值 ± 标准差")) } }
+                    @for (column, _, share) in &quantiles { th .n scope="col" { (name(column)) " " (share) } }
                 } }
                 tbody { @for cell in &self.cells { tr {
                     @for group in &cell.by { th scope="row" { @match group.as_deref() {
@@ -213,6 +241,10 @@ impl Table {
                     &format!("另有 {unnamed} 个分组因患者过少而不列出"),
                 )) }
             }
+            @if !quantiles.is_empty() { p .note { (say(
+                "p50 is the median. In a quantile each patient counts once, with the mean of their amounts, to three significant digits. It needs enough patients on both sides.",
+                "p50 为中位数。分位数中每名患者以其各次数值的均值计一次，保留三位有效数字；两侧都须有足够多的患者。",
+            )) } }
             @if self.nobody > 0 { p .note { (say(
                 &format!("{} records name no patient and were left out", self.nobody),
                 &format!("{} 条记录未注明患者，未计入", self.nobody),
@@ -222,14 +254,7 @@ impl Table {
 
     /// The meaning of each reason that occurs.
     fn reasons(&self) -> Markup {
-        let occurs = |reason: &Hidden| {
-            self.cells.iter().any(|cell| match &cell.figures {
-                Figures::Hidden { hidden } => hidden == reason,
-                Figures::Shown(shown) => shown.measures.values().any(
-                    |measured| matches!(measured, Measured::Hidden { hidden } if hidden == reason),
-                ),
-            })
-        };
+        let occurs = |reason: &Hidden| self.hidden().any(|hidden| hidden == *reason);
         let reasons = [Hidden::Few, Hidden::Total, Hidden::Earlier, Hidden::Dominated];
         html! { @for hidden in reasons.into_iter().filter(occurs) {
             p .note { (reason(hidden)) ": " (match hidden {

@@ -7,43 +7,44 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, TableColumns};
+use foldhash::fast::RandomState;
+use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
 use medveil_deid::kind::Class;
 use medveil_deid::study::Prf;
-use medveil_deid::table::{Job, subject_of};
+use medveil_deid::table::{Hold, Job, Trouble, subject_of};
 use medveil_deid::utility::Column;
 
 use crate::error::JobError;
-use crate::prepared::holds;
+use crate::prepared::{holds, holds_as_text};
 use crate::question::{Condition, Question, Time};
 use crate::sketch::People;
 
-/// Reads the columns that a question needs.
+/// The columns of a table may take so many times the memory of the run.
+const HELD: usize = 16;
+
+/// Reads the columns that a question needs. Records that fail a condition on a text are left out,
+/// so the result serves this question only.
 ///
 /// # Errors
-/// A table or column that is missing, a column that identifies people, and an input that cannot be
-/// read.
+/// A table or column that is missing, a column that identifies people, an input that cannot be read,
+/// and columns that take more than 16 times the memory of `job`.
 pub fn read(
     question: &Question,
     inputs: &[PathBuf],
     job: &Job<'_>,
 ) -> Result<Vec<TableColumns>, JobError> {
-    let wanted = |file: &str, findings: &[ColumnFinding]| {
-        let mut wanted: Vec<String> = Vec::new();
-        for (table, columns) in question.columns() {
-            if is_called(file, table) {
-                let of_table = columns.iter().filter_map(|name| find(findings, name));
-                wanted.extend(of_table.map(|finding| finding.name.clone()));
-                wanted.extend(subject_of(findings).map(ToOwned::to_owned));
-                let said = question.patient.as_ref().and_then(|name| find(findings, name));
-                wanted.extend(said.map(|finding| finding.name.clone()));
-            }
+    let most = job.memory.saturating_mul(HELD);
+    let wanted = |file: &str, findings: &[ColumnFinding]| question.wanted(file, findings, most);
+    let tables = dataset::held(inputs, &wanted, job).map_err(|error| match error {
+        DatasetError::Table { error, .. }
+            if matches!(error.trouble, Trouble::TooMuchToHold { .. }) =>
+        {
+            JobError::Memory { megabytes: most / 1_000_000 }
         }
-        wanted
-    };
-    let tables = dataset::columns(inputs, &wanted, job)?;
+        other => other.into(),
+    })?;
     for (table, columns) in question.columns() {
         let found = table_of(&tables, table)?;
         for column in columns {
@@ -58,6 +59,38 @@ pub fn read(
 }
 
 impl Question {
+    /// The columns of a file that are read, and the records of which they are held.
+    fn wanted(
+        &self,
+        file: &str,
+        findings: &[ColumnFinding],
+        most: usize,
+    ) -> (Vec<String>, Hold<'static>) {
+        let named = |name: &str| Some(find(findings, name)?.name.clone());
+        let cohorts = self.patients_with.iter().chain(&self.patients_without);
+        let conditions = std::iter::once(&self.conditions).chain(cohorts.map(|of| &of.conditions));
+        let uses = self.columns().into_iter().zip(conditions);
+        let uses: Vec<_> = uses.filter(|((table, _), _)| is_called(file, table)).collect();
+        let mut wanted: Vec<String> =
+            uses.iter().flat_map(|((_, columns), _)| columns).filter_map(|of| named(of)).collect();
+        let mut hold = Hold { most: Some(most), ..Hold::default() };
+        let subject = subject_of(findings).map(ToOwned::to_owned);
+        let said = self.patient.as_deref().and_then(named);
+        // A table that is used twice has other conditions each time.
+        if let [(_, conditions)] = &uses[..] {
+            for condition in *conditions {
+                if let Some(column) = named(&condition.column) {
+                    hold.tests.push((column, Box::new(holds_as_text(condition))));
+                }
+            }
+            hold.narrow = said.clone().or(subject.clone()).filter(|name| !wanted.contains(name));
+        }
+        if !uses.is_empty() {
+            wanted.extend(subject.into_iter().chain(said));
+        }
+        (wanted, hold)
+    }
+
     /// The tables that the question names, with the columns whose values it asks for.
     fn columns(&self) -> Vec<(&str, Vec<&str>)> {
         fn of(conditions: &[Condition]) -> impl Iterator<Item = &str> {
@@ -192,7 +225,8 @@ impl Selection {
         let patients = seen.patients(question.patient.as_deref())?;
         let mut selection = Selection { records: Vec::new(), fingerprints: Vec::new(), nobody: 0 };
         // Several labels may be one patient. Only those of selected records are looked at.
-        let mut numbers: HashMap<Cow<'_, str>, u32> = HashMap::new();
+        let mut numbers: HashMap<Cow<'_, str>, u32, RandomState> =
+            HashMap::with_capacity_and_hasher(patients.labels.len(), RandomState::default());
         let mut of_label: Vec<Option<Option<u32>>> = vec![None; patients.labels.len()];
         for row in seen.rows(&question.conditions, patients)? {
             let label = patients.codes[row] as usize;
@@ -230,8 +264,26 @@ impl Selection {
             }
             selection.records.retain(|(patient, _)| is_in[*patient as usize] == is_with);
         }
-        selection.records.sort_unstable();
+        selection.sort();
         Ok(selection)
+    }
+
+    /// Puts the records in the order of the patients, by counting them. Rows keep their order.
+    fn sort(&mut self) {
+        if self.records.is_sorted() {
+            return;
+        }
+        let mut places = vec![0_u32; self.fingerprints.len()];
+        self.records.iter().for_each(|(patient, _)| places[*patient as usize] += 1);
+        let mut next = 0;
+        places.iter_mut().for_each(|place| next += std::mem::replace(place, next));
+        let mut sorted = vec![(0, 0); self.records.len()];
+        for record in &self.records {
+            let place = &mut places[record.0 as usize];
+            sorted[*place as usize] = *record;
+            *place += 1;
+        }
+        self.records = sorted;
     }
 
     /// The records of each patient.

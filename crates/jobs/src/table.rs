@@ -6,6 +6,8 @@ use serde::Serialize;
 
 use crate::answer::line;
 use crate::counts::{Amounts, Counts, Figure};
+use crate::quantiles::Quantile;
+use crate::question::Measure;
 use crate::rules::Rules;
 use crate::totals::{self, Key};
 
@@ -47,7 +49,7 @@ pub enum Figures {
 }
 
 /// The figures of a cell.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Shown {
     /// Distinct patients.
     pub patients: u64,
@@ -56,6 +58,9 @@ pub struct Shown {
     /// The amounts, by column.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub measures: BTreeMap<String, Measured>,
+    /// The quantiles of the amounts that are shown, by column.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub quantiles: BTreeMap<String, Vec<Quantile>>,
 }
 
 /// The figures of an amount.
@@ -94,11 +99,13 @@ pub enum Hidden {
 
 impl Table {
     /// Checks every cell, and hides those that may not leave. `tells` says whether a figure would
-    /// tell about few patients beside earlier answers. The second result has the shown figures.
+    /// tell about few patients beside earlier answers. `quantile` gives the amount with a rank in a
+    /// figure. The second result has the shown figures.
     pub(crate) fn new(
         counts: &Counts,
         rules: Rules,
         tells: &dyn Fn(&Figure) -> bool,
+        quantile: &mut dyn FnMut(&Figure, u64) -> f64,
     ) -> (Table, Vec<Figure>) {
         let sizes = counts.sizes();
         let check = Check { keys: totals::cells(&sizes), sizes, counts, rules, tells };
@@ -146,23 +153,28 @@ impl Table {
                 cells.push(Cell { by, figures: Figures::Hidden { hidden: *hidden } });
                 continue;
             }
-            let mut shown = Shown { patients: 0, records: 0, measures: BTreeMap::new() };
+            let mut shown = Shown::default();
             if let Some(tally) = tally(key) {
                 figures.push((key.clone(), None));
                 shown.patients = rules.rounded(tally.people.count);
                 shown.records = rules.rounded(tally.records);
-                for (at, ((column, amounts), hidden)) in
+                for (at, ((measure, amounts), hidden)) in
                     counts.measures.iter().zip(&tally.measures).zip(&measures).enumerate()
                 {
                     let measured = match hidden.get(key) {
                         Some(hidden) => Measured::Hidden { hidden: *hidden },
                         None if amounts.values == 0 => continue,
                         None => {
-                            figures.push((key.clone(), Some(at)));
+                            let (figure, patients) =
+                                ((key.clone(), Some(at)), amounts.people.count);
+                            shown.add_quantiles(measure, patients, rules, |of| {
+                                quantile(&figure, of)
+                            });
+                            figures.push(figure);
                             Measured::of(amounts, rules)
                         }
                     };
-                    shown.measures.insert(column.clone(), measured);
+                    shown.measures.insert(measure.column.clone(), measured);
                 }
             }
             cells.push(Cell { by, figures: Figures::Shown(shown) });
@@ -176,23 +188,53 @@ impl Table {
         (table, figures)
     }
 
-    /// The columns that are measured.
-    pub(crate) fn measures(&self) -> BTreeSet<&str> {
-        let shown = self.cells.iter().filter_map(|cell| match &cell.figures {
+    fn shown(&self) -> impl Iterator<Item = &Shown> {
+        self.cells.iter().filter_map(|cell| match &cell.figures {
             Figures::Shown(shown) => Some(shown),
             Figures::Hidden { .. } => None,
+        })
+    }
+
+    /// The columns that are measured.
+    pub(crate) fn measures(&self) -> BTreeSet<&str> {
+        self.shown().flat_map(|shown| shown.measures.keys().map(String::as_str)).collect()
+    }
+
+    /// The quantiles that cells have: the column, the place among its quantiles, and the name.
+    pub(crate) fn quantiles(&self) -> Vec<(&str, usize, String)> {
+        let columns: BTreeMap<_, _> = self.shown().flat_map(|shown| &shown.quantiles).collect();
+        let mut all = Vec::new();
+        for (column, quantiles) in columns {
+            let named = |(at, of): (usize, &Quantile)| (&**column, at, Quantile::name(of.share));
+            all.extend(quantiles.iter().enumerate().map(named));
+        }
+        all
+    }
+
+    /// The reason for everything that is hidden: a cell, an amount or a quantile.
+    pub(crate) fn hidden(&self) -> impl Iterator<Item = Hidden> {
+        let cells = self.cells.iter().filter_map(|cell| match cell.figures {
+            Figures::Hidden { hidden } => Some(hidden),
+            Figures::Shown(_) => None,
         });
-        shown.flat_map(|shown| shown.measures.keys().map(String::as_str)).collect()
+        let measures = self.shown().flat_map(|shown| shown.measures.values());
+        let measures = measures.filter_map(|measured| match measured {
+            Measured::Hidden { hidden } => Some(*hidden),
+            Measured::Shown { .. } => None,
+        });
+        let quantiles = self.shown().flat_map(|shown| shown.quantiles.values().flatten());
+        cells.chain(measures).chain(quantiles.filter_map(|quantile| quantile.hidden))
     }
 
     /// The table for spreadsheets.
     pub(crate) fn to_csv(&self) -> String {
-        let measures = self.measures();
+        let (measures, quantiles) = (self.measures(), self.quantiles());
         let mut rows = vec![self.groups.clone()];
         rows[0].extend(["patients", "records"].map(ToOwned::to_owned));
         for column in &measures {
             rows[0].extend(["mean", "sd", "sum"].map(|figure| format!("{column} {figure}")));
         }
+        rows[0].extend(quantiles.iter().map(|(column, _, name)| format!("{column} {name}")));
         rows[0].push("hidden".to_owned());
         for cell in &self.cells {
             let mut row: Vec<String> = cell
@@ -206,7 +248,7 @@ impl Table {
                 .collect();
             match &cell.figures {
                 Figures::Hidden { hidden } => {
-                    row.resize(row.len() + 2 + 3 * measures.len(), String::new());
+                    row.resize(row.len() + 2 + 3 * measures.len() + quantiles.len(), String::new());
                     row.push(hidden.name().to_owned());
                 }
                 Figures::Shown(shown) => {
@@ -225,12 +267,37 @@ impl Table {
                             }
                         }
                     }
+                    for (column, at, name) in &quantiles {
+                        let quantile = shown.quantiles.get(*column).map(|all| all[*at]);
+                        let value = quantile.and_then(|quantile| quantile.value);
+                        row.push(value.map(|value| value.to_string()).unwrap_or_default());
+                        if let Some(hidden) = quantile.and_then(|quantile| quantile.hidden) {
+                            reasons.insert(format!("{column} {name}: {}", hidden.name()));
+                        }
+                    }
                     row.push(reasons.into_iter().collect::<Vec<_>>().join("; "));
                 }
             }
             rows.push(row);
         }
         rows.iter().map(|row| line(row)).collect()
+    }
+}
+
+impl Shown {
+    /// Adds the quantiles that a measure asks for. `value` gives the amount with a rank.
+    pub(crate) fn add_quantiles(
+        &mut self,
+        measure: &Measure,
+        patients: u64,
+        rules: Rules,
+        mut value: impl FnMut(u64) -> f64,
+    ) {
+        if !measure.quantiles.is_empty() {
+            let of_share = |share: &f64| Quantile::new(*share, patients, rules, &mut value);
+            let all = measure.quantiles.iter().map(of_share).collect();
+            self.quantiles.insert(measure.column.clone(), all);
+        }
     }
 }
 

@@ -6,13 +6,14 @@
 //! under the hospital's key. It stays at the hospital. Of an answer over several hospitals, each
 //! records its own part.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use medveil_deid::study::Prf;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
 use crate::answer::Answer;
 use crate::error::JobError;
@@ -21,6 +22,9 @@ use crate::span::{self, Span};
 
 /// The version of the files.
 const FORMAT: &str = "medveil-told/1";
+
+/// The most different groups that are compared. Each takes 2 KiB of memory.
+const MOST_GROUPS: usize = 1 << 16;
 
 /// The marks of an earlier group: see [`Nearness`].
 const FRAGILE: u8 = 1;
@@ -40,6 +44,8 @@ pub struct Told {
     pub(crate) spent: (u64, u64),
     /// The groups, by the column that was measured, or nothing for counts.
     groups: BTreeMap<String, Groups>,
+    /// Whether there are more groups than are held. Then nothing may be compared.
+    is_full: bool,
 }
 
 #[derive(Default)]
@@ -115,6 +121,15 @@ impl Told {
         hospitals: &str,
         own: &str,
     ) -> Result<Told, JobError> {
+        Told::read_at_most(folder, key, (hospitals, own), MOST_GROUPS)
+    }
+
+    fn read_at_most(
+        folder: &Path,
+        key: &Prf,
+        (hospitals, own): (&str, &str),
+        most: usize,
+    ) -> Result<Told, JobError> {
         let (key, hospitals) = (hex::encode(key.tag(&[b"told"])), hospitals.to_owned());
         let mut told = Told { folder: folder.to_owned(), key, hospitals, ..Told::default() };
         if !folder.exists() {
@@ -127,6 +142,7 @@ impl Told {
         let paths = entries.map(|entry| Ok(entry?.path())).collect::<std::io::Result<Vec<_>>>();
         let mut paths = paths.map_err(|error| fail(folder, &error))?;
         paths.sort();
+        let mut known = BTreeSet::<[u8; 32]>::new();
         for path in paths {
             if path.extension().is_none_or(|ending| ending != "told")
                 || path.file_stem().is_some_and(|name| name == own)
@@ -145,6 +161,14 @@ impl Told {
             for group in file.groups {
                 let sketch = Sketch::of_hex(&group.people)
                     .ok_or_else(|| fail(&path, &"the sketch of a group is damaged"))?;
+                // A group that was told many times is held once.
+                let whole = (&group.of, group.patients, &*sketch.0, group.joint, foreign);
+                let whole = borsh::to_vec(&whole).expect("a group can be written to memory");
+                let is_new = !told.is_full && known.insert(Sha256::digest(whole).into());
+                told.is_full = known.len() > most;
+                if !is_new || told.is_full {
+                    continue;
+                }
                 let (figure, is_fragile) = group.joint.unzip();
                 told.groups.entry(group.of).or_default().all.push(Earlier {
                     people: People { count: group.patients, sketch },
@@ -162,6 +186,11 @@ impl Told {
     /// The number of earlier answers.
     pub fn answers(&self) -> usize {
         self.answers
+    }
+
+    /// Refuses an exact answer if the record is too large to be compared.
+    pub(crate) fn check(&self) -> Result<(), JobError> {
+        if self.is_full { Err(JobError::ToldTooMuch { most: MOST_GROUPS }) } else { Ok(()) }
     }
 
     /// Whether a figure of this hospital alone would tell about fewer than `fewest` patients, beside
@@ -267,5 +296,30 @@ impl Groups {
             });
             Span::new(all.iter().take(span::MOST).map(|(people, marks)| (&people.sketch, *marks)))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid::study::Suite;
+
+    use super::*;
+
+    #[test]
+    fn a_record_that_is_too_large_refuses_exact_answers_and_still_counts_epsilon() {
+        let (folder, key) =
+            (tempfile::tempdir().unwrap(), Prf::new(Suite::International, &[1; 32]));
+        let read = || Told::read_at_most(folder.path(), &key, ("", ""), 2).unwrap();
+        let tell = |name: &str, patient| {
+            let mut people = People::default();
+            people.add(patient);
+            let part = Part { of: "", people: &people, joint: None };
+            read().write(name, ("", ""), std::iter::once(part), Some((1, 0))).unwrap();
+        };
+        [("a", 1), ("b", 2), ("c", 1), ("d", 2)].into_iter().for_each(|(name, of)| tell(name, of));
+        assert!(read().check().is_ok(), "a repeated group counts once");
+        [("e", 3), ("f", 4)].into_iter().for_each(|(name, of)| tell(name, of));
+        assert!(matches!(read().check(), Err(JobError::ToldTooMuch { .. })));
+        assert_eq!((read().groups[""].all.len(), read().spent), (2, (6, 0)));
     }
 }

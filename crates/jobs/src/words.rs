@@ -102,6 +102,11 @@ impl Question {
             en += &format!("; with the mean of {}", columns.join(" and "));
             zh += &format!("；并计算 {} 的均值", columns.join("、"));
         }
+        for measure in self.measure.iter().filter(|measure| !measure.quantiles.is_empty()) {
+            let shares: Vec<String> = measure.quantiles.iter().map(f64::to_string).collect();
+            en += &format!("; with the quantiles {} of {}", shares.join(", "), measure.column);
+            zh += &format!("；并计算 {} 的 {} 分位数", measure.column, shares.join("、"));
+        }
         if let Some(privacy) = &self.privacy {
             en += &format!("; with noise for epsilon = {}", privacy.epsilon);
             zh += &format!("；加入噪声，epsilon = {}", privacy.epsilon);

@@ -3,6 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_masks::{Bag, Round};
 
+use super::ranks::Ranges;
 use super::{LONGEST_MESSAGE, Member, Terms, cells, cox, fit, guard, noisy, numbers};
 use crate::counts::check_size;
 use crate::design::Design;
@@ -53,6 +54,8 @@ pub(super) enum Ask {
     Record(Vec<Option<(u64, bool)>>),
     /// The request of an inquiry into the masks of the last round.
     Testify(Vec<u8>),
+    /// The patients below the cuts of some ranges.
+    Ranks(Ranges),
 }
 
 /// Coefficients on the way to the fitted ones.
@@ -88,6 +91,7 @@ impl Call {
                 Ask::Kinds | Ask::Names(_) => kind != Kind::Learning,
                 _ if !is_grouped => false,
                 Ask::Cells => kind == Kind::Table,
+                Ask::Ranks(_) => question.measure.iter().any(|of| !of.quantiles.is_empty()),
                 Ask::Census => kind != Kind::Table,
                 Ask::Lives(_) => kind == Kind::Survival,
                 Ask::Fit(guess) => matches!(kind, Kind::Regression | Kind::Survival) && fits(guess),
@@ -108,6 +112,7 @@ impl Call {
             Ask::Kinds => (question.predictors.len(), ""),
             Ask::Names(bag) => (bag.length(), "it has too many groups; use `bands` or `first`"),
             Ask::Cells => (cells::length(question, &self.names), "use fewer groups or measures"),
+            Ask::Ranks(ranges) => (ranges.length(), "use fewer groups or quantiles"),
             Ask::Noisy => (noisy::length(question), "use fewer groups or measures"),
             Ask::Census => (numbers::census_length(question, self), "use fewer groups"),
             Ask::Lives(bag) => (bag.length(), "it has too many different times; round them"),

@@ -14,6 +14,7 @@ use crate::census::Spread;
 use crate::counts::{Amounts, Counts, Figure, Tally};
 use crate::error::JobError;
 use crate::observations::Names;
+use crate::quantiles::Ranked;
 use crate::question::Question;
 use crate::sketch::People;
 use crate::totals;
@@ -27,7 +28,7 @@ pub(super) fn length(question: &Question, names: &Names) -> usize {
     1 + cells * (PEOPLE + 1 + question.measure.len() * measure)
 }
 
-/// All figures of a table, in the order of their numbers.
+/// All figures of a table, in the order of their numbers, which is their rising order.
 pub(super) fn figures(counts: &Counts) -> Vec<Figure> {
     let of_cell = |key: totals::Key| {
         let measures = std::iter::once(None).chain((0..counts.measures.len()).map(Some));
@@ -76,7 +77,7 @@ pub(super) fn read(
             .zip(names.iter().map(named))
             .collect(),
         joined: joined.iter().map(|groups| *groups as usize).collect(),
-        measures: question.measure.iter().map(|measure| measure.column.clone()).collect(),
+        measures: question.measure.clone(),
         cells: BTreeMap::new(),
         nobody: sums.count()?,
     };
@@ -93,7 +94,9 @@ pub(super) fn read(
             let Spread { mean, squares } = sums.spread(values);
             let (whole, fourth) = (sums.amount(REAL), sums.amount(WIDE).abs());
             let largest = (fourth + ROUNDED).sqrt().sqrt().min(whole);
-            tally.measures.push(Amounts { people, values, mean, squares, largest, whole, fourth });
+            let ranked = Ranked::default();
+            let amounts = Amounts { people, values, mean, squares, largest, whole, fourth, ranked };
+            tally.measures.push(amounts);
         }
         if tally.people.count > 0 {
             counts.cells.insert(cell, tally);

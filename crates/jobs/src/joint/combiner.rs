@@ -12,6 +12,7 @@ use super::call::{Ask, Call};
 use super::fit::{Likelihood, Newton, Solved};
 use super::guard::Verdict;
 use super::numbers::{IMPOSSIBLE, Sums};
+use super::ranks::Search;
 use super::training::Training;
 use super::{Joint, MOST_ROUNDS, Member, Terms, cells, cox, guard, names, noisy, training};
 use crate::answer::{Answer, Found};
@@ -23,6 +24,7 @@ use crate::learning::{self, Learning, Step};
 use crate::observations::has_amounts;
 use crate::question::Kind;
 use crate::regression::Regression;
+use crate::steps;
 use crate::survival::Survival;
 use crate::table::Table;
 
@@ -72,10 +74,20 @@ struct Known {
     /// What stands for the patients of each figure.
     figures: Vec<Option<u64>>,
     verdicts: Option<Vec<Verdict>>,
+    quantiles: Option<Search>,
     lives: Option<Vec<cox::Alike>>,
     weighed: Option<(Likelihood, Vec<(f64, f64)>)>,
     solved: Option<Solved>,
     is_recorded: bool,
+}
+
+/// A table after the rules of disclosure.
+struct Checked {
+    table: Table,
+    /// For each figure, whether it is shown.
+    is_shown: Vec<bool>,
+    /// For each quantile that is shown, the place of its figure and its rank.
+    quantiles: Vec<(u32, u64)>,
 }
 
 impl Combiner {
@@ -85,7 +97,8 @@ impl Combiner {
     /// A question without a meaning, and hospitals that are too few or not all different.
     pub fn new(terms: Terms, roster: &[Member]) -> Result<Combiner, JobError> {
         let learning = Learning::of(&terms.question);
-        Combiner::with_step(terms, roster, &learning.network().ok_or_else(|| learning.unknown())?)
+        let step = steps::named(&learning).ok_or_else(|| learning.unknown())?;
+        Combiner::with_step(terms, roster, &*step)
     }
 
     /// The same for learning with a step of your own.
@@ -245,6 +258,9 @@ impl Combiner {
         if is_exact && known.verdicts.is_none() {
             return Ok(Some(Ask::Guard(known.figures.clone())));
         }
+        if let Some(ranges) = known.quantiles.as_ref().and_then(Search::open) {
+            return Ok(Some(Ask::Ranks(ranges.clone())));
+        }
         if let (Kind::Survival, None, Some(census)) = (question.kind, &known.lives, &known.census) {
             return Ok(Some(Ask::Lives(state.bag.unwrap_or(cox::bag(census)?))));
         }
@@ -319,7 +335,12 @@ impl Combiner {
                 if question.kind != Kind::Table && verdicts.iter().any(|verdict| verdict.tells) {
                     return Err(JobError::Disclosure(EARLIER));
                 }
+                if let Some(cells) = &self.state.known.cells {
+                    let quantiles = self.table(cells)?.quantiles;
+                    self.state.known.quantiles = Some(Search::new(quantiles));
+                }
             }
+            Ask::Ranks(_) => known.quantiles.as_mut().ok_or(IMPOSSIBLE)?.narrow(&sum)?,
             Ask::Risks(guess, times) => {
                 let risks = Sums(&sum).amounts(cox::amounts(guess.beta.len(), times.len()));
                 let (_, events) = cox::events(known.lives.as_deref().unwrap_or_default());
@@ -386,24 +407,32 @@ impl Combiner {
         Ok(())
     }
 
-    /// The table after the rules of disclosure, and for each figure whether it is shown.
-    fn table(&self, sum: &[i128]) -> Result<(Table, Vec<bool>), JobError> {
+    /// The table after the rules of disclosure. Its quantiles are right once they are found.
+    fn table(&self, sum: &[i128]) -> Result<Checked, JobError> {
         let (Terms { question, rules, .. }, state) = (&self.terms, &self.state);
         let groups = (&state.call.names, &state.joined[..]);
         let counts: Counts = cells::read(question, groups, rules.fewest, sum)?.0;
         let figures = cells::figures(&counts);
         let verdicts = figures.iter().zip(state.known.verdicts.iter().flatten());
         let telling: BTreeSet<&Figure> = verdicts.filter(|of| of.1.tells).map(|of| of.0).collect();
-        let (table, shown) = Table::new(&counts, *rules, &|figure| telling.contains(figure));
+        let mut found = state.known.quantiles.iter().flat_map(Search::found);
+        let mut quantiles = Vec::new();
+        let mut quantile = |figure: &Figure, rank| {
+            quantiles.push((figures.partition_point(|other| other < figure) as u32, rank));
+            found.next().unwrap_or_default()
+        };
+        let tells = |figure: &Figure| telling.contains(figure);
+        let (table, shown) = Table::new(&counts, *rules, &tells, &mut quantile);
         let shown = BTreeSet::from_iter(shown);
-        Ok((table, figures.iter().map(|figure| shown.contains(figure)).collect()))
+        let is_shown = figures.iter().map(|figure| shown.contains(figure)).collect();
+        Ok(Checked { table, is_shown, quantiles })
     }
 
     /// The figures that the answer has, and whether they are fragile.
     fn shown(&self) -> Result<Vec<Option<(u64, bool)>>, JobError> {
         let known = &self.state.known;
         let is_shown = match &known.cells {
-            Some(sum) => self.table(sum)?.1,
+            Some(sum) => self.table(sum)?.is_shown,
             None => vec![true; known.figures.len()],
         };
         let all = known.figures.iter().zip(known.verdicts.iter().flatten()).zip(is_shown);
@@ -426,7 +455,7 @@ impl Combiner {
             noise = Some(privacy.noise(noisy::samplers(question, privacy)?[0], 1.0, hospitals));
             Found::Table(noisy::read(question, *rules, sum))
         } else if let Some(sum) = &known.cells {
-            Found::Table(self.table(sum)?.0)
+            Found::Table(self.table(sum)?.table)
         } else if let Some(lives) = &known.lives {
             let curves = Survival::new(question, &state.call.names, &cox::lives(lives), *rules)?;
             let hazards = fitted.map(|(design, solved)| design.coefficients(question, solved));

@@ -23,7 +23,7 @@ const LAST: f64 = 2e-10;
 const LARGEST: f64 = 50.0;
 
 /// The coefficients, and their covariance row by row.
-pub(super) type Solved = (Vec<f64>, Vec<f64>);
+pub(crate) type Solved = (Vec<f64>, Vec<f64>);
 
 /// The logarithm of a likelihood at some coefficients.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -38,6 +38,25 @@ pub(super) struct Likelihood {
 
 pub(super) fn length(width: usize) -> usize {
     (2 + width + width * (width + 1) / 2) * REAL.numbers
+}
+
+/// Fits a regression at one hospital, by the same steps as over several.
+pub(crate) fn alone(
+    data: &Observations,
+    design: &Design,
+    is_logistic: bool,
+) -> Result<Solved, JobError> {
+    let mut newton = Newton::new(design.clone(), None);
+    loop {
+        let at = Likelihood::of(data, &newton.guess, is_logistic)?;
+        let solved = match is_logistic {
+            true => newton.step(&at)?,
+            false => newton.solve(&at, data.outcomes.len() as u64)?,
+        };
+        if let Some(solved) = solved {
+            return Ok(solved);
+        }
+    }
 }
 
 impl Likelihood {

@@ -23,6 +23,7 @@ use crate::observations::{Names, Observations, are_amounts};
 use crate::question::Kind;
 use crate::selection::Selection;
 use crate::sketch::People;
+use crate::steps;
 use crate::told::{Part, Told};
 
 /// The delta that a recipient may spend in all, in units of `10^-12`.
@@ -70,8 +71,7 @@ impl Hospital {
         told: Option<PathBuf>,
     ) -> Result<Hospital, JobError> {
         terms.question.check()?;
-        let network = Learning::of(&terms.question).network();
-        let step = network.map(|network| Arc::new(network) as Arc<dyn Step>);
+        let step = steps::named(&Learning::of(&terms.question));
         let (name, masks) = (name.to_owned(), Key::new(seed));
         Ok(Hospital {
             terms,
@@ -181,6 +181,7 @@ impl Hospital {
                 names::fill(*bag, columns.map(|(at, (groups, _))| (groups, data.patients(at))))
             }
             Ask::Cells => cells::write(self.counts(&call.names)?, &key),
+            Ask::Ranks(ranges) => ranges.write(self.counts(&call.names)?).ok_or(FOREIGN),
             Ask::Census => {
                 let data = self.named(call)?;
                 numbers.census(&data.census(&call.names), &data.figures(&call.names), &key)?;
@@ -223,6 +224,7 @@ impl Hospital {
             }
             Ask::Guard(figures) => {
                 let (parts, told) = (self.parts(call, figures.len())?, self.told(roster)?);
+                told.check()?;
                 memory.compared = Some(told.answers() as u64);
                 let random = &mut self.masks.stream(&stream(b"guard", call.round));
                 Ok(guard::write(&told, &parts, figures, rules.fewest, random))

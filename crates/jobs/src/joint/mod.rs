@@ -17,6 +17,7 @@
 //! | the figures of every cell | a table | `cells`, or with noise `noisy` |
 //! | the counts by which a model is refused | a model | `numbers` |
 //! | how near the figures are to earlier ones | all without noise | `guard` |
+//! | the places of quantiles | a table without noise | `ranks` |
 //! | times and events | survival | `cox` |
 //! | steps of Newton's method | regression, survival | `fit`, `cox` |
 //! | steps of gradient descent | learning | `training` |
@@ -37,12 +38,14 @@ mod hospital;
 mod names;
 mod noisy;
 mod numbers;
+mod ranks;
 mod training;
 
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 pub use combiner::{Combiner, Progress};
+pub(crate) use fit::alone as fit_alone;
 pub use hospital::Hospital;
 pub use medveil_masks::is_public_key;
 use serde::Serialize;

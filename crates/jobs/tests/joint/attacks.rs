@@ -1,5 +1,5 @@
 //! A recipient who wants the HbA1c of one patient. Each attack finds it exactly at hospitals that
-//! keep no record, and gets no figure from hospitals that do.
+//! keep no record, and gets no figure from hospitals that do. `--nocapture` prints the figures.
 
 use super::*;
 
@@ -25,26 +25,39 @@ fn sum(answer: Result<Answer, JobError>) -> Option<f64> {
     figure(&answer.unwrap(), "/cells/0/measures/hba1c/sum")
 }
 
-fn assert_defeated(hers: usize, attack: impl Fn(&Hospitals) -> Option<f64>) {
+fn assert_defeated(name: &str, hers: usize, attack: impl Fn(&Hospitals) -> Option<f64>) {
     let found = attack(&hospitals(hers)).expect("the attack works without the guard");
+    let guarded = attack(&hospitals(hers).remembering());
+    let said = guarded.map_or("no figure".to_owned(), |found| format!("{found:.6}"));
+    println!("{name}: the secret is {SECRET}; {found:.6} without the guard, {said} with it");
     assert!((found - SECRET).abs() < 1e-9, "{found}");
-    assert_eq!(attack(&hospitals(hers).remembering()), None);
+    assert_eq!(guarded, None);
 }
 
 #[test]
 fn differencing_over_two_jobs_is_defeated() {
-    assert_defeated(0, |of| Some(sum(of.ask(&total(&[])))? - sum(of.ask(&total(&[NOT_HER])))?));
-    assert_defeated(0, |of| Some(-sum(of.ask(&total(&[NOT_HER])))? + sum(of.ask(&total(&[])))?));
+    assert_defeated("two jobs", 0, |of| {
+        Some(sum(of.ask(&total(&[])))? - sum(of.ask(&total(&[NOT_HER])))?)
+    });
+    assert_defeated("two jobs, the smaller first", 0, |of| {
+        Some(-sum(of.ask(&total(&[NOT_HER])))? + sum(of.ask(&total(&[])))?)
+    });
 }
 
 #[test]
 fn differencing_over_hospitals_is_defeated() {
     let all = total(&[]);
-    assert_defeated(3, |of| Some(sum(of.ask_first(4, &all))? - sum(of.ask_first(3, &all))?));
-    assert_defeated(3, |of| Some(-sum(of.ask_first(3, &all))? + sum(of.ask_first(4, &all))?));
+    assert_defeated("four hospitals less three", 3, |of| {
+        Some(sum(of.ask_first(4, &all))? - sum(of.ask_first(3, &all))?)
+    });
+    assert_defeated("three hospitals first", 3, |of| {
+        Some(-sum(of.ask_first(3, &all))? + sum(of.ask_first(4, &all))?)
+    });
     let each = |of: &Hospitals| (0..3).map(|at| sum(of.ask_alone(at, &all))).sum::<Option<f64>>();
-    assert_defeated(3, |of| Some(sum(of.ask(&all))? - each(of)?));
-    assert_defeated(3, |of| Some(-each(of)? + sum(of.ask(&all))?));
+    assert_defeated("four hospitals less each of three", 3, |of| {
+        Some(sum(of.ask(&all))? - each(of)?)
+    });
+    assert_defeated("each of three first", 3, |of| Some(-each(of)? + sum(of.ask(&all))?));
 }
 
 #[test]
@@ -58,8 +71,12 @@ fn a_tracker_is_defeated() {
         }
         Some(rest)
     };
-    assert_defeated(0, |of| tracker(&|question| sum(of.ask(question))));
-    assert_defeated(0, |of| tracker(&|question| sum(of.ask_alone(0, question))));
+    assert_defeated("a tracker over three hospitals", 0, |of| {
+        tracker(&|question| sum(of.ask(question)))
+    });
+    assert_defeated("a tracker at one hospital", 0, |of| {
+        tracker(&|question| sum(of.ask_alone(0, question)))
+    });
 }
 
 #[test]
@@ -113,5 +130,9 @@ fn averaging_by_repetition_ends_with_the_budget() {
     assert!((of_mean - 5.5).abs() < 0.05 && (of_one - 1.04).abs() < 0.01, "{of_mean} {of_one}");
     let error = |answer| (figure(answer, "/cells/0/patients").unwrap() - 901.0).powi(2);
     let spread = (answers.iter().map(error).sum::<f64>() / 20.0).sqrt();
+    println!(
+        "averaging: the budget ends after 20 answers, which are {spread:.1} patients off each; \
+        their mean has a standard deviation of {of_mean:.1}, one answer for all of it {of_one:.1}"
+    );
     assert!((12.0..45.0).contains(&spread), "each has noise of 24.5: {spread}");
 }

@@ -2,9 +2,12 @@
 #![allow(clippy::unwrap_used, reason = "a test stops where something is missing")]
 
 mod attacks;
+mod bad_input;
 mod faults;
 mod figures;
 mod noise;
+mod quantiles;
+mod tables;
 
 use std::cell::Cell as Counter;
 use std::collections::BTreeMap;

@@ -106,6 +106,18 @@ fn a_network_learns_with_noise_and_a_hospital_that_leaves_costs_one_round() {
     assert!(answer.to_html(&question, Language::Zh).contains("差分隐私"));
 }
 
+#[test]
+fn a_step_that_is_listed_in_the_build_needs_only_its_name() {
+    let row = |n: usize| {
+        let (a, b) = ((n * 37 % 101) as f64 / 50.0 - 1.0, (n * 53 % 103) as f64 / 51.0 - 1.0);
+        (n % 3, format!("P{n:07},{a:.3},{b:.3},{}", if a - b > 0.5 { "died" } else { "left" }))
+    };
+    let hospitals = Hospitals::new("patient_id,a,b,status", (0..600).map(row));
+    let answer = hospitals.ask(&learning(r#"model = "hinge""#, "")).unwrap();
+    let [constant, a, b] = [0, 1, 2].map(|at| figure(&answer, &format!("/weights/{at}")).unwrap());
+    assert!((constant / a + 0.5).abs() < 0.05 && (b / a + 1.0).abs() < 0.1, "{constant} {a} {b}");
+}
+
 /// A step that tries to get much out about a patient.
 struct Loud(f64);
 

@@ -32,7 +32,10 @@ LEARNING = (
     f'kind = "learning"\n{DIED}predictors = [{{ column = "age", range = [20, 90] }}, '
     '{ column = "bmi", range = [10, 44] }, { column = "ward", values = ["A", "B", "C"] }]\n'
 )
+SHARES = [0.1, 0.25, 0.5, 0.75, 0.9]
 QUESTIONS = {
+    "quantiles": 'kind = "table"\nby = [{ column = "ward" }]\n'
+    f'measure = [{{ column = "bmi", quantiles = {SHARES} }}]\n',
     "linear": f'kind = "regression"\noutcome = {{ column = "glucose" }}\n{PREDICTORS}',
     "logistic": f'kind = "regression"\n{DIED}{PREDICTORS}',
     "cox": SURVIVAL + PREDICTORS,
@@ -82,6 +85,13 @@ def expected(data: pd.DataFrame, name: str, found: Any) -> dict[str, float]:
         parts = {"estimate": estimates, "standard-error": errors}
         return {f"/{place}/{at}/{k}": v for k, of in parts.items() for at, v in enumerate(of)}
 
+    if name == "quantiles":
+        cells = [data.bmi, *(part for _, part in data.bmi.groupby(data.ward))]
+        return {
+            f"/cells/{cell}/quantiles/bmi/{at}/value": value
+            for cell, part in enumerate(cells)
+            for at, value in enumerate(np.quantile(part, SHARES, method="inverted_cdf"))
+        }
     if name == "linear":
         fit = sm.OLS(data.glucose, sm.add_constant(x)).fit()
         return coefficients("coefficients", fit.params, fit.bse)

@@ -1,0 +1,70 @@
+//! The strength of an answer: how its case has raised the fewest patients behind a figure, and why.
+
+use maud::{Markup, html};
+use medveil_deid::report::Words;
+use medveil_deid::report::html::say;
+use serde::Serialize;
+
+use crate::rules::Rules;
+
+/// The steps from known rules to those of one case.
+#[derive(Clone, Debug, Serialize)]
+pub struct Strength {
+    #[serde(skip)]
+    rules: Rules,
+    steps: Vec<Raise>,
+}
+
+/// One step.
+#[derive(Clone, Debug, Serialize)]
+struct Raise {
+    reason: &'static str,
+    why: Words,
+    /// The fewest patients after it.
+    fewest: u64,
+}
+
+impl Strength {
+    /// Begins with known rules.
+    pub fn of(rules: Rules) -> Strength {
+        let why = Words {
+            en: format!("The rules `{}` ask for this.", rules.name),
+            zh: format!("披露规则 `{}` 的要求。", rules.name),
+        };
+        Strength { rules, steps: vec![Raise { reason: "preset", why, fewest: rules.fewest }] }
+    }
+
+    /// Adds a reason for which a figure needs so many patients. It never lowers the number.
+    #[must_use]
+    pub fn raised(mut self, reason: &'static str, why: Words, fewest: u64) -> Strength {
+        self.rules.fewest = self.rules.fewest.max(fewest);
+        self.steps.push(Raise { reason, why, fewest: self.rules.fewest });
+        self
+    }
+
+    /// The rules after all steps.
+    pub fn rules(&self) -> Rules {
+        self.rules
+    }
+
+    /// It does not say how many figures a step has hidden: that would tell the sizes of their cells.
+    pub(crate) fn to_html(&self) -> Markup {
+        let before = |at: usize| Some(self.steps[at.checked_sub(1)?].fewest);
+        html! {
+            div .scroll { table {
+                thead { tr {
+                    th scope="col" { (say("Reason", "原因")) }
+                    th .n scope="col" { (say("Fewest patients", "最少患者数")) }
+                } }
+                tbody { @for (at, step) in self.steps.iter().enumerate() { tr {
+                    th scope="row" { (say(&step.why.en, &step.why.zh)) }
+                    td .n { @match before(at) {
+                        None => (step.fewest),
+                        Some(before) if before == step.fewest => (say("no change", "不变")),
+                        Some(before) => { (before) " → " (step.fewest) }
+                    } }
+                } } }
+            } }
+        }
+    }
+}
