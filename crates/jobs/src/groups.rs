@@ -50,7 +50,7 @@ impl GenotypedGroups {
     /// those whose counts are added, in the order of their names.
     ///
     /// # Errors
-    /// The record cannot be read.
+    /// The record cannot be read, or is too large to be compared.
     pub fn new(
         folder: &Path,
         key: &Prf,
@@ -68,6 +68,7 @@ impl GenotypedGroups {
             people
         };
         let told = Told::read_for(folder, key, &hospitals, &entry)?;
+        told.check()?;
         Ok(Self { told, entry, groups: groups.iter().map(people).collect() })
     }
 

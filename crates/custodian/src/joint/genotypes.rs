@@ -47,10 +47,12 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         fewest: u64,
     ) -> Result<(Counts, [BTreeSet<String>; 2]), Stop> {
         let (dataset, genotypes) = self.genotypes(part)?;
-        let tables = self.tables(part, &question.cases)?;
-        let [everybody, cases] = [&question.everybody, &question.cases]
-            .map(|it| it.patient_ids(&tables, &dataset.patient).map_err(|it| part.leave(&it)));
-        let (everybody, cases) = (everybody?, cases?);
+        // The tables that are read for a question lack records that it does not select.
+        let ids = |selected: &medveil_jobs::Question| -> Result<BTreeSet<String>, Stop> {
+            let tables = self.tables(part, selected)?;
+            selected.patient_ids(&tables, &dataset.patient).map_err(|it| part.leave(&it))
+        };
+        let (everybody, cases) = (ids(&question.everybody)?, ids(&question.cases)?);
         let run = Run {
             threads: self.settings.threads,
             memory: self.settings.memory_mib.get() << 20,

@@ -10,7 +10,7 @@ use medveil_deid::cell::same_header;
 use medveil_deid::table::{Hints, Job as Run, subject_of};
 use medveil_genomics::AssociationQuestion;
 use medveil_jobs::joint::{Terms, public_key};
-use medveil_jobs::{JobError as QuestionError, Question, Rules};
+use medveil_jobs::{JobError as QuestionError, Question, Rules, Strength};
 use medveil_ledger::action::JobJoin;
 use medveil_ledger::state::job::{JobFault, JobQuestion, Joined};
 use medveil_ledger::{Action, DatasetId, Digest, ReleaseId};
@@ -19,7 +19,7 @@ use zeroize::{Zeroize, Zeroizing};
 
 use super::folder::{read, write};
 use super::seal::random;
-use super::{Part, Stop};
+use super::{Part, Stop, strength};
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
 use crate::files::make_private;
@@ -61,6 +61,12 @@ impl Part {
         Ok(read(&self.file("secrets"))?.and_then(|bytes| borsh::from_slice(&bytes).ok()))
     }
 
+    /// The strength for the case of this job. `None` if this build does not know its preset.
+    pub(super) fn strength(&self) -> Option<Strength> {
+        let preset = Rules::named(self.job.rules.preset.name())?;
+        Some(strength(preset, self.grant.terms.max_risk_ppm, &self.job.circumstances))
+    }
+
     /// The word for an error on the ledger. The log has the whole sentence, which has no value of
     /// the data.
     pub(super) fn fault(&self, error: &QuestionError) -> JobFault {
@@ -74,10 +80,13 @@ impl Part {
             QuestionError::Type { .. } => JobFault::Type,
             QuestionError::TooManyCells { .. }
             | QuestionError::TooLarge(_)
+            | QuestionError::Memory { .. }
             | QuestionError::Overflow => JobFault::TooLarge,
             QuestionError::Protocol(_) => JobFault::BadMessage,
             QuestionError::TooFewHospitals { .. } => JobFault::FewHospitals,
-            QuestionError::Disclosure(_) => JobFault::Disclosure,
+            QuestionError::Disclosure(_) | QuestionError::ToldTooMuch { .. } => {
+                JobFault::Disclosure
+            }
             QuestionError::Singular => JobFault::NoSolution,
             QuestionError::Told(_) | QuestionError::Counting(_) | QuestionError::Data(_) => {
                 JobFault::Source
@@ -161,13 +170,17 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             tracing::warn!(job = %part.id, "a joint Cox model needs `baseline = \"hospital\"`");
             return Err(Stop::Leave(JobFault::Question));
         }
-        let preset = Rules::named(part.job.rules.preset.name());
-        let preset = preset.ok_or(Stop::Leave(JobFault::Question))?;
+        // The ledger takes a paid epsilon for noise. Exact sums must not go on without a hospital.
+        if question.privacy.is_none() && part.job.joined.len() > part.job.hospitals.len() {
+            tracing::warn!(job = %part.id, "a job has paid for noise that its question lacks");
+            return Err(Stop::Leave(JobFault::Question));
+        }
+        let rules = part.strength().ok_or(Stop::Leave(JobFault::Question))?.rules();
         let parts = [&self.ledger.chain().0[..], &part.id.0, &part.job.attempt.to_be_bytes()];
         Ok(Terms {
             job: Digest::of("medveil/job-attempt/1", &parts).0,
             question,
-            rules: Rules { fewest: preset.fewest.max(part.job.fewest.into()), ..preset },
+            rules: Rules { fewest: rules.fewest.max(part.job.fewest.into()), ..rules },
             least: part.job.least.into(),
             budget: None,
         })

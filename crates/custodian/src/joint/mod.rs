@@ -14,6 +14,7 @@
 //!
 //! | module | subject |
 //! |---|---|
+//! | `case` | the strength of an answer, with its reasons in words |
 //! | `folder` | the working data of a job, and the messages that a node hands out |
 //! | `join` | the records and keys of an attempt |
 //! | `rounds` | shares and their sum |
@@ -22,6 +23,7 @@
 //! | `association`, `genotypes`, `sums` | genomic association: its steps, counts and decryption |
 
 mod association;
+mod case;
 mod folder;
 mod genotypes;
 mod join;
@@ -49,6 +51,7 @@ use crate::interrupt::{Interrupt, Point};
 use crate::ledger::{Ledger, LedgerError, latest};
 use crate::vault::Vault;
 
+pub use case::strength;
 pub(crate) use folder::JobFolder;
 pub use folder::message_file;
 pub use parcel::{Parcel, ParcelError};

@@ -38,8 +38,34 @@ impl Part {
     /// The hospitals with their keys for masks. They come from the ledger, so the combiner cannot
     /// replace them by its own.
     fn roster(&self) -> Vec<Member> {
+        let mut all = self.first_roster();
+        all.retain(|member| self.job.hospitals.keys().any(|name| name.as_str() == member.name));
+        all
+    }
+
+    /// The same with those that have left this attempt.
+    fn first_roster(&self) -> Vec<Member> {
         let all = self.job.joined.iter();
         all.map(|(name, joined)| Member { name: name.to_string(), key: joined.mask.0 }).collect()
+    }
+
+    /// The file with the combiner's state in the round that a call begins. A call that the ledger
+    /// has not taken thus never replaces the state of one that it has.
+    fn state(&self, round: u32, call: Digest) -> PathBuf {
+        self.folder.round(self.job.attempt, round).join(format!("combiner-{call}"))
+    }
+
+    /// Writes the call of the next round, and the state for it.
+    fn call(&self, combiner: &Combiner) -> Result<Combined, Stop> {
+        let (job, round) = (&self.job, self.job.round + 1);
+        let readers = job.joined.iter().filter(|(name, _)| job.hospitals.contains_key(name));
+        let readers: Vec<Digest> = readers.map(|(_, joined)| joined.seal).collect();
+        let sealed = self.place(CALL, round).seal(&combiner.call(), readers)?;
+        let Some(message) = self.keep(round, &sealed)? else {
+            return Ok(Combined::NoAnswer(JobFault::TooLarge));
+        };
+        write(&self.state(round, message), &combiner.to_bytes())?;
+        Ok(Combined::Call(message))
     }
 
     /// Writes a message of a round. Returns its digest; `None` if it is too large.
@@ -53,8 +79,9 @@ impl Part {
     }
 
     /// Writes the answer, sealed to the requester.
-    fn answer(&self, terms: &Terms, answer: &Answer) -> Result<Combined, CustodianError> {
+    fn answer(&self, terms: &Terms, mut answer: Answer) -> Result<Combined, CustodianError> {
         let job = &self.job;
+        answer.strength = self.strength();
         let check = json!({
             "job": self.id,
             "question": self.grant.request.ask.query,
@@ -121,26 +148,30 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(JobShare { job: part.id, attempt, round, message }.into())
     }
 
-    /// Adds the shares of the present round.
+    /// Adds the shares of the present round, or calls it again if a hospital has left.
     pub(super) fn combine(&self, part: &Part) -> Result<Action, Stop> {
         let (attempt, round) = (part.job.attempt, part.job.round);
-        let (terms, reader) = (self.terms_of(part)?, self.secrets(part)?.reader());
-        let mut replies = BTreeMap::new();
-        for (sender, message) in &part.job.shares {
-            let sealed = self.message(part, *sender, *message)?;
-            let reply = part.place(SHARE, round).open(&sealed, &reader);
-            replies.insert(sender.to_string(), reply.ok_or(Stop::Blame(*sender))?.to_vec());
-        }
-        let state = |round| part.folder.round(attempt, round).join("combiner");
-        let combiner = match read(&state(round))? {
-            Some(bytes) => Combiner::from_bytes(terms.clone(), &bytes),
-            None if round == 1 => Combiner::new(terms.clone(), &part.roster()),
-            None => return Err(Stop::Leave(JobFault::Source)),
+        let terms = self.terms_of(part)?;
+        let combiner = match part.job.call {
+            None => Combiner::new(terms.clone(), &part.first_roster()),
+            Some(call) => {
+                let state = read(&part.state(round, call))?;
+                Combiner::from_bytes(terms.clone(), &state.ok_or(Stop::Leave(JobFault::Source))?)
+            }
         };
         let mut combiner = combiner.map_err(|error| part.leave(&error))?;
-        let outcome = match combiner.combine(&replies) {
+        let (roster, mut gone) = (part.roster(), combiner.roster().to_vec());
+        gone.retain(|member| !roster.contains(member));
+        let progress = match gone.is_empty() {
+            true => combiner.combine(&self.replies(part)?),
+            // The masks of this round would not cancel, so it is called again.
+            false => {
+                gone.iter().try_for_each(|of| combiner.leave(&of.name)).map(|()| Progress::Next)
+            }
+        };
+        let outcome = match progress {
             Err(error) => Combined::NoAnswer(part.fault(&error)),
-            Ok(Progress::Done(answer)) => part.answer(&terms, &answer)?,
+            Ok(Progress::Done(answer)) => part.answer(&terms, *answer)?,
             Ok(Progress::Lied(names)) => {
                 let mut all = part.job.hospitals.keys();
                 match all.find(|hospital| names.iter().any(|name| name == hospital.as_str())) {
@@ -148,16 +179,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     None => Combined::NoAnswer(JobFault::BadMessage),
                 }
             }
-            Ok(Progress::Next) => {
-                write(&state(round + 1), &combiner.to_bytes())?;
-                let readers = part.job.joined.values().map(|joined| joined.seal);
-                let sealed = part.place(CALL, round + 1).seal(&combiner.call(), readers)?;
-                let message = part.keep(round + 1, &sealed)?;
-                message.map_or(Combined::NoAnswer(JobFault::TooLarge), Combined::Call)
-            }
+            Ok(Progress::Next) => part.call(&combiner)?,
         };
         self.interrupt.at(Point::Made)?;
         Ok(JobCombine { job: part.id, attempt, round, outcome }.into())
+    }
+
+    /// The opened shares of the present round, by their senders.
+    fn replies(&self, part: &Part) -> Result<BTreeMap<String, Vec<u8>>, Stop> {
+        let (reader, mut replies) = (self.secrets(part)?.reader(), BTreeMap::new());
+        for (sender, message) in &part.job.shares {
+            let sealed = self.message(part, *sender, *message)?;
+            let reply = part.place(SHARE, part.job.round).open(&sealed, &reader);
+            replies.insert(sender.to_string(), reply.ok_or(Stop::Blame(*sender))?.to_vec());
+        }
+        Ok(replies)
     }
 
     /// The hospital's side of the rounds, with all that the recipient has been told so far.

@@ -108,6 +108,7 @@ impl Study {
         let mut terms = research(&study.chain(), study.datasets.clone());
         (terms.plan, terms.release) = (rules.plan(), ReleaseModel::Enclave);
         terms.consent = ConsentMode::OptOut;
+        terms.epsilon.per_request = 4_000_000;
         let contract = study.chain().publish(1, "joint", terms);
         for number in 2..=hospitals {
             study.chain().apply_action(&key(number), ContractCountersign { contract, revision: 1 });
@@ -163,10 +164,15 @@ impl Study {
         panic!("the job stays at {:?}", self.job());
     }
 
+    /// Submits a question with the epsilon that it spends.
     fn submit(&mut self, text: &str) {
+        self.submit_with(text, Question::parse(text).unwrap().spend().unwrap_or_default().0);
+    }
+
+    fn submit_with(&mut self, text: &str, epsilon: u64) {
         let question = serde_json::to_string(&Question::parse(text).unwrap()).unwrap();
         let mut ask = ask(self.contract, self.datasets.clone());
-        ask.query = JobSubmit::query(&question);
+        (ask.query, ask.epsilon) = (JobSubmit::query(&question), epsilon);
         let reader = Digest(secret().key().0);
         self.chain().apply_action(&key(ASKER), JobSubmit { ask, question, reader });
         let id = self.chain().last_transaction();
@@ -268,6 +274,51 @@ fn a_job_outlives_a_hospital_that_stops_and_a_freeze_drops_nobody() {
     assert_eq!(study.job().dropped, [(first, JobFault::Silent)].into());
 }
 
+/// Stops a hospital other than the combiner in a round, and lets its time pass.
+fn silence(study: &mut Study, round: u32) -> OrganisationId {
+    study.until(|job| job.round == round);
+    let combiner = study.job().combiner;
+    let gone = (1..=4).find(|number| Some(member(*number)) != combiner).unwrap();
+    study.keepers.remove(&gone);
+    (0..3).for_each(|_| study.turn());
+    study.chain().wait_ms(700_000);
+    member(gone)
+}
+
+#[test]
+fn learning_with_noise_loses_one_round_and_no_epsilon_when_a_hospital_stops() {
+    let mut study = Study::new(4, RULES);
+    study.submit(
+        "kind = 'learning'\ntitle = 't'\nfrom = 'visits'\noutcome = { column = 'sex', is = '男' }\n\
+        predictors = [{ column = 'age', range = [0, 100] }]\n\
+        learning = { model = 'hinge', rounds = 6 }\nprivacy = { epsilon = 4, delta = 1e-5 }",
+    );
+    let gone = silence(&mut study, 3);
+    let (answer, job) = (study.answer(), study.job());
+    assert_eq!((job.attempt, job.round, job.dropped), (1, 7, [(gone, JobFault::Silent)].into()));
+    assert_eq!(answer["rounds"].as_array().unwrap().len(), 6);
+    assert_eq!(answer["joint"]["left"][0], gone.as_str());
+    let budget = study.chain().latest::<Budget>(&ObjectRef::contract(study.contract)).unwrap();
+    assert_eq!(budget.value.spent, 4_000_000);
+}
+
+#[test]
+fn no_combiner_sees_exact_sums_with_and_without_a_hospital() {
+    let mut study = Study::new(4, RULES);
+    study.submit(BY_SEX);
+    silence(&mut study, 2);
+    let first = study.job().combiner;
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+    assert!(study.job().attempt == 2 && study.job().combiner != first);
+
+    // A request that pays for noise does not make the sums of an exact question go on.
+    let mut study = Study::new(4, RULES);
+    study.submit_with(BY_SEX, 1_000_000);
+    silence(&mut study, 2);
+    study.until(|job| job.end.is_some());
+    assert_eq!(study.job().end, Some(JobEnd::Failed(JobFault::FewHospitals)));
+}
+
 #[test]
 fn custodians_that_are_stopped_again_and_again_give_the_same_answer() {
     let mut study = Study::new(3, RULES);
@@ -326,9 +377,8 @@ fn a_contract_that_asks_for_noise_gets_no_more_exactness_than_is_paid_for() {
     let noisy = |epsilon| {
         format!("kind = 'table'\ntitle = 't'\nfrom = 'visits'\nprivacy = {{ epsilon = {epsilon} }}")
     };
-    // Each request is granted an epsilon of 1.
     for question in [BY_SEX, &noisy("1.5")] {
-        study.submit(question);
+        study.submit_with(question, 1_000_000);
         study.until(|job| job.end.is_some());
         assert_eq!(study.job().dropped, [(member(1), JobFault::Budget)].into());
     }

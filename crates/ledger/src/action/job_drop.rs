@@ -3,7 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
-use super::{ActionSpec, Execute};
+use super::{ActionSpec, Execute, JobKey};
 use crate::Text;
 use crate::call::{Call, Halt};
 use crate::id::{ChainId, OrganisationId, RequestId};
@@ -13,6 +13,7 @@ use crate::state::Record;
 use crate::state::job::{Job, JobEnd, JobFault, JobRefusal, OpenJob};
 use crate::state::key::Key;
 use crate::state::request::Request;
+use crate::state::study::Study;
 use crate::transaction::Body;
 
 /// Takes a hospital out of a job: the caller's own, or one for which it has waited in vain. The
@@ -25,7 +26,8 @@ use crate::transaction::Body;
 /// > JOB-7: a hospital may leave at any time. After the time limit it may drop one that the ledger
 /// > waits for, or one whose message it needs. The job fails if too few are left.
 /// >
-/// > JOB-8: if the rounds had begun, another attempt begins.
+/// > JOB-8: if the rounds had begun, another attempt begins. A job with noise that has had a sum
+/// > and keeps its combiner loses only the present round.
 ///
 /// See `docs/spec/jobs.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -65,6 +67,11 @@ impl Execute for JobDrop {
         let mut open = OpenJob::read(call, self.job)?;
         open.step(call, self.attempt, self.round)?;
         let (caller, hospital) = (call.caller.account.organisation, self.hospital);
+        // Exact sums with and without a hospital would show the combiner that hospital's own. With
+        // noise they show nothing that the hospital could not have published.
+        let stays = open.has_noisy_sum() && open.job.combiner != Some(hospital);
+        // The rounds of encrypted sums differ from each other, so none can be repeated alone.
+        let goes_on = stays && call.state.latest::<Study>(&JobKey::study(self.job))?.is_none();
         let job = &mut open.job;
         if !job.hospitals.contains_key(&hospital) {
             return Err(JobRefusal::NoPart { organisation: hospital }.into());
@@ -86,7 +93,10 @@ impl Execute for JobDrop {
             }
         }
         job.hospitals.remove(&hospital);
-        job.joined.remove(&hospital);
+        // The consents of its patients count as long as the attempt has what it has added.
+        if !goes_on {
+            job.joined.remove(&hospital);
+        }
         job.dropped.insert(hospital, self.cause);
         let facts = vec![fact("member", hospital), fact("cause", self.cause)];
         call.emit("job.dropped", open.object(), facts);
@@ -94,6 +104,8 @@ impl Execute for JobDrop {
             open.end(call, JobEnd::Failed(JobFault::FewHospitals))
         } else if open.job.round == 0 {
             open.begin_if_joined(call)
+        } else if goes_on {
+            open.void_round(call)
         } else {
             open.restart(call)
         }

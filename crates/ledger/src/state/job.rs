@@ -9,6 +9,8 @@
 //!                 |             +------ next round ------+
 //!                 +-- next attempt: a hospital is dropped, or a consent has ended
 //! ```
+//!
+//! A job with noise loses only the present round when a hospital is dropped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,6 +39,9 @@ pub const MAX_QUESTION: usize = 8 * 1024;
 
 /// The most rounds of an attempt.
 pub const MAX_ROUNDS: u32 = 1200;
+
+/// Stands for each share of a round that is void. No message has this digest.
+const VOID: Digest = Digest([0; 32]);
 
 /// The question of a job. It never changes, so it is apart from the [`Job`].
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
@@ -71,7 +76,8 @@ pub struct Job {
     pub attempt: u32,
     /// The number of the round, from 1. It is 0 while the hospitals join.
     pub round: u32,
-    /// The hospitals that have joined this attempt.
+    /// The hospitals that have joined this attempt. One that is dropped stays here if the attempt
+    /// goes on with what it has added.
     pub joined: BTreeMap<OrganisationId, Joined>,
     /// The hospital that adds the shares of this attempt, once all have joined.
     pub combiner: Option<OrganisationId>,
@@ -354,11 +360,24 @@ impl OpenJob {
         self.save(call)
     }
 
+    /// Whether the combiner of this attempt may have seen a sum, and the sums have noise.
+    pub(crate) fn has_noisy_sum(&self) -> bool {
+        let had_sum = self.job.combiner.is_some_and(|it| self.job.have_combined.contains(&it));
+        had_sum && self.request.value.ask.epsilon > 0
+    }
+
+    /// JOB-8: voids the present round, and writes the job. The round counts as complete with nothing
+    /// to hand out, so the combiner calls the next one.
+    pub(crate) fn void_round(mut self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
+        self.job.shares = self.job.hospitals.keys().map(|hospital| (*hospital, VOID)).collect();
+        self.wait(call);
+        self.save(call)
+    }
+
     /// JOB-8: begins another attempt, and writes the job.
     pub(crate) fn restart(mut self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
         // Noise that was added to a sum is spent, and the next attempt draws its own.
-        let had_sum = self.job.combiner.is_some_and(|it| self.job.have_combined.contains(&it));
-        if had_sum && self.request.value.ask.epsilon > 0 {
+        if self.has_noisy_sum() {
             let (request, mark) = (&self.request.value, call.state.mark());
             let terms = call.state.contract(&request.ask.contract)?.value.terms;
             match spend(call.state, &request.ask, request.by(), &terms) {

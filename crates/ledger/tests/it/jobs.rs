@@ -260,8 +260,11 @@ fn each_step_is_taken_once_and_in_its_turn() {
 }
 
 #[test]
-fn a_silent_hospital_is_dropped_in_time_and_another_one_combines() {
-    let mut study = Study::granted(4);
+fn a_silent_hospital_is_dropped_in_time_and_another_one_combines_exact_sums() {
+    let study = Study::under(|_| {});
+    let mut exact = study.question(4);
+    exact.ask.epsilon = 0;
+    let mut study = study.submit(exact);
     study.all_join();
     study.all_share();
     let (first, silent) = (study.combiner(), study.other());
@@ -310,7 +313,7 @@ fn noise_is_paid_for_again_in_each_attempt_after_a_sum() {
     let mut study = study.submit(question);
     study.all_join();
     study.all_share();
-    study.act(1, |it| it.dropping(1, JobFault::Source));
+    study.act(study.combiner(), |it| it.dropping(it.combiner(), JobFault::Source));
     let failed = Some(JobEnd::Failed(JobFault::Budget));
     assert_eq!((study.job().end, study.spent()), (failed, 1_000_000));
 
@@ -320,8 +323,38 @@ fn noise_is_paid_for_again_in_each_attempt_after_a_sum() {
         if has_sum {
             study.all_share();
         }
-        study.act(1, |it| it.dropping(1, JobFault::Source));
+        study.act(study.combiner(), |it| it.dropping(it.combiner(), JobFault::Source));
         assert_eq!((study.job().attempt, study.spent()), (2, spent));
+    }
+}
+
+#[test]
+fn with_noise_a_hospital_that_leaves_costs_a_round_and_its_consents_still_count() {
+    for has_objection in [false, true] {
+        let mut study = Study::granted(4);
+        study.all_join();
+        study.all_share();
+        let (combiner, gone) = (study.combiner(), study.other());
+        study.act(combiner, |it| it.combine(Combined::Call(MESSAGE)));
+        study.act(combiner, |it| it.share(combiner));
+        study.act(gone, |it| it.dropping(gone, JobFault::Source));
+        assert_eq!(study.job().sender(&Digest([combiner; 32])), None, "the round is void");
+        assert_eq!(study.refused(study.other(), |it| it.share(it.other())), "job.turn");
+        study.act(combiner, |it| it.combine(Combined::Call(MESSAGE)));
+        assert_eq!(study.refused(gone, |it| it.share(gone)), "job.no_part");
+        study.all_share();
+        if has_objection {
+            let patient = study.chain.patient(gone, 1);
+            let permit = permit(&study.chain, Purpose::HealthResearch);
+            study.chain.consent(patient, 1, Provision { effect: Effect::Deny, ..permit });
+        }
+        study.act(combiner, |it| it.combine(Combined::Answer(ANSWER)));
+        let Job { attempt, round, end, .. } = study.job();
+        let expected = match has_objection {
+            false => (1, 3, Some(JobEnd::Answered(ANSWER)), 1_000_000),
+            true => (2, 0, None, 2_000_000),
+        };
+        assert_eq!((attempt, round, end, study.spent()), expected);
     }
 }
 

@@ -1,0 +1,41 @@
+//! The strength of an answer for its case (JOB-3), with the reasons in words.
+
+use std::collections::BTreeSet;
+
+use medveil_deid::report::Words;
+use medveil_jobs::{Rules, Strength};
+use medveil_ledger::answer_rules::{Circumstance, fewest_patients};
+
+/// The steps from a preset to the fewest patients that a risk and some circumstances ask for.
+pub fn strength(preset: Rules, max_risk_ppm: u32, case: &BTreeSet<Circumstance>) -> Strength {
+    let (risk, mut so_far) = (f64::from(max_risk_ppm) / 1e6, BTreeSet::new());
+    let why = Words {
+        en: format!("The risk may be at most {risk}."),
+        zh: format!("风险不得高于 {risk}。"),
+    };
+    let fewest = |case: &BTreeSet<Circumstance>| fewest_patients(max_risk_ppm, case).into();
+    let mut strength = Strength::of(preset).raised("risk", why, fewest(&so_far));
+    for circumstance in case {
+        so_far.insert(*circumstance);
+        strength = strength.raised(circumstance.name(), why_of(*circumstance), fewest(&so_far));
+    }
+    strength
+}
+
+fn why_of(circumstance: Circumstance) -> Words {
+    let (en, zh) = match circumstance {
+        Circumstance::Commercial => ("Purpose: the use is commercial.", "用途：属于商业用途。"),
+        Circumstance::Abroad => {
+            ("Recipient: the answer leaves the country.", "接收方：结果将出境。")
+        }
+        Circumstance::Sensitive => (
+            "Sensitivity: the data are genomic, restricted or of the highest level.",
+            "敏感程度：数据属于基因、受限类别或最高级别。",
+        ),
+        Circumstance::HasRecords => (
+            "Earlier releases: the recipient has records of these data.",
+            "此前的发布：接收方已获得过这些数据的明细。",
+        ),
+    };
+    Words { en: en.to_owned(), zh: zh.to_owned() }
+}
