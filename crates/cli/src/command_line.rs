@@ -101,7 +101,7 @@ A column without a hierarchy file gets a drafted one. Suppressed records keep th
     #[cfg(feature = "node")]
     #[command(flatten)]
     Consortium(Box<crate::command::consortium::Command>),
-    /// Answer questions where the data are: counts and means that tell about nobody
+    /// Answer questions where the data are: tables, regressions, survival and trained models
     #[cfg(feature = "node")]
     #[command(subcommand)]
     Job(crate::command::job::JobCommand),

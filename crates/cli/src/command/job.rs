@@ -4,13 +4,16 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_clinical::dataset::Stage;
+use medveil_custodian::joint::strength;
 use medveil_deid::detect::Language;
 use medveil_deid::study::{MasterKey, Prf, Study, Suite};
 use medveil_jobs::{
-    Answer, Figures, Found, JobError, Kind, PRESETS, Question, Rules, TEMPLATES, Told,
+    Answer, Figures, Found, JobError, Kind, PRESETS, Question, Rules, Strength, TEMPLATES, Told,
 };
+use medveil_ledger::answer_rules::Circumstance;
 use serde_json::json;
 
+use super::consortium::arguments::millionths;
 use super::consortium::job::question::AnyQuestion;
 use super::job_joint::{self, Site};
 use super::{job, read_key, total_size};
@@ -65,6 +68,12 @@ pub struct RunJobArgs {
     /// The rules of disclosure: cms, essnet, datashield or opensafely
     #[arg(long, default_value = "cms", value_parser = parse_rules)]
     pub rules: Rules,
+    /// The highest risk, such as 0.05: a figure needs 1 divided by it patients [default: that of the rules]
+    #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
+    pub max_risk: Option<u32>,
+    /// Circumstances that ask for more patients: commercial, abroad, sensitive, has-records
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
+    pub case: Vec<Circumstance>,
     /// The folder with what this recipient has been told: two answers must not tell about one person
     #[arg(long, value_name = "DIR", requires = "key")]
     pub told: Option<PathBuf>,
@@ -83,6 +92,33 @@ pub struct RunJobArgs {
     /// The settings of the run.
     #[command(flatten)]
     pub run: RunArgs,
+}
+
+impl RunJobArgs {
+    /// The strength for the case, if one is stated.
+    pub(super) fn strength(&self) -> Option<Strength> {
+        let risk = self.max_risk.unwrap_or(1_000_000_u32.div_ceil(self.rules.fewest as u32));
+        let case = self.case.iter().copied().collect();
+        (self.max_risk.is_some() || !self.case.is_empty())
+            .then(|| strength(self.rules, risk, &case))
+    }
+
+    /// The rules that are applied.
+    pub(super) fn applied(&self) -> Rules {
+        self.strength().map_or(self.rules, |strength| strength.rules())
+    }
+}
+
+fn parse_risk(text: &str) -> Result<u32, String> {
+    let ppm = millionths(text).filter(|ppm| (1..=1_000_000).contains(ppm));
+    ppm.map(|ppm| ppm as u32).ok_or_else(|| "a risk is above 0 and at most 1, such as 0.05".into())
+}
+
+fn parse_circumstance(name: &str) -> Result<Circumstance, String> {
+    let all = Circumstance::ALL.iter().copied();
+    let known = || all.clone().map(Circumstance::name).collect::<Vec<_>>().join(", ");
+    let found = all.clone().find(|circumstance| circumstance.name() == name);
+    found.ok_or_else(|| format!("the known circumstances are {}", known()))
 }
 
 fn parse_rules(name: &str) -> Result<Rules, String> {
@@ -160,7 +196,8 @@ fn in_rounds(
 ) -> Result<(), Failure> {
     // The hospitals record the answer themselves, so its folder must be certain before.
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
-    let (answer, earlier) = job_joint::answer(args, question, sites, console)?;
+    let (mut answer, earlier) = job_joint::answer(args, question, sites, console)?;
+    answer.strength = args.strength();
     write(&stage, &answer, question, console)?;
     stage.publish().map_err(Failure::unusable)?;
     summary(args, &answer, earlier, console)
@@ -181,9 +218,10 @@ fn answer(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
     let progress = |bytes| bar.inc(bytes);
     let job = job(&args.run, &cancelled, &progress);
     let answer = medveil_jobs::read(&question, &args.data, &job)
-        .and_then(|tables| Answer::new(&question, &tables, &key, args.rules, &told));
+        .and_then(|tables| Answer::new(&question, &tables, &key, args.applied(), &told));
     bar.finish_and_clear();
-    let answer = answer.map_err(failed)?;
+    let mut answer = answer.map_err(failed)?;
+    answer.strength = args.strength();
 
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;
     write(&stage, &answer, &question, console)?;
@@ -260,7 +298,10 @@ pub(super) fn failed(error: JobError) -> Failure {
     };
     let is_refused = matches!(
         reason,
-        JobError::Identifies { .. } | JobError::Disclosure(_) | JobError::Budget(_)
+        JobError::Identifies { .. }
+            | JobError::Disclosure(_)
+            | JobError::Budget(_)
+            | JobError::ToldTooMuch { .. }
     );
     match error {
         JobError::Data(error) => error.into(),

@@ -13,7 +13,7 @@ use std::time::Instant;
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::study::{Prf, Suite};
 use medveil_deid::table::{Hints, Job};
-use medveil_jobs::joint::{self, Combiner, Hospital, Member, Terms};
+use medveil_jobs::joint::{Combiner, Hospital, Member, Terms};
 use medveil_jobs::{Answer, JobError, PRESETS, Question, Told};
 use serde_json::{Value, json};
 
@@ -56,8 +56,8 @@ pub fn run(args: &BenchArgs, folder: &Path, console: &Console) -> Result<(), Fai
                 number("reply_bytes") / 1e6
             ),
             None => format!(
-                "{name}: {rows} rows: {seconds:.2} s ({:.1} million rows/s), after {read:.2} s to read the CSV",
-                rows / seconds / 1e6
+                "{name}: {rows} rows: {read:.2} s to read the CSV, {seconds:.2} s to answer ({:.1} million rows/s in all)",
+                rows / (read + seconds) / 1e6
             ),
         })?;
     }
@@ -72,15 +72,16 @@ fn cohorts(folder: &Path, rows: u64) -> Result<Vec<Value>, Failure> {
         writeln!(file, "P{patient:08},{sex},{age},{}", DIAGNOSES[mix(row, 2) as usize % 10])
     })?;
     let mut results = Vec::new();
-    for (name, by) in [
-        ("cohort", ""),
-        (
-            "cohort by sex and age",
-            r#"by = [{ column = "sex" }, { column = "age", bands = [18, 45, 65] }]"#,
-        ),
+    let diabetes = r#"where = [{ column = "diagnosis_code", starts-with = "E11" }]"#;
+    let by = r#"by = [{ column = "sex" }, { column = "age", bands = [18, 45, 65] }]"#;
+    let amounts = r#"measure = [{ column = "age", quantiles = [0.25, 0.5, 0.75] }]"#;
+    for (name, parts) in [
+        ("cohort", vec![diabetes]),
+        ("cohort by sex and age", vec![diabetes, by]),
+        ("cohort by sex and age, with mean and quartiles", vec![diabetes, by, amounts]),
+        ("all records by sex and age", vec![by]),
     ] {
-        let conditions = r#"where = [{ column = "diagnosis_code", starts-with = "E11" }]"#;
-        let question = question("table", "visits", &format!("{conditions}\n{by}"))?;
+        let question = question("table", "visits", &parts.join("\n"))?;
         let (tables, read) = timed(|| read(&question, &path))?;
         let (_, seconds) =
             timed(|| Answer::new(&question, &tables, &key(), PRESETS[1], &Told::default()))?;
@@ -100,10 +101,8 @@ fn regressions(folder: &Path, rows: u64) -> Result<Vec<Value>, Failure> {
         let parts = format!("outcome = {{ column = {outcome} }}\n{}", predictors(""));
         let question = question("regression", "values", &parts)?;
         let (tables, read) = timed(|| read(&question, &path))?;
-        let (_, seconds) = timed(|| {
-            let mut hospitals = [hospital(&question, 0, tables)?];
-            joint::run(terms(&question), &mut hospitals)
-        })?;
+        let (_, seconds) =
+            timed(|| Answer::new(&question, &tables, &key(), PRESETS[1], &Told::default()))?;
         results
             .push(json!({ "name": name, "rows": rows, "read_seconds": read, "seconds": seconds }));
     }

@@ -56,7 +56,7 @@ pub(super) fn answer(
     console: &Console,
 ) -> Result<(Answer, usize), Failure> {
     let key = patients_key(args)?;
-    let (rules, budget) = (args.rules, Some(args.budget));
+    let (rules, budget) = (args.applied(), Some(args.budget));
     let terms = Terms { job: *random()?, question: question.clone(), rules, least: 1, budget };
     let cancelled = interruptible();
     let bar = console.progress(total_size(&args.data));

@@ -4,7 +4,7 @@ use super::Texts;
 
 /// Command path -> item -> text, as in [`super::TEXTS`].
 pub(super) const TEXTS: &[Texts] = &[
-    ("job", &[("about", "在数据所在处回答问题：给出不涉及个人的计数和均值")]),
+    ("job", &[("about", "在数据所在处回答问题：统计表、回归、生存分析和模型训练")]),
     (
         "bench",
         &[(
@@ -40,6 +40,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("data", "包含所需表的文件或文件夹"),
             ("out", "存放答复的文件夹"),
             ("rules", "披露规则：cms、essnet、datashield 或 opensafely"),
+            (
+                "max_risk",
+                "最高风险，如 0.05：每个数字至少须有其倒数那么多名患者 [默认：披露规则对应的风险]",
+            ),
+            ("case", "要求更多患者的情形：commercial、abroad、sensitive、has-records"),
             ("told", "记录已告知该接收方内容的文件夹：两次答复不得合起来泄露某个人的信息"),
             ("key", "数据持有方的密钥文件"),
             ("budget", "该接收方在加噪答复上总共可用的 epsilon"),
@@ -57,6 +62,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("data", "包含所需表的文件或文件夹"),
             ("out", "存放答复的文件夹"),
             ("rules", "披露规则：cms、essnet、datashield 或 opensafely"),
+            (
+                "max_risk",
+                "最高风险，如 0.05：每个数字至少须有其倒数那么多名患者 [默认：披露规则对应的风险]",
+            ),
+            ("case", "要求更多患者的情形：commercial、abroad、sensitive、has-records"),
             ("budget", "该接收方在加噪答复上总共可用的 epsilon"),
             ("told", "记录已告知该接收方内容的文件夹：两次答复不得合起来泄露某个人的信息"),
             ("key", "数据持有方的密钥文件"),

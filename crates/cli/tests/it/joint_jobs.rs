@@ -71,6 +71,7 @@ fn three_hospitals_answer_together_and_only_the_requester_can_read_it() {
     let answer: Value = serde_json::from_str(&home.text("answer/answer.json")).unwrap();
     let cells = answer["cells"].as_array().unwrap().iter();
     assert_eq!(cells.map(|cell| &cell["patients"]).collect::<Vec<_>>(), [90, 45, 45]);
+    assert_eq!(answer["strength"]["steps"][1]["reason"], "risk");
     let report = home.text("answer/answer.html");
     assert!(report.contains(&job) && !report.contains("<b>by sex"));
     let genesis = format!("{}/genesis.toml", trial.network.dir(0));

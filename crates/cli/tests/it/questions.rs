@@ -16,13 +16,13 @@ fn templates_are_answered_over_three_hospitals_within_the_budget() {
         let options = ["--told", "told", "--key", "k.key", "--budget", "3", "--out", out];
         home.run(&[&["job", "joint", "q.toml"], data, &options].concat())
     };
-    for template in ["table", "private-table", "learning"] {
+    for template in ["table", "distribution", "private-table", "learning"] {
         let said = ask(template, &hospitals, template);
         assert_eq!(said.code, Some(0), "{template}: {}", said.all());
         let answer = home.text(&format!("{template}/answer.json"));
         let answer: Value = serde_json::from_str(&answer).unwrap();
         assert_eq!(answer["joint"]["hospitals"], serde_json::json!(["east", "north", "south"]));
-        assert_eq!(answer["noise"].is_null(), template == "table");
+        assert_eq!(answer["noise"].is_null(), ["table", "distribution"].contains(&template));
     }
     // Epsilon 1 and 2 are spent.
     let said = ask("private-table", &hospitals, "again");
@@ -35,4 +35,30 @@ fn templates_are_answered_over_three_hospitals_within_the_budget() {
     home.write("q.toml", home.ok(&["job", "templates", "private-table"]).stdout);
     home.ok(&["job", "run", "q.toml", hospitals[0], "--out", "alone"]);
     assert!(home.text("alone/answer.html").contains("differentially private"));
+}
+
+#[test]
+fn a_case_raises_the_fewest_patients_and_the_answer_says_why() {
+    let home = Home::new();
+    let rows = (0..115).map(|n| format!("P{n:07},{}\n", ["甲", "乙", "丙"][n / 50]));
+    home.write("visits.csv", format!("patient_id,ward\n{}", rows.collect::<String>()));
+    // As Notepad saves it in "Unicode".
+    let question =
+        "\u{feff}kind = 'table'\r\ntitle = '病区'\r\nfrom = 'visits'\r\nby = [{ column = 'ward' }]";
+    let bytes: Vec<u8> = question.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(home.path("q.toml"), bytes).unwrap();
+    let ask = |out: &str, case: &[&str]| {
+        home.ok(&[&["job", "run", "q.toml", "visits.csv", "--out", out], case].concat());
+        serde_json::from_str::<Value>(&home.text(&format!("{out}/answer.json"))).unwrap()
+    };
+    let plain = ask("plain", &[]);
+    assert!(plain["strength"].is_null() && plain["unnamed"][0] == 0);
+    let strong = ask("strong", &["--case", "abroad,commercial"]);
+    let steps = strong["strength"]["steps"].as_array().unwrap().iter();
+    let steps: Vec<String> = steps.map(|of| format!("{} {}", of["reason"], of["fewest"])).collect();
+    assert_eq!(steps.join(", "), r#""preset" 11, "risk" 11, "commercial" 17, "abroad" 23"#);
+    assert!(strong["rules"]["fewest"] == 23 && strong["unnamed"][0] == 1);
+    let page = home.text("strong/answer.html");
+    assert!(page.contains("leaves the country") && page.contains("17 → 23"));
+    assert_eq!(ask("lax", &["--max-risk", "0.5"])["rules"]["fewest"], 11);
 }

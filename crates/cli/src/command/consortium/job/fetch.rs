@@ -182,7 +182,7 @@ fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
     }
     let dropped = names(&job["dropped"]).join(", ");
     if !dropped.is_empty() {
-        lines.push(say(&format!("Without {dropped}."), &format!("不含 {dropped}。")));
+        lines.push(say(&format!("Dropped out: {dropped}."), &format!("已退出：{dropped}。")));
     }
     let mut section = format!("<h2>{}</h2>", say("Consortium", "联盟记录").into_string());
     lines.into_iter().for_each(|line| section += &format!("<p>{}</p>", line.into_string()));

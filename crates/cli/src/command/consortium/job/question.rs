@@ -1,8 +1,11 @@
 //! A written question of any kind that a consortium answers.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use medveil_deid::report::Words;
+use medveil_deid::table::text_of;
 use medveil_genomics::AssociationQuestion;
 use medveil_jobs::{JobError, Question};
 use medveil_ledger::Digest;
@@ -32,7 +35,11 @@ impl AnyQuestion {
         let fail = |error: &dyn std::fmt::Display| {
             Failure::unusable(format!("{}: {error}", path.display()))
         };
-        let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
+        // No encoding takes more than 4 bytes for one of UTF-8, and a question has at most 64 KiB.
+        let mut bytes = Vec::new();
+        let file = File::open(path).and_then(|file| file.take(1 << 19).read_to_end(&mut bytes));
+        file.map_err(|error| fail(&error))?;
+        let text = text_of(&bytes).map_err(|_| fail(&"this is no text; save it as UTF-8"))?;
         Self::parse(&text).map_err(|error| fail(&error))
     }
 
