@@ -20,7 +20,7 @@ fn joint_equals_pooled() {
 fn figures_equal_those_of_statsmodels_lifelines_and_scikit_learn() {
     let hospitals = Hospitals::reference(|_, site| site);
     let all: Value = serde_json::from_str(include_str!("../reference/expected.json")).unwrap();
-    assert_eq!(all.as_object().unwrap().len(), 5);
+    assert_eq!(all.as_object().unwrap().len(), 6);
     for (name, expected) in all.as_object().unwrap() {
         let parts = expected["question"].as_str().unwrap();
         let question = Question::parse(&format!("title = \"t\"\nfrom = \"patients\"\n{parts}"));
