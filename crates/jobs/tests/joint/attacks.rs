@@ -25,6 +25,7 @@ fn sum(answer: Result<Answer, JobError>) -> Option<f64> {
     figure(&answer.unwrap(), "/cells/0/measures/hba1c/sum")
 }
 
+#[expect(clippy::print_stdout, reason = "each attack tells its figures")]
 fn assert_defeated(name: &str, hers: usize, attack: impl Fn(&Hospitals) -> Option<f64>) {
     let found = attack(&hospitals(hers)).expect("the attack works without the guard");
     let guarded = attack(&hospitals(hers).remembering());
