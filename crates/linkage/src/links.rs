@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use medveil_clinical::dataset;
+use medveil_deid::detect::ColumnFinding;
 use medveil_deid::table::Job;
 
 use crate::LinkageError;
@@ -47,7 +48,11 @@ pub fn read_links(
     inputs: &[PathBuf],
     job: &Job<'_>,
 ) -> Result<BTreeMap<String, Vec<Link>>, LinkageError> {
-    let tables = dataset::columns(inputs, &|_, _| COLUMNS.map(str::to_owned).into(), job)?;
+    let wanted = |_: &str, findings: &[ColumnFinding]| -> Vec<String> {
+        let names = findings.iter().map(|finding| finding.name.clone());
+        names.filter(|name| COLUMNS.iter().any(|it| name.eq_ignore_ascii_case(it))).collect()
+    };
+    let tables = dataset::columns(inputs, &wanted, job)?;
     let (mut all, mut first) = (BTreeMap::<String, Vec<Link>>::new(), None);
     for table in &tables {
         let columns = COLUMNS.iter().map(|it| column(table, it)).collect::<Result<Vec<_>, _>>()?;

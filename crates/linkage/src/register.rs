@@ -223,6 +223,8 @@ impl fmt::Debug for Register {
 
 pub(crate) fn column<'t>(table: &'t TableColumns, name: &str) -> Result<&'t Column, LinkageError> {
     let found = table.columns.iter().find(|(other, _)| other == name);
+    let found =
+        found.or_else(|| table.columns.iter().find(|(it, _)| it.eq_ignore_ascii_case(name)));
     let missing = || LinkageError::Column { file: table.name.clone(), column: name.to_owned() };
     found.map(|(_, column)| column).ok_or_else(missing)
 }

@@ -147,7 +147,7 @@ fn what_would_link_nobody_is_refused() {
     assert!(matches!(coding.action(&register), Err(LinkageError::Rule(_))));
 
     let read = |rows: &str| {
-        let text = format!("study,hospital,pseudonym,id_token,name_token\ns,h1,P1,,\n{rows}\n");
+        let text = format!("Study,hospital,PSEUDONYM,id_token,name_token\ns,h1,P1,,\n{rows}\n");
         read_links(&[file(folder, "links.csv", &text)], &job())
     };
     assert!(read("s,h2,P2,,").is_ok());
