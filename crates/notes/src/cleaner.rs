@@ -67,7 +67,7 @@ impl Finding {
 #[derive(Clone, Copy, Debug)]
 pub struct Cleaner<'a> {
     model: &'a Model,
-    caution: i32,
+    caution: i16,
     kept: KindSet,
 }
 
@@ -86,7 +86,7 @@ impl<'a> Cleaner<'a> {
     pub fn new(model: &'a Model, caution: u8) -> Self {
         Cleaner {
             model,
-            caution: (i32::from(caution.min(100)) - NEUTRAL) * STEP,
+            caution: (i16::from(caution.min(100)) - NEUTRAL) * STEP,
             kept: KindSet::EMPTY,
         }
     }
@@ -253,9 +253,9 @@ impl<'a> Cleaner<'a> {
 }
 
 /// The caution with which a model decides as it has learnt to.
-const NEUTRAL: i32 = 8;
+const NEUTRAL: i16 = 8;
 /// What one step more counts against a word that would stay.
-const STEP: i32 = 4;
+const STEP: i16 = 4;
 
 /// Whether a guess is a word of medicine: 霍奇金, Foley. A title before it makes a person of it.
 /// So is a part of one: 贝赫 in 贝赫切特征.

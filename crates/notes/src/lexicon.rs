@@ -11,6 +11,8 @@ use medveil_identifiers::dictionary;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 
+use crate::vocabulary::Vocabulary;
+
 /// What a listed word is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sense {
@@ -50,92 +52,23 @@ pub(crate) fn listed(text: &str) -> impl Iterator<Item = Listed> + '_ {
 /// Whether a text begins with a listed word.
 pub(crate) fn begins_word(text: &str) -> bool {
     lists().words.find(Input::new(text).anchored(Anchored::Yes)).is_some()
-        || words_at(text.chars().map(|c| if is_han(c) { u32::from(c) } else { 0 }), false) != 0
+        || usual_lengths(text).next().is_some()
 }
 
 /// Whether a whole text is a Chinese word of two to four ideographs that anybody uses.
 pub(crate) fn is_general_word(text: &str) -> bool {
-    let length = text.chars().count();
-    (2..=4).contains(&length)
-        && words_at(text.chars().map(|c| if is_han(c) { u32::from(c) } else { 0 }), false) >> length
-            & 1
-            == 1
+    usual_lengths(text).any(|length| length == text.chars().count())
+}
+
+/// The lengths of the usual Chinese words with which a text begins.
+fn usual_lengths(text: &str) -> impl Iterator<Item = usize> + '_ {
+    let words = Vocabulary::get().words_at(text.chars().take_while(|c| is_han(*c)), false);
+    words.filter(|(_, word)| word.is_usual()).map(|(length, _)| length)
 }
 
 /// Whether an ideograph is a word by itself that often stands in texts: 在, 说, 大.
 pub(crate) fn is_short_word(c: char) -> bool {
-    static WORDS: OnceLock<HashSet<char, FixedState>> = OnceLock::new();
-    let words = WORDS.get_or_init(|| {
-        let words = GENERAL_WORDS.split_whitespace().filter(|word| word.len() == 3);
-        words.flat_map(str::chars).collect()
-    });
-    words.contains(&c)
-}
-
-/// Which lengths of Chinese words begin at a place, a bit each: 4 for two ideographs, 8 for three,
-/// 16 for four. What is no ideograph is 0. Lessons do not know `some` of the words, for no list has
-/// all that stand in texts.
-#[inline]
-pub(crate) fn words_at(ideographs: impl Iterator<Item = u32>, some: bool) -> u32 {
-    let words = chinese_words();
-    let (mut hash, mut lengths) = (0, 0);
-    for (length, c) in (1..=4).zip(ideographs.take_while(|c| *c != 0)) {
-        hash = mix(hash, c);
-        if length > 1 && !(some && hash >> 8 & 7 == 0) && words.contains(hash) {
-            lengths |= 1 << length;
-        }
-    }
-    lengths
-}
-
-/// Hashes of the Chinese words of two to four ideographs that anybody uses.
-struct Hashes {
-    /// An open table; 0 is an empty place.
-    table: Vec<u32>,
-    /// A bit for some hashes: most pieces of a text are no words, and this small table says so.
-    present: Vec<u64>,
-}
-
-impl Hashes {
-    fn of(words: impl Iterator<Item = u32>) -> Hashes {
-        let mut hashes = Hashes { table: vec![0; PLACES], present: vec![0; BITS / 64] };
-        for hash in words {
-            let mut at = hash as usize % PLACES;
-            while hashes.table[at] != 0 && hashes.table[at] != hash {
-                at = (at + 1) % PLACES;
-            }
-            hashes.table[at] = hash;
-            hashes.present[hash as usize % BITS / 64] |= 1 << (hash % 64);
-        }
-        hashes
-    }
-
-    #[inline]
-    fn contains(&self, hash: u32) -> bool {
-        self.present[hash as usize % BITS / 64] >> (hash % 64) & 1 == 1 && {
-            let mut at = hash as usize % PLACES;
-            while self.table[at] != 0 && self.table[at] != hash {
-                at = (at + 1) % PLACES;
-            }
-            self.table[at] == hash
-        }
-    }
-}
-
-/// Places for hashes, several times as many as there are words.
-const PLACES: usize = 1 << 18;
-/// Bits of [`Hashes::present`].
-const BITS: usize = 1 << 19;
-
-fn chinese_words() -> &'static Hashes {
-    static WORDS: OnceLock<Hashes> = OnceLock::new();
-    WORDS.get_or_init(|| {
-        let lists = [COMMON_WORDS[0], GENERAL_WORDS];
-        let words = lists.into_iter().flat_map(str::split_whitespace);
-        let words = words.filter(|word| (2..=4).contains(&word.chars().count()));
-        let words = words.filter(|word| word.chars().all(is_han));
-        Hashes::of(words.map(|word| word.chars().fold(0, |hash, c| mix(hash, u32::from(c)))))
-    })
+    Vocabulary::get().ideograph(c).alone.is_usual()
 }
 
 /// Mixes a number into a hash.
@@ -171,11 +104,6 @@ pub(crate) fn medicine_at(text: &str) -> usize {
 /// consist of, and what else came to mind.
 pub const COMMON_WORDS: [&str; 2] =
     [include_str!("words/common_zh.txt"), include_str!("words/common_en.txt")];
-
-/// Chinese words of news, books and conversation by what part of speech they are: `#noun` and so on
-/// stand before each, and the frequent ones come first. They are the words without names of people
-/// that the dictionary of `jieba` 0.42.1 (MIT licence) counts at least 45 times.
-pub static GENERAL_WORDS: &str = include_str!("words/general_zh.txt");
 
 /// Whether an English word is one that anybody uses, with or without an ending: `patch`, `Patches`.
 /// Parker and Wells are names before they are a kind of park and several wells.

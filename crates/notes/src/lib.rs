@@ -37,10 +37,11 @@ pub mod score;
 mod stand_in;
 mod stream;
 mod token;
+pub mod vocabulary;
 
 pub use cleaner::{Cleaner, Finding, Layer};
 pub use known::Known;
-pub use lexicon::{COMMON_WORDS, GENERAL_WORDS};
+pub use lexicon::COMMON_WORDS;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
 pub use reason::Reason;

@@ -25,7 +25,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let templates = here.join("src/notes/templates");
     let (mut course, mut count, mut show, mut caution) =
-        (Course::default(), 24_000, 0, Cleaner::CAUTION);
+        (Course::default(), 20_000, 0, Cleaner::CAUTION);
     let mut files = Vec::new();
     let mut out = here.join("../notes/src/model/weights.bin");
     for argument in std::env::args().skip(1) {
@@ -53,9 +53,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         let [chinese, english] = medveil_notes::COMMON_WORDS;
         let book = Textbook {
             templates: templates.each_ref().map(String::as_str),
-            words: [chinese, english, medveil_notes::GENERAL_WORDS],
+            words: [chinese, english, chinese],
         };
         let lessons = lessons(book, count);
+        println!("{:.0} s for the lessons", start.elapsed().as_secs_f64());
         let weights = train(&lessons, course);
         std::fs::write(&out, &weights)?;
         println!(

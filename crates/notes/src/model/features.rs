@@ -2,7 +2,8 @@
 
 use medveil_identifiers::name;
 
-use crate::lexicon::{Sense, is_common, listed, mix, words_at};
+use super::reading::{Edge, Reader, Reading};
+use crate::lexicon::{Sense, is_common, listed, mix};
 use crate::token::{Sort, Token};
 
 /// What is known of each token of a text.
@@ -24,6 +25,8 @@ pub(super) struct Attribute {
     shape: u32,
     /// What the lists know.
     pub(super) listed: u32,
+    /// Of an ideograph: how its row is read as words and names.
+    reading: Reading,
 }
 
 /// Bits of [`Attribute::listed`].
@@ -65,7 +68,7 @@ impl Attributes {
                 attribute
             })
             .collect();
-        lay_words(text, tokens, some, &mut all);
+        read_rows(text, tokens, some, &mut all);
         let mut at = 0;
         for word in listed(text) {
             while tokens.get(at).is_some_and(|token| token.end <= word.start) {
@@ -112,12 +115,14 @@ impl Attributes {
 
     /// The features of a token.
     #[inline]
-    pub(super) fn features(&self, at: usize) -> [u32; FEATURES] {
+    pub(super) fn features(&self, at: usize) -> impl Iterator<Item = u32> {
         let get = |by: isize| {
             at.checked_add_signed(by).and_then(|at| self.0.get(at)).copied().unwrap_or(EDGE)
         };
         let [c, d, e, this, f, g, h] = [get(-3), get(-2), get(-1), get(0), get(1), get(2), get(3)];
-        [
+        let Reading { odds, piece, beside, sorts } = this.reading;
+        let odds = odds.map(u32::from);
+        let all = [
             // Scripts have nothing in common.
             say(1, this.sort() + 1, 0, 0),
             say(2, this.word, 0, 0),
@@ -147,55 +152,68 @@ impl Attributes {
             say(26, g.word, this.shape, this.listed),
             say(27, this.word, this.shape, 0),
             say(28, this.word, this.shape, f.shape),
-        ]
+            // The others are of ideographs alone.
+            say(29, odds[0], 0, 0),
+            say(30, odds[1], 0, 0),
+            say(31, odds[2], odds[3], 0),
+            say(32, odds[0], odds[1], f.reading.odds[1].into()),
+            say(33, e.reading.piece, piece, f.reading.piece),
+            say(34, piece, beside[0], 0),
+            say(35, piece, beside[1], 0),
+            say(36, piece, sorts, 0),
+            say(37, piece, this.word, 0),
+        ];
+        let count = if this.sort() == Sort::Han as u32 { all.len() } else { OF_ANY_TOKEN };
+        all.into_iter().take(count)
     }
 }
 
-/// Says of each ideograph how the words of two to four ideographs lie over it, and how names are
-/// written around it. Words may overlap: in 王明天天来 there are 明天 and 天天.
-fn lay_words(text: &str, tokens: &[Token], some: bool, all: &mut [Attribute]) {
-    let ideographs: Vec<u32> = tokens
-        .iter()
-        .map(|token| match token.sort {
-            Sort::Han => text[token.start..].chars().next().map_or(0, u32::from),
-            _ => 0,
-        })
-        .collect();
-    let of = |c: &u32| char::from_u32(*c).filter(|c| *c != '\0');
-    let classes: Vec<u32> =
-        ideographs.iter().map(|c| of(c).map_or(0, |c| u32::from(name::given_class(c)))).collect();
-    let class = |at: usize| classes.get(at).copied().unwrap_or(0);
-    let mut row = 0;
-    for at in 0..ideographs.len() {
-        if ideographs[at] == 0 {
-            row = 0;
-            continue;
+/// Reads each row of ideographs.
+fn read_rows(text: &str, tokens: &[Token], some: bool, all: &mut [Attribute]) {
+    /// Longer rows are read in parts, so that costs and memory stay small.
+    const LONGEST: usize = 4_096;
+    let (mut reader, mut row, mut at) = (Reader::default(), Vec::new(), 0);
+    let rows = tokens.chunk_by(|a, b| a.sort == Sort::Han && b.sort == Sort::Han);
+    for tokens in rows.flat_map(|tokens| tokens.chunks(LONGEST)) {
+        let all = &mut all[at..at + tokens.len()];
+        at += tokens.len();
+        if tokens[0].sort == Sort::Han {
+            row.clear();
+            row.extend(tokens.iter().filter_map(|token| text[token.start..].chars().next()));
+            reader.read(&row, some, |at, reading| all[at].reading = reading);
+            lay_words(&reader.edges, all);
+            lay_names(&row, all);
         }
-        let lengths = words_at(ideographs[at..].iter().copied(), some);
-        if lengths != 0 {
-            let longest = lengths.ilog2();
-            all[at].shape |= (longest - 1) << BEGINS;
-            for length in 2..=longest as usize {
-                if lengths >> length & 1 == 1 {
-                    let last = &mut all[at + length - 1].shape;
-                    let longest = (*last >> ENDS & 3).max(length as u32 - 1);
-                    *last = *last & !(3 << ENDS) | longest << ENDS;
-                }
-            }
-            for inside in &mut all[at + 1..at + longest as usize - 1] {
-                inside.shape |= 1 << INSIDE;
-            }
+    }
+}
+
+/// Says of each ideograph how the usual words lie over it. Words may overlap: in 王明天天来 there
+/// are 明天 and 天天.
+fn lay_words(edges: &[Edge], all: &mut [Attribute]) {
+    for word in edges.iter().filter(|edge| edge.is_usual) {
+        let length = (word.end - word.start - 1) as u32;
+        for (at, bits) in [(word.start, BEGINS), (word.end - 1, ENDS)] {
+            let shape = &mut all[at].shape;
+            *shape = *shape & !(3 << bits) | (*shape >> bits & 3).max(length) << bits;
         }
-        if row == 0 {
-            let transcribes = |c: &&u32| of(c).is_some_and(name::is_transcribing);
-            row = ideographs[at..].iter().take_while(transcribes).count();
-            let length = row.min(7) as u32;
-            all[at..at + row].iter_mut().for_each(|attribute| attribute.head = length);
-            row = row.max(1);
+        for inside in &mut all[word.start + 1..word.end - 1] {
+            inside.shape |= 1 << INSIDE;
         }
-        row -= 1;
+    }
+}
+
+/// Says of each ideograph how names are written around it.
+fn lay_names(row: &[char], all: &mut [Attribute]) {
+    let class = |at: usize| row.get(at).map_or(0, |c| u32::from(name::given_class(*c)));
+    let mut at = 0;
+    for run in row.split(|c| !name::is_transcribing(*c)) {
+        let length = run.len().min(7) as u32;
+        all[at..at + run.len()].iter_mut().for_each(|attribute| attribute.head = length);
+        at += run.len() + 1;
+    }
+    for (at, attribute) in all.iter_mut().enumerate() {
         let before = at.checked_sub(1).map_or(0, class);
-        all[at].tail =
+        attribute.tail =
             [8 | class(at) | class(at + 1) << 4, 8 | class(at) | before << 4 | class(at + 2) << 7];
     }
 }
@@ -206,8 +224,8 @@ const BEGINS: u32 = 9;
 const ENDS: u32 = 11;
 const INSIDE: u32 = 13;
 
-/// How many features a token has.
-pub(super) const FEATURES: usize = 28;
+/// How many features every token has.
+const OF_ANY_TOKEN: usize = 28;
 
 /// The hash of a feature: its number, and what it is about.
 #[inline(always)]
@@ -216,7 +234,8 @@ fn say(number: u32, a: u32, b: u32, c: u32) -> u32 {
 }
 
 /// What stands before the first and behind the last token.
-const EDGE: Attribute = Attribute { word: 1, head: 1, tail: [1; 2], shape: 1, listed: 0 };
+const EDGE: Attribute =
+    Attribute { word: 1, head: 1, tail: [1; 2], shape: 1, listed: 0, reading: Reading::NONE };
 /// The letters of a word that is taken for one never seen.
 const UNSEEN: u32 = 2;
 
@@ -305,7 +324,7 @@ impl Attribute {
             }
             Sort::Line => {}
         }
-        Attribute { word, head, tail, shape: shape << 1 | apart, listed }
+        Attribute { word, head, tail, shape: shape << 1 | apart, listed, reading: Reading::NONE }
     }
 }
 

@@ -10,6 +10,7 @@
 //! repository.
 
 mod features;
+mod reading;
 pub mod train;
 mod weights;
 
@@ -88,7 +89,7 @@ pub(crate) struct Guess {
 }
 
 /// What the model finds in a text. `caution` counts against the label of what stays.
-pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i32) -> Vec<Guess> {
+pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i16) -> Vec<Guess> {
     let attributes = Attributes::of(text, tokens);
     let mut found = Vec::new();
     let mut from = 0;
@@ -102,7 +103,15 @@ pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i3
                 line.filter(|at| *at > LONGEST / 2).map_or(longest, |at| from + at + 1)
             }
         };
-        let scores: Vec<Scores> = (from..to).map(|at| weights.scores(&attributes, at)).collect();
+        let scores = (from..to).map(|at| {
+            let mut scores = weights.scores(&attributes, at);
+            if attributes.is_han(at) {
+                scores[begins(0)] += FAVOUR;
+                scores[begins(0) + 1] += FAVOUR;
+            }
+            scores
+        });
+        let scores: Vec<Scores> = scores.collect();
         let labels = best(&scores, weights, caution);
         let mut at = 0;
         while at < labels.len() {
@@ -132,43 +141,40 @@ pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i3
     found
 }
 
+/// What an ideograph gains as a part of a name. Real names are less regular than those of lessons,
+/// and a name that stays is worse than a word that goes.
+const FAVOUR: i16 = 80;
+
 /// Tokens that are read together at most.
 const LONGEST: usize = 2_048;
 
-/// The best sequence of labels (Viterbi).
-fn best(scores: &[Scores], weights: &Model, caution: i32) -> Vec<usize> {
-    let mut back: Vec<[u8; LABELS]> = Vec::with_capacity(scores.len());
-    let mut so_far = [i32::MIN / 2; LABELS];
+/// The best sequence of labels (Viterbi). Scores are kept relative to the best one, so that they
+/// fit into 16 bits and all labels are reckoned at once. The way back is found again at the end.
+fn best(scores: &[Scores], weights: &Model, caution: i16) -> Vec<usize> {
+    let mut so_far = [i16::MIN; 16];
     so_far[0] = 0;
+    let mut all: Vec<Scores> = Vec::with_capacity(scores.len());
     for scores in scores {
-        let mut next = [i32::MIN / 2; LABELS];
-        let mut from = [0; LABELS];
-        for label in 0..LABELS {
-            let mut take = |before: usize| {
-                let score = so_far[before] + weights.pair(before, label);
-                if score > next[label] {
-                    next[label] = score;
-                    from[label] = before as u8;
-                }
-            };
-            match is_inside(label) {
-                true => {
-                    take(label - 1);
-                    take(label);
-                }
-                false => (0..LABELS).for_each(take),
+        let mut next = [i16::MIN; 16];
+        for (before, pairs) in so_far.iter().zip(weights.pairs()) {
+            for (next, pair) in next.iter_mut().zip(pairs) {
+                *next = (*next).max(before.saturating_add(*pair));
             }
-            next[label] += i32::from(scores[label]) - if label == 0 { caution } else { 0 };
         }
-        so_far = next;
-        back.push(from);
+        next = std::array::from_fn(|label| next[label].saturating_add(scores[label]));
+        next[0] = next[0].saturating_sub(caution);
+        let top = next.into_iter().fold(i16::MIN, i16::max);
+        so_far = next.map(|score| score.saturating_sub(top));
+        all.push(so_far);
     }
-    let mut label =
-        (0..LABELS).max_by_key(|label| (so_far[*label], std::cmp::Reverse(*label))).unwrap_or(0);
-    let mut labels = vec![0; scores.len()];
-    for (at, from) in back.iter().enumerate().rev() {
-        labels[at] = label;
-        label = usize::from(from[label]);
+    let (mut labels, mut behind) = (vec![0; scores.len()], None);
+    for (label, so_far) in labels.iter_mut().zip(&all).rev() {
+        let score = |label: usize| {
+            let pair = behind.map_or(0, |behind: usize| weights.pairs()[label][behind]);
+            (i32::from(so_far[label]) + i32::from(pair), std::cmp::Reverse(label))
+        };
+        *label = (0..LABELS).max_by_key(|label| score(*label)).unwrap_or(0);
+        behind = Some(*label);
     }
     labels
 }

@@ -38,7 +38,7 @@ pub struct Course {
 impl Default for Course {
     fn default() -> Self {
         Course {
-            rounds: 6,
+            rounds: 5,
             features: 110_000,
             least: 6,
             margins: (8.0, 12.0),
@@ -99,22 +99,26 @@ fn labels(example: &Example, tokens: &[Token]) -> Vec<usize> {
     labels
 }
 
-type Row = [f32; LABELS];
+/// A number for each label, padded so that the processor can take several at once.
+type Row = [f32; WIDTH];
+const WIDTH: usize = 16;
 
 /// Weights on the way.
 struct Learner {
     course: Course,
     places: HashMap<u32, u32, FixedState>,
-    /// Weights, and their changes weighted by when they were made: from both follows the average.
-    rows: Vec<(Row, Row)>,
+    weights: Vec<Row>,
+    /// Their changes, weighted by when they were made. The average follows from both.
+    changes: Vec<Row>,
     pairs: ([Row; LABELS], [Row; LABELS]),
     lessons: f32,
 }
 
 impl Learner {
     fn new(course: Course) -> Learner {
-        let pairs = ([[0.0; LABELS]; LABELS], [[0.0; LABELS]; LABELS]);
-        Learner { course, places: HashMap::default(), rows: Vec::new(), pairs, lessons: 1.0 }
+        let pairs = ([[0.0; WIDTH]; LABELS], [[0.0; WIDTH]; LABELS]);
+        let (places, weights, changes) = Default::default();
+        Learner { course, places, weights, changes, pairs, lessons: 1.0 }
     }
 
     fn study(&mut self, lesson: &Lesson, noise: &mut u64) {
@@ -130,18 +134,20 @@ impl Learner {
                 attributes.forget(at, *label != 0 && roll.is_multiple_of(3));
             }
         }
-        let features: Vec<Vec<u32>> = (0..lesson.labels.len())
-            .map(|at| {
-                let known = attributes.features(at).into_iter();
-                known.filter_map(|feature| self.places.get(&feature.max(1)).copied()).collect()
-            })
-            .collect();
+        let (mut places, mut ends) = (Vec::new(), vec![0]);
+        for at in 0..lesson.labels.len() {
+            let known = attributes.features(at);
+            places.extend(known.filter_map(|feature| self.places.get(&feature.max(1)).copied()));
+            ends.push(places.len());
+        }
+        let features: Vec<&[u32]> = ends.windows(2).map(|ends| &places[ends[0]..ends[1]]).collect();
         let guessed = self.best(&features, &lesson.labels);
         for at in 0..guessed.len() {
             let (right, wrong) = (lesson.labels[at], guessed[at]);
             if right != wrong {
-                for place in &features[at] {
-                    let (weights, changes) = &mut self.rows[*place as usize];
+                for place in features[at] {
+                    let weights = &mut self.weights[*place as usize];
+                    let changes = &mut self.changes[*place as usize];
                     weights[right] += 1.0;
                     weights[wrong] -= 1.0;
                     changes[right] += self.lessons;
@@ -185,65 +191,65 @@ impl Learner {
             .map(|(feature, _)| *feature)
             .collect();
         chosen.sort_unstable();
-        self.rows = vec![([0.0; LABELS], [0.0; LABELS]); chosen.len()];
+        self.weights = vec![[0.0; WIDTH]; chosen.len()];
+        self.changes = self.weights.clone();
         self.places = chosen.into_iter().zip(0..).collect();
     }
 
     /// The best sequence, in which wrong labels have a handicap: the right ones must win clearly,
     /// and what should have been found weighs more.
-    fn best(&self, features: &[Vec<u32>], right: &[usize]) -> Vec<usize> {
-        let mut back: Vec<[usize; LABELS]> = Vec::with_capacity(features.len());
-        let mut so_far = [f32::MIN / 4.0; LABELS];
+    fn best(&self, features: &[&[u32]], right: &[usize]) -> Vec<usize> {
+        const NEVER: f32 = f32::MIN / 4.0;
+        let pairs: [Row; LABELS] = std::array::from_fn(|before| {
+            std::array::from_fn(|label| match label < LABELS && may_follow(before, label) {
+                true => self.pairs.0[before][label],
+                false => NEVER,
+            })
+        });
+        let mut so_far = [NEVER; WIDTH];
         so_far[0] = 0.0;
+        let mut all: Vec<Row> = Vec::with_capacity(features.len());
         for (places, right) in features.iter().zip(right) {
-            let mut scores = [0.0; LABELS];
-            for place in places {
-                for (score, weight) in scores.iter_mut().zip(&self.rows[*place as usize].0) {
+            let mut scores = [self.course.margins.1; WIDTH];
+            scores[0] = self.course.margins.0;
+            scores[*right] = 0.0;
+            for place in *places {
+                for (score, weight) in scores.iter_mut().zip(&self.weights[*place as usize]) {
                     *score += weight;
                 }
             }
-            let (mut next, mut from) = ([f32::MIN / 4.0; LABELS], [0; LABELS]);
-            for label in 0..LABELS {
-                for before in (0..LABELS).filter(|before| may_follow(*before, label)) {
-                    let score = so_far[before] + self.pairs.0[before][label];
-                    if score > next[label] {
-                        (next[label], from[label]) = (score, before);
-                    }
+            let mut next = [NEVER; WIDTH];
+            for (before, pairs) in so_far.iter().zip(&pairs) {
+                for (next, pair) in next.iter_mut().zip(pairs) {
+                    *next = if before + pair > *next { before + pair } else { *next };
                 }
-                let handicap = match (label == *right, label) {
-                    (true, _) => 0.0,
-                    (false, 0) => self.course.margins.0,
-                    (false, _) => self.course.margins.1,
-                };
-                next[label] += scores[label] + handicap;
             }
-            so_far = next;
-            back.push(from);
+            so_far = std::array::from_fn(|label| next[label] + scores[label]);
+            all.push(so_far);
         }
-        let mut label = 0;
-        for other in 1..LABELS {
-            if so_far[other] > so_far[label] {
-                label = other;
-            }
-        }
-        let mut labels = vec![0; features.len()];
-        for (at, from) in back.iter().enumerate().rev() {
-            labels[at] = label;
-            label = from[label];
+        let (mut labels, mut behind) = (vec![0; features.len()], None);
+        for (label, so_far) in labels.iter_mut().zip(&all).rev() {
+            let score = |label: usize| {
+                so_far[label] + behind.map_or(0.0, |behind: usize| pairs[label][behind])
+            };
+            *label = (1..LABELS)
+                .fold(0, |best, other| if score(other) > score(best) { other } else { best });
+            behind = Some(*label);
         }
         labels
     }
 
     /// The averages, rounded: the features that weigh most, with hashes that rise.
     fn finish(self, most: usize) -> Vec<u8> {
-        let average = |(weights, changes): &(Row, Row)| -> Row {
+        let average = |weights: &Row, changes: &Row| -> Row {
             std::array::from_fn(|label| weights[label] - changes[label] / self.lessons)
         };
         let weight = |row: &Row| row.iter().fold(0.0_f32, |most, weight| most.max(weight.abs()));
         let mut features: Vec<(u32, Row)> = self
             .places
             .iter()
-            .map(|(feature, place)| (*feature, average(&self.rows[*place as usize])))
+            .map(|(feature, place)| (*feature, *place as usize))
+            .map(|(feature, at)| (feature, average(&self.weights[at], &self.changes[at])))
             .collect();
         features.sort_by(|a, b| weight(&b.1).total_cmp(&weight(&a.1)).then(a.0.cmp(&b.0)));
         features.truncate(most);
@@ -263,8 +269,10 @@ impl Learner {
             .collect();
         rounded.sort_unstable_by_key(|(feature, _)| *feature);
         let pairs = std::array::from_fn(|before| {
-            let row = average(&(self.pairs.0[before], self.pairs.1[before]));
-            row.map(|weight| (weight * scale).round().clamp(-20_000.0, 20_000.0) as i16)
+            let row = average(&self.pairs.0[before], &self.pairs.1[before]);
+            std::array::from_fn(|label| {
+                (row[label] * scale).round().clamp(-20_000.0, 20_000.0) as i16
+            })
         });
         Model::write(&pairs, &rounded)
     }

@@ -6,12 +6,13 @@
 
 use std::sync::OnceLock;
 
-use super::{Attributes, LABELS, Scores};
+use super::{Attributes, LABELS, Scores, may_follow};
 
 /// What a model has learnt.
 #[derive(Clone)]
 pub struct Model {
-    pairs: [[i16; LABELS]; LABELS],
+    /// The least number where a label may not follow another.
+    pairs: [Scores; LABELS],
     /// An open table of hashes, each beside its row; 0 is an empty place.
     rows: Vec<(u32, [i8; 16])>,
     /// A bit for some hashes: most features have no weight, and this small table says so.
@@ -46,6 +47,12 @@ impl Model {
 
     /// Of pairs of labels and of features; the hashes rise.
     pub(super) fn new(pairs: [[i16; LABELS]; LABELS], features: &[(u32, [i8; 16])]) -> Model {
+        let pairs = std::array::from_fn(|before| {
+            std::array::from_fn(|label| match label < LABELS && may_follow(before, label) {
+                true => pairs[before][label],
+                false => i16::MIN,
+            })
+        });
         let size = (features.len() * 2).next_power_of_two().max(16);
         let mut weights =
             Model { pairs, rows: vec![(0, [0; 16]); size], present: vec![0; PRESENT / 64] };
@@ -61,10 +68,10 @@ impl Model {
         weights
     }
 
-    /// The score of one label after another.
+    /// For each label, the scores of those that follow it.
     #[inline]
-    pub(super) fn pair(&self, before: usize, label: usize) -> i32 {
-        i32::from(self.pairs[before][label])
+    pub(super) fn pairs(&self) -> &[Scores; LABELS] {
+        &self.pairs
     }
 
     /// The score of each label for a token.
@@ -172,7 +179,7 @@ mod tests {
         let features = [(5, row), (700_000, [1; 16]), (u32::MAX, row)];
         let file = Model::write(&pairs, &features);
         let read = Model::read(&file).unwrap();
-        assert_eq!(read.pairs, pairs);
+        assert_eq!(read.pairs[2][..5], [0, -300, 0, 0, i16::MIN]);
         assert_eq!(read.rows.iter().filter(|(key, _)| *key != 0).count(), 3);
         assert!(Model::read(&file[..file.len() - 1]).is_none());
         assert!(Model::read(b"MVN2").is_none());

@@ -9,9 +9,11 @@ use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::chinese_surname;
 use medveil_notes::corpus::Writer;
 
+use super::english::{latin, western};
 use super::people::{
     anybody, brand, country, drug as invented_drug, foreigner, given, invented_name, masked,
 };
+use super::vocabulary::{fair_word, listed, prose};
 use super::{Scene, word};
 use crate::date::{Date, TODAY};
 use crate::dice::Dice;
@@ -143,7 +145,11 @@ impl<'a> Chinese<'a> {
                 .map_or_else(String::new, |division| division.name.to_owned()),
             _ => city(dice),
         };
-        let brand: String = (0..2).map(|_| given(dice)).collect();
+        let brand: String = match dice.below(10) {
+            0..3 => fair_word(dice).to_owned(),
+            3 => listed("noun", dice).to_owned(),
+            _ => (0..dice.between(2, 3)).map(|_| given(dice)).collect(),
+        };
         let (front, end) = match gap {
             "hospital" => (
                 if dice.chance(500) { String::new() } else { brand },
@@ -155,13 +161,14 @@ impl<'a> Chinese<'a> {
                 "小学 中学 第二中学 第一中学 第五中学 实验小学 中心小学 师范学院 实验学校 幼儿园 大学 职业学院 高级中学 附中 外国语学校",
             ),
             _ if dice.chance(500) => {
+                let any = listed("noun", dice);
                 let trade = word(
                     "贸易 运输 环保 装饰 模具 五金 塑料 包装 印刷 电器 仪表 制药 地产 地产开发 置业 传媒 教育科技 酒店管理 农业 水产 汽修 家政 通信 电力 燃气 \
                      建设工程 信息 机械 新材料 食品加工 服饰 百货 餐饮服务 物业服务 工程咨询",
                     dice,
                 );
                 (
-                    [brand, trade.to_owned()].concat(),
+                    [brand.as_str(), if dice.chance(300) { any } else { trade }].concat(),
                     "公司 有限公司 有限责任公司 集团 厂 店 中心 股份有限公司",
                 )
             }
@@ -233,6 +240,10 @@ impl Scene for Chinese<'_> {
             "address" => (Kind::Address, self.address.0.clone()),
             "short_address" => (Kind::Address, self.address.1.clone()),
             "city" => (Kind::Geography, city(dice)),
+            "village" => {
+                let name: String = invented_name(dice).chars().take(2).collect();
+                (Kind::Geography, name + word("镇 村 乡 路 街 县 庄 山 桥 家村", dice))
+            }
             "who" => (Kind::PersonName, anybody(dice)),
             "masked" => (Kind::PersonName, masked(dice)),
             "foreign" => (Kind::PersonName, foreigner(dice)),
@@ -267,9 +278,18 @@ impl Scene for Chinese<'_> {
                 );
             }
             "noun" | "verb" | "adjective" | "adverb" | "idiom" => {
-                out.plain(general_word(gap, dice));
+                out.plain(listed(gap, dice));
                 return true;
             }
+            "words" | "clause" => {
+                out.plain(&prose(if gap == "words" { 3 } else { 9 }, dice));
+                return true;
+            }
+            "latin" => {
+                out.plain(&latin(dice));
+                return true;
+            }
+            "western" => (Kind::PersonName, western(dice)),
             _ => {
                 let text = match gap {
                     "sex" => if self.male { "男" } else { "女" }.to_owned(),
@@ -351,21 +371,6 @@ fn number(dice: &mut Dice, shortest: i32, longest: i32) -> String {
     (0..dice.between(shortest, longest)).map(|_| char::from(b'0' + dice.below(10) as u8)).collect()
 }
 
-/// A word that anybody uses, of one part of speech. Frequent ones come more often.
-fn general_word(part: &str, dice: &mut Dice) -> &'static str {
-    static PARTS: OnceLock<Vec<(&str, Vec<&str>)>> = OnceLock::new();
-    let parts = PARTS.get_or_init(|| {
-        let parts = medveil_notes::GENERAL_WORDS.split('#').filter_map(|part| {
-            let (name, words) = part.split_once('\n')?;
-            Some((name, words.split_whitespace().collect()))
-        });
-        parts.collect()
-    });
-    let words = parts.iter().find(|(name, _)| *name == part).map_or(&[][..], |(_, words)| words);
-    let end = dice.below(words.len().max(1) as u32) + 1;
-    words.get(dice.below(end) as usize).copied().unwrap_or_default()
-}
-
 /// A number of a card with its check digit.
 fn card(dice: &mut Dice) -> String {
     let mut digits = format!("6222{}", number(dice, 14, 14)).into_bytes();
@@ -401,6 +406,7 @@ fn line(dice: &mut Dice) -> String {
     let mut name =
         |least, most| (0..dice.between(least, most)).map(|_| given(dice)).collect::<String>();
     let (a, b, c) = (name(1, 2), name(2, 2), name(1, 2));
+    let b = if dice.chance(400) { fair_word(dice).to_owned() } else { b };
     let (n, m) = (dice.between(1, 999), dice.between(1, 40));
     match dice.below(6) {
         0 => format!("{a}{}镇{c}村{m}组{n}号", word("家 山 河 沟 桥 湾", dice)),

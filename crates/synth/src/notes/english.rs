@@ -321,6 +321,26 @@ fn dress(given: &str, surname: &str, dice: &mut Dice) -> String {
     }
 }
 
+/// A Western name within a Chinese text.
+pub(super) fn western(dice: &mut Dice) -> String {
+    let (given, surname) = (given(dice), surname(dice));
+    dress(&given, &surname, dice)
+}
+
+/// Latin letters within a Chinese text that name nobody: an abbreviation, a term, a product.
+pub(super) fn latin(dice: &mut Dice) -> String {
+    static WORDS: std::sync::OnceLock<Vec<&str>> = std::sync::OnceLock::new();
+    let words = WORDS.get_or_init(|| medveil_notes::COMMON_WORDS[1].split_whitespace().collect());
+    match dice.below(8) {
+        0..3 => (0..dice.between(2, 4)).map(|_| char::from(b'A' + dice.below(26) as u8)).collect(),
+        3 => dice.pick(words).to_owned(),
+        4 => capital(dice.pick(words)),
+        5 => [capital(dice.pick(words)), capital(dice.pick(words))].join(dice.pick(&["", " "])),
+        6 => capital(&stem(dice)),
+        _ => stem(dice),
+    }
+}
+
 /// A given name: one of a list, or one that no list has.
 fn given(dice: &mut Dice) -> String {
     if dice.chance(450) {

@@ -21,6 +21,7 @@ mod chinese;
 mod english;
 mod people;
 mod template;
+mod vocabulary;
 
 use chinese::Chinese;
 use english::English;
@@ -164,7 +165,7 @@ mod tests {
             include_str!("templates/learn_general_zh.txt"),
         ];
         let [chinese, english] = medveil_notes::COMMON_WORDS;
-        let words = [chinese, english, medveil_notes::GENERAL_WORDS];
+        let words = [chinese, english, chinese];
         let learnt = lessons(Textbook { templates, words }, 800);
         let written = (0..300).flat_map(|index| notes.of(index)).map(|(_, example)| example);
         for example in written.chain(learnt) {

@@ -28,10 +28,7 @@ impl Templates {
 
     /// With words that stand anywhere, so that they are not taken for names.
     pub(super) fn with_words(self, words: &str) -> Templates {
-        // Places are none of them.
-        let words = words.split("#region").take(1).flat_map(str::split_whitespace);
-        let words = words.filter(|word| !word.starts_with('#'));
-        Templates { words: words.map(str::to_owned).collect(), ..self }
+        Templates { words: words.split_whitespace().map(str::to_owned).collect(), ..self }
     }
 
     /// A few common words in a row, as no sentence has them.
