@@ -120,7 +120,8 @@ impl Rules {
             let within = found.within.iter().find(|(sequences, _)| path.ends_with(sequences));
             return within.map_or(found.decision, |(_, decision)| *decision);
         }
-        if !is_known(tag) {
+        // The profile removes curves with all their attributes: (50xx,xxxx) in Table E.1-1.
+        if !is_known(tag) || matches!(tag, Tag(0x5000..=0x50ff, _)) {
             return self.unknown;
         }
         self.others

@@ -25,6 +25,15 @@ fn without_rules_the_basic_profile_holds() {
 }
 
 #[test]
+fn curves_are_removed_with_all_their_attributes() {
+    let mut set = patient();
+    set.push(element(0x5000_0022, "LO", b"OF NOVAK"));
+    set.push(element(0x5002_3000, "OB", b"OF NOVAK"));
+    let (_, out) = released(&plan(""), &file(EXPLICIT, &set.concat()));
+    assert!(!holds(&out, "NOVAK"));
+}
+
+#[test]
 fn rules_decide_by_kind_and_by_place_and_options_are_claimed() {
     let rules = [
         rule("dicom = \"PatientSex\"", "\"keep\""),
