@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::html;
 use medveil_deid::report::html::{document, name, say};
-use medveil_jobs::Rules;
+use medveil_jobs::{Rules, Strength};
 use medveil_words::Language;
 use serde::Serialize;
 
@@ -18,6 +18,9 @@ pub struct Answer {
     pub title: String,
     /// The rules that were applied.
     pub rules: Rules,
+    /// How the case has raised the fewest patients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub strength: Option<Strength>,
     /// The noise in the counts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub noise: Option<Noise>,
@@ -49,7 +52,13 @@ impl Answer {
                 (row.hospitals, row.hidden) = (0, Some(Hidden::FewPatients));
             }
         }
-        Self { title: question.cases.title.clone(), rules, noise: question.noise, variants }
+        Self {
+            title: question.cases.title.clone(),
+            rules,
+            strength: None,
+            noise: question.noise,
+            variants,
+        }
     }
 
     /// All variants as CSV.
@@ -79,6 +88,7 @@ impl Answer {
                 &format!("Rules `{preset}`: each count is of at least {fewest} patients, taken as two alleles each. Variants hidden for that reason: {few}. Not decrypted, since a hospital has no calls: {untyped}."),
                 &format!("规则 `{preset}`：每个计数至少对应 {fewest} 名患者（按每人两个等位基因计）。因此隐藏的变异：{few} 个。因有医院无分型结果而未解密的变异：{untyped} 个。"),
             )) }
+            @if let Some(strength) = &self.strength { (strength.to_html()) }
             @if round > 1 {
                 p { (say(
                     &format!("Counts are rounded to multiples of {round}, and the tests use the rounded counts."),

@@ -47,8 +47,9 @@ impl Strength {
         self.rules
     }
 
-    /// It does not say how many figures a step has hidden: that would tell the sizes of their cells.
-    pub(crate) fn to_html(&self) -> Markup {
+    /// The steps as a table. It does not say how many figures a step has hidden: that would tell
+    /// the sizes of their cells.
+    pub fn to_html(&self) -> Markup {
         let before = |at: usize| Some(self.steps[at.checked_sub(1)?].fewest);
         html! {
             div .scroll { table {

@@ -7,8 +7,7 @@
 //!            the combiner checks the proofs, asks the members, and applies the rules
 //! ```
 //!
-//! Members cannot open the shares of round 1. Round 2 lets them check what they add. If a round
-//! is lost with a hospital, the two are repeated with the same encrypted counts.
+//! Members cannot open the shares of round 1. Round 2 lets them check what they add.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -103,8 +102,13 @@ impl Association<'_> {
     }
 
     /// Writes the answer, sealed to the requester.
-    fn answer(&self, answer: &Answer, lied: &[OrganisationId]) -> Result<Combined, CustodianError> {
+    fn answer(
+        &self,
+        mut answer: Answer,
+        lied: &[OrganisationId],
+    ) -> Result<Combined, CustodianError> {
         let (part, job) = (self.part, &self.part.job);
+        answer.strength = part.strength();
         let check = json!({
             "job": part.id,
             "question": part.grant.request.ask.query,
@@ -172,11 +176,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let it = Association { part, question, rules, key, ceremony };
         let action = match (job.round, job.has_all_shares()) {
             (0, _) => return self.join(part),
-            (_, true) if job.shares.values().all(|share| share.0 == [0; 32]) => it.calling(),
-            (round, false) if round % 2 == 1 => self.share_counts(&it)?,
-            (round, true) if round % 2 == 1 => self.collect_counts(&it)?,
-            (_, false) => self.fix_counts(&it)?,
-            (_, true) => self.decrypt_sums(&it)?,
+            (1, false) => self.share_counts(&it)?,
+            (1, true) => self.collect_counts(&it)?,
+            (2, false) => self.fix_counts(&it)?,
+            (2, true) => self.decrypt_sums(&it)?,
+            _ => return Err(Stop::Leave(JobFault::BadMessage)),
         };
         self.interrupt.at(Point::Made)?;
         Ok(action)
@@ -186,8 +190,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         // INVARIANT: an attempt has one share, also after a restart. Noise is drawn once.
         let counted = match it.kept::<Counted>("counted")? {
             Some(counted) => counted,
-            None if it.part.job.round == 1 => self.encrypt_counts(it)?,
-            None => return Err(Stop::Leave(JobFault::Source)),
+            None => self.encrypt_counts(it)?,
         };
         let message = it.part.keep(it.part.job.round, &counted.sealed)?;
         Ok(it.sharing(message.ok_or(Stop::Leave(JobFault::TooLarge))?))
@@ -243,9 +246,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
     fn decrypt_sums(&self, it: &Association<'_>) -> Result<Action, Stop> {
         let (part, job, study) = (it.part, &it.part.job, JobKey::study(it.part.id));
-        let Some(shares) = it.kept::<BTreeMap<OrganisationId, Encrypted>>("collected")? else {
-            return Ok(it.calling());
-        };
+        let shares = it.kept::<BTreeMap<OrganisationId, Encrypted>>("collected")?;
+        let shares = shares.ok_or(Stop::Leave(JobFault::Source))?;
         let mut parts = Vec::new();
         for sender in job.shares.keys() {
             let share = shares.get(sender).ok_or(Stop::Leave(JobFault::Source))?;
@@ -281,7 +283,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             return Err(Stop::Later);
         }
         Ok(it.combining(match sum.decrypt(&parts, &tally) {
-            Ok(sums) => it.answer(&Answer::new(it.question, it.rules, &sums), &lied)?,
+            Ok(sums) => it.answer(Answer::new(it.question, it.rules, &sums), &lied)?,
             Err(_) => Combined::NoAnswer(JobFault::BadMessage),
         }))
     }
