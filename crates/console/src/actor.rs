@@ -48,7 +48,7 @@ impl Actor {
         Ok(Some(Self { organisation, accounts, is_signed_in: false }))
     }
 
-    /// Whoever is signed in, if an account like that may ask for an action. Otherwise the fault
+    /// The signed-in visitor, if such an account may ask for the action. Otherwise the fault
     /// says who may.
     pub(crate) async fn for_action(visit: &Visit, name: &str) -> Result<Self, Fault> {
         const SIGN_IN: Text = Text {

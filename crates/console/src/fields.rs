@@ -18,9 +18,9 @@ pub(crate) struct Checked<'a> {
 pub(crate) struct Field<'a> {
     pub(crate) name: &'a str,
     pub(crate) label: &'a str,
-    /// What belongs into it.
+    /// A description of the value to enter.
     pub(crate) about: &'a str,
-    /// What is in it before somebody types.
+    /// Its value before somebody types.
     pub(crate) default: &'a str,
     /// The type of the input, such as `date`.
     pub(crate) kind: &'a str,
@@ -79,7 +79,7 @@ impl<'a> Checked<'a> {
         }
     }
 
-    /// What is wrong with a field.
+    /// The error message for a field, if it has one.
     pub(crate) fn fault(&self, field: &str) -> Markup {
         html! { @if let Some(wrong) = self.faults.get(field) { span .wrong { (wrong) } } }
     }

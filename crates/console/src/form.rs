@@ -1,4 +1,4 @@
-//! What a visitor has sent with a form.
+//! The values that a visitor has sent with a form.
 
 use axum::{
     extract::{FromRequest, Request},

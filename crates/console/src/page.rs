@@ -64,7 +64,7 @@ const NAVIGATION: [Link; 6] = [
     },
 ];
 
-/// Whose pages these are. The navigation and the footer depend on it.
+/// The site that a page belongs to. The navigation and the footer depend on it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Site {
     /// A node's.

@@ -149,7 +149,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
     })
 }
 
-/// Whose budget it is.
+/// Names the owner of a budget.
 fn budget(look: &Look, names: &Names, of: &Value) -> Markup {
     let of = of.as_str().unwrap_or_default();
     html! {
@@ -161,7 +161,7 @@ fn budget(look: &Look, names: &Names, of: &Value) -> Markup {
     }
 }
 
-/// What can be done.
+/// Advice on how to proceed after a refusal with this name.
 fn advice(look: &Look, name: &str) -> Option<&'static str> {
     let (en, zh) = match name {
         "decision.coverage" => (

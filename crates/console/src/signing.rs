@@ -46,9 +46,9 @@ pub(crate) fn routes() -> Router<Console> {
 /// be signed.
 const EXPIRES: u64 = 600;
 
-/// What somebody is asked to sign.
+/// A request for somebody's signature.
 pub(crate) struct Asked<'a> {
-    /// What will happen, as a title.
+    /// The effect of signing, as a title.
     pub(crate) title: &'a str,
     /// The same in full.
     pub(crate) words: Markup,
@@ -110,7 +110,7 @@ pub(crate) fn key_file(look: &Look) -> Markup {
     }
 }
 
-/// What scripts say to people when something goes wrong.
+/// The messages that scripts show when something goes wrong.
 pub(crate) fn messages(look: &Look) -> Markup {
     html! {
         noscript {
@@ -298,7 +298,7 @@ pub(crate) fn leave(look: &Look, path: &str) -> Response {
     response
 }
 
-/// What became of a transaction.
+/// The page with the outcome of a transaction.
 async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get(format!("transactions/{}?wait=20", part(&id))).await?;
     let look = &*visit;

@@ -1,5 +1,5 @@
-//! What keeps a node from showing the present. Every page says it, because a list that is merely
-//! old looks like one in which nothing has happened.
+//! Faults that keep a node from showing the present. Every page shows them, because a list that is
+//! merely old looks like one in which nothing has happened.
 
 use maud::{Markup, html};
 use serde_json::Value;
@@ -33,7 +33,7 @@ impl Trouble {
         }
     }
 
-    /// What it means for the visitor.
+    /// A notice that explains the consequences to the visitor.
     pub(crate) fn notice(self, look: &Look) -> Markup {
         let said = match self {
             Trouble::Alone => look.say(

@@ -73,7 +73,7 @@ pub(crate) struct Look {
     pub(crate) address: String,
     /// Whether the browser has a session. The API alone knows whether it still holds.
     pub(crate) has_session: bool,
-    /// What keeps the node from showing the present.
+    /// The fault that keeps the node from showing the present, if any.
     pub(crate) trouble: Option<Trouble>,
     /// Whether the visitor has just chosen the language or the colours.
     chosen: (bool, bool),

@@ -23,7 +23,7 @@ static REASONS: LazyLock<BTreeMap<&str, Text>> = LazyLock::new(|| {
     reasons.map(|reason| (reason.name, Text { en: text(reason.rule), zh: reason.zh })).collect()
 });
 
-/// What a kind of event means. An unknown kind stands for itself.
+/// The description of a kind of event. An unknown kind stands for itself.
 pub(crate) fn event<'a>(look: &Look, kind: &'a str) -> &'a str {
     event::kind(kind).map_or(kind, |kind| kind.doc.in_language(look.language))
 }
@@ -43,7 +43,7 @@ pub(crate) fn capacity(look: &Look, name: &str) -> String {
     named(look, name, Capacity::ALL, |it| it.name(), |it| it.chinese())
 }
 
-/// What somebody who is signed in may do, by the API's name for it.
+/// The label of a signed-in visitor's role, by the API's name for it.
 pub(crate) fn session_role<'a>(look: &Look, name: &'a str) -> &'a str {
     match name {
         "patient" => look.say("patient", "患者"),

@@ -1,4 +1,4 @@
-//! What is in the files: each column, what it seems to be, and why that matters.
+//! The page of the files' columns: each column, its likely kind, and why that matters.
 
 use std::{sync::Arc, time::Duration};
 

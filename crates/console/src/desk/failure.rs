@@ -1,4 +1,4 @@
-//! What went wrong: the cause, and the way out.
+//! The page for a failure: its cause, and the way out.
 
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -48,7 +48,7 @@ impl IntoResponse for FailurePage {
     }
 }
 
-/// What has happened, in a few words.
+/// A short title for a failure.
 pub(crate) fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
     match () {
         () if failed.message == GONE => look.say("There is nothing here", "此处没有内容"),
@@ -95,7 +95,7 @@ const GONE: &str = "no such page";
 /// The rule by which only the account that has asked for data may use them.
 const NOT_YOURS: &str = "access.not_yours";
 
-/// What helps, by a part of the message. The first that occurs is taken.
+/// Advice for a failure, chosen by a part of its message. The first match is taken.
 fn way_out(message: &str) -> Text {
     let small = message.to_lowercase();
     let known = WAYS.iter().find(|(part, ..)| small.contains(part));

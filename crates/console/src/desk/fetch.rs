@@ -40,7 +40,7 @@ pub(super) fn routes() -> Router<Desk> {
 
 /// A release on its way, or here. Its folder goes with it.
 pub(super) struct Fetch {
-    /// What was typed, for another attempt.
+    /// The values typed into the form, kept for another attempt.
     typed: Typed,
     folder: Folder,
     job: Job<Fetched>,
@@ -228,7 +228,7 @@ impl Visitor {
         found.ok_or_else(|| FailurePage::gone(self.look.clone()))
     }
 
-    /// What was fetched, if it is here.
+    /// The fetched release, if it has arrived.
     async fn fetched(&self, fetch: &Fetch) -> Result<Arc<Fetched>, FailurePage> {
         let outcome: Option<Outcome<Fetched>> = fetch.job.outcome(PATIENCE).await;
         outcome.and_then(Result::ok).ok_or_else(|| FailurePage::gone(self.look.clone()))

@@ -21,7 +21,7 @@ use crate::{
     visit::{Look, cookie, parameters},
 };
 
-/// What a visitor must have.
+/// The port and the token that a visitor's request must have.
 pub(super) struct Guard {
     port: u16,
     token: String,

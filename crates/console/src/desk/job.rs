@@ -10,7 +10,7 @@ use tokio::{sync::watch, task::AbortHandle, time::timeout};
 
 use super::tools::Failed;
 
-/// What has come of a job.
+/// The result of a job.
 pub(super) type Outcome<T> = Result<Arc<T>, Failed>;
 
 /// A job. Whoever drops it stops it.

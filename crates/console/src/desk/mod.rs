@@ -10,7 +10,7 @@
 //! ```
 //!
 //! No page shows a value of a patient unless its visitor asks for it, and no address contains one.
-//! What runs longer than a moment is a `job`: its page loads itself again until it is done.
+//! A command that takes more than a moment is a `job`: its page reloads until it is done.
 //!
 //! # Modules
 //! | module | subject |
@@ -129,7 +129,7 @@ async fn stop() {
     let _ = interrupted.await;
 }
 
-/// What all pages share.
+/// The state that all pages share.
 #[derive(Clone)]
 struct Desk(Arc<State>);
 

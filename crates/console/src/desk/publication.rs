@@ -38,7 +38,7 @@ pub(super) fn routes() -> Router<Desk> {
 
 /// A registration on its way, or done.
 pub(super) struct Publication {
-    /// What was typed, for another attempt.
+    /// The values typed into the form, kept for another attempt.
     typed: Typed,
     job: Job<Value>,
 }

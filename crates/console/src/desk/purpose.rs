@@ -91,7 +91,7 @@ fn card(
     }
 }
 
-/// Who may see the release.
+/// A label for the audience that may see the release.
 fn recipient(look: &Look, model: &Value) -> Markup {
     match model.as_str() {
         Some("public") => mark(Tone::Waiting, look.say("For anybody", "可完全公开")),
@@ -104,7 +104,7 @@ fn recipient(look: &Look, model: &Value) -> Markup {
     }
 }
 
-/// What becomes of the columns: which stay, which change, which go.
+/// Lists the columns that the plan keeps, changes and removes.
 fn fates(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
     let named = |wanted: Fate| {
         let names = columns.iter().filter(|column| Fate::of(&plan.action(column)) == wanted);
@@ -127,7 +127,7 @@ fn fates(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
     }
 }
 
-/// What becomes of a column, in one word.
+/// The effect of a plan on a column, in one word.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fate {
     Kept,
@@ -145,7 +145,7 @@ impl Fate {
     }
 }
 
-/// What the plan promises about the release as a whole.
+/// The plan's guarantee for the release as a whole, in words.
 fn promise(look: &Look, plan: &Plan) -> Option<String> {
     let k = plan.group()?;
     Some(match look.say("en", "zh") {
@@ -178,7 +178,7 @@ async fn choose(
         return Err(FailurePage::gone(visitor.look));
     };
     work.choices(|choices| {
-        // Who comes back to the same plan keeps the changes.
+        // A visitor who chooses the same plan again keeps the changes.
         if choices.plan.as_ref().is_none_or(|plan| plan.name() != wanted) {
             choices.plan = Some(Plan::built_in(found));
         }

@@ -47,15 +47,15 @@ pub(super) fn routes() -> Router<Desk> {
 
 /// A release that was made and checked.
 pub(super) struct Release {
-    /// What `deid` says.
+    /// The output of `deid`.
     figures: Value,
-    /// What `verify` says.
+    /// The output of `verify`.
     checked: Value,
     files: Vec<Item>,
     key: PathBuf,
 }
 
-/// What the person says about a release.
+/// The visitor's settings for a release.
 struct Order {
     study: String,
     key: PathBuf,
@@ -275,7 +275,7 @@ impl Work {
             let reading = choices.reading.arguments();
             choices.release = None;
             choices.release = Some(Arc::new(Job::start(async move {
-                // What an earlier run has left must not pass for this one's.
+                // Files left by an earlier run must not pass for this one's.
                 for old in ["release", "refused.html", "release.zip"] {
                     remove(&aside.join(old))?;
                 }

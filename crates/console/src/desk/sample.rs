@@ -37,7 +37,7 @@ pub(super) const ROWS: usize = 5_000;
 const SPARE: usize = 50;
 /// The longest beginning of a file that is copied, should its rows have no end.
 const LONGEST: u64 = 8_000_000;
-/// What has no rows to cut is tried as a whole, up to this size.
+/// Input that cannot be cut into rows is tried as a whole, up to this size.
 const WHOLE: u64 = 50_000_000;
 
 /// A plan that changes nothing.
@@ -238,7 +238,7 @@ fn cut(text: impl BufRead, target: &mut impl Write) -> io::Result<bool> {
     Ok(!text.into_inner().fill_buf()?.is_empty())
 }
 
-/// What a trial needs.
+/// The inputs of a trial.
 struct Given {
     tools: Arc<dyn Tools>,
     folder: PathBuf,
@@ -247,7 +247,7 @@ struct Given {
     inputs: Vec<PathBuf>,
     bytes: u64,
     plan: Plan,
-    /// What messages call the rows.
+    /// The name that messages use for the rows.
     name: String,
 }
 

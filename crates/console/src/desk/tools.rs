@@ -65,7 +65,7 @@ impl Tools for Program {
         command
             .args(arguments)
             .current_dir(folder)
-            // What a command sets aside while it works must be removed with the folder.
+            // A command's temporary files must be removed with the folder.
             .env("TMPDIR", folder)
             // The pages know messages by their English words.
             .env("LC_ALL", "C")

@@ -27,7 +27,7 @@ pub(super) struct Work {
     /// The files or the folder, as people know them.
     pub(super) names: Vec<String>,
     pub(super) bytes: u64,
-    /// What commands are given.
+    /// The paths that are passed to commands.
     pub(super) inputs: Vec<PathBuf>,
     folder: Folder,
     choices: Mutex<Choices>,
@@ -68,11 +68,11 @@ impl Folder {
 /// A table, by its number, and the text of the plan that was tried on it.
 pub(super) type Tried = (usize, String);
 
-/// What was decided, and what came of it.
+/// The visitor's choices, and their results.
 #[derive(Default)]
 pub(super) struct Choices {
     pub(super) reading: Reading,
-    /// What `scan` says.
+    /// The output of `scan`.
     pub(super) scan: Option<Arc<Job<Value>>>,
     pub(super) plan: Option<Plan>,
     /// The first rows of a table, by the table's number.

@@ -137,7 +137,7 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
     }))
 }
 
-/// What an alert says, by name.
+/// The facts of an alert, each with its label.
 fn facts(look: &Look, alert: &Value) -> Vec<(String, Markup)> {
     let fact = |en, zh, value| (look.say(en, zh).to_owned(), value);
     let within = parts::text(&alert["within"]);
@@ -177,7 +177,7 @@ fn facts(look: &Look, alert: &Value) -> Vec<(String, Markup)> {
     facts
 }
 
-/// What one can do about an alert.
+/// The buttons and forms for acting on an alert.
 fn decisions(look: &Look, alert: &Value, place: &str) -> Markup {
     let digest = hex::encode(Sha256::digest(record(alert)));
     html! {

@@ -118,7 +118,7 @@ async fn apply(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respo
     signing::ask(&visit, RequestSubmit { ask }, asked).await
 }
 
-/// What the form asks for, if all of it can be read.
+/// The request in the form, if all its fields can be read.
 fn ask(look: &Look, offer: &Offer, checked: &mut Checked<'_>) -> Option<Ask> {
     let (terms, form) = (&offer.terms, checked.form);
     let one = look.say("Choose at least one.", "请至少选择一项。");
@@ -300,7 +300,7 @@ async fn page(
     }))
 }
 
-/// What is asked for, before it is signed.
+/// A summary of the request, shown before it is signed.
 fn summary(look: &Look, names: &Names, offer: &Offer, actor: &Actor, ask: &Ask) -> Markup {
     let list = |names: Vec<String>| names.join(look.say(", ", "、"));
     let purposes = ask.purposes.iter().map(|it| words::purpose(look, it.name()));
@@ -330,7 +330,7 @@ fn summary(look: &Look, names: &Names, offer: &Offer, actor: &Actor, ask: &Ask) 
     }
 }
 
-/// What the ledger would say now. If a committee decides, it is assumed to approve.
+/// Predicts the ledger's decision now. If a committee decides, it is assumed to approve.
 async fn forecast(visit: &Visit, names: &Names, actor: &Actor, ask: &Ask) -> Result<Markup, Fault> {
     let look = &**visit;
     if ask.subject != Subject::Cohort {
@@ -341,7 +341,7 @@ async fn forecast(visit: &Visit, names: &Names, actor: &Actor, ask: &Ask) -> Res
             )) }
         });
     }
-    // Whoever is signed in asks for the own account.
+    // A signed-in visitor asks for their own account.
     let account = actor.accounts.first().filter(|_| !actor.is_signed_in);
     let question = match account {
         Some(account) => json!({ "ask": ask, "account": account }),

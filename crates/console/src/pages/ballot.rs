@@ -162,7 +162,7 @@ async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault>
     signing::ask(visit, action, asked).await
 }
 
-/// What the ledger would make of a vote.
+/// Predicts the ledger's answer to a vote.
 async fn forecast(
     visit: &Visit,
     names: &Names,

@@ -1,4 +1,4 @@
-//! What a measure changes: each thing as it is, and as it would be.
+//! The changes that a measure makes: each thing as it is, and as it would be.
 
 use maud::{Markup, html};
 use medveil_ledger::{
@@ -24,7 +24,7 @@ pub(super) struct Change {
     after: Markup,
 }
 
-/// What a measure is about: `Freeze Linhai First People's Hospital`.
+/// The title of a measure: `Freeze Linhai First People's Hospital`.
 pub(super) fn title(look: &Look, names: &Names, measure: &Measure) -> String {
     let member = |id: &dyn std::fmt::Display| names.of(&id.to_string()).to_owned();
     let (en, zh, of) = match measure {
@@ -103,7 +103,7 @@ pub(super) fn table(look: &Look, changes: Vec<Change>) -> Markup {
     parts::table(look, look.say("What changes", "变更内容"), &columns, rows)
 }
 
-/// What a measure changes. For one that was decided, `at` is the height before the decision.
+/// The changes that a measure makes. For a decided one, `at` is the height before the decision.
 pub(super) async fn of(
     visit: &Visit,
     names: &Names,
@@ -229,7 +229,7 @@ pub(super) async fn of(
     })
 }
 
-/// What a parameter is about.
+/// The description of a parameter.
 pub(super) fn meaning(look: &Look, parameter: Parameter) -> String {
     let zh = match parameter {
         Parameter::MaxTransactionBytes => "单笔交易的最大字节数",
@@ -275,7 +275,7 @@ fn keys_of(keys: &Value) -> Markup {
     }
 }
 
-/// What something may do while it is not frozen, and while it is (GOV-9).
+/// Describes an object's rights while it is not frozen, and while it is (GOV-9).
 pub(super) fn frozen_or_not(look: &Look, kind: ObjectKind) -> (&str, &str) {
     match kind {
         ObjectKind::Account => (

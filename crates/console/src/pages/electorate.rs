@@ -1,4 +1,4 @@
-//! Who votes on the consortium's measures, and how many votes they need.
+//! The members that vote on the consortium's measures, and how many votes a measure needs.
 
 use medveil_ledger::{
     OrganisationId, Text,

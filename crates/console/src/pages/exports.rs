@@ -25,7 +25,7 @@ fn route(look: &Look, name: &Value) -> String {
     route.map_or("", |route| look.say(route.name(), route.chinese())).replace('-', " ")
 }
 
-/// What the rule asks for, and of whom.
+/// The rule's requirements, and the members to which they apply.
 fn rule(look: &Look, names: &Names, rule: &Value) -> Markup {
     let from = |name: &str| html! { (parts::count(&rule["thresholds"][name])) };
     let members = |name: &str| match parts::items(&rule[name]) {

@@ -26,7 +26,7 @@ pub(super) fn routes() -> Router<Console> {
         .route("/incidents/{id}", get(incident))
 }
 
-/// What each cause means, and whose act it is (INC-1).
+/// Explains a cause, and names the party that is responsible (INC-1).
 fn about(cause: IncidentCause) -> Text {
     match cause {
         IncidentCause::ContractFault => Text {

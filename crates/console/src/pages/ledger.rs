@@ -145,7 +145,7 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-/// What became of a transaction.
+/// A label for the outcome of a transaction.
 pub(super) fn outcome(look: &Look, outcome: &Value) -> Markup {
     if outcome == "applied" {
         return parts::mark(Tone::Good, look.say("Applied", "已执行"));

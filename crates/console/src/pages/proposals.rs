@@ -33,7 +33,7 @@ fn measure(value: &Value) -> Option<Measure> {
     serde_json::from_value(value["measure"].clone()).ok()
 }
 
-/// What a proposal is about. One of a newer version is named as the ledger has it.
+/// The title of a proposal. One of a newer version is named as the ledger has it.
 fn title(look: &Look, names: &Names, value: &Value) -> String {
     match measure(value) {
         Some(measure) => changes::title(look, names, &measure),
@@ -41,7 +41,7 @@ fn title(look: &Look, names: &Names, value: &Value) -> String {
     }
 }
 
-/// What became of a proposal.
+/// A label for the status of a proposal.
 fn outcome(look: &Look, status: &str) -> Markup {
     match status {
         "enacted" => parts::mark(Tone::Good, look.say("carried out", "已执行")),
@@ -204,7 +204,7 @@ impl Missing {
     }
 }
 
-/// What is missing for a decision, and who can give it.
+/// The votes that a decision still needs, and the members that can cast them.
 fn missing(
     look: &Look,
     names: &Names,
@@ -309,7 +309,7 @@ async fn vote(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
     signing::ask(&visit, GovernanceVote { proposal, approve }, asked).await
 }
 
-/// Whoever signs in on the way comes back to the proposal.
+/// Leads back to the proposal, for a visitor who has signed in on the way.
 async fn back(visit: Visit, Path(id): Path<String>) -> Response {
     signing::leave(&visit, &format!("/proposals/{}", part(&id)))
 }

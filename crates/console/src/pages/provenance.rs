@@ -23,7 +23,7 @@ struct Thing {
     label: String,
     remark: String,
     tone: Tone,
-    /// What it came from.
+    /// The ledger name of the thing that it came from.
     from: String,
 }
 
@@ -42,7 +42,7 @@ const TOP: usize = 34;
 /// million transactions as on a small one.
 const LISTED: usize = 25;
 
-/// What came of a dataset.
+/// The things that derive from a dataset.
 struct Found {
     things: Vec<Thing>,
     /// The columns of which there is more than is listed.

@@ -51,7 +51,7 @@ impl Origin {
         Ok(Self { request, dataset })
     }
 
-    /// Who has got the data.
+    /// A link to the organisation that received the data.
     fn recipient(&self, names: &Names) -> Markup {
         names.link(self.request.as_ref().map_or(&Value::Null, |it| &it["value"]["organisation"]))
     }

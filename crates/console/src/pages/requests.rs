@@ -171,7 +171,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     }))
 }
 
-/// What a committee weighs besides the data: the privacy budget and the ethics approval.
+/// The facts that a committee weighs besides the data: the privacy budget and the ethics approval.
 pub(super) fn weighed(look: &Look, ask: &Value) -> [(String, Markup); 2] {
     [
         (
@@ -192,7 +192,7 @@ pub(super) fn weighed(look: &Look, ask: &Value) -> [(String, Markup); 2] {
     ]
 }
 
-/// What follows from the decision, and what the requester can do now.
+/// The consequences of the decision, and the requester's possible next steps.
 fn next(
     look: &Look,
     names: &Names,

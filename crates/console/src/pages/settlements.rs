@@ -41,7 +41,7 @@ pub(super) async fn label(visit: &Visit, contract: &Value) -> Result<String, Fau
     Ok(parts::text(&found["value"]["label"]))
 }
 
-/// What the tariff adds to the terms of a contract, if the visitor may read it.
+/// The tariff's addition to the terms of a contract, if the visitor may read it.
 pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
     let tariff = visit.allowed(format!("tariffs/{}", part(contract))).await?;
     Ok(html! {

@@ -16,7 +16,7 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 async fn sign_in(visit: Visit) -> Result<Response, Fault> {
-    // Whoever is not signed in has no session, whatever status the API gives to that.
+    // A visitor who is not signed in has no session, whatever status the API gives to that.
     let session = match visit.get("sessions/current").await {
         Ok(session) => Some(session).filter(|session| session["account"].is_string()),
         Err(fault) if matches!(fault.problem.status, 401 | 403 | 404) => None,
@@ -49,7 +49,7 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-/// Who is signed in.
+/// Shows the account that is signed in.
 fn current(look: &Look, session: &Value, next: &str) -> Markup {
     let roles = parts::items(&session["roles"]).iter().filter_map(Value::as_str);
     html! {

@@ -23,12 +23,12 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/contracts/{id}/change/{step}", get(ask))
 }
 
-/// What somebody can do with a contract.
+/// An action that somebody can take on a contract.
 struct Step {
     /// The last part of its address.
     path: &'static str,
     name: Text,
-    /// What happens after the signature.
+    /// A description of its effect once it is signed.
     about: Text,
     /// The new standing; `None` agrees to the terms.
     standing: Option<Standing>,
@@ -102,7 +102,7 @@ pub(super) async fn section(
     let mut open = Vec::new();
     for step in &STEPS {
         let said = rehearsal.act(visit, *account, step.action(id, revision)).await?;
-        // Whoever may not see the state learns after the signature whether they may.
+        // A visitor who may not see the state learns only after signing whether they may do this.
         if said.is_none_or(|said| said.outcome == Outcome::Applied) {
             open.push(step);
         }

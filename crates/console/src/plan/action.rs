@@ -18,7 +18,7 @@ struct Setting {
 pub(crate) fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
     let chosen = name_of(action);
     let titled = METHODS.iter().filter_map(|method| Some((method.name, method.title?)));
-    // What is set, and what must be, is at hand. The rest is one step away.
+    // Settings that are set or required are shown at once. The rest are one step away.
     let (near, far): (Vec<Setting>, Vec<Setting>) = settings(chosen, &settings_of(action))
         .into_iter()
         .partition(|setting| setting.is_required || setting.value.is_some());

@@ -1,4 +1,4 @@
-//! What a plan does: risk and use of the release, and each column before and after.
+//! The effect of a plan: risk and utility of the release, and each column before and after.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::{
 /// How many rows are shown at a time.
 pub(crate) const SHOWN: usize = 3;
 
-/// What a page shows of a trial.
+/// The view of a trial on a page.
 pub(crate) struct Effect<'a> {
     pub(crate) look: &'a Look,
     pub(crate) plan: &'a Plan,
@@ -73,7 +73,7 @@ impl Effect<'_> {
         }
     }
 
-    /// What the trial has made of a column.
+    /// Shows the effect of the trial on a column.
     pub(crate) fn column(&self, column: &Column) -> Markup {
         let look = self.look;
         let Some(trial) = self.trial else { return html! {} };
@@ -161,7 +161,7 @@ fn pair(
     }
 }
 
-/// What has become of a column, and how much of its information is left.
+/// Shows how a column was treated, and how much of its information is left.
 fn treatment(look: &Look, column: &Value, is_kept: bool) -> Markup {
     let word = match column["treatment"].as_str().unwrap_or_default() {
         "kept" => look.say("kept", "保留"),

@@ -38,7 +38,7 @@ impl Column {
         self.kind.map(Kind::class)
     }
 
-    /// What it is, for people.
+    /// The name of the column's kind, for people.
     pub(crate) fn title<'a>(&self, look: &'a Look) -> &'a str {
         match self.kind {
             Some(kind) => look.say(kind.title().en, kind.title().zh),
@@ -56,7 +56,7 @@ pub(crate) struct Plan {
     is_general: bool,
 }
 
-/// What a change is about.
+/// The target of a change: one column, or all columns of a kind.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Column(String),
@@ -120,7 +120,7 @@ impl Plan {
         Ok(Self { is_general: self.is_general, ..Self::read(&text)? })
     }
 
-    /// What a change of a column is about.
+    /// The target of a change that is made on this column.
     fn subject(&self, column: &Column) -> Subject {
         match column.kind.filter(|_| self.is_general) {
             Some(kind) => Subject::Kind(kind),
@@ -133,7 +133,7 @@ impl Plan {
         &self.parsed["plan"][field]
     }
 
-    /// What it asks of the release as a whole.
+    /// The plan's privacy requirements for the release as a whole.
     pub(crate) fn privacy(&self) -> &Value {
         &self.parsed["privacy"]
     }
@@ -142,7 +142,7 @@ impl Plan {
         parts::text(self.head("name"))
     }
 
-    /// What happens to a column: an action, or `null` if the column is left out.
+    /// The action for a column, or `null` if the column is left out.
     pub(crate) fn action(&self, column: &Column) -> Value {
         match self.changes.get(&self.subject(column)) {
             Some(action) => action.clone(),

@@ -20,9 +20,9 @@ pub(crate) struct Rows {
     pub(crate) is_part: bool,
 }
 
-/// What a plan does to some rows.
+/// The result of trying a plan on some rows.
 pub(crate) struct Trial {
-    /// What `deid` says.
+    /// The output of `deid`.
     pub(crate) figures: Value,
     /// The rows by their numbers, each by the names of its columns. Dropped ones are missing.
     pub(crate) rows: BTreeMap<usize, BTreeMap<String, String>>,
@@ -32,7 +32,7 @@ pub(crate) struct Trial {
     pub(crate) refused: Option<Failed>,
 }
 
-/// What a plan was tried on.
+/// The data that a plan was tried on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tried {
     /// All data.

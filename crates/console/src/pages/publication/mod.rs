@@ -56,7 +56,7 @@ const MOST: usize = 32;
 /// The longest address that leads back to the form, in bytes.
 const LONGEST: usize = 8_000;
 
-/// What is chosen before the terms.
+/// The choices that are made before the terms.
 struct Draft {
     chain: ChainId,
     publisher: OrganisationId,
@@ -282,7 +282,7 @@ impl TermsPage<'_> {
 
 /// Tries the terms, or asks for the signature that publishes them.
 async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
-    // Whoever has looked at the plan comes back to the terms.
+    // A visitor who has looked at the plan comes back to the terms.
     let is_back = form.get("step") == "terms";
     let form = if is_back { plan::taken(&form) } else { form };
     let names = Names::ask(&visit).await?;

@@ -206,7 +206,7 @@ fn identified(look: &Look, plan: &Plan) -> Markup {
     named_people(look, &names.collect::<Vec<_>>())
 }
 
-/// What a steward should know of the plan before the contract is signed.
+/// Remarks on the plan for a steward to read before the contract is signed.
 pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
     let plan = chosen(form).and_then(Result::ok);
     html! {

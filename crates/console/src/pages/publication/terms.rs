@@ -1,7 +1,7 @@
 //! The terms of a contract as a form.
 //!
-//! What a template fixes is not listed here. The form asks the template's own rule what would break
-//! it, and shows that as fixed.
+//! The terms that a template fixes are not listed here. The form asks the template's own rule which
+//! changes would break it, and shows those terms as fixed.
 
 use chrono::{DateTime, Local, NaiveDate, NaiveTime, TimeZone as _, Utc};
 use maud::{Markup, html};
@@ -73,7 +73,7 @@ fn usual_plan(template: Template) -> Plan {
     builtin::find(name).expect("this plan is built in").plan()
 }
 
-/// What a template allows to change.
+/// A template's terms, for testing which changes it allows.
 struct Fixed(Terms);
 
 impl Fixed {

@@ -39,7 +39,7 @@ struct Answer {
     refusal: Option<Refusal>,
 }
 
-/// What came of a trial.
+/// The result of a trial.
 pub(super) struct Trial {
     pub(super) shown: Markup,
     /// Whether the ledger would refuse the contract itself.
@@ -227,7 +227,7 @@ type Same<'a> = (Vec<Purpose>, Option<&'a Refusal>);
 
 /// Puts purposes and members with the same answer into one row. What is granted comes first.
 fn rows(answers: &[Answer]) -> Vec<Row<'_>> {
-    // Who asks is no part of the reason.
+    // The requester's identity is not part of the reason.
     let reason = |refusal: &Refusal| {
         let own = ["organisation", "role"];
         let is_recipient = refusal.name == "decision.recipient";

@@ -9,7 +9,7 @@ use crate::{
     visit::Look,
 };
 
-/// What the node says about itself.
+/// The node's report on its own health.
 pub(super) struct Health {
     pub(super) is_ready: bool,
     /// Why it cannot be relied on, and what needs care soon. The latter is known only while the
@@ -31,9 +31,9 @@ impl Health {
 /// A subject that the node watches.
 struct Subject {
     name: Text,
-    /// What it says when something is wrong, with the advice for each.
+    /// The faults that the node can report about it, with the advice for each.
     faults: &'static [(&'static str, Text)],
-    /// What holds if it says nothing.
+    /// The text to show if the node reports no fault.
     fine: Text,
     /// The figures of `/metrics` about it. A script adds them.
     figures: &'static [&'static str],
@@ -274,7 +274,7 @@ fn state(look: &Look, health: &Health, has_fault: bool) -> Markup {
     }
 }
 
-/// What the node says, in the language of the page.
+/// The text of one line of the node's report, in the language of the page.
 fn says(look: &Look, line: &Value) -> Markup {
     let detail = line.get(look.say("detail", "detail_zh")).unwrap_or(&line["detail"]);
     html! { (parts::text(detail)) }

@@ -116,7 +116,7 @@ fn asks_for(filters: &Filters, ask: &Value) -> bool {
         && filters.get("data").is_none_or(|class| has(&ask["classes"], class))
 }
 
-/// What nodes do by themselves in every epoch. It would hide what people do.
+/// The events that nodes cause by themselves in every epoch. They would hide people's actions.
 const ROUTINE: [&str; 2] = ["committee.posted", "validators.chosen"];
 
 fn is_routine(event: &Value) -> bool {

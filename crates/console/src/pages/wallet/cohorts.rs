@@ -190,7 +190,7 @@ async fn table(
     Ok((parts::table(look, kind.title(look), &columns, rows), items.next().is_none()))
 }
 
-/// What the ledger says about a patient's part in a release of many.
+/// A patient's standing in a release of many patients, according to the ledger.
 #[derive(Clone, Copy)]
 pub(super) enum Presence {
     /// The contract needs no consents.

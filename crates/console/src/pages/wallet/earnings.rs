@@ -1,5 +1,5 @@
-//! What the patient's data have earned. The hospital's node tells it, since the ledger does not know
-//! who is in a release.
+//! The earnings from the patient's data. The hospital's node tells them, since the ledger does not
+//! know who is in a release.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 

@@ -1,4 +1,4 @@
-//! What sharing means and what protects patients, for everybody from 14 years on.
+//! A page that explains sharing and the protection of patients, for everybody from 14 years on.
 
 use axum::{Router, response::Response, routing::get};
 use maud::html;

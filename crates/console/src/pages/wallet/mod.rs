@@ -70,7 +70,7 @@ pub(super) fn routes() -> Router<Console> {
     .fold(wallet, Router::merge)
 }
 
-/// What the ledger says about a patient.
+/// A patient's record on the ledger, with keys and consents.
 struct Patient {
     handle: AccountId,
     hospital: String,
@@ -244,7 +244,7 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
     }
 }
 
-/// Who may sign for the patient: this browser, other devices, guardians.
+/// Lists the signers for the patient: this browser, other devices, guardians.
 fn people(look: &Look, patient: &Patient, hospital: &str) -> Markup {
     let guardians = patient.signers().split_off(1);
     let ids: Vec<String> = guardians.iter().map(AccountId::to_string).collect();

@@ -69,7 +69,7 @@ pub(super) async fn section(
     })
 }
 
-/// What a release has of the patient; `None` if it has nothing.
+/// Describes the patient's data in a release; `None` if it has none.
 async fn shared(
     visit: &Visit,
     patient: &Patient,

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::visit::Look;
 
-/// What is said beside permissions that have no effect now.
+/// The notice beside permissions that have no effect now.
 pub(super) fn note(
     look: &Look,
     patient: &Patient,
@@ -71,7 +71,7 @@ fn forbids_all(denial: &Provision, permit: &Provision, purpose: Purpose, now_ms:
     let until_ms = permit.until_ms.min(denial.until_ms);
     let Ok(purposes) = Purposes::new([purpose]) else { return false };
     let permitted = Provision { purposes, from_ms, until_ms, ..permit.clone() };
-    // What a denial forbids is what it would permit as a permission.
+    // A denial forbids exactly the uses that it would permit as a permission.
     let forbidden = Provision { effect: Effect::Permit, ..denial.clone() };
     denial.effect == Effect::Deny && from_ms < until_ms && is_narrower(&[permitted], &[forbidden])
 }

@@ -1,4 +1,4 @@
-//! Who has looked at the data of one patient, for what, and by which consent; and who was refused.
+//! The uses of one patient's data, with recipient, purpose and consent; and the refused requests.
 
 use maud::{Markup, html};
 use medveil_ledger::vocabulary::{Purpose, Use, provision::cover};
@@ -144,7 +144,7 @@ pub(super) fn number(look: &Look, number: u32) -> String {
     format!("{}{number}", look.say("my decision ", "我的决定 "))
 }
 
-/// What a request has asked for, as far as consents depend on it.
+/// The parts of a request that consents depend on.
 pub(super) struct Asked {
     pub(super) contract: String,
     pub(super) purposes: Vec<Purpose>,
