@@ -218,7 +218,7 @@ async fn with_events(app: &App, alerts: &Alerts, row: AlertRow) -> Result<Value,
             events.collect()
         })
         .await?;
-    // Who looked up a patient can be frozen, and not the patient.
+    // The accounts that looked up a patient can be frozen, not the patient.
     let rule = alerts.rules().get(row.alert.rule.as_str());
     let actors: BTreeSet<String> = match rule.is_some_and(|rule| rule.by == By::Patient) {
         true => {

@@ -111,7 +111,7 @@ impl App {
         &self.0.block_times
     }
 
-    /// Who sits on data access committees.
+    /// The organisations that sit on data access committees.
     pub(crate) fn committees(&self) -> &Committees {
         &self.0.committees
     }

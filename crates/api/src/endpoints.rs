@@ -13,7 +13,7 @@ pub struct Endpoint {
     pub path: &'static str,
     /// Its description.
     pub doc: Text,
-    /// Who may call it.
+    /// The access level that a caller needs.
     pub level: Level,
     /// The length of the path before its first variable.
     fixed: usize,

@@ -87,7 +87,7 @@ pub(crate) fn follow(
         tokio::select! {
             _ = client.feed(&app) => {}
             () = app.closed() => {}
-            // Who signs in again goes on where the events broke off.
+            // A client that signs in again resumes where the events broke off.
             () = app.sessions().over(&app, token) => {}
         }
     });

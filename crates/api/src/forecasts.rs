@@ -38,7 +38,7 @@ const MAX_BODY: usize = 16 << 10;
 #[serde(deny_unknown_fields)]
 struct Question {
     ask: Ask,
-    /// Who would ask, if nobody has signed in.
+    /// The account that would make the request, if nobody has signed in.
     #[serde(default)]
     account: Option<AccountId>,
 }

@@ -1,4 +1,4 @@
-//! What the ledger would say to an action if it came in the next block. Its own rules run here on
+//! Predicts the ledger's answer to an action in the next block. The ledger's own rules run here on
 //! the present state. Nothing is handed in, and nothing changes.
 
 use std::{collections::BTreeMap, time::Instant};

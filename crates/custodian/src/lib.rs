@@ -25,7 +25,7 @@
 //! - Nothing partial is released. A job that cannot be done ends with a named [`Reason`], and the
 //!   trail of the request holds its digest.
 //!
-//! Whoever runs a custodian can change its program, so audits check the results. [`audit`] lists
+//! A custodian's operator can change its program, so audits check the results. [`audit`] lists
 //! what they detect and what they do not.
 //!
 //! # Modules

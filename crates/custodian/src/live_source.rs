@@ -164,7 +164,7 @@ impl LiveSources {
                 remove(folder)?;
                 make_private(folder)?;
                 match pacs_source::retrieve(source, before, folder) {
-                    // What it has is at fault, and is not read again before the next period.
+                    // The PACS's data are at fault, and are not read again before the next period.
                     Err(error @ JobError::Reason(Reason::Source { .. })) => return Err(error),
                     answer => self.answered(settings.label, answer)?,
                 }

@@ -27,7 +27,7 @@ use crate::ledger::{Ledger, LedgerError, Reader, latest};
 use crate::store::{Store, StoreError, integer, number};
 use crate::vault::Vault;
 
-/// What each patient of a hospital gets from one settlement.
+/// The earnings of each patient of a hospital from one settlement.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Payroll {
     /// The settlement.
@@ -36,7 +36,7 @@ pub struct Payroll {
     pub lines: BTreeMap<String, Earning>,
 }
 
-/// What one patient gets from one settlement.
+/// One patient's earning from one settlement.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Earning {
     /// The amount in fen.
@@ -198,7 +198,7 @@ impl Store {
     }
 }
 
-/// What the patient with a handle has earned, by settlement; `None` if the handle is tied to no
+/// The earnings of the patient with a handle, by settlement; `None` if the handle is tied to no
 /// patient here. It only reads the private file in the custodian's folder, so it may be called while
 /// the custodian works.
 ///

@@ -70,7 +70,7 @@ pub struct Settings {
     /// encrypted.
     #[serde(default)]
     pub tls: Option<Tls>,
-    /// Who may read the ledger over HTTP. A folder of version 0.1 has no such section, and lets
+    /// Read access to the ledger over HTTP. A folder of version 0.1 has no such section, and lets
     /// everybody read.
     #[serde(default)]
     pub api: Api,
@@ -135,7 +135,7 @@ pub struct Tls {
     pub key: PathBuf,
 }
 
-/// Who may read the ledger over HTTP.
+/// The settings for read access to the ledger over HTTP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Api {

@@ -233,7 +233,7 @@ impl Node {
         tokio::task::spawn_blocking(move || std::fs::read(path).ok()).await.ok()?
     }
 
-    /// What a patient has earned, by settlement. `None` if this node has no custodian, or one that
+    /// A patient's earnings, by settlement. `None` if this node has no custodian, or one that
     /// does not know the handle.
     ///
     /// # Errors

@@ -1,4 +1,4 @@
-//! Who may read what.
+//! Access control: the data that each kind of visitor may read.
 //!
 //! | visitor | recognised by | may read |
 //! |---|---|---|

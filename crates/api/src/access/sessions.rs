@@ -175,7 +175,7 @@ fn digest(token: &str) -> Digest {
     Digest::of("medveil/session-token/1", &[token.as_bytes()])
 }
 
-/// What an account may do now, if the key belongs to it. The rules are those of transactions.
+/// An account's current rights, if the key belongs to it. The rules are those of transactions.
 async fn look_up(
     app: &App,
     account: AccountId,

@@ -5,7 +5,7 @@
 //!  POST /sessions { challenge, key, signature } --> { token, account, roles, .. } and a cookie
 //! ```
 //!
-//! What is signed is the digest of chain and challenge with a domain of its own. So the signature
+//! The account signs the digest of chain and challenge with a domain of its own. So the signature
 //! cannot be used for a transaction, nor for another chain.
 
 use axum::{
@@ -44,7 +44,7 @@ pub(crate) async fn challenge(State(app): State<App>) -> Result<Response, Proble
     })))
 }
 
-/// What an account signs to begin a session.
+/// The digest that an account signs to begin a session.
 pub fn session_digest(chain: ChainId, challenge: Digest) -> Digest {
     Digest::of("medveil/session/1", &[&chain.0, &challenge.0])
 }
@@ -63,7 +63,7 @@ struct SignIn {
     /// The canonical bytes of a signature, in hexadecimal digits.
     #[serde(default)]
     signature: Option<String>,
-    /// What a browser returns for a passkey, instead of `signature`.
+    /// The browser's response for a passkey, instead of `signature`.
     #[serde(default)]
     passkey: Option<Passkey>,
 }

@@ -1,4 +1,4 @@
-//! What every answer says about itself.
+//! The metadata that every answer includes.
 
 use serde_json::{Value, json};
 

@@ -103,7 +103,7 @@ fn resource(app: &App, row: &EventRow) -> Resource {
     Resource { kind: "AuditEvent", id, version: 1, time_ms, content }
 }
 
-/// Who acted, their organisation, and the ledger that decided.
+/// The agents of an event: the acting account, its organisation, and the ledger that decided.
 fn agents(row: &EventRow, ledger: &Value) -> Vec<Value> {
     let mut agents = Vec::new();
     if let Some(account) = &row.event.actor {
@@ -128,7 +128,7 @@ fn agents(row: &EventRow, ledger: &Value) -> Vec<Value> {
     agents
 }
 
-/// What the event is about: its object, and those that its facts name.
+/// The entities of an event: its object, and those that its facts name.
 fn entities(row: &EventRow) -> Vec<Value> {
     let system_object = coding("http://terminology.hl7.org/CodeSystem/audit-entity-type", "2");
     let mut entities =

@@ -27,7 +27,7 @@ use crate::{
     query::{Cursor as _, bad_path},
 };
 
-/// What a consent says, as a signed transaction or a record of the ledger has it.
+/// The content of a consent, from a signed transaction or a record of the ledger.
 pub(super) struct Statement<'a> {
     pub(super) id: ConsentId,
     pub(super) patient: &'a AccountId,
@@ -48,7 +48,7 @@ impl Statement<'_> {
             "category": [concept("http://loinc.org", "59284-0")],
             "patient": codes::patient(self.patient),
             "organization": [codes::organisation(self.organisation)],
-            // What no provision permits is not permitted.
+            // A use is forbidden unless a provision permits it.
             "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
             "provision": { "provision": self.provisions.iter().map(provision).collect::<Vec<_>>() },
             "extension": [{ "url": "urn:medveil:consent-form", "valueString": self.form.to_string() }],

@@ -169,7 +169,7 @@ fn operation_json(endpoint: &Endpoint, operation: &Operation) -> Value {
     value
 }
 
-/// Who may call an endpoint. An empty entry means that it also answers without a session.
+/// An endpoint's security schemes. An empty entry means that it also answers without a session.
 fn security(endpoint: &Endpoint) -> Value {
     match endpoint.level {
         Level::Signed => json!([{ "signature": [] }]),

@@ -1,4 +1,4 @@
-//! What each endpoint takes and gives. A new endpoint gets a line in [`operations`].
+//! The inputs and outputs of each endpoint. A new endpoint gets a line in [`operations`].
 
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ use crate::query::EVIDENCE;
 pub(super) struct Operation {
     /// The keys of its parameters.
     pub(super) query: &'static [&'static str],
-    /// What `{id}` in its path is.
+    /// The type of `{id}` in its path.
     pub(super) id: Id,
     /// Whether it reads a query at all.
     pub(super) reads_query: bool,

@@ -228,7 +228,7 @@ pub(super) fn reference(key: &str) -> Value {
     json!({ "$ref": format!("#/components/parameters/{key}") })
 }
 
-/// What `{id}` is in a path.
+/// The type of `{id}` in a path.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Id {
     /// 64 hexadecimal digits.

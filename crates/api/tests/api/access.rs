@@ -1,4 +1,4 @@
-//! Who may read what. A header of a proxy makes a request one from elsewhere.
+//! Tests of access control. A header of a proxy makes a request one from elsewhere.
 
 use std::sync::OnceLock;
 

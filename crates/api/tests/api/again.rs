@@ -50,7 +50,7 @@ fn an_answer_that_a_program_has_is_not_sent_again() {
     assert_eq!((known.status, known.bytes.len(), known.tag), (304, 0, Some(tag.clone())));
     assert!(known.height > 0);
     assert_eq!(ask("\"other\"", &[]).bytes, first.bytes);
-    // Who may not read it does not learn whether it is another one.
+    // A visitor who may not read an answer does not learn whether it has changed.
     let events = "/api/v1/events";
     let tag = server.get(events).tag.unwrap();
     let headers = [("if-none-match", tag.as_str()), ELSEWHERE];

@@ -40,7 +40,7 @@ fn explorer_answers_on_a_long_ledger() {
     println!("|---|---|---|");
     let account = private_actor(2).id;
     let middle = height / 2;
-    // What an account asks is worked out each time, and not taken from the answers of this block.
+    // Answers for an account are worked out each time, not taken from this block's cached answers.
     let bearer = format!("Bearer {}", token(&life.server, &life.hospital));
     for path in [
         "/api/v1/status".to_owned(),

@@ -64,7 +64,7 @@ fn the_ledger_is_read_and_written_in_fhir() {
     };
     assert_eq!((known("W/\"1\""), known("W/\"2\"")), (304, 200));
 
-    // What the patient signed is taken; other words with the same signature are not.
+    // The consent that the patient signed is accepted; other words with the same signature are not.
     let now_ms = server.ok(&format!("/api/v1/consents/{id}"))["value"]["provisions"][0]["from-ms"]
         .as_u64()
         .unwrap();

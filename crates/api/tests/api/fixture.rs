@@ -71,7 +71,7 @@ impl Answer {
     }
 }
 
-/// What a proxy adds to the requests of another machine.
+/// The header that a proxy adds to the requests of another machine.
 pub const ELSEWHERE: (&str, &str) = ("x-forwarded-for", "203.0.113.7");
 
 /// Somebody who signs transactions.

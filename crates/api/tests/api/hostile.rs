@@ -72,7 +72,7 @@ impl Form {
         forms
     }
 
-    /// What tells it from other forms: not the ids in its address, and not what was typed.
+    /// A key that tells this form from others. It ignores ids in the address and typed values.
     fn kind(&self) -> String {
         let path: Vec<&str> = self.action.split('/').filter(|part| part.len() != 64).collect();
         let step = self.fields.iter().find(|(name, _)| name == "step");

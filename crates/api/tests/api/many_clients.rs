@@ -26,7 +26,7 @@ const CLIENTS: usize = 1_000;
 /// The number of events, one after the other.
 const EVENTS: u8 = 50;
 
-/// What each client has seen: the number of events, and the time of the last one.
+/// A client's progress: the number of events that it has seen, and the time of the last one.
 type Seen = Mutex<(usize, Option<Instant>)>;
 
 #[test]

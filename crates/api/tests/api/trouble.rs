@@ -1,4 +1,4 @@
-//! What pages say if their node is not ready.
+//! Tests of the notices that pages show if their node is not ready.
 
 use std::sync::Arc;
 

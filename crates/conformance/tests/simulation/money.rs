@@ -57,10 +57,10 @@ pub fn tariff(consortium: &Consortium, contract: ContractId) -> TariffSet {
     }
 }
 
-/// What follows from the transactions that were applied.
+/// The expected state of payments, worked out from the transactions that were applied.
 #[derive(Default)]
 pub struct Accounts {
-    /// What each recipient owes and has paid in, under each contract with a tariff.
+    /// The amounts that each recipient owes and has paid in, under each contract with a tariff.
     balances: BTreeMap<ContractId, BTreeMap<OrganisationId, (u64, u64)>>,
     /// The requests that were made under a tariff.
     priced: BTreeSet<RequestId>,

@@ -64,7 +64,7 @@ const RETRY_MS: u64 = 60_000;
 /// The interval at which old answers are removed, in milliseconds.
 const SWEEP_MS: u64 = 3_600_000;
 
-/// What a custodian remembers of jobs between turns. It can do without all of it.
+/// The state of jobs that a custodian keeps between turns. It can do without all of it.
 #[derive(Default)]
 pub(crate) struct Memory {
     jobs: BTreeMap<RequestId, Running>,

@@ -56,7 +56,7 @@ async fn follow(
     let mut watch = match saved.watch.as_slice() {
         [] => Watch::new(shared.rules.clone()),
         bytes => Watch::load(shared.rules.clone(), bytes).unwrap_or_else(|error| {
-            // What is usual for somebody is learnt again. Alerts and decisions are kept.
+            // Everybody's usual activity is learnt again. Alerts and decisions are kept.
             tracing::warn!(%error, "early warning begins anew");
             Watch::new(shared.rules.clone())
         }),
@@ -131,7 +131,7 @@ fn see(watch: &mut Watch, block: &Block, shared: &Shared) -> Result<(), StoreErr
     if !found.is_empty() {
         let now_ms = clock::now_ms();
         for alert in found.iter().filter(|alert| alert.last_ms == alert.raised_ms) {
-            // Whom it is about is in the database: handles of patients do not belong in the log.
+            // The subject stays in the database: handles of patients do not belong in the log.
             tracing::warn!(id = %alert.id, rule = %alert.rule, total = alert.total, "early warning");
         }
         lock(&shared.store).add(&found, |time_ms| time_ms.saturating_add(POSTED_MS) >= now_ms)?;

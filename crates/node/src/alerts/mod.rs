@@ -50,7 +50,7 @@ pub struct Alerts {
     running: Arc<Running>,
 }
 
-/// What the threads share with the handles.
+/// The state that the threads share with the handles.
 struct Shared {
     organisation: OrganisationId,
     rules: Rules,

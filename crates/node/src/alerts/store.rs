@@ -47,7 +47,7 @@ const TABLES: &str = "
     CREATE INDEX alert_post ON alert (number) WHERE attempts IS NOT NULL;
 ";
 
-/// What has become of an alert.
+/// The status of an alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlertStatus {
     /// Nobody has looked at it.
@@ -80,12 +80,12 @@ impl AlertStatus {
     }
 }
 
-/// What somebody decides on an alert.
+/// Somebody's decision on an alert.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision {
     /// `None` to acknowledge it; the reason to dismiss it.
     pub dismissed: Option<String>,
-    /// Who decides; `None` for somebody at the node's own machine who has not signed in.
+    /// The deciding account; `None` for somebody at the node's own machine who has not signed in.
     pub account: Option<AccountId>,
     /// When, in milliseconds since 1970.
     pub time_ms: u64,
@@ -96,13 +96,13 @@ pub struct Decision {
 pub struct AlertRow {
     /// Its number on this node. Newer alerts have higher ones.
     pub number: i64,
-    /// What was found.
+    /// The alert as it was raised.
     pub alert: Alert,
-    /// What has become of it.
+    /// Its current status.
     pub status: AlertStatus,
     /// When somebody last decided on it, in milliseconds since 1970.
     pub decided_ms: Option<u64>,
-    /// Who did, if they had signed in.
+    /// The account of the person who last decided, if they had signed in.
     pub account: Option<AccountId>,
     /// Why it was dismissed.
     pub reason: Option<String>,
@@ -132,7 +132,7 @@ pub struct AlertCounts {
     pub height: u64,
 }
 
-/// What the database has for the follower.
+/// The follower's saved state in the database.
 pub(super) struct Saved {
     pub(super) height: u64,
     pub(super) watch: Vec<u8>,

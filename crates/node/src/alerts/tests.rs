@@ -68,7 +68,7 @@ fn a_freeze_settles_the_alerts_about_its_object_that_nobody_dismissed() {
     assert_eq!(rows[1].status, AlertStatus::Frozen);
     assert_eq!(rows[1].freeze.as_deref(), Some("9:1"));
     assert_eq!(rows[0].status, AlertStatus::Dismissed);
-    // What is settled stays as it is.
+    // A settled alert stays as it is.
     let row = store.decide(Digest([1; 32]), &dismissal("late")).unwrap().unwrap();
     assert_eq!((row.status, row.reason), (AlertStatus::Frozen, None));
     assert!(store.decide(Digest([9; 32]), &dismissal("none")).unwrap().is_none());

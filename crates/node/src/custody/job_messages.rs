@@ -45,7 +45,7 @@ impl Custody {
         let request = node.latest::<Request>(&id).await?.ok_or(MessageError::Absent)?.value;
         let account = node.latest::<Account>(&request.requester).await?;
         let found = account.zip(node.latest::<Organisation>(&request.organisation).await?);
-        // Whoever has stolen the requester's key may have its one-time secret too.
+        // A thief of the requester's key may have its one-time secret too.
         if !found.is_some_and(|(account, of)| may_receive(&account.value, &of.value)) {
             return Err(MessageError::Absent);
         }

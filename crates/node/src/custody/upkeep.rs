@@ -213,7 +213,7 @@ impl Custody {
                 (0..segments).filter(|segment| !held.contains(segment)).collect()
             };
             checked.missing.extend(&bad);
-            // What has not come here yet is not lost, and what was missing before is no news.
+            // A segment that has not arrived yet is not lost, and one missing before is no news.
             let is_lost = bad.iter().any(|segment| match &before {
                 Some(before) => !before.missing.contains(segment),
                 None => held.contains(segment),
