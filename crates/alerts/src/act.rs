@@ -1,4 +1,4 @@
-//! What an event says that somebody did.
+//! Acts: the things that somebody did, as read from events.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::{AccountId, DatasetId, Digest, OrganisationId, vocabulary::DataClass};
@@ -55,25 +55,25 @@ acts! {
     LostShard = "lost-shard";
 }
 
-/// What somebody did.
+/// One thing that somebody did, as read from an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Act {
     pub(crate) kind: ActKind,
     pub(crate) at: Place,
     pub(crate) time_ms: u64,
-    /// Who did it, or for whom it was done.
+    /// The account that did it, or on whose behalf it was done.
     pub(crate) account: Option<AccountId>,
     /// The organisation that is responsible.
     pub(crate) organisation: Option<OrganisationId>,
     /// The patient whom it is about.
     pub(crate) patient: Option<AccountId>,
-    /// What was asked for.
+    /// The data that were requested.
     pub(crate) asked: Asked,
     /// How many patients it concerns, if that is known.
     pub(crate) patients: Option<u64>,
 }
 
-/// What somebody asked for, as far as rules need it.
+/// The parts of a request that rules need.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Asked {
     pub(crate) datasets: Vec<DatasetId>,

@@ -1,4 +1,4 @@
-//! What a rule has found.
+//! Alerts: the findings of rules.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::{Digest, ObjectRef, Slug};
@@ -34,13 +34,13 @@ pub struct Alert {
     pub id: Digest,
     /// The name of the rule.
     pub rule: Slug,
-    /// Whom it is about: an account, an organisation, or the handle of a patient whom many look up.
+    /// Its subject: an account, an organisation, or the handle of a patient whom many look up.
     pub about: ObjectRef,
     /// The time of the block in which it was raised, in milliseconds since 1970.
     pub raised_ms: u64,
     /// The time of its last event.
     pub last_ms: u64,
-    /// What the rule counted when it was raised.
+    /// The rule's count when the alert was raised.
     pub found: u32,
     /// From how many on it warns. For an account with habits, that is a multiple of them.
     pub limit: u32,

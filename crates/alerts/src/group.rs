@@ -17,7 +17,7 @@ pub(crate) const MAX_COUNT: u32 = 256;
 struct Recent {
     time_ms: u64,
     at: Place,
-    /// What is counted once, or 0.
+    /// The value that is counted only once, such as a patient, or 0 if there is none.
     what: u64,
     count: u32,
 }

@@ -1,4 +1,4 @@
-//! What is usual for somebody: the busiest moment of each day, and the hours of the day.
+//! Somebody's usual activity: the busiest moment of each day, and the hours of the day.
 //!
 //! Both are robust. The usual number is that of the second busiest day, so one day of misuse does
 //! not make the next one usual, but a batch at the end of each month is learnt after two. An hour

@@ -51,7 +51,7 @@ const SUBSTANTIAL: [&str; 16] = [
 /// Refusals for the sake of the patient whose data are asked for.
 const OF_PATIENT: [&str; 3] = ["decision.other_hospital", "decision.no_consent", "decision.denied"];
 
-/// What is remembered of earlier events.
+/// The requests, datasets and key requests remembered from earlier events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Memory {
     requests: BTreeMap<RequestId, Requested>,
@@ -105,7 +105,7 @@ impl Memory {
         acts
     }
 
-    /// What an event says that somebody did. Remembers what later events need.
+    /// Reads the acts from an event, and remembers the facts that later events need.
     pub(crate) fn acts(&mut self, entry: &Entry<'_>, time_ms: u64) -> Vec<Act> {
         let Entry { at, event, action } = *entry;
         let act = |kind| Act {
@@ -323,7 +323,7 @@ impl Act {
 }
 
 impl Asked {
-    /// What a request asks for. Its query is left out: it is salted, so it differs each time.
+    /// Summarises a request. Its query is left out: it is salted, so it differs each time.
     fn of(ask: &Ask) -> Self {
         let words = (
             ask.contract,

@@ -61,7 +61,7 @@ pub enum By {
     Patient,
 }
 
-/// What a rule counts only once.
+/// The kind of value that a rule counts only once, however often it occurs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, BorshSerialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Different {
@@ -73,7 +73,7 @@ pub enum Different {
     Wordings,
 }
 
-/// What the acts that a rule counts together must have in common.
+/// The property that acts must share for a rule to count them together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, BorshSerialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Same {
@@ -87,7 +87,7 @@ pub enum Same {
 pub struct Rule {
     /// Its name, for programs.
     pub name: Slug,
-    /// What it warns of, for people.
+    /// The title of its warning, for people.
     #[serde(deserialize_with = "title")]
     pub title: Words,
     /// How much it matters.
@@ -97,10 +97,10 @@ pub struct Rule {
     pub acts: Vec<ActKind>,
     /// For whom it counts them.
     pub by: By,
-    /// What is counted once.
+    /// The kind of value that is counted only once.
     #[serde(default)]
     pub different: Option<Different>,
-    /// What the acts have in common.
+    /// The property that the acts must share.
     #[serde(default)]
     pub same: Option<Same>,
     /// From how many on it warns.
@@ -191,7 +191,7 @@ fn times<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::E
         .ok_or_else(|| D::Error::custom(format_args!("{found} is not between 1 and 100")))
 }
 
-/// What is wrong in a file of rules.
+/// An error in a file of rules, with its position.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}, column {column}: {fault}")]
 pub struct RulesFault {

@@ -22,7 +22,7 @@ pub struct Entry<'a> {
     pub at: Place,
     /// The event.
     pub event: &'a Event,
-    /// What the transaction asked for. Refusals are only understood with it.
+    /// The action of the transaction. Refusals are only understood with it.
     pub action: Option<&'a Action>,
 }
 
@@ -50,7 +50,7 @@ struct State {
     groups: BTreeMap<Digest, BTreeMap<Key, Group>>,
 }
 
-/// Whom a group is about, and what its acts have in common.
+/// The subject of a group, and the value that its acts share.
 type Key = (ObjectRef, u64);
 
 /// The bytes are not a saved watch of this version.
@@ -81,7 +81,7 @@ impl Watch {
         Ok(Self { state, ..watch })
     }
 
-    /// What it knows of past blocks, for [`Watch::load`].
+    /// Serialises the state learnt from past blocks, for [`Watch::load`].
     pub fn save(&self) -> Vec<u8> {
         let mut bytes = vec![FORMAT];
         borsh::to_writer(&mut bytes, &self.state).expect("writing into memory does not fail");

@@ -1,4 +1,4 @@
-//! What the built-in rules warn of.
+//! Tests of the alerts that the built-in rules raise.
 
 #![allow(clippy::unwrap_used, reason = "these are tests")]
 

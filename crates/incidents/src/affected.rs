@@ -73,7 +73,7 @@ pub struct Affected {
 }
 
 impl Affected {
-    /// What the records show about an object. `incomplete` says that some are missing.
+    /// Finds the data and patients affected by `focus`. `incomplete` says that records are missing.
     pub fn of(focus: ObjectRef, records: &Records, incomplete: bool) -> Affected {
         let is_suspect = |account: AccountId, organisation: OrganisationId| {
             focus == ObjectRef::account(account) || focus == ObjectRef::organisation(organisation)

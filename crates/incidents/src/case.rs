@@ -68,7 +68,7 @@ impl Emergency {
         }
     }
 
-    /// What happened, in words that a patient understands.
+    /// Describes the emergency in words that a patient understands.
     pub const fn story(self) -> Text {
         match self {
             Emergency::StolenKey => Text {
@@ -114,7 +114,7 @@ impl Holder {
     }
 }
 
-/// What people state about an emergency. The ledger gets its digest, and cannot tell whether it is
+/// People's statement about an emergency. The ledger gets its digest, and cannot tell whether it is
 /// true.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
@@ -135,7 +135,7 @@ pub struct Case {
     pub discovered_ms: u64,
     /// The earliest time at which it can have begun; `None` if that is not known.
     pub since_ms: Option<u64>,
-    /// What happened, in the organisation's own words.
+    /// An account of the emergency, in the organisation's own words.
     pub description: Option<String>,
     /// Where patients and authorities reach the organisation.
     pub contact: Option<String>,

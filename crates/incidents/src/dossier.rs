@@ -30,7 +30,7 @@ pub struct Dossier {
     chinese_first: bool,
     /// The incident. Only a drill on a real consortium has none.
     pub incident: Option<IncidentId>,
-    /// What people state about it.
+    /// People's statement about the emergency.
     pub case: Option<Case>,
     /// Whether a part of the trail could not be read.
     pub incomplete: bool,
@@ -50,7 +50,7 @@ pub struct Checked {
     pub readings: Vec<Reading>,
     /// The same by object.
     pub records: Records,
-    /// What is affected.
+    /// The affected releases, datasets and patients.
     pub affected: Affected,
     /// The transaction that put the digest of the case on the ledger.
     pub stated: Option<Act>,

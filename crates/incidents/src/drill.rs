@@ -13,7 +13,7 @@ pub struct Drill {
     pub emergency: Emergency,
     /// Of a leak: whose copy got out.
     pub leaked_by: Option<Holder>,
-    /// What is supposed to have happened.
+    /// A description of the pretended emergency.
     pub description: Option<String>,
     /// The contact in the notices.
     pub contact: Option<String>,

@@ -39,7 +39,7 @@ impl Law {
     }
 }
 
-/// Who gets a notice.
+/// The recipient of a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Addressee {
@@ -58,7 +58,7 @@ pub struct Duty {
     pub source: Text,
     /// The draft that serves it.
     pub addressee: Addressee,
-    /// Who is told.
+    /// The party that must be notified.
     pub whom: Text,
     /// When, in the law's terms.
     pub when: Text,

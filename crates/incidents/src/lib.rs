@@ -1,5 +1,5 @@
-//! What follows from an emergency: who is affected, whom the law wants told and by when, the
-//! notices, the report, and drills.
+//! The response to an emergency: the people affected, the legal duties to notify and their
+//! deadlines, the notices, the report, and drills.
 //!
 //! Figures about data come from evidence files, never from a node's plain word. What only people
 //! know, such as the time of discovery, is in a [`Case`], whose digest goes on the ledger. The crate

@@ -16,7 +16,7 @@ use crate::time::moment;
 pub struct Notice {
     /// The name of its file: `hospital-1-to-patients.zh.txt`.
     pub file: String,
-    /// Who gets it.
+    /// Its recipient.
     pub addressee: Addressee,
     /// The text.
     pub text: String,

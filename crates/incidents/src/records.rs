@@ -22,9 +22,9 @@ pub struct Act {
     pub height: u64,
     /// The time of its block.
     pub time_ms: u64,
-    /// Who signed what.
+    /// The signed body of the transaction: the account and its action.
     pub body: Body,
-    /// What became of it.
+    /// The outcome of the transaction.
     pub outcome: Outcome,
 }
 

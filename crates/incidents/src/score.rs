@@ -14,7 +14,7 @@ pub enum Criterion {
     Contained,
     /// The signer may take a step that stops the harm.
     Empowered,
-    /// What is found is what was planted.
+    /// The findings match what was planted.
     Found,
     /// The whole trail can be read.
     Readable,

@@ -127,7 +127,7 @@ impl Progress {
 /// A step of a response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Step {
-    /// What is done.
+    /// The remedy that this step applies.
     pub remedy: Remedy,
     /// To what.
     pub object: ObjectRef,

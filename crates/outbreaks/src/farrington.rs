@@ -26,7 +26,7 @@ impl Default for Farrington {
     }
 }
 
-/// What the method says about weekly counts. `None` for weeks without enough years before them, and
+/// The method's verdicts on weekly counts. `None` for weeks without enough years before them, and
 /// where the past cannot be fitted.
 pub fn farrington(counts: &[f64], settings: Farrington) -> Vec<Option<Verdict>> {
     let z = Normal::standard().inverse_cdf(1.0 - settings.alpha / 2.0);

@@ -30,7 +30,7 @@ mod threshold;
 
 use serde::Serialize;
 
-/// What a method says about one count.
+/// A method's verdict on one count.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Verdict {
     /// The count that was to be expected.

@@ -30,7 +30,7 @@ impl Default for Noufaily {
     }
 }
 
-/// What the method says about weekly counts. `None` for weeks without enough years before them, and
+/// The method's verdicts on weekly counts. `None` for weeks without enough years before them, and
 /// where the past cannot be fitted.
 pub fn noufaily(counts: &[f64], settings: Noufaily) -> Vec<Option<Verdict>> {
     (0..counts.len()).map(|at| judge(counts, at, settings)).collect()

@@ -1,4 +1,4 @@
-//! What a method would have said about outbreaks that are known.
+//! Scores a method's verdicts against known outbreaks.
 
 use std::ops::RangeInclusive;
 

@@ -1,4 +1,4 @@
-//! What the two methods of Farrington share: weights of the past, and enough cases to judge.
+//! Code for both Farrington methods: weights of the past, and the test for enough cases to judge.
 
 use crate::regression::{Design, Fit, fit};
 

@@ -13,12 +13,12 @@ use chrono::{DateTime, FixedOffset};
 
 use crate::message::Header;
 
-/// What becomes of a message.
+/// The outcome of a message, as it is reported to the sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// It is on the disk, or there was nothing to count.
     Accepted,
-    /// What it says cannot be counted. The same message has the same fault tomorrow.
+    /// Its content cannot be counted. The same message has the same fault tomorrow.
     Fault(&'static str),
     /// It was not read or not stored. The sender may try again.
     Rejected(&'static str),

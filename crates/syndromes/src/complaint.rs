@@ -32,7 +32,7 @@ const WORDS: [(Symptom, &[&str]); 7] = [
     (Symptom::Rash, &["rash", "exanthem", "皮疹", "出疹", "疱疹", "红疹", "疹子"]),
 ];
 
-/// What negates the symptoms after it, until the clause ends.
+/// Words that negate the symptoms after them, until the clause ends.
 const NOT: [&str; 13] = [
     "no ",
     "not ",
@@ -49,7 +49,7 @@ const NOT: [&str; 13] = [
     "否認",
 ];
 
-/// What ends a clause. A Chinese enumeration (、) does not: 无发热、咳嗽 negates both.
+/// Texts that end a clause. A Chinese enumeration (、) does not: 无发热、咳嗽 negates both.
 const ENDS: [&str; 13] =
     [",", ";", ".", "，", "；", "。", "\n", " but ", " now ", "但", "伴有", "现", ":"];
 

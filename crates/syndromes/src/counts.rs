@@ -15,7 +15,7 @@ use serde::Serialize;
 use crate::syndrome::Presentation;
 use crate::visit::one_name;
 
-/// What is counted together.
+/// A district and a syndrome, whose visits are counted together.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Cell {
     /// The district; empty if the table has none.
@@ -66,7 +66,7 @@ pub enum CountsError {
     NoColumn {
         /// The table.
         file: String,
-        /// What is missing.
+        /// The missing content, such as `days`.
         wanted: &'static str,
         /// The option that names the column.
         option: &'static str,

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::syndrome::Presentation;
 use crate::visit::{Address, Stamp, UNKNOWN, Visit, VisitFault, hour};
 
-/// What a message is good for.
+/// The usable content of a message.
 pub enum Content {
     /// A visit to count.
     Visit(Visit),
@@ -18,9 +18,9 @@ pub enum Content {
 /// The parts of a message that its acknowledgement repeats.
 #[derive(Clone, Debug, Default)]
 pub struct Header {
-    /// Who sent it: application and facility.
+    /// The sender: application and facility.
     pub sender: [String; 2],
-    /// Whom it was sent to.
+    /// The receiver: application and facility.
     pub receiver: [String; 2],
     /// Its number.
     pub control: String,
@@ -138,7 +138,7 @@ fn places() -> &'static [Place; 10] {
 /// Reads a message of FHIR: a Bundle with an Encounter, its Patient and Conditions.
 ///
 /// # Errors
-/// What is missing. A Bundle without an Encounter is [`Content::Other`].
+/// A `VisitFault` names the missing part. A Bundle without an Encounter is [`Content::Other`].
 pub fn read_fhir(bundle: &Value, now: DateTime<FixedOffset>) -> Result<Content, VisitFault> {
     let resources = || {
         let entries = bundle["entry"].as_array().into_iter().flatten();

@@ -42,7 +42,7 @@ pub struct Register {
 /// Stands for a patient.
 type Tag = [u8; 16];
 
-/// What was told, by day for all time and by hour for the last days.
+/// The published counts, by day for all time and by hour for the last days.
 #[derive(Clone, Debug, Default)]
 pub struct Told {
     /// By day. Where noise has made a day negative, it is 0.
@@ -156,7 +156,7 @@ impl Register {
             _ => error.into(),
         };
         database.busy_timeout(std::time::Duration::ZERO)?;
-        // What is committed is on the disk, and nobody else writes.
+        // Committed data are on the disk, and nobody else writes.
         database
             .execute_batch(
                 "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;",
@@ -243,8 +243,8 @@ impl Register {
         for period in [1, 24] {
             told += tell_groups(&transaction, self.fewest, period, i64::MAX)?;
         }
-        // What remains of whole days is told together. Once a day, so that late messages first fill
-        // the groups of their own day.
+        // The remaining visits of whole days are published together. Once a day, so that late
+        // messages first fill the groups of their own day.
         let today = i64::from(now.day());
         if setting(&transaction, "joined", &today)? < today {
             told += tell_groups(&transaction, self.fewest, i64::MAX, today * 24)?;

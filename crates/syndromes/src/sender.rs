@@ -7,7 +7,7 @@ use chrono::{DateTime, FixedOffset, TimeDelta};
 use medveil_deid::kind::Text;
 use serde::Serialize;
 
-/// What is wrong with a stream.
+/// A problem with a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trouble {
@@ -50,7 +50,7 @@ impl Trouble {
     }
 }
 
-/// What a message was like.
+/// The quality of one message.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Note {
     /// Its time cannot be right.
@@ -68,7 +68,7 @@ pub struct Standing {
     pub name: String,
     /// When its last message came.
     pub last: String,
-    /// What is wrong.
+    /// The problems with its stream.
     pub troubles: Vec<Trouble>,
     /// Its messages since the start.
     pub messages: u64,

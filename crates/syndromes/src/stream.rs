@@ -181,7 +181,7 @@ impl Stream {
         }
         self.counted += if stored.is_ok() { jobs.len() as u64 } else { 0 };
         for job in jobs {
-            // Whoever no longer waits does not mind.
+            // It is harmless if the caller no longer waits.
             let _ = job.done.send(stored.is_ok());
         }
     }

@@ -50,7 +50,7 @@ pub struct Definition {
     pub source: &'static str,
 }
 
-/// What a message says about a visit.
+/// The clinical details of a visit, as a message gives them.
 #[derive(Clone, Debug, Default)]
 pub struct Presentation {
     /// The diagnoses, as codes.

@@ -1,4 +1,4 @@
-//! What is counted of a message about a visit. Nothing else of it is kept.
+//! The parts of a message about a visit that are counted. Nothing else of it is kept.
 
 use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime, TimeDelta, Timelike};
 use medveil_deid::code::division;
@@ -57,7 +57,7 @@ pub enum VisitFault {
 }
 
 impl VisitFault {
-    /// What the sender is told. There are no values in it.
+    /// The error text for the sender. There are no values in it.
     pub fn text(self) -> &'static str {
         match self {
             VisitFault::NoPatient => "no patient is named: PID-3 is empty",

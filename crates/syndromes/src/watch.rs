@@ -1,4 +1,4 @@
-//! What the methods say about counts: every series, its signals, and outbreaks of the past.
+//! The methods' verdicts on counts: every series, its signals, and outbreaks of the past.
 
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -86,7 +86,7 @@ pub struct Signal {
     pub days: i32,
     /// The count.
     pub count: f64,
-    /// What was to be expected.
+    /// The expected count.
     pub expected: f64,
     /// The highest count that would have been none.
     pub upper: f64,
@@ -298,7 +298,7 @@ impl Line {
         }
         let (usual, improved) =
             (Farrington { years, ..usual }, Noufaily { years, ..Noufaily::default() });
-        // What lies before the oldest year of the first judged week is not asked about.
+        // Weeks before the oldest reference year of the first judged week are left out.
         let past = years * 52 + usual.half_window;
         let begin = self.counts.len().saturating_sub(weeks + past);
         let of = |said: Vec<Option<Verdict>>| [vec![None; begin], said].concat();
@@ -311,7 +311,7 @@ impl Line {
         self
     }
 
-    /// What a method said.
+    /// The verdicts of one method.
     pub fn of(&self, method: Method) -> Option<&[Option<Verdict>]> {
         self.said.iter().find(|(other, _)| *other == method).map(|(_, said)| said.as_slice())
     }

@@ -14,7 +14,7 @@ pub struct Device {
     pub name: Slug,
     /// The patient's handle on the ledger.
     pub patient: AccountId,
-    /// What only the device and the hospital know.
+    /// The secret that only the device and the hospital know.
     pub secret: [u8; 16],
     /// Whether its messages by MQTT need no signature, because the broker has authenticated it.
     pub by_broker: bool,
@@ -36,7 +36,7 @@ pub(crate) enum Proof {
 pub const PATIENCE: i64 = 3;
 
 impl Device {
-    /// What the device is given: `NAME.SECRET`.
+    /// The token that the device is given: `NAME.SECRET`.
     pub fn token(&self) -> String {
         format!("{}.{}", self.name, hex::encode(self.secret))
     }

@@ -23,7 +23,7 @@ use crate::store::{Store, StoreError};
 use crate::ticket::Ticket;
 use crate::viewing::{Lines, Viewing};
 
-/// What a gateway works with.
+/// The settings of a gateway.
 pub struct Settings {
     /// The folder in which devices were paired.
     pub folder: PathBuf,
@@ -51,7 +51,7 @@ pub struct Gateway {
     _lock: File,
 }
 
-/// What the threads and the connections share.
+/// The state that the threads and the connections share.
 pub(crate) struct Shared {
     pub(crate) settings: Settings,
     /// The name of the folder.
@@ -103,7 +103,7 @@ impl Gateway {
             store: Mutex::new(store),
             begun,
             open: AtomicUsize::new(0),
-            // What an earlier run has left does not wait another period.
+            // Readings left by an earlier run do not wait another period.
             seal_soon: AtomicBool::new(true),
             stop: AtomicBool::new(false),
         });
@@ -206,7 +206,7 @@ impl Shared {
                     [first].into_iter().chain(waiting.try_iter().take(WAITING)).collect();
                 let taken = store.take(jobs.iter().map(|(message, _)| message), self.now_ms());
                 tell(taken.map(|(answers, news)| {
-                    // Whoever no longer waits does not mind.
+                    // It is harmless if a caller no longer waits.
                     jobs.into_iter().zip(answers).for_each(|((_, done), it)| drop(done.send(it)));
                     news
                 }));

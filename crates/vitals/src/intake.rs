@@ -14,7 +14,7 @@ pub(crate) struct Message {
     pub(crate) bytes: Option<Vec<u8>>,
 }
 
-/// What became of a message.
+/// The outcome of a message.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Answer {
     /// The number of new readings.
@@ -261,7 +261,7 @@ pub(crate) mod tests {
         hand_in(store, Proof::Token(watch().token()), pulse(value, time_ms), now_ms)
     }
 
-    /// What the doctor is told.
+    /// The readings and troubles that the doctor is shown.
     pub(crate) fn told(store: &Store) -> Vec<Result<i64, Trouble>> {
         let entries = store.entries(watch().patient, (0, i64::MAX), 100).unwrap();
         let of = |entry: store::Entry| match entry.content {

@@ -20,7 +20,7 @@ const UCUM: &str = "http://unitsofmeasure.org";
 /// One value of one sign.
 #[derive(Clone, Copy)]
 pub struct Reading {
-    /// What was measured.
+    /// The vital sign that was measured.
     pub sign: &'static Sign,
     /// The value, in hundredths of the sign's unit.
     pub hundredths: i64,

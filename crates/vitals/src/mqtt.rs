@@ -26,7 +26,7 @@ pub struct Broker {
     host: String,
     port: u16,
     user: Option<String>,
-    /// What stands before the name of a device in its topic.
+    /// The text before the name of a device in its topic.
     prefix: String,
     password: Option<String>,
     tls: Option<Arc<ClientConfig>>,
@@ -250,7 +250,7 @@ fn packet(first: u8, body: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// What a broker sends to a subscriber.
+/// A packet that a broker sends to a subscriber.
 #[derive(Debug, PartialEq, Eq)]
 enum Packet {
     Accepted,
@@ -268,7 +268,7 @@ enum Packet {
 #[derive(Default)]
 struct Packets {
     bytes: Vec<u8>,
-    /// What is still to come of a payload that is too long.
+    /// The number of bytes still to skip of a payload that is too long.
     skip: usize,
 }
 

@@ -91,7 +91,7 @@ impl ViewingRefusal {
     }
 }
 
-/// What an access allows to see.
+/// The permission to view readings that an access gives.
 pub(crate) struct Permit {
     pub(crate) id: AccessId,
     pub(crate) access: Access,
@@ -126,7 +126,7 @@ impl Known {
         Ok(())
     }
 
-    /// What a ticket allows, if it allows anything now.
+    /// The permit for a ticket, if the ticket allows anything now.
     pub(crate) fn permit(
         &mut self,
         ledger: &dyn Ledger,

@@ -301,7 +301,7 @@ fn parsed<T>(row: &Row<'_>, column: usize, parse: fn(&str) -> Option<T>) -> rusq
 fn connect(folder: &Path) -> rusqlite::Result<Connection> {
     let database = Connection::open(folder.join(FILE))?;
     database.busy_timeout(Duration::from_secs(30))?;
-    // What is committed is on the disk, and what is deleted is not.
+    // Committed data are on the disk, and deleted data are not.
     database.execute_batch(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA secure_delete = ON;",
     )?;

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use medveil_ledger::signature::{ed25519, sm2};
 use medveil_ledger::{AccessId, Canonical as _, ChainId, Digest, PublicKey, Signature};
 
-/// Whoever has a ticket can open its viewing, once. So it has no `Debug`.
+/// A ticket lets any holder open its viewing, once. So it has no `Debug`.
 #[derive(Clone)]
 pub struct Ticket {
     /// The access on the ledger.
@@ -20,7 +20,7 @@ pub struct Ticket {
 }
 
 impl Ticket {
-    /// What is signed.
+    /// The digest that a ticket's key signs.
     pub fn digest(chain: ChainId, access: AccessId, until_ms: u64) -> Digest {
         Digest::of("medveil/vitals-ticket/1", &[&chain.0, &access.0, &until_ms.to_be_bytes()])
     }

@@ -1,4 +1,4 @@
-//! What can be wrong with a message or a stream. No trouble repeats anything of a message.
+//! The possible troubles of a message or a stream. No trouble repeats anything of a message.
 
 use medveil_words::Text;
 

@@ -36,7 +36,7 @@ pub const KINDS: [&str; 10] = [
 /// A planted misuse.
 pub struct Planted {
     pub kind: usize,
-    /// Whom an alert about it may be about.
+    /// The objects that an alert for this misuse may name as its subject.
     pub about: Vec<ObjectRef>,
 }
 

@@ -1,4 +1,4 @@
-//! What ordinary people do.
+//! The simulated behaviour of ordinary users.
 //!
 //! - **Doctors of a clinic** see 2 to 12 patients on most weekdays, some minutes apart. Some sit there
 //!   all day with 30. One in ten is on call at night, too.

@@ -1,4 +1,4 @@
-//! What was found, how soon, and what was not there.
+//! Scores the alerts: the misuse that was found, how soon, and the false alarms.
 
 use std::collections::BTreeMap;
 

@@ -194,7 +194,7 @@ impl World {
         (Some(account.id), self.organisations[account.organisation].id)
     }
 
-    /// What somebody asks for. `words` chooses how it is worded.
+    /// Builds the content of a request. `words` chooses how it is worded.
     fn ask(&mut self, datasets: &[DatasetId], patient: Option<AccountId>, words: u64) -> Ask {
         let purposes = [Purpose::ALL[words as usize % Purpose::ALL.len()]];
         let mut contract = [0; 32];

@@ -22,7 +22,7 @@ use crate::watch::{Found, Watch};
 const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("page.js");
 
-/// What stands on a page besides the counts, if it follows a stream.
+/// The details that a page shows besides the counts, if it follows a stream.
 #[derive(Clone, Debug)]
 pub struct Live {
     /// When the page was made, by the hospital's clock.

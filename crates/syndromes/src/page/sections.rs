@@ -19,7 +19,7 @@ pub(super) const RECENT: i32 = 7;
 const DISTRICTS: usize = 200;
 const CHARTS: usize = 16;
 
-/// What a reader must know first.
+/// The headline: a summary of the signals of the last seven days.
 pub(super) fn verdict(found: &[Found<'_>]) -> Markup {
     let districts = |strong: bool| {
         let of = found.iter().filter(|found| !strong || found.is_strong());
@@ -207,7 +207,7 @@ pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Markup {
     } }
 }
 
-/// What the methods would have said about outbreaks that are known.
+/// The section on how the methods would have done on known outbreaks.
 pub(super) fn records(watch: &Watch) -> Markup {
     html! { @if !watch.records.is_empty() {
         h2 { (say("Past outbreaks", "既往暴发")) }
@@ -238,7 +238,7 @@ pub(super) fn records(watch: &Watch) -> Markup {
     } }
 }
 
-/// What a method counts.
+/// The unit of time in which a method counts: days or weeks.
 fn unit(method: Method, watch: &Watch) -> (&'static str, &'static str) {
     let by_day = watch.series.iter().any(|series| series.days.of(method).is_some());
     if by_day { ("days", "天") } else { ("weeks", "周") }

@@ -1,4 +1,4 @@
-//! What a doctor sees, and for how long.
+//! Tests of the readings that a doctor sees, and for how long.
 
 use std::sync::atomic::Ordering::SeqCst;
 
