@@ -360,7 +360,7 @@ impl Record<'_> {
         self.told.get_or_init(said);
     }
 
-    /// What the record was [told](Record::tell) of people.
+    /// The identifiers of people that the record was [told](Record::tell).
     pub fn told(&self) -> &[(Kind, String)] {
         self.told.get().map_or(&[], Vec::as_slice)
     }

@@ -380,7 +380,7 @@ impl Walk<'_, '_> {
         if !self.executor.rules.has_private(creator.tag.0, &name) {
             return Ok(false);
         }
-        // What follows is listed once for an item, and only for items with such a creator.
+        // The following elements are listed once per item, and only for items with such a creator.
         if blocks.members.is_empty() {
             let mut at = rest.start;
             while at < rest.end {

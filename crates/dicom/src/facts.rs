@@ -96,7 +96,7 @@ impl<'a> DataSet<'a> {
 }
 
 impl DataSet<'_> {
-    /// Whom a data set names: names, numbers, addresses, for texts in which they are named again.
+    /// The names, numbers and addresses of people in a data set, for finding them in free texts.
     pub fn people(&self) -> Vec<(Kind, String)> {
         let mut found = Vec::new();
         for (element, end) in self.elements {

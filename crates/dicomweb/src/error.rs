@@ -51,7 +51,7 @@ pub enum PacsError {
     TooMany {
         /// The limit.
         most: u64,
-        /// What is counted.
+        /// The name of the things that are counted.
         of: &'static str,
     },
     /// An image cannot be written.

@@ -359,7 +359,7 @@ impl Walk<'_, '_> {
         Ok(())
     }
 
-    /// What OBX-3 asks for, by any of its codes.
+    /// The subject of an observation, by any of the codes in OBX-3.
     fn asked(&self, field: Range<usize>) -> Asked {
         let separator = self.separators.component;
         let codes = self.message.bytes[field].split(|byte| *byte == separator);

@@ -1,4 +1,4 @@
-//! Whom a message names in its fields, for the texts in which they are named again.
+//! Collects the identifiers in a message's fields, so that they can be found in its free texts.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use medveil_deid::kind::Kind;
 use crate::message::{Line, Message};
 use crate::people::{pieces, read};
 
-/// What a field holds.
+/// The kind of identifier in a field.
 #[derive(Clone, Copy)]
 enum Holds {
     /// Numbers: the first component.

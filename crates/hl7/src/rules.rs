@@ -99,7 +99,7 @@ pub(crate) struct Prepared {
     pub cost: (u64, u64),
 }
 
-/// What an observation is about. Some repeat what the patient's own segment says.
+/// The subject of an observation. Some observations repeat data of the patient's own segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
     Other,

@@ -17,7 +17,7 @@ use crate::reason::Reason;
 use crate::stand_in::StandIns;
 use crate::token::{Sort, Token, tokens};
 
-/// What found something.
+/// The method that found an identifier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Layer {
@@ -46,7 +46,7 @@ impl Layer {
 /// A piece of a text that identifies somebody.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// What it is.
+    /// The kind of identifier.
     pub kind: Kind,
     /// Its first byte.
     pub start: usize,
@@ -96,7 +96,7 @@ impl<'a> Cleaner<'a> {
         Cleaner { kept: KindSet::of(kinds), ..self }
     }
 
-    /// What identifies people in a text, in order and without overlap.
+    /// Finds the identifiers of people in a text, in order and without overlap.
     pub fn find(&self, text: &str, known: &[&Known]) -> Vec<Finding> {
         self.decide(text, known, &mut Vec::new())
     }
@@ -226,7 +226,7 @@ impl<'a> Cleaner<'a> {
                 found.push(Finding { kind: guess.kind, start, end, reason });
             }
         }
-        // Who is named once is meant wherever the same words stand.
+        // A name that was found once is a name wherever the same words occur.
         names.retain(|name| !name.contains('\n'));
         if names.is_empty() {
             return;
@@ -437,7 +437,7 @@ fn is_plausible(kind: Kind, pieces: &[Token], text: &str, has_capitals: bool) ->
         {
             false
         }
-        // Who writes capitals writes names with them, but for some that are well known.
+        // In a text with capitals, names have them too, except for some well-known names.
         Kind::PersonName | Kind::Geography | Kind::Institution if has_capitals => {
             letters().any(|token| {
                 let word = of(token);

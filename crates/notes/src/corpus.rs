@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 pub struct Example {
     /// The text.
     pub text: String,
-    /// What identifies somebody, in order.
+    /// The labelled identifiers, in order.
     pub spans: Vec<Label>,
     /// Words of medicine that must stay, as ranges of bytes.
     pub terms: Vec<(usize, usize)>,
@@ -36,7 +36,7 @@ pub struct Example {
 /// A labelled piece of a text; its ends are bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Label {
-    /// What it is.
+    /// The kind of identifier.
     pub kind: Kind,
     /// Its first byte.
     pub start: usize,
@@ -57,7 +57,7 @@ pub enum CorpusError {
     Json {
         /// Which, from 1.
         note: usize,
-        /// What the parser says, with line and column.
+        /// The parser's message, with line and column.
         problem: String,
     },
     /// A field is missing, or not what it should be.
@@ -65,7 +65,7 @@ pub enum CorpusError {
     Field {
         /// Which, from 1.
         note: usize,
-        /// What is wrong.
+        /// A description of the problem.
         problem: &'static str,
     },
     /// A label that says nothing to us.

@@ -1,4 +1,4 @@
-//! What is known beforehand: the patient's own record, and the people who work in the hospital.
+//! Identifiers known beforehand: those in the patient's own record, and the hospital's staff.
 //!
 //! Names, numbers and addresses are looked up in the text as people write them: without regard to
 //! blanks, hyphens and other marks inside, to letter case and to full width, names also without

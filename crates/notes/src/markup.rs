@@ -62,7 +62,7 @@ fn letter(name: &str) -> Option<char> {
     char::from_u32(code.ok()?).filter(|c| !c.is_control() && !"<>&\"".contains(*c))
 }
 
-/// What was found without the tags in between: a name in two cells of a table is two.
+/// Cuts the markup tags out of findings: a name in two cells of a table becomes two findings.
 pub(crate) fn outside(text: &str, found: Vec<Finding>) -> Vec<Finding> {
     let tags: Vec<(usize, usize)> = tags(text).collect();
     let mut out = Vec::with_capacity(found.len());

@@ -1,4 +1,4 @@
-//! What is written in the place of what was found: tags, or surrogates that read like the original.
+//! Replacements for the identifiers found: tags, or surrogates that read like the original.
 
 use medveil_identifiers::code::division::{self, Level};
 use medveil_identifiers::code::resident_id::ResidentId;

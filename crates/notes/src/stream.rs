@@ -31,7 +31,7 @@ pub enum StreamError {
     },
 }
 
-/// What was removed from a text.
+/// Counts of the pieces that were removed from a text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Removed {
     /// Pieces by their kind.
@@ -173,7 +173,7 @@ struct Source<'a> {
     input: &'a mut dyn Read,
     decoder: Decoder,
     encoding: &'static Encoding,
-    /// What was read and is no text yet.
+    /// The bytes that were read but are not decoded yet.
     bytes: Vec<u8>,
     /// How many bytes became text.
     at: u64,

@@ -1,8 +1,8 @@
-//! What the model reads: ideographs, words, runs of digits and marks.
+//! The tokens that the model reads: ideographs, words, runs of digits and marks.
 
 use medveil_identifiers::name::is_han;
 
-/// What a token is made of.
+/// The sort of characters in a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sort {
     /// One ideograph.
@@ -24,7 +24,7 @@ pub(crate) struct Token {
     pub(crate) start: usize,
     /// The byte behind its last one.
     pub(crate) end: usize,
-    /// What it is made of.
+    /// The sort of its characters.
     pub(crate) sort: Sort,
 }
 

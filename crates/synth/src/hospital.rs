@@ -50,7 +50,7 @@ impl Hospital {
         self.seed
     }
 
-    /// What people call its city: 南京.
+    /// The everyday name of its city: 南京.
     pub(crate) fn city(&self) -> &'static str {
         self.catchment.city().city()
     }

@@ -74,7 +74,7 @@ pub(super) struct Changes {
     pub(super) origins: Option<Vec<u64>>,
     /// The changes of each rule; `None` stands for values that no rule matched.
     pub(super) rules: Vec<(Option<usize>, Counts)>,
-    /// What decides about values that no rule matched, and its action.
+    /// The label for values that no rule matched, and the action that is applied to them.
     pub(super) otherwise: (&'static str, &'static str),
     /// The privacy loss of noise.
     pub(super) loss: Option<Loss>,
@@ -131,7 +131,7 @@ impl Changes {
 pub(super) struct Patients {
     /// Their name among the figures of a run.
     pub(super) name: &'static str,
-    /// What identifies a patient in the format, and the format.
+    /// The element that identifies a patient in the format, and the format.
     pub(super) path: &'static str,
     pub(super) format: &'static str,
     pub(super) assessment: Assessment,

@@ -80,7 +80,7 @@ pub fn take_away(input: &Path) {
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).remove(input);
 }
 
-/// What was given for an input that is no file.
+/// The content that was supplied for an input that is not a file.
 pub(super) fn given(input: &Path) -> Option<Spool> {
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).get(input).cloned()
 }
@@ -88,7 +88,7 @@ pub(super) fn given(input: &Path) -> Option<Spool> {
 /// The input that means the pipe.
 pub(super) const STDIN: &str = "-";
 
-/// What has no name on the disk, for as long as the process lives.
+/// The content of inputs that have no name on the disk, kept while the process lives.
 static GIVEN: Mutex<BTreeMap<PathBuf, Spool>> = Mutex::new(BTreeMap::new());
 
 impl PartialEq for Spool {

@@ -170,7 +170,7 @@ fn decoded(bytes: &[u8], job: &Job<'_>) -> Result<String, TableError> {
     }
 }
 
-/// What a text holds, as the finding of a single column. Its lines take the place of cells.
+/// Scans a text, and gives the finding of a single column. Its lines take the place of cells.
 pub(super) fn scan(
     input: File,
     options: detect::Options,

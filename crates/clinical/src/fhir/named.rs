@@ -1,4 +1,4 @@
-//! Whom a record names in its elements, for the texts in which they are named again.
+//! Collects the identifiers in a record's elements, so that they can be found in its free texts.
 
 use medveil_deid::kind::Kind;
 use serde_json::Value;

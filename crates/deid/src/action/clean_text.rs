@@ -28,7 +28,7 @@ pub struct CleanText {
     keep: Vec<Kind>,
 }
 
-/// What is written instead.
+/// The kind of replacement for the identifiers in a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum Words {
@@ -135,7 +135,7 @@ impl TextCleaner {
     }
 }
 
-/// What a record says of people, ready to be looked for. All texts of a Bundle ask for the same, and
+/// A record's identifiers of people, ready for searching. All texts of a Bundle need the same, and
 /// so do the rows of one patient.
 fn known(told: &[(Kind, String)]) -> Rc<Known> {
     type Told = Vec<(Kind, String)>;
@@ -158,7 +158,7 @@ impl Transform for TextCleaner {
         if !Document::is_encoded(value) {
             return Ok(self.clean(value, cell, out));
         }
-        // What is no text goes: nobody has looked into it.
+        // A value that is not text is removed: nothing has checked its content.
         let Some(document) = Document::read(value) else { return Ok(Effect::Removed) };
         let mut text = String::new();
         let effect = self.clean(document.text(), cell, &mut text);

@@ -248,7 +248,7 @@ pub trait Action: fmt::Debug + Send + Sync {
         None
     }
 
-    /// What happens to an element as a whole, with everything in it. `None` if the action needs a
+    /// The effect on an element as a whole, with everything in it. `None` if the action needs a
     /// text.
     fn on_whole(&self) -> Option<Effect> {
         None

@@ -1,4 +1,4 @@
-//! What an assessor has counted in one partition of a table.
+//! An assessor's counts for one partition of a table.
 //!
 //! Every counter samples by a threshold that only falls. A partition cannot pass the threshold at
 //! which the whole table ends, so it keeps all that the whole needs. The joined shares give the

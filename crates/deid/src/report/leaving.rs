@@ -1,7 +1,7 @@
 //! Removes the exact figures from the report and the receipt that leave with a release. Only the
 //! steward of the data gets them.
 //!
-//! Whoever has two versions of a release can subtract their figures. Suppose that a report has a
+//! Anybody with two versions of a release can subtract their figures. Suppose that a report has a
 //! mean before and after with sixteen digits. Together with the released file, it gives the exact
 //! sum of the raw values. The difference of two such sums is the value of the patient who withdrew
 //! in between.

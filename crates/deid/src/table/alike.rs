@@ -137,7 +137,7 @@ pub(super) struct Facts {
 }
 
 impl Alike {
-    /// What is known so far.
+    /// The facts collected so far.
     pub(super) fn facts(&self) -> Facts {
         let mut noised = self.noised.clone();
         noised.iter_mut().for_each(Groups::settle);

@@ -32,7 +32,7 @@ pub struct Binding {
     pub(super) oldest: Vec<(usize, String)>,
     /// The columns whose values get noise with a stated epsilon.
     pub(super) noisy: Vec<usize>,
-    /// What must not leave in each column, if it is watched.
+    /// For each column, the content that must not be released if the column is watched.
     pub(super) watched: Vec<Watched>,
 }
 

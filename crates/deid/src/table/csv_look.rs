@@ -35,7 +35,7 @@ pub fn scan(
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     let columns = names.len();
     let mut scanner: Option<TableScanner> = None;
-    // What the scanner of one block knows about single values passes on to that of another.
+    // The scanner of one block passes its readings of single values on to that of another.
     let (leave, take) = unbounded::<Readings>();
     pipeline::run(
         job.width(),

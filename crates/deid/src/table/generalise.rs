@@ -40,7 +40,7 @@ pub struct Generalisation {
     result: SearchResult,
 }
 
-/// What a search has chosen: all that is needed to generalise a record.
+/// The choice of a search: all that is needed to generalise a record.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 pub(super) struct Chosen {
     /// The released quasi-identifiers.

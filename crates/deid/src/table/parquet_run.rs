@@ -291,7 +291,7 @@ pub(super) fn deidentify_in(
     })
 }
 
-/// What is measured in a table of this number of records.
+/// Specifies the measurements for a table with this number of records.
 pub(super) fn spec(binding: &Binding, records: u64) -> Spec {
     binding.spec((records / UTILITY_ROWS).max(1))
 }

@@ -44,7 +44,7 @@ pub struct Partition<'a> {
     pub terms: Option<Terms<'a>>,
 }
 
-/// What every partition is asked to do.
+/// The task that every partition is given.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(super) enum Errand {
     /// A pass of a plan, with the names of the kinds that the table's first records show.
@@ -88,7 +88,7 @@ pub(super) type Surveyed = (SurveyPart, Vec<(String, String, u64)>);
 /// The leaves of a written file, and its size.
 pub(super) type Hashed = (Stretch, u64);
 
-/// What a partition adds to the receipt and the report.
+/// A partition's contribution to the receipt and the report.
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(super) struct Released {
     pub(super) input: Stretch,

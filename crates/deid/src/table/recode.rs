@@ -80,7 +80,7 @@ pub(super) struct Places {
 }
 
 impl Roles {
-    /// What a survey looks for if every role is known.
+    /// Calls `survey` with the columns to look for, when every role is known.
     pub(super) fn sought<T>(&self, survey: impl FnOnce(&Sought<'_>) -> T) -> T {
         let known =
             |(name, hierarchy): &(String, Arc<Hierarchy>)| (name.clone(), Some(hierarchy.clone()));

@@ -70,7 +70,7 @@ pub trait Cluster: Debug + Send + Sync {
 /// Takes the answers of partitions.
 pub type Answers<'a> = &'a mut dyn FnMut(&[u8]) -> Result<(), TableError>;
 
-/// What the cluster does around an errand.
+/// The cluster's reading and writing around an errand.
 #[derive(Clone, Copy, Debug)]
 pub enum Round<'a> {
     /// It reads the table.

@@ -311,7 +311,7 @@ impl Dictionary {
         self.keys()
     }
 
-    /// What tells the values apart, in the order of their codes.
+    /// The keys that tell the values apart, in the order of their codes.
     pub(super) fn keys(&self) -> Vec<&str> {
         let mut keys = vec![""; self.codes.len()];
         for (key, code) in &self.codes {

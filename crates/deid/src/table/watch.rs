@@ -29,7 +29,7 @@ pub(crate) fn is_watched(column: &BoundColumn) -> bool {
     matches!(column.fate, Fate::Keep) && !decided && !date
 }
 
-/// What must not leave in a watched column, besides identifiers.
+/// The content that must not be released in a watched column, besides identifiers.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Watched {
     /// Whether the plan hides the days of events. A day in another column would tell them.
@@ -39,7 +39,7 @@ pub(super) struct Watched {
 }
 
 impl Watched {
-    /// What must not leave in each column.
+    /// Works out the content that must not be released in each column.
     pub(super) fn in_columns(plan: &Plan, columns: &[BoundColumn]) -> Vec<Watched> {
         let hides_days = match plan.rule_for_column("", Some(Kind::EventDate)) {
             Some(rule) => plan.rules[rule].action.method().name != "keep",
@@ -47,7 +47,7 @@ impl Watched {
         };
         let labels = columns.iter().position(|column| names_values(&column.finding.name));
         let watched = |column: &BoundColumn| {
-            // Whoever keeps a column by its name knows what it holds.
+            // An author who keeps a column by its name knows its content.
             let decided = column
                 .rule
                 .is_some_and(|rule| matches!(plan.rules[rule].matcher, Match::Column(_)));

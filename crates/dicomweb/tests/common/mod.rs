@@ -16,7 +16,7 @@ pub struct Stored {
 /// Changes the bytes of the answer to a request, whose target it is told.
 pub type Fault = Box<dyn FnMut(&str, Vec<u8>) -> Vec<u8> + Send>;
 
-/// What the PACS has, and how it behaves.
+/// The content and the behaviour of the PACS.
 #[derive(Default)]
 pub struct Archive {
     pub studies: Vec<Stored>,

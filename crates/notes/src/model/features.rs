@@ -1,4 +1,4 @@
-//! What is said of a token: its letters, its neighbours, what the lists know of it.
+//! The features of a token: its letters, its neighbours, and the word lists that contain it.
 
 use medveil_identifiers::name;
 
@@ -6,11 +6,11 @@ use super::reading::{Edge, Reader, Reading};
 use crate::lexicon::{Sense, is_common, listed, mix};
 use crate::token::{Sort, Token};
 
-/// What is known of each token of a text.
+/// The attributes of each token of a text.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Attributes(pub(super) Vec<Attribute>);
 
-/// What is known of one token.
+/// The attributes of one token.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Attribute {
     /// Its letters without case; digits by their number and size.
@@ -20,10 +20,10 @@ pub(super) struct Attribute {
     /// Its last two and three letters. Of an ideograph: how often parents choose it, and the ones
     /// beside it.
     tail: [u32; 2],
-    /// What it is made of, with or without a blank before it. Of an ideograph also: how the words
-    /// that anybody uses lie over it.
+    /// Its sort of characters, with or without a blank before it. Of an ideograph also: how the
+    /// words that anybody uses lie over it.
     shape: u32,
-    /// What the lists know.
+    /// Its matches in the word lists, as bits.
     pub(super) listed: u32,
     /// Of an ideograph: how its row is read as words and names.
     reading: Reading,
@@ -104,7 +104,7 @@ impl Attributes {
     pub(super) fn forget(&mut self, at: usize, lists: bool) {
         let attribute = &mut self.0[at];
         attribute.word = UNSEEN;
-        // What is said of an ideograph there holds for many.
+        // An ideograph keeps its `head`, because many ideographs share that value.
         if attribute.sort() != Sort::Han as u32 {
             attribute.head = UNSEEN;
         }

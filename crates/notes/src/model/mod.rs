@@ -20,7 +20,7 @@ use crate::token::{Sort, Token};
 pub(crate) use features::Attributes;
 pub use weights::Model;
 
-/// What the model tells apart.
+/// The kinds of identifiers that the model tells apart.
 const KINDS: [Kind; 6] = [
     Kind::PersonName,
     Kind::Address,

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use super::{Attributes, LABELS, Scores, may_follow};
 
-/// What a model has learnt.
+/// The learnt weights of a model.
 #[derive(Clone)]
 pub struct Model {
     /// The least number where a label may not follow another.

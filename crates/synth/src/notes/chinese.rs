@@ -1,4 +1,4 @@
-//! Who and what is in a Chinese note.
+//! The people and details that fill a Chinese note.
 
 use std::sync::OnceLock;
 

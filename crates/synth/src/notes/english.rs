@@ -1,4 +1,4 @@
-//! Who and what is in an English text.
+//! The people and details that fill an English text.
 
 use medveil_identifiers::dictionary;
 use medveil_identifiers::kind::Kind;

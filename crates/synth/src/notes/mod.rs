@@ -27,7 +27,7 @@ use chinese::Chinese;
 use english::English;
 use template::Templates;
 
-/// Who and what is in a note.
+/// The people and details that fill the gaps of a note.
 trait Scene {
     /// Writes what stands in a gap; `false` where there is nothing of that name.
     fn fill(&mut self, gap: &str, dice: &mut Dice, out: &mut Writer) -> bool;
@@ -106,7 +106,7 @@ impl<'a> Notes<'a> {
     }
 }
 
-/// What lessons are made of: templates, and common words.
+/// The material for lessons: templates, and common words.
 #[derive(Clone, Copy, Debug)]
 pub struct Textbook<'a> {
     /// Templates of notes in Chinese and English, and of Chinese texts about anything else: news,
