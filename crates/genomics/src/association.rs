@@ -6,7 +6,7 @@ use statrs::function::gamma::checked_gamma_ur;
 /// The 97.5th percentile of the normal distribution.
 const Z: f64 = 1.959_963_984_540_054;
 
-/// What a table of two by two counts says. A figure that it does not define is `None`.
+/// The statistics of a two-by-two table of counts. A figure that it does not define is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Association {
     /// The variant's alleles and all others among the cases, then the same among the controls.

@@ -16,7 +16,7 @@ use crate::{FEWEST_IN_GROUP, Phenotypes, Variants};
 /// The columns before those of the samples.
 const FIXED: usize = 9;
 
-/// What it means that no file has a variant.
+/// The interpretation of a variant that is in no file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Absent {
     /// Something is wrong.

@@ -25,7 +25,7 @@ pub enum GenomicsError {
     },
 }
 
-/// What is wrong in a file.
+/// An error in a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The system or the decompression says this.

@@ -30,7 +30,7 @@ pub(crate) struct Term {
     pub(crate) spread: f64,
 }
 
-/// What a term stands for.
+/// The source of a term's value.
 #[derive(Clone, PartialEq, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Source {
     Constant,
@@ -59,7 +59,7 @@ impl Design {
             terms.push(Term { source: Source::Constant, predictor: 0, center: 0.0, spread: 1.0 });
         }
         let mut add = |source, predictor: usize, mean: f64, variance: f64| {
-            // What is left of a constant column is the error of rounding.
+            // The variance of a constant column is only rounding error.
             if !variance.is_finite() || variance.sqrt() <= 1e-10 * mean.abs().max(0.1) {
                 return Err(JobError::Singular);
             }

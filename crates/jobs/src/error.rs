@@ -15,7 +15,7 @@ pub enum JobError {
     Question {
         /// The part, such as `where 2`.
         place: String,
-        /// What is wrong with it, and what would be right.
+        /// The problem with it, and how to correct it.
         problem: String,
     },
     /// The data do not have the table.

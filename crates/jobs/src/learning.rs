@@ -42,7 +42,7 @@ impl Default for Learning {
     }
 }
 
-/// What a model does with one record. Implement it to train a model of your own.
+/// A model's training step for one record. Implement it to train a model of your own.
 ///
 /// Whatever it returns, each patient's gradient is clipped, and the sums get their noise and their
 /// masks. So the guarantee of privacy holds for every step that keeps nothing from one record to
@@ -104,9 +104,9 @@ pub struct Model {
     pub outcome: String,
     /// The patients of the last round.
     pub patients: u64,
-    /// What goes into it, in order.
+    /// Its inputs, in order.
     pub inputs: Vec<Input>,
-    /// What each round gave.
+    /// The result of each round.
     pub rounds: Vec<Trained>,
     /// Its parameters: see [`Network`].
     pub weights: Vec<f64>,

@@ -112,7 +112,7 @@ impl Privacy {
         sampler().map_err(named)
     }
 
-    /// What an answer says of its noise, if each of `hospitals` adds that of `count` to a number in
+    /// Describes the noise of an answer, if each of `hospitals` adds that of `count` to a number in
     /// which a patient is `unit`.
     pub(crate) fn noise(&self, count: Sampler, unit: f64, hospitals: usize) -> Noise {
         let spend = self.spend().unwrap_or_default();

@@ -60,7 +60,7 @@ impl Span {
     }
 }
 
-/// What remains of a sketch without the rows, and the marks of those that were taken, if any.
+/// The remainder of a sketch without the rows, and the marks of those that were taken, if any.
 fn reduce(rows: &[Row], sketch: &Sketch) -> (Sketch, Option<u8>) {
     let (mut rest, mut marks) = (sketch.clone(), None);
     for row in rows {

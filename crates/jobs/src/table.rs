@@ -329,7 +329,7 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// What the cells of an answer are checked against.
+/// The counts and rules that the cells of an answer are checked against.
 struct Check<'a> {
     keys: Vec<Key>,
     /// The number of groups in each column.

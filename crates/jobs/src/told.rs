@@ -1,4 +1,4 @@
-//! What a recipient has been told: the groups of patients behind every cell that was shown.
+//! The record of answers to a recipient: the groups of patients behind every cell that was shown.
 //!
 //! Two answers about groups that differ by one person tell about that person, whichever question
 //! they come from. So a new cell is compared with all earlier ones, and with their
@@ -34,7 +34,7 @@ const FOREIGN: u8 = 2;
 #[derive(Default)]
 pub struct Told {
     folder: PathBuf,
-    /// What shows that the sketches were made with the same key.
+    /// A check value that shows that the sketches were made with the same key.
     key: String,
     /// The hospitals of the next answer; nothing for this one alone.
     hospitals: String,
@@ -78,8 +78,8 @@ pub(crate) struct Nearness {
 pub(crate) struct Part<'a> {
     pub(crate) of: &'a str,
     pub(crate) people: &'a People,
-    /// What stands for the patients of all hospitals behind the figure, and whether one of them
-    /// added too few.
+    /// A value that stands for the patients of all hospitals behind the figure, and whether one of
+    /// them added too few.
     pub(crate) joint: Option<(u64, bool)>,
 }
 

@@ -6,7 +6,7 @@ use crate::learning::Learning;
 use crate::question::{Bound, Cohort, Condition, Group, Kind, Period, Question};
 
 impl Question {
-    /// What the question asks, in a sentence.
+    /// Describes the question in a sentence.
     pub fn in_words(&self) -> Words {
         let conditions = |conditions: &[Condition]| -> Vec<Words> {
             conditions.iter().map(Condition::in_words).collect()

@@ -1,4 +1,4 @@
-//! What a patient is known by in every hospital, however each has written it down.
+//! The texts that identify a patient in every hospital, however each has written them down.
 //!
 //! These texts are the inputs of the members' function. A change of them changes pseudonyms, so it
 //! needs another number in their prefixes.
@@ -15,7 +15,7 @@ const GENERATION: i32 = 12;
 /// The longest name, in bytes. A longer text is a remark.
 const LONGEST_NAME: usize = 200;
 
-/// What is written when nobody knows the name.
+/// Placeholders that are written when nobody knows the name.
 const NO_NAME: &[&str] = &["无名", "无名氏", "未知", "不详", "姓名不详", "匿名", "测试", "unknown"];
 
 /// Newborns are called after the mother. Twins then share name and birth date.

@@ -64,7 +64,7 @@ impl Inquiry {
         Inquiry { request, masked }
     }
 
-    /// What every party is asked: see [`Key::testify`].
+    /// The request that every party gets: see [`Key::testify`].
     pub fn request(&self) -> Vec<u8> {
         encoded(&self.request)
     }

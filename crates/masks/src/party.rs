@@ -10,7 +10,7 @@ use crate::round::{LARGEST, MaskError, Round};
 /// The magnitude of a blind. It hides a number of at most 2^75 but for a chance of 2^-37.
 pub(crate) const BLIND: i128 = 1 << 112;
 
-/// What a party has answered. It must be stored before a message leaves, and has no secret.
+/// A party's record of its answers. It must be stored before a message leaves, and has no secret.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Memory {
     number: u32,

@@ -7,7 +7,7 @@ use crate::round::{LARGEST, Round};
 /// The sum of all parties' numbers.
 pub struct Sum(Vec<i128>);
 
-/// What the messages of a round add up to.
+/// The result of adding up the messages of a round.
 pub enum Added {
     /// The masks cancel.
     Sum(Sum),

@@ -25,7 +25,7 @@ pub(super) struct Call {
     pub(super) ask: Ask,
 }
 
-/// What is asked for.
+/// The data that a round asks the hospitals for.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(super) enum Ask {
     /// Which predictors look like amounts.

@@ -37,7 +37,7 @@ pub struct Combiner {
     state: State,
 }
 
-/// What a round has led to.
+/// The result of a round.
 pub enum Progress {
     /// There is another round.
     Next,
@@ -66,12 +66,12 @@ struct State {
     known: Known,
 }
 
-/// What holds only for the hospitals that have added to it.
+/// Intermediate results, which hold only for the hospitals that have added to them.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 struct Known {
     cells: Option<Vec<i128>>,
     census: Option<Census>,
-    /// What stands for the patients of each figure.
+    /// For each figure, a value that stands for its patients.
     figures: Vec<Option<u64>>,
     verdicts: Option<Vec<Verdict>>,
     quantiles: Option<Search>,
@@ -290,7 +290,7 @@ impl Combiner {
         let known = &mut state.known;
         match state.call.ask.clone() {
             Ask::Kinds => {
-                // What has many different numbers at one hospital has them in all together.
+                // A predictor with many different numbers at one hospital has many overall.
                 for ((is_amount, predictor), votes) in
                     state.call.amounts.iter_mut().zip(&question.predictors).zip(sum)
                 {
@@ -470,7 +470,7 @@ impl Combiner {
     }
 }
 
-/// What binds a stored state to its job, and shows damage.
+/// A digest that binds a stored state to its job, and shows damage.
 fn seal(terms: &Terms, state: &[u8]) -> [u8; 32] {
     let hash = Sha256::new().chain_update(terms.job).chain_update(terms.question.digest());
     hash.chain_update(state).finalize().into()

@@ -26,7 +26,7 @@ use crate::told::Told;
 /// The numbers of one figure.
 const FINDINGS: usize = 5;
 
-/// What the guard has found for a figure.
+/// The guard's verdict on a figure.
 #[derive(Clone, Copy, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]
 pub(super) struct Verdict {
     /// It would tell about too few patients.

@@ -40,12 +40,12 @@ pub struct Hospital {
     key: Prf,
     told: Option<PathBuf>,
     pub(super) step: Option<Arc<dyn Step>>,
-    /// What earlier rounds have worked out.
+    /// The counts worked out in earlier rounds.
     counts: Option<(Names, Counts)>,
     observations: Option<Observations>,
 }
 
-/// What a hospital must not forget between two rounds.
+/// The state that a hospital must keep between two rounds.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 struct Memory {
     masks: medveil_masks::Memory,

@@ -65,10 +65,10 @@ pub const MOST_ROUNDS: u32 = 256;
 /// The size of the longest call or reply.
 pub const LONGEST_MESSAGE: usize = 16 << 20;
 
-/// What all sides of a job agree on beforehand.
+/// The terms that all sides of a job agree on beforehand.
 #[derive(Clone, Debug)]
 pub struct Terms {
-    /// What no other job has. Masks and noise hang on it.
+    /// An id that no other job has. Masks and noise depend on it.
     pub job: [u8; 32],
     /// The question.
     pub question: Question,

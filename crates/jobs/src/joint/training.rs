@@ -74,7 +74,7 @@ pub(super) fn write(
         }
         next += records;
         numbers[0] += i128::from(quarter);
-        // What is no number becomes 0.
+        // NaN becomes 0.
         numbers[1] += ((loss / records as f64 / LOSS).clamp(0.0, 1.0) * quarter as f64) as i128;
         let length = dot(&gradient, &gradient).sqrt();
         if length.is_finite() {
