@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use commonware_codec::Encode as _;
-use commonware_math::algebra::{CryptoGroup as _, Field as _};
+use commonware_math::algebra::{CryptoGroup as _, Field as _, Ring as _};
 
 use crate::credential::{Credentials, MAX_RECORDS, Signed};
 use crate::curve::{
     G1, G2, POINT_BYTES, SCALAR_BYTES, Scalar, generator, hash, key_point, point, point_bytes,
-    scalar_bytes,
+    scalar, scalar_bytes,
 };
 use crate::holder::{REQUEST_BYTES, requested};
 use crate::record::Record;
@@ -65,7 +65,7 @@ pub enum IssueError {
     /// No records, or too many.
     #[error("{0} records; 1 to {MAX_RECORDS} can be signed")]
     Records(usize),
-    /// The last revocation has no point.
+    /// The accumulator does not follow from the serials.
     #[error("the list of revocations is damaged")]
     Revocations,
 }
@@ -141,9 +141,21 @@ impl Issuer {
             .map(|number| hash("serial", &[&secret, patient.as_bytes(), &number.to_be_bytes()]))
             .find(|serial| !gone.contains(&scalar_bytes(serial)[..]))
             .expect("there are more numbers than revocations");
-        let accumulator = accumulator(&self.key(), revoked.last());
-        let accumulator = point(&accumulator).ok_or(IssueError::Revocations)?;
+        let is_distinct = gone.len() == revoked.len();
+        let accumulator = self.checked(revoked).filter(|_| is_distinct);
+        let accumulator = accumulator.ok_or(IssueError::Revocations)?;
         let witness = accumulator * &(serial.clone() + &self.revoking).inv();
         Ok((serial, witness))
+    }
+
+    /// The last accumulator of a list, if it follows from the list's serials. A node that left one
+    /// out would otherwise get a valid witness for it.
+    fn checked(&self, revoked: &[Revocation]) -> Option<G1> {
+        let key = self.key();
+        let last = point(&accumulator(&key, revoked.last()))?;
+        let product = revoked.iter().try_fold(Scalar::one(), |product, revocation| {
+            Some(product * &(scalar(&revocation[..SCALAR_BYTES])? + &self.revoking))
+        })?;
+        (point_bytes(&(last * &product)) == key.first_accumulator()).then_some(last)
     }
 }

@@ -33,10 +33,12 @@ impl Execute for CredentialRevoke {
         number: 265,
         name: "credential.revoke",
         doc: Text { en: "revokes the credentials of a patient", zh: "吊销一名患者的凭证" },
+        // An earlier accumulator would undo revocations. So this takes the key that could also
+        // publish another key for credentials.
         authority: Authority {
-            capacities: &[Capacity::Administrator, Capacity::Custodian],
+            capacities: &[Capacity::Administrator],
             roles: &[Role::Hospital],
-            key: KeyUse::Everyday,
+            key: KeyUse::Master,
             while_frozen: false,
         },
         rules: &["PRF-2"],
