@@ -183,8 +183,9 @@ fn fit(
     if let Some(at) = alleles.iter().position(|allele| is(reference, allele)) {
         return Some((Fit::Exact, Some(at + 1)));
     }
-    // An exchanged insertion is a deletion, which is another variant.
-    if alleles.iter().any(|allele| allele.len() == reference.len() && is(allele, reference)) {
+    // An exchanged insertion is a deletion, which is another variant. With a third allele, the
+    // counts of both directions would differ by that allele's, which may be hidden.
+    if matches!(alleles, [allele] if allele.len() == reference.len() && is(allele, reference)) {
         return Some((Fit::Exchanged, Some(0)));
     }
     let is_here =
