@@ -106,6 +106,8 @@ pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients
     for table in dataset::columns(inputs, &wanted, job)? {
         if let Some(columns) = columns(&table.findings) {
             add_table(&mut patients, &table, &columns, job)?;
+        } else if let Some(column) = locally_coded(plan, &table.findings) {
+            return Err(LinkageError::Rule(column));
         }
     }
     for source in dataset::discover(inputs).map_err(DatasetError::from)?.files {
@@ -130,6 +132,19 @@ pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients
         }
     }
     Ok(patients)
+}
+
+/// The patient's column of a table, if the plan links nothing there and gives it the hospital's own
+/// pseudonyms. They would look like those of the study.
+fn locally_coded(plan: &Plan, findings: &[ColumnFinding]) -> Option<String> {
+    if findings.iter().any(|it| plan.links_column(&it.name, it.kind)) {
+        return None;
+    }
+    let named = Columns { subject: plan.head.subject.clone(), ..Columns::default() };
+    let subject = named.among(findings).subject?;
+    let kind = findings.iter().find(|it| it.name == subject)?.kind;
+    let rule = &plan.rules[plan.rule_for_column(&subject, kind)?];
+    (rule.action.method().name == "pseudonymize").then_some(subject)
 }
 
 /// Adds the patients of a table. Returns the number of records that name none.

@@ -235,3 +235,15 @@ fn resources_with_uuids_get_the_pseudonym_of_another_hospitals_table() {
     let text = std::fs::read_to_string(out.join("all.ndjson")).unwrap();
     assert_eq!((text.matches(&pseudonym).count(), text.contains(id)), (2, false), "{text}");
 }
+
+#[test]
+fn a_rule_that_hides_the_linking_one_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let input =
+        file(folder.path(), "visits.csv", "patient_id,resident_id\nA1,11010519491231002X\n");
+    let local =
+        "[[rule]]\nmatch = { column = \"patient_id\" }\naction = \"pseudonymize\"\n[[rule]]";
+    let plan = Plan::from_toml(&PLAN.replace("[[rule]]", local)).unwrap();
+    let error = gather(&[input], &plan, &job()).err().unwrap();
+    assert!(matches!(&error, LinkageError::Rule(column) if column == "patient_id"), "{error}");
+}

@@ -232,6 +232,17 @@ fn check_plan(plan: &Plan, dataset: &Dataset, patient: &str) -> Result<(), Reaso
                 "{path}: the plan links `{name}`, but the patient is `{patient}`"
             )));
         }
+        // The hospital's own pseudonyms would look like those of the study.
+        let is_local = kinds.iter().any(|(name, kind)| {
+            let rule = plan.rule_for_column(name, *kind).map(|rule| &plan.rules[rule]);
+            same_header(name, patient)
+                && !plan.links_column(name, *kind)
+                && rule.is_some_and(|rule| rule.action.method().name == "pseudonymize")
+        });
+        if is_local {
+            let path = &file.path;
+            return Err(unfit(format!("{path}: the rule for `{patient}` does not link")));
+        }
     }
     Ok(())
 }

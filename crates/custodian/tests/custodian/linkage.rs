@@ -306,10 +306,15 @@ fn a_release_that_cannot_be_linked_ends_and_gets_no_local_pseudonyms() {
     ends(&world, Some(closed));
 
     let wrong = LINKED.replace("\"keep\"", "{ pseudonymize = { linkage = \"consortium\" } }");
-    let world = World::new(0).holding(tables(1..=19, patient), &wrong);
-    world.chain().adopt_newest_rules();
-    turn(&world);
-    ends(&world, Some(study(&world, "open", 100)));
+    // The first rule that matches counts, so the linking one would do nothing.
+    let local =
+        "[[rule]]\nmatch = { column = \"patient_id\" }\naction = \"pseudonymize\"\n[[rule]]";
+    for plan in [wrong, LINKED.replacen("[[rule]]", local, 1)] {
+        let world = World::new(0).holding(tables(1..=19, patient), &plan);
+        world.chain().adopt_newest_rules();
+        turn(&world);
+        ends(&world, Some(study(&world, "open", 100)));
+    }
 }
 
 #[test]
