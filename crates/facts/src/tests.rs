@@ -195,12 +195,12 @@ fn revoked_credentials_prove_nothing_while_others_and_new_ones_do() {
 
 #[test]
 fn a_hospital_gives_no_witness_against_a_list_that_was_changed() {
-    let issuer = crate::Issuer::new(&[1; 32], [2; 32]);
+    let issuer = Issuer::new(&[1; 32], [2; 32]);
     let first = issuer.revoke("P1", &[]).unwrap();
     let second = issuer.revoke("P2", &[first]).unwrap();
     assert!(issuer.revoke("P1", &[first, second]).is_ok());
     for changed in [&[second][..], &[second, first], &[second, second]] {
-        assert_eq!(issuer.revoke("P1", changed), Err(crate::IssueError::Revocations));
+        assert_eq!(issuer.revoke("P1", changed), Err(IssueError::Revocations));
     }
 }
 
