@@ -117,7 +117,7 @@ async fn read(address: &str, path: &str, is_over: &AtomicBool) -> Vec<Duration> 
 
 /// Hands in a note of an account that only this test uses.
 async fn act(address: &str, number: u8) {
-    let (actor, chain) = (private_actor(2), genesis().chain_id());
+    let (actor, chain) = (private_actor(3), genesis().chain_id());
     let mut note = note(external(1), 0);
     note.details = Digest([number; 32]);
     let status = ask(address, "GET /api/v1/status HTTP/1.1\r\n", "").await;
