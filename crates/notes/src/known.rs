@@ -21,7 +21,7 @@ use crate::{Finding, Reason, lexicon};
 /// use medveil_notes::{Cleaner, Known, Layer};
 ///
 /// let known = Known::new([(Kind::PersonName, "王芳"), (Kind::Phone, "13812345678")]);
-/// let text = "王 芳，138-1234-5678，王女士";
+/// let text = "王 芳，138-1234-5678，王女士今日复诊。";
 /// let found = Cleaner::default().find(text, &[&known]);
 /// let pieces: Vec<&str> = found.iter().map(|finding| &text[finding.start..finding.end]).collect();
 /// assert_eq!(pieces, ["王 芳", "138-1234-5678", "王"]);
