@@ -65,6 +65,11 @@ pub enum Fault {
         "a date before 1900 or after 9999 that is kept as a number; write it as text, such as `1899-12-31`"
     )]
     Date,
+    /// A formula that was saved without its value, as some libraries do.
+    #[error(
+        "a formula that was saved without its value; open the workbook in Excel or LibreOffice and save it again"
+    )]
+    Uncalculated,
     /// A table that is larger than a sheet.
     #[error("the table has more {0} than a sheet can hold; write it as CSV")]
     Full(&'static str),

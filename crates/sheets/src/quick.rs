@@ -177,7 +177,8 @@ fn value_of(
         return put(&Value::Text(scratch), shown);
     }
     let mut inner = inner;
-    if inner.starts_with(b"<f") {
+    let has_formula = inner.starts_with(b"<f");
+    if has_formula {
         // The formula. Its value follows it.
         let tag = Tag::of(inner).filter(|tag| tag.name == b"f").ok_or(NotReadable::Unusual)?;
         let end = if tag.closed {
@@ -188,6 +189,10 @@ fn value_of(
         inner = &inner[end.ok_or(NotReadable::Unusual)?..];
     }
     if inner.is_empty() || inner == b"<v/>" || inner == b"<v></v>" {
+        if has_formula && (inner.is_empty() || kind != b"str") {
+            // The formula was never calculated. The complete reader names it.
+            return Err(NotReadable::Unusual);
+        }
         // An empty text of a formula, or an empty cell. Both have no text.
         return Ok(());
     }

@@ -8,7 +8,7 @@ use calamine::{
     XlsError, XlsOptions, Xlsx, XlsxError,
 };
 
-use crate::error::{Fault, SheetError, letters};
+use crate::error::{Fault, Place, SheetError, letters};
 use crate::grid::{Grid, Merged, limit};
 use crate::guard::catch_panics;
 use crate::parts::{Parts, cell};
@@ -179,9 +179,15 @@ fn of_excel(
         Err(NotReadable::Fault(fault)) => return Err(fault),
         Err(NotReadable::Unusual) => {
             let mut grid = grid(merged)?;
+            let mut has_blanks = false;
             while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(of_xlsx)? {
                 let shown = shown.get(style).copied().unwrap_or_default();
+                has_blanks |= matches!(cell.get_value(), DataRef::Empty);
                 grid.cell(cell.get_position(), &Value::from(cell.get_value()), shown)?;
+            }
+            drop(cells);
+            if has_blanks {
+                refuse_uncalculated(book, sheet)?;
             }
             grid
         }
@@ -190,6 +196,19 @@ fn of_excel(
     let hidden = |column: &u32| hidden.iter().any(|(from, to)| (*from..=*to).contains(column));
     let hidden_columns = filled.columns.clone().filter(hidden).map(letters).collect();
     Ok(Some(Table { text: filled.text, hidden_columns, widest: filled.widest }))
+}
+
+/// Refuses the first formula without a value, which would pass for a blank cell. This takes a pass
+/// of its own, because calamine tells either the style of a cell or its formula.
+fn refuse_uncalculated(book: &mut Xlsx<BufReader<File>>, sheet: &Sheet) -> Result<(), SheetError> {
+    let mut cells = book.worksheet_cells_reader(&sheet.name).map_err(of_xlsx)?;
+    while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(of_xlsx)? {
+        if cell.formula.is_some() && matches!(cell.value, DataRef::Empty) {
+            let place = Place { sheet: None, cell: Some(cell.pos) };
+            return Err(SheetError { place, fault: Fault::Uncalculated });
+        }
+    }
+    Ok(())
 }
 
 /// Reads the cells as bytes, if they are written in a plain form.

@@ -134,6 +134,28 @@ fn a_password_is_named() {
     assert!(error.contains("locked with a password"), "{error}");
 }
 
+#[test]
+fn a_formula_that_was_saved_without_its_value_is_refused() {
+    // The comment forces the complete reader.
+    for before in ["", "<!-- -->"] {
+        let book = |cell: &str| {
+            let rows = format!(
+                r#"<row><c><v>1</v></c><c><v>2</v></c></row><row><c><v>3</v></c>{cell}<c s="1"/></row>"#
+            );
+            let mut parts = excel();
+            parts.iter_mut().find(|(name, _)| name.ends_with("sheet1.xml")).unwrap().1 =
+                format!("<worksheet><sheetData>{before}{rows}</sheetData></worksheet>").into();
+            read(&packed(&parts))
+        };
+        for cell in ["<c><f>A1</f><v/></c>", "<c><f>A1</f><v></v></c>", "<c><f>A1</f></c>"] {
+            let error = book(cell).unwrap_err().to_string();
+            assert!(error.starts_with("sheet `Visits`, cell B2: a formula"), "{error}");
+        }
+        // The value of this formula is an empty text.
+        assert_eq!(book(r#"<c t="str"><f>""</f><v></v></c>"#).unwrap(), ["1,2\n3,\n"]);
+    }
+}
+
 /// A cell in one of the forms that programs write, without its outer brackets.
 fn cell() -> impl Strategy<Value = String> {
     let plain = |cell: &'static str| Just(cell.to_owned());
