@@ -100,8 +100,14 @@ fn text_encoding(connection: &Connection<'_>, dialect: Dialect) -> Encoding {
         let texts = Form::Text { room: 64 }.to_array(rows.fetch().ok()??.column(0)).ok()?;
         (texts.as_string_opt::<i32>()?.value(0) == ECHO).then_some(encoding)
     };
+    // SQLite stores any bytes as text. Those in another encoding are noticed only if they come
+    // unchanged: on the way to UTF-16 they would become other letters.
+    let order = match dialect {
+        Dialect::Sqlite => [Encoding::Utf8, Encoding::Utf16],
+        _ => [Encoding::Utf16, Encoding::Utf8],
+    };
     // A database that has no Chinese gives none back, and has none that could be lost.
-    comes_in(Encoding::Utf16).or_else(|| comes_in(Encoding::Utf8)).unwrap_or(Encoding::Utf16)
+    order.into_iter().find_map(comes_in).unwrap_or(Encoding::Utf16)
 }
 
 /// Letters of one, two and three bytes in UTF-8.

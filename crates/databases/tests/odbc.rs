@@ -184,6 +184,19 @@ fn a_fault_has_its_place_and_no_value() {
 }
 
 #[test]
+fn text_in_another_encoding_is_refused_with_its_row_and_column() {
+    let Some(his) = Place::sqlite() else { return };
+    his.run("CREATE TABLE a (department text)");
+    // The second one is the first in GBK.
+    his.run("INSERT INTO a VALUES ('内科'), (CAST(x'c4dabfc6' AS text))");
+    let error = his.ask("SELECT department FROM a").unwrap_err();
+    assert!(
+        matches!(&error, DatabaseError::Text { row: 2, column, .. } if column == "department"),
+        "{error}"
+    );
+}
+
+#[test]
 fn a_database_that_goes_away_is_told_with_the_row() {
     let Some(his) = Place::postgres("away") else { return };
     his.run("CREATE TABLE a (x integer)");
