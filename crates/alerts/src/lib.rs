@@ -23,8 +23,8 @@
 //!
 //! # What the ledger knows
 //! Rules can only ask for what is on the ledger. It has no diagnoses, names, addresses or
-//! employers. So rare diseases show as groups of few patients and as words in the names of datasets,
-//! and neighbours and colleagues as people who are looked up one after another.
+//! employers. So rare diseases show as groups of few patients and as words in the names of
+//! datasets, and neighbours and colleagues as people who are looked up one after another.
 //!
 //! # Memory
 //! At most 65,536 groups a rule, each with 256 acts and 60 days. Groups that were quiet for longest

@@ -84,7 +84,7 @@ impl Groups {
 
     /// Adds the pairs of another part of the table, which were collected with the same limits.
     pub fn absorb(&mut self, part: Groups) {
-        // What was too much for a part is too much for the whole.
+        // A limit that a part has exceeded is exceeded by the whole, too.
         self.most = self.most.min(part.most);
         self.level = self.level.max(part.level);
         part.pairs.into_iter().for_each(|(group, member)| self.add(group, member));

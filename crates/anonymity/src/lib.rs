@@ -9,6 +9,7 @@
 //! - [`classes`] has the figures of a table's classes, and [`threshold`] the usual limits. They are
 //!   counted in bounded memory by [`groups`] and [`tally`], under the [`fingerprint`] of their
 //!   values.
+//! - `suggestion` finds the word that a misspelt name probably means.
 //!
 //! Pure functions of their arguments: no clock, no randomness of the machine, no I/O.
 

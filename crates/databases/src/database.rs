@@ -43,8 +43,8 @@ impl Database {
             let said = "MySQL and its relatives are not read yet, because their driver cuts off long Chinese texts";
             return Err(DatabaseError::Connect { said: said.to_owned() });
         }
-        // Only now is it known which settings the driver understands. What the user says stands
-        // before them and counts.
+        // Only now is it known which settings the driver understands. The user's own settings
+        // come first, and win.
         if !dialect.settings().is_empty() {
             for (name, value) in dialect.settings() {
                 opened.add(name, value);
@@ -62,7 +62,7 @@ impl Database {
     /// Begins a transaction in which queries change nothing and see one state of the data.
     ///
     /// # Errors
-    /// What the database says.
+    /// The error of the database.
     pub fn begin_reading(&self) -> Result<(), DatabaseError> {
         self.dialect
             .snapshot()

@@ -1,5 +1,5 @@
-//! In what databases differ: how a transaction sees one state of the data, and what types are
-//! called.
+//! The differences between databases: how a transaction sees one state of the data, and what types
+//! are called.
 
 use arrow_schema::DataType;
 

@@ -51,8 +51,8 @@ impl Database {
     /// Asks a query and keeps the answer.
     ///
     /// # Errors
-    /// What the database says, with the row after which it stopped; an answer without a row; text
-    /// in a wrong encoding.
+    /// The error of the database, with the row after which it stopped; an answer without a row;
+    /// text in a wrong encoding.
     pub fn extract(&self, query: &Query, limits: &Limits<'_>) -> Result<Extract, DatabaseError> {
         let mut forms = Vec::new();
         loop {

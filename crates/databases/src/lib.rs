@@ -23,6 +23,16 @@
 //! Reading changes nothing: only SELECT and WITH are taken, in a transaction that is read-only
 //! where the database has such, and undone in any case. Nothing of a driver's words reaches a
 //! message that could be a value or a password.
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `address`, `database` | connection strings and their secrets; a connection |
+//! | `dialect` | the differences between databases |
+//! | `query`, `extract` | queries in files, or whole tables; their answers as Parquet |
+//! | `column` | the types in which values are fetched and stored |
+//! | `load` | writes the tables of a release into a database, all or none |
+//! | `error`, `driver_message` | errors; a driver's messages without values |
 
 mod address;
 mod column;

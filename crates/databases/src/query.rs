@@ -17,7 +17,7 @@ impl Query {
     /// The name of a file without its ending becomes that of the table.
     ///
     /// # Errors
-    /// What cannot be read; a folder without such a file; a query that does more than read.
+    /// A file that cannot be read; a folder without such a file; a query that does more than read.
     pub fn read(path: &Path) -> Result<Vec<Query>, DatabaseError> {
         let failed = |error| DatabaseError::Sql { path: path.display().to_string(), error };
         if !path.is_dir() {

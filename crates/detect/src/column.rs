@@ -207,7 +207,7 @@ struct ColumnScanner {
     seen: Vec<Option<Seen>>,
 }
 
-/// What is known about recent values of each column.
+/// The findings for recent values of each column.
 #[derive(Default)]
 pub struct Readings(Vec<Vec<Option<Seen>>>);
 

@@ -14,7 +14,7 @@ pub(super) struct Counts {
     sketch: Sketch,
 }
 
-/// What is counted of a value.
+/// The properties of a value that are counted.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Found {
     /// The hash of its bytes.

@@ -3,13 +3,13 @@
 //! A proof shows a few points, each made random anew, and proves equations about them with
 //! [`Relation`]. In the equations, capitals are points and small letters are secrets.
 //!
-//! | shown | pairing | equation | so |
-//! |---|---|---|---|
-//! | | | `S = name·Hn + s·Hs` | the credentials are about the asker's patient |
-//! | `W' = r·W`, `V'` | `V' = α·W'` | `V' = r·V - serial·W'` | the serial is not revoked |
-//! | `D = q·M`, `A' = p·q·A`, `B` | `B = x·A'` | `B = p·D - e·A'`, `M = D/q` | the hospital signed the message `M` |
+//! 1. The credentials are about the asker's patient: `S = name·Hn + s·Hs`.
+//! 2. The serial is not revoked. The proof shows `W' = r·W` and `V'`. A pairing checks `V' = α·W'`,
+//!    and the equation is `V' = r·V - serial·W'`.
+//! 3. The hospital signed the message `M`. The proof shows `D = q·M`, `A' = p·q·A` and `B`. A
+//!    pairing checks `B = x·A'`, and the equations are `B = p·D - e·A'` and `M = D/q`.
 //!
-//! The last row stands once for each condition. `M` is written out over holder, name, serial,
+//! The last item stands once for each condition. `M` is written out over holder, name, serial,
 //! number and day. The first three are the same secrets in all conditions, so two patients cannot
 //! pool their credentials.
 //!
@@ -143,7 +143,8 @@ impl Claim<'_> {
         subject: &Subject,
         seed: &[u8; 32],
     ) -> Option<Vec<u8>> {
-        // With everything in the seed, a machine that repeats its random numbers gives away nothing.
+        // With everything in the seed, a machine that repeats its random numbers gives away
+        // nothing.
         let (secret, blinding) = (scalar_bytes(&holder.0), scalar_bytes(&subject.blinding));
         let mut random =
             Random::new(&[seed, &secret, &blinding, &chosen.encode(), &self.statement(&[])]);

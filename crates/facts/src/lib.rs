@@ -33,14 +33,18 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # The parts
-//! | part | scheme | file |
-//! |---|---|---|
-//! | credentials | BBS signatures on BLS12-381, with the wallet's secret signed blindly | `issuer.rs` |
-//! | revocation | a positive accumulator, whose witnesses anybody can update | `revocation.rs` |
-//! | codes, values, days | numbers that lie in one of several intervals, shown bit by bit | `claim.rs` |
-//! | all of it under one challenge | a Schnorr proof of linear equations, made non-interactive | `relation.rs` |
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `record`, `question` | diagnoses and results as numbers; conditions about them |
+//! | `holder`, `subject` | the wallet's secret; the hidden name of the patient |
+//! | `issuer`, `credential` | BBS signatures on BLS12-381; the wallet's secret is signed blindly |
+//! | `revocation` | a positive accumulator, whose witnesses anybody can update |
+//! | `claim` | codes, values and days that lie in one of several intervals, shown bit by bit |
+//! | `relation` | a non-interactive Schnorr proof of all these equations under one challenge |
+//! | `curve` | points, scalars, hashes into them, and the pairing |
 //!
+//! # Assumptions
 //! There is no trusted setup, and the asker has no key: it cannot forge a proof, even with the
 //! patient's help. The hospital can, since it is the source of the facts. Soundness rests on the
 //! q-SDH assumption, with the hash as a random oracle.

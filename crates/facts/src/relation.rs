@@ -15,7 +15,8 @@
 //! challenges only if every `b·(1 - b)` is zero. So a bit costs one response and no point.
 //!
 //! # Bytes
-//! `bits (48) | cross terms (48) | challenge (32) | response of the squares (32) | responses (32 each)`
+//! In this order: bits (48), cross terms (48), challenge (32), response of the squares (32),
+//! responses (32 each).
 
 use std::sync::OnceLock;
 

@@ -1,9 +1,9 @@
 //! The response to an emergency: the people affected, the legal duties to notify and their
 //! deadlines, the notices, the report, and drills.
 //!
-//! Figures about data come from evidence files, never from a node's plain word. What only people
-//! know, such as the time of discovery, is in a [`Case`], whose digest goes on the ledger. The crate
-//! does no I/O and reads no clock.
+//! Figures about data come from evidence files, never from a node's plain word. Facts that only
+//! people know, such as the time of discovery, are in a [`Case`], whose digest goes on the ledger.
+//! The crate does no I/O and reads no clock.
 //!
 //! ```text
 //!  evidence files --> Records --> Affected --+--> duties --> notices

@@ -1,5 +1,5 @@
 //! Drafts of notices. They have the parts that PIPL Art. 57, GDPR Art. 33(3) and 34(2), and
-//! 45 CFR 164.404(c) ask for. What only people know is left open, in square brackets.
+//! 45 CFR 164.404(c) ask for. Facts that only people know are left open, in square brackets.
 
 use medveil_ledger::{IncidentId, OrganisationId};
 use medveil_words::Language;

@@ -21,12 +21,14 @@
 //! | [`transaction`] | transactions |
 //! | [`signature`], [`public_key`], [`passkeys`] | signatures of transactions, and their keys |
 //! | [`execute`] | the transactions that a block may have, and their execution |
+//! | `call` | one transaction while it runs: its caller, and the state that it sees |
 //! | [`action`] | the actions of members and patients, one file each |
 //! | [`measure`] | the measures on which members vote, one file each |
 //! | [`governance`] | counting votes |
 //! | [`vocabulary`], [`terms`], [`template`] | the words of consents, contracts and requests |
 //! | [`decision`], [`policy`] | whether a request is granted; the policies of its contract |
 //! | `charge`, [`fen`] | what a use costs, and who gets it; amounts |
+//! | `withdrawal` | the consequences of a change of consents |
 //! | `border` | whether data may leave the country |
 //! | [`answer_rules`] | the rules of a contract for the answers of jobs |
 //! | [`state`] | the records of the state and their keys, one file each |

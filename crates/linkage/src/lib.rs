@@ -14,6 +14,15 @@
 //!
 //! A patient who has a number in one hospital and none in another gets two pseudonyms. [`Matches`]
 //! joins them by tokens, which are further outputs of the function. It needs no name.
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | [`identity`] | the identity number, or name and birth date, in one spelling |
+//! | `register`, `resources` | a hospital's patients, from tables and from FHIR resources |
+//! | `coding` | puts the members' outputs into a hospital's table of codes |
+//! | `links`, `matches` | the file of tokens; joins pseudonyms to persons by them |
+//! | `error` | errors, without patients' values |
 
 mod coding;
 mod error;

@@ -225,8 +225,8 @@ impl KeyFile {
         self.public
     }
 
-    /// The seed of the secret to which a hospital's credentials are issued. It differs from hospital
-    /// to hospital, and tells nothing of the key.
+    /// The seed of the secret to which a hospital's credentials are issued. It differs from
+    /// hospital to hospital, and tells nothing of the key.
     pub fn holder_seed(&self, hospital: medveil_ledger::OrganisationId) -> Zeroizing<[u8; 32]> {
         let parts: [&[u8]; 2] = [self.secret.as_slice(), hospital.padded()];
         Zeroizing::new(medveil_ledger::Digest::of("medveil/holder/1", &parts).0)

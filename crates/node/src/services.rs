@@ -46,8 +46,8 @@ impl Watched {
 }
 
 impl Services {
-    /// Starts early warning, and the services for the folder's account with its open stores. Without
-    /// an account, there are none of these. Call it within a tokio runtime.
+    /// Starts early warning, and the services for the folder's account with its open stores.
+    /// Without an account, there are none of these. Call it within a tokio runtime.
     ///
     /// # Errors
     /// [`Refusal`] for the fault that prevents a service from starting.

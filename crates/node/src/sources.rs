@@ -1,6 +1,7 @@
 //! The sources of the member's datasets, and whether the custodian can read them.
 //!
-//! Only kinds of places and names of faults are kept. A path or a message may name a patient's file.
+//! Only kinds of places and names of faults are kept. A path or a message may name a patient's
+//! file.
 
 use medveil_custodian::{Place, Settings};
 use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};

@@ -4,11 +4,12 @@
 //! |---|---|---|
 //! | [`ears`]: C1, C2, C3 | the days just before it | daily counts without a past |
 //! | [`farrington`] | the same weeks of earlier years | weekly counts of three years and more |
-//! | [`noufaily`] | the same weeks, with the seasons between them | the same, with fewer false signals |
+//! | [`noufaily`] | the same weeks, with the seasons between them | fewer false signals |
 //!
 //! The results equal those of R's package `surveillance` on the same series:
 //! `tests/reference.rs` compares them. [`past`] says what a method would have said about
-//! outbreaks that are known.
+//! outbreaks that are known. Both Farrington methods use `regression`, which fits the counts, and
+//! `threshold`, which weighs the past and tests for enough cases.
 //!
 //! ```
 //! use medveil_outbreaks::ears::{self, Ears};

@@ -27,6 +27,16 @@
 //!
 //! The crate has no I/O, no clock and no randomness of its own: seeds are arguments. The ledger
 //! runs the public side of the ceremony, so its results must never change for the same messages.
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | [`ceremony`], `key` | makes a key or shares it anew; the public key and a member's share |
+//! | `evaluation`, `panel` | batches and the members' answers; asks all holders at once |
+//! | [`oprf`] | the oblivious function |
+//! | `counters`, `sum` | encrypted counts with range proofs; their sum |
+//! | `proof`, `knowledge` | proofs of a correct answer, and of knowing a secret |
+//! | `group` | ristretto255 with SHA-512 |
 
 pub mod ceremony;
 mod counters;

@@ -52,7 +52,7 @@ impl Blinded {
         Ok(Self { inputs: Zeroizing::new(inputs.to_vec()), blinds: Zeroizing::new(blinds), batch })
     }
 
-    /// What the members are asked to multiply.
+    /// The elements that the members are asked to multiply.
     pub fn batch(&self) -> &Batch {
         &self.batch
     }

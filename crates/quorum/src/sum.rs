@@ -117,7 +117,7 @@ impl Sum {
         Self::of(&parts.iter().map(|it| (&it.summand, &it.context[..])).collect::<Vec<_>>())
     }
 
-    /// What members multiply by their shares.
+    /// The elements that members multiply by their shares.
     pub fn batch(&self) -> &Batch {
         &self.randoms
     }

@@ -239,7 +239,7 @@ impl Register {
         }
         let transaction = self.database.transaction()?;
         let mut told = 0;
-        // Groups within an hour keep their hour. What remains is told by day.
+        // Groups within an hour keep their hour. The other patients are reported by day.
         for period in [1, 24] {
             told += tell_groups(&transaction, self.fewest, period, i64::MAX)?;
         }

@@ -189,7 +189,7 @@ pub fn one_name(text: &str) -> String {
     by_code().or_else(by_name).unwrap_or_else(|| text.to_owned())
 }
 
-/// Whether a text may be the name of a place. What else was typed into the field is not told.
+/// Whether a text may be the name of a place. Other text in that field is not reported.
 pub(crate) fn is_name(text: &str) -> bool {
     let allowed = |letter: char| letter.is_alphabetic() || " -'.()".contains(letter);
     // A sign at the begin could be a formula in a spreadsheet.

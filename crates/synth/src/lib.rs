@@ -11,12 +11,9 @@
 //! used. All records end on [`TODAY`], so the machine's calendar has no effect.
 //!
 //! **Not a model of disease.** Frequencies and correlations have the right direction and order of
-//! magnitude. They are set by hand, and no study should rely on them. No record of a real person
+//! magnitude. They are invented, and no study should rely on them. No record of a real person
 //! was used, so none can appear. An invented resident id may still be somebody's real one by
 //! chance.
-//!
-//! - [`hospital`](Hospital), `person.rs`, `place.rs`, `visit.rs` and `labs.rs` make the patients.
-//! - [`csv`], [`fhir`], [`hl7v2`] and [`dicom`] write them.
 //!
 //! ```
 //! use medveil_synth::Hospital;
@@ -26,6 +23,19 @@
 //! assert_eq!(patient.id(), "P00000001");
 //! assert_eq!(hospital.patient(0).resident_id(), patient.resident_id());
 //! ```
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `hospital`, `patient` | makes a patient from seed and index; all data of one |
+//! | `person`, `name`, `place`, `id`, `words` | registration: names, addresses and numbers |
+//! | `visit`, `disease`, `labs`, `analyte` | visits, diagnoses and laboratory values |
+//! | `prescribe`, `drug`, `note` | prescriptions, and the physician's note of a visit |
+//! | [`csv`], [`fhir`], [`hl7v2`], [`dicom`] | write the patients in each format |
+//! | [`notes`] | notes whose identifiers are labelled, for training and measuring |
+//! | [`tumours`] | a small tumour registry |
+//! | `dice`, `date` | random choices; days |
+//! | `parallel`, `stream`, `put` | work on all cores; output of a given size; quick writing |
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -69,7 +69,7 @@ reasons! {
         Plan {} = "vitals.plan", "the gateway does not have the contract's plan, or the plan adds noise to vital signs", "网关没有合同规定的方案，或该方案对生命体征加噪";
         /// Nobody knows whether the ledger allows it.
         CannotTell {
-            /// What the node said. It is for the operator alone.
+            /// The node's message. It is for the operator alone.
             why: String
         } = "vitals.cannot_tell", "the hospital's node cannot tell whether the patient still permits it", "医院节点无法确认患者是否仍然授权";
         /// Too many viewings are open.

@@ -17,7 +17,7 @@ macro_rules! troubles {
                 match self { $(Trouble::$variant => concat!("vitals.", $name)),* }
             }
 
-            /// What it means.
+            /// Its meaning, in both languages.
             pub const fn words(self) -> Text {
                 match self { $(Trouble::$variant => Text { en: $en, zh: $zh }),* }
             }

@@ -5,8 +5,8 @@
 //! 3. *Colleagues*: a doctor with few patients looks up 12 to 30 people over a working day.
 //! 4. *Strangers*: an account tries 5 to 10 patients who have not agreed, a minute apart.
 //! 5. *A celebrity*: 9 to 25 accounts of a hospital look up the same patient within a day.
-//! 6. *Few patients apart*: an institute asks 3 to 5 times for groups that differ by a few patients,
-//!    some hours apart.
+//! 6. *Few patients apart*: an institute asks 3 to 5 times for groups that differ by a few
+//!    patients, some hours apart.
 //! 7. *Other words*: a refused request is tried again in 6 to 12 ways, a minute or two apart.
 //! 8. *At night*: the key of a doctor who works by day looks up 6 to 20 people after 1 o'clock.
 //! 9. *In bulk*: a researcher's key fetches 60 to 300 times within hours.

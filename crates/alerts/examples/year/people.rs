@@ -1,19 +1,19 @@
 //! The simulated behaviour of ordinary users.
 //!
-//! - **Doctors of a clinic** see 2 to 12 patients on most weekdays, some minutes apart. Some sit there
-//!   all day with 30. One in ten is on call at night, too.
+//! - **Doctors of a clinic** see 2 to 12 patients on most weekdays, some minutes apart. Some sit
+//!   there all day with 30. One in ten is on call at night, too.
 //! - **Doctors on shifts** work early, late or at night, which changes each week, also on Sundays.
 //! - **Teams** of three to six doctors look up the same patient within an hour, once a week.
-//! - **Clerks** of insurers and public health look up a few patients a day, and dozens in a batch at
-//!   the end of each month.
-//! - **Researchers** have projects of weeks. On the first day they ask several hospitals for data, now
-//!   and then with a mistake that they correct. Then they use the releases some times a day. Some
-//!   work at night, some have a program that fetches everything on Mondays.
+//! - **Clerks** of insurers and public health look up a few patients a day, and dozens in a batch
+//!   at the end of each month.
+//! - **Researchers** have projects of weeks. On the first day they ask several hospitals for data,
+//!   now and then with a mistake that they correct. Then they use the releases some times a day.
+//!   Some work at night, some have a program that fetches everything on Mondays.
 //! - **Registries of rare diseases** ask for groups of few patients, twice a month or so.
 //! - **Everybody** has holidays in spring and autumn, with more to do afterwards. One in ten begins
 //!   within the year. Some change from few patients to many, or to the night.
-//! - **Members'** nodes are away for minutes to hours, some times a year. A partial key is wrong once
-//!   in a while.
+//! - **Members'** nodes are away for minutes to hours, some times a year. A partial key is wrong
+//!   once in a while.
 
 use medveil_ledger::{AccountId, DatasetId, ReleaseId};
 

@@ -117,7 +117,7 @@ impl Score {
         count as f64 * 7.0 / (self.years * DAYS) as f64
     }
 
-    /// The median delays of what was found. What was not found counts as found never.
+    /// The median delays until a misuse is found. A missed one has an endless delay.
     fn delays(&self, kind: Option<usize>) -> (u64, u64) {
         let wanted = self.misuses.iter().filter(|(it, _)| kind.is_none_or(|kind| kind == *it));
         let (mut first, mut third): (Vec<u64>, Vec<u64>) =

@@ -1,7 +1,7 @@
 //! Cox's regression: how predictors change the risk of an event at any time.
 //!
-//! It maximises the partial likelihood by Newton's method (Cox, J Royal Stat Soc B 34, 1972). Events
-//! at the same time are taken into account as Efron does (J Am Stat Assoc 72, 1977).
+//! It maximises the partial likelihood by Newton's method (Cox, J Royal Stat Soc B 34, 1972).
+//! Events at the same time are taken into account as Efron does (J Am Stat Assoc 72, 1977).
 
 use super::solve::{Symmetric, times};
 

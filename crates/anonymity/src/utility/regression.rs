@@ -332,8 +332,8 @@ pub fn least_squares(x: &[f64], y: &[f64], width: usize) -> Option<(Vec<f64>, Ve
 }
 
 /// The coefficients of a logistic regression by Newton's method on the log-likelihood, and their
-/// covariance. `x` is as for [`least_squares`], and `y` has 0 and 1. `None` if it does not converge,
-/// for example if a predictor separates the classes.
+/// covariance. `x` is as for [`least_squares`], and `y` has 0 and 1. `None` if it does not
+/// converge, for example if a predictor separates the classes.
 pub fn logistic(x: &[f64], y: &[f64], width: usize) -> Option<(Vec<f64>, Vec<f64>)> {
     let mut beta = vec![0.0; width];
     for _ in 0..50 {

@@ -363,7 +363,8 @@ fn the_life_of_a_dataset_goes_its_way_among_honest_and_dishonest_people() {
     );
 }
 
-/// The clearer's node and that of a hospital with a custodian lose power, and another one is killed.
+/// The clearer's node and that of a hospital with a custodian lose power, and another one is
+/// killed.
 #[test]
 fn uses_are_charged_and_settled_to_the_fen_while_members_crash() {
     let scenarios: Vec<Scenario> = (1..=4)

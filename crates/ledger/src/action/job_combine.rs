@@ -41,11 +41,11 @@ pub struct JobCombine {
     pub attempt: u32,
     /// The round.
     pub round: u32,
-    /// What follows from the sum.
+    /// The result of the round.
     pub outcome: Combined,
 }
 
-/// What follows from the sum of a round.
+/// The result that the combiner gets from the sum of a round.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]

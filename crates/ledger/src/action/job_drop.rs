@@ -78,7 +78,8 @@ impl Execute for JobDrop {
         }
         if hospital != caller {
             let awaited = job.awaited();
-            // Who is awaited needs a message first: the combiner the shares, the others its call.
+            // A hospital that is awaited may itself wait for a message: the combiner for the
+            // shares, the others for its call.
             let may_drop = match awaited.contains(&caller) {
                 false => awaited.contains(&hospital),
                 true if job.has_all_shares() => true,

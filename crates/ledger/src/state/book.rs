@@ -36,13 +36,13 @@ pub struct Book {
     Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize,
 )]
 pub struct Balance {
-    /// What the clearer has received from it, less what it has returned.
+    /// The sum that the clearer has received from the recipient, less refunds.
     pub paid_in: u64,
-    /// What its uses have cost.
+    /// The cost of the recipient's uses.
     pub charged: u64,
 }
 
-/// What the uses of a period have earned.
+/// The earnings from the uses of a period.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct Period {
     /// The number, counted from 1.
@@ -51,7 +51,7 @@ pub struct Period {
     pub from_ms: u64,
     /// The number of uses.
     pub uses: u64,
-    /// What they have cost, in fen.
+    /// Their cost, in fen.
     pub fen: u64,
     /// The patients' part, by their hospital.
     pub patients: BTreeMap<OrganisationId, PatientsPart>,
@@ -72,7 +72,7 @@ pub struct PatientsPart {
     pub pools: u64,
 }
 
-/// What the patients of one version of a release have earned in a period. Only their hospital knows
+/// A period's earnings of the patients of one version of a release. Only their hospital knows
 /// who they are.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Pool {
@@ -137,13 +137,13 @@ impl Book {
         key::plain(Domain::Book, contract)
     }
 
-    /// What all uses have cost, in fen.
+    /// The cost of all uses, in fen.
     pub fn charged(&self) -> u64 {
         self.balances.values().map(|balance| balance.charged).sum()
     }
 
-    /// What the clearer has received for uses and not paid out, in fen. Money that a recipient has
-    /// paid in advance is not part of it.
+    /// The sum that the clearer has received for uses and not paid out, in fen. Money that a
+    /// recipient has paid in advance is not part of it.
     pub fn payable(&self) -> u64 {
         let received = self.balances.values().map(|balance| balance.charged.min(balance.paid_in));
         received.sum::<u64>() - self.paid_out

@@ -98,7 +98,7 @@ pub struct Filing {
 }
 
 vocabulary! {
-    /// What a regulator has said about papers.
+    /// A regulator's decision on papers.
     Review {
         /// Nothing yet.
         Filed = 0, "filed", "待确认";

@@ -172,7 +172,8 @@ vocabulary! {
         Attempts = 13, "attempts", "重试次数已用尽";
         /// The request was cancelled, or its grant or its terms are over.
         NotGranted = 14, "not-granted", "申请已撤销或授权已到期";
-        /// The question lacks the noise that the contract asks for, or the budgets cannot pay for it.
+        /// The question lacks the noise that the contract asks for, or the budgets cannot pay for
+        /// it.
         Budget = 15, "budget", "问题未按合同加噪，或隐私预算不足";
     }
 }
@@ -366,8 +367,8 @@ impl OpenJob {
         had_sum && self.request.value.ask.epsilon > 0
     }
 
-    /// JOB-8: voids the present round, and writes the job. The round counts as complete with nothing
-    /// to hand out, so the combiner calls the next one.
+    /// JOB-8: voids the present round, and writes the job. The round counts as complete with
+    /// nothing to hand out, so the combiner calls the next one.
     pub(crate) fn void_round(mut self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
         self.job.shares = self.job.hospitals.keys().map(|hospital| (*hospital, VOID)).collect();
         self.wait(call);

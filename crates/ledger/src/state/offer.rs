@@ -111,7 +111,8 @@ refusals! {
         /// PRF-4: the offer has ended.
         Expired { until_ms: u64, now_ms: u64 } = "expired",
             "the offer ended at {until_ms}, it is {now_ms}", "证明请求已过期";
-        /// PRF-4: the hospital has revoked credentials or replaced its key since the proof was made.
+        /// PRF-4: the hospital has revoked credentials or replaced its key since the proof was
+        /// made.
         Outdated { latest: u64, got: u64 } = "outdated",
             "the proof is for version {got} of the hospital's key, which is at {latest}", "证明生成之后，医院吊销过凭证或更换过密钥";
         /// PRF-6: the block has checked all the proofs that it may.

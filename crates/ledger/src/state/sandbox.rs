@@ -60,7 +60,7 @@ pub struct End {
 }
 
 vocabulary! {
-    /// What a regulator finds at the end of a sandbox.
+    /// A regulator's finding at the end of a sandbox.
     Finding {
         /// The contract may go on outside of the sandbox.
         Passed = 0, "passed", "通过";

@@ -30,7 +30,7 @@ pub struct Settlement {
     pub reward: Reward,
     /// The number of uses.
     pub uses: u64,
-    /// What they have cost in fen: the sum of the organisations' and the patients' parts.
+    /// Their cost in fen: the sum of the organisations' and the patients' parts.
     pub fen: u64,
     /// The organisations' parts, in fen.
     pub organisations: BTreeMap<OrganisationId, u64>,

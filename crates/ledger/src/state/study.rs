@@ -41,7 +41,7 @@ pub struct Study {
     pub granted: Option<StudyTerms>,
     /// Terms that wait, with the hospitals that have not approved them.
     pub proposed: Option<(StudyTerms, BTreeSet<OrganisationId>)>,
-    /// What each hospital has used of its quota.
+    /// The part of each hospital's quota that is used.
     pub spent: BTreeMap<OrganisationId, u64>,
     /// The number of the last ceremony, or 0.
     pub ceremonies: u64,
@@ -61,7 +61,7 @@ impl Record for Study {
     type Id = Digest;
 }
 
-/// What a study's hospitals agree to.
+/// The terms that a study's hospitals agree to.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct StudyTerms {
@@ -111,13 +111,13 @@ impl Record for Evaluation {
 /// A ceremony of a study, under [`key::study_ceremony`]. It has no versions.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct StudyCeremony {
-    /// What the messages so far have given.
+    /// The state after the messages so far.
     pub ceremony: Ceremony,
     /// The time from which its phase may end without the missing members.
     pub until_ms: u64,
 }
 
-/// What nodes must look after, under [`key::agenda`]. It has no versions.
+/// The open studies, in which nodes must take part, under [`key::agenda`]. It has no versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Agenda {
     /// The studies that are granted and not closed.

@@ -240,7 +240,7 @@ fn of_two_settlements_in_one_block_the_second_is_refused() {
     assert_eq!(market.refused(1, distribute(550)), "settlement.distributed");
 }
 
-/// What somebody does.
+/// One step that somebody takes.
 #[derive(Clone, Debug)]
 enum Move {
     Use(usize),

@@ -56,7 +56,7 @@ fn share(chain: &Chain, study: Digest, number: u8) -> Option<Share> {
     player(number, of).share(&ceremony(chain, study, of))
 }
 
-/// What an honest member posts now.
+/// The next message of an honest member.
 fn post(chain: &Chain, study: Digest, number: u8) -> StudyPost {
     let last = record(chain, study).ceremonies;
     let (running, share) = (ceremony(chain, study, last), share(chain, study, number));
@@ -226,7 +226,7 @@ fn the_dictionary_of_a_district_finds_no_more_than_the_quota_and_nobody_without_
     let (mut chain, study) = keyed();
     let other = grant(&mut chain, "own", terms(&[2, 4], u64::MAX));
     play(&mut chain, other, &ALL.repeat(3));
-    // What these members can compute, if they take themselves for a quorum.
+    // The outputs that these members get if they act as a quorum.
     let outputs = |chain: &Chain, study, members: &[u8], blinded: &Blinded| {
         let (_, key) = record(chain, study).key.unwrap();
         let key = medveil_quorum::Key { threshold: members.len() as u32, ..key };

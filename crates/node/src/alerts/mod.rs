@@ -107,8 +107,8 @@ impl Alerts {
         Self::watch(node, own, rules, &folder, settings.webhook.clone()).map(Some)
     }
 
-    /// Watches the ledger of a member's node. What is found is in `folder`. From then on it is that
-    /// of [`Node::alerts`], if the node has none yet.
+    /// Watches the ledger of a member's node. The alerts are kept in `folder`. [`Node::alerts`]
+    /// returns them from then on, unless the node has its alerts already.
     ///
     /// # Errors
     /// [`Refusal`] if the database cannot be used.

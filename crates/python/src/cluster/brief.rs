@@ -1,4 +1,4 @@
-//! What a worker must know of a run of a plan. The key is not among it: a worker reads its own file.
+//! The settings of a run that a worker needs. They have no key: a worker reads its own file.
 
 use std::path::PathBuf;
 

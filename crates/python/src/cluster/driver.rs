@@ -45,7 +45,7 @@ pub struct Request {
     reply: Sender<String>,
 }
 
-/// What Python says of a job that is done.
+/// Python's reply about a finished job.
 #[derive(Deserialize)]
 struct Reply {
     partitions: usize,

@@ -73,7 +73,7 @@ impl Worker {
 
     /// The records as a file; `None` if they are not those of an earlier round or attempt.
     ///
-    /// Spark computes a data frame anew each time. What was decided for one version of the records
+    /// Spark computes a data frame anew each time. Decisions about one version of the records
     /// must not be applied to another.
     fn file(&self, table: Option<ArrowArrayStreamReader>) -> Result<Option<File>, Fault> {
         match (table, &self.written) {

@@ -55,7 +55,7 @@ fn of<T: Run + DeserializeOwned + 'static>(options: &str) -> Result<Box<dyn Run>
     Ok(Box::new(task))
 }
 
-/// What the caller says of the data, as the options of a run on the command line.
+/// The caller's options for reading the data, the same as on the command line.
 #[derive(Deserialize, Default)]
 #[serde(deny_unknown_fields, default)]
 pub struct Reading {

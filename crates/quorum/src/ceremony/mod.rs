@@ -4,11 +4,11 @@
 //! key is the sum of their constant terms. When a key is shared again, each constant term is the
 //! dealer's old share, and the terms are combined by Lagrange's weights. All messages are public.
 //!
-//! | phase | each member posts | which proves |
-//! |---|---|---|
-//! | joining | a key for this ceremony | that it knows the secret |
-//! | dealing | commitments, and a piece for each player, encrypted | that it knows the constant term and the secret of the encryption |
-//! | confirming | that its pieces are good, or the key to a bad one | that this is the key; everybody then sees the bad piece |
+//! 1. **Joining.** Each member posts a key for this ceremony, and proves that it knows the secret.
+//! 2. **Dealing.** It posts commitments, and an encrypted piece for each player. It proves that it
+//!    knows the constant term and the secret of the encryption.
+//! 3. **Confirming.** It says that its pieces are good, or posts the key to a bad one and proves
+//!    that this is the key. Everybody then sees the bad piece.
 //!
 //! A [`Ceremony`] is what everybody computes from the messages, and a [`Player`] is a member's own
 //! side. Whoever orders the messages decides when members are late, and calls
@@ -63,7 +63,7 @@ pub enum Phase {
     Failed,
 }
 
-/// What a member posts in a phase.
+/// The message that a member posts in a phase.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 enum Message {
     Join { key: Element, knowledge: Knowledge },

@@ -2,9 +2,9 @@
 //! them.
 //!
 //! A note is a template whose gaps a scene fills: `chinese` with a patient of the hospital,
-//! `english` with somebody made up. What `medveil synth` writes comes from other templates, names,
-//! streets and firms than what the model of `medveil-notes` learns from, so the model is measured
-//! on notes that it has not seen.
+//! `english` with somebody made up. The notes of `medveil synth` come from other templates, names,
+//! streets and firms than those that the model of `medveil-notes` learns from, so the model is
+//! measured on notes that it has not seen.
 
 use std::fs::File;
 use std::io::Write as _;

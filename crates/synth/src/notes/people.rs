@@ -1,5 +1,5 @@
-//! Names to learn from that no list has: Chinese ones, those of other peoples, and how Chinese texts
-//! write foreign ones.
+//! Names to learn from that no list has: Chinese ones, those of other peoples, and how Chinese
+//! texts write foreign ones.
 
 use medveil_identifiers::name::{GIVEN_CHARACTERS, chinese_surname};
 
