@@ -10,7 +10,7 @@ use medveil_deid::study::{Record, Study};
 use medveil_deid::table::Counts;
 
 use crate::element::{Element, Encoding, ITEM, ITEM_END, SEQUENCE_END, is_text};
-use crate::facts::{CHARACTER_SET, CLASS, DataSet, INSTANCE, Names, SERIES, STUDY, index};
+use crate::facts::{CHARACTER_SET, CLASS, DataSet, INSTANCE, SERIES, STUDY, index};
 use crate::fault::{Fault, ImageError, MAX_DEPTH, PlanFault};
 use crate::letters::Letters;
 use crate::part10::{Frame, deflate, inflate};
@@ -18,9 +18,11 @@ use crate::people::{self, Person};
 use crate::pixels::{self, Verdict, Withheld};
 use crate::profile::attribute_of;
 use crate::rules::{Decision, Fate, Form, NO_RULE, Rules};
-use crate::spelling::{fit, spell};
+use crate::spelling::{dummy, fit, spell};
 use crate::stamp::Stamp;
 use crate::tally::Tally;
+use crate::texts::{Identifiers, is_searched};
+use crate::{overlays, remarks};
 
 /// A plan's rules for images, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
@@ -197,11 +199,16 @@ impl Executor {
                 }
             }
         }
+        if !self.rules.keeps_unknown() {
+            let fragments = remarks::fragments(&DataSet::new(&source, frame.encoding, elements)?);
+            remarks::blank(&mut source, &fragments);
+        }
         let set = DataSet::new(&source, frame.encoding, elements)?;
         scratch.occurrences.clear();
         scratch.occurrences.resize(self.rules.actions.len(), 0);
+        let named = set.people();
         if self.rules.actions.iter().any(|action| action.transform.asks_who()) {
-            record.tell(|| set.people());
+            record.tell(|| named.clone());
         }
         let (subject, raw) = (set.subject(), people::of(&set));
         let mut walk = Walk {
@@ -209,7 +216,7 @@ impl Executor {
             source: &source,
             record,
             scratch,
-            names: Names::of(&set),
+            identifiers: Identifiers::new(&named),
             subject,
             out: Output::default(),
             path: Vec::new(),
@@ -275,7 +282,7 @@ struct Walk<'a, 'b> {
     source: &'a [u8],
     record: &'a Record<'a>,
     scratch: &'b mut Scratch,
-    names: Names,
+    identifiers: Identifiers<'a>,
     /// The patient of the image.
     subject: String,
     out: Output,
@@ -316,6 +323,7 @@ fn is_creator(Tag(group, number): Tag) -> bool {
 
 impl Walk<'_, '_> {
     fn outermost(&mut self, set: &DataSet<'_>, mut stamp: Stamp) -> Result<(), Stop> {
+        let gone = self.overlays_that_go(set);
         for (at, (element, end)) in set.elements.iter().enumerate() {
             stamp.before(element.tag, &mut self.out.bytes);
             if stamp.replaces(element.tag) {
@@ -328,6 +336,9 @@ impl Walk<'_, '_> {
                 continue;
             }
             let decision = match element.tag.0 % 2 {
+                0 if gone.contains(&element.tag.0) => {
+                    Decision { fate: Fate::Remove, form: Form::Gone, ..self.decide(element) }
+                }
                 0 => self.decide(element),
                 _ => {
                     let slot = Tag(element.tag.0, element.tag.1 >> 8);
@@ -345,6 +356,18 @@ impl Walk<'_, '_> {
         }
         stamp.before(Tag(u16::MAX, u16::MAX), &mut self.out.bytes);
         Ok(())
+    }
+
+    /// The groups of the overlays whose pictures do not stay. The rest of such a group goes too.
+    fn overlays_that_go(&self, set: &DataSet<'_>) -> Vec<u16> {
+        let is_picture = |tag: Tag| overlays::is_overlay(tag.0) && tag.1 == overlays::DATA;
+        let goes = |picture: &&Element| match self.decide(picture).fate {
+            Fate::Keep => false,
+            Fate::Clean => !overlays::is_free_of_text(set, picture.tag.0, self.executor.limit),
+            _ => true,
+        };
+        let pictures = set.elements.iter().map(|(it, _)| it).filter(|it| is_picture(it.tag));
+        pictures.filter(goes).map(|picture| picture.tag.0).collect()
     }
 
     /// Whether some element of a private block is kept. Then its creator must be kept as well.
@@ -488,14 +511,11 @@ impl Walk<'_, '_> {
                 Ok(())
             }
             Fate::Clean => {
-                let is_watched = matches!(
-                    element.vr,
-                    VR::LO | VR::SH | VR::ST | VR::LT | VR::UT | VR::UC | VR::UR | VR::PN
-                );
-                let names = is_watched
-                    && letters
-                        .read(value)
-                        .is_none_or(|text| self.names.are_in(text.trim_matches([' ', '\0'])));
+                let Element { tag, vr, .. } = *element;
+                let names = is_searched(tag, vr)
+                    && letters.read(value).is_none_or(|text| {
+                        self.identifiers.are_in(tag, vr, text.trim_matches([' ', '\0']))
+                    });
                 match names {
                     false => {
                         self.count(decision, |counts| &mut counts.kept);
@@ -763,23 +783,5 @@ impl Walk<'_, '_> {
 
     fn count(&mut self, decision: Decision, which: impl Fn(&mut Counts) -> &mut u64) {
         self.scratch.tally.count(decision.rule, which);
-    }
-}
-
-/// A meaningless value that is valid for its representation.
-fn dummy(vr: VR) -> &'static [u8] {
-    match vr {
-        VR::DA => b"19000101",
-        VR::DT => b"19000101000000",
-        VR::TM => b"000000",
-        VR::AS => b"000Y",
-        VR::DS | VR::IS => b"0",
-        VR::UI => b"2.25.0",
-        VR::UR => b"urn:x",
-        VR::US | VR::SS => &[0; 2],
-        VR::UL | VR::SL | VR::FL | VR::AT | VR::OL | VR::OF => &[0; 4],
-        VR::FD | VR::UV | VR::SV | VR::OD | VR::OV => &[0; 8],
-        VR::OB | VR::OW | VR::UN => &[0; 2],
-        _ => b"ANONYMIZED",
     }
 }

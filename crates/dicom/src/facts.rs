@@ -1,10 +1,9 @@
 //! Reads facts from a data set: its patient, its kind of image, and the words that name somebody.
 
 use dicom_core::{Tag, VR};
-use medveil_deid::detect::hidden_identifier;
 use medveil_deid::kind::{Class, Kind};
 
-use crate::element::{Element, Encoding, is_text};
+use crate::element::{Element, Encoding, ITEM, is_text};
 use crate::fault::{Fault, ImageError};
 use crate::letters::Letters;
 use crate::part10::text_of;
@@ -99,85 +98,53 @@ impl DataSet<'_> {
     /// The names, numbers and addresses of people in a data set, for finding them in free texts.
     pub fn people(&self) -> Vec<(Kind, String)> {
         let mut found = Vec::new();
-        for (element, end) in self.elements {
-            let kind = attribute_of(element.tag).and_then(|known| known.kind);
-            let kind = kind
-                .filter(|kind| kind.class() == Class::DirectIdentifier || *kind == Kind::BirthDate);
-            let Some(kind) = kind.filter(|_| is_text(element.vr)) else { continue };
-            let Some(text) = self.letters.read(&self.bytes[element.value..*end]) else { continue };
-            let values = text.split('\\').map(|value| value.trim_matches([' ', '\0']));
-            match element.vr {
-                VR::PN => found
-                    .extend(values.flat_map(|name| name.split('=')).map(|name| (kind, full(name)))),
-                _ => found.extend(values.map(|value| (kind, value.to_owned()))),
-            }
-        }
+        self.elements.iter().for_each(|(element, end)| self.gather(element, *end, 0, &mut found));
         found.retain(|(_, text)| !text.is_empty());
         found
+    }
+
+    /// Adds the people of an element. Only the sequences of the profile are entered: the others
+    /// describe frames and devices, and can be very long.
+    fn gather(&self, element: &Element, end: usize, depth: usize, found: &mut Vec<(Kind, String)>) {
+        const DEEPEST: usize = 8;
+        let Some(known) = attribute_of(element.tag) else { return };
+        if element.vr == VR::SQ && depth < DEEPEST {
+            let (inner, mut at) = (element.inner, element.value);
+            while let Ok(member) = inner.element(self.bytes, at, end) {
+                at = member.value;
+                if member.tag.0 != ITEM.0 {
+                    let Ok(next) = inner.end_of(self.bytes, &member, end) else { return };
+                    self.gather(&member, next, depth + 1, found);
+                    at = next;
+                }
+            }
+        }
+        let names =
+            |kind: &Kind| kind.class() == Class::DirectIdentifier || *kind == Kind::BirthDate;
+        let Some(kind) = known.kind.filter(names).filter(|_| is_text(element.vr)) else { return };
+        // Requests within sequences are often numbered by words: `CHEST`.
+        if depth > 0 && kind == Kind::UniqueId {
+            return;
+        }
+        let Some(text) = self.letters.read(&self.bytes[element.value..end]) else { return };
+        let values = text.split('\\').map(|value| value.trim_matches([' ', '\0']));
+        match element.vr {
+            VR::PN => {
+                let groups = values.flat_map(|name| name.split('='));
+                found.extend(groups.flat_map(spellings).map(|name| (kind, name)));
+            }
+            _ => found.extend(values.map(|value| (kind, value.to_owned()))),
+        }
     }
 }
 
 /// A name of the standard's form as people write it: `Novak^Ann` is Ann Novak, `张^建国` 张建国.
-fn full(name: &str) -> String {
+/// The middle name follows, and the parts of a name in ideographs.
+fn spellings(name: &str) -> Vec<String> {
     let mut parts = name.split('^').map(str::trim);
-    let (family, given) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
-    match !name.chars().any(|c| c >= '\u{2e80}') {
-        true => format!("{given} {family}").trim().to_owned(),
-        false => [family, given].concat(),
-    }
-}
-
-/// The words of a data set that name somebody.
-#[derive(Default)]
-pub(crate) struct Names(Vec<String>);
-
-/// Shorter words also occur inside other words, and may mean anything.
-const SHORTEST: usize = 4;
-
-impl Names {
-    /// Collects the words of the attributes that the profile removes because they name a person.
-    pub fn of(set: &DataSet<'_>) -> Names {
-        let mut words: Vec<String> = Vec::new();
-        for (element, end) in set.elements {
-            let kind = attribute_of(element.tag).and_then(|known| known.kind);
-            let names = kind.is_some_and(|kind| {
-                kind.class() == Class::DirectIdentifier
-                    && !matches!(kind, Kind::DeviceId | Kind::Url)
-            });
-            if !names || !is_text(element.vr) || element.vr == VR::AE {
-                continue;
-            }
-            let Some(text) = set.letters.read(&set.bytes[element.value..*end]) else { continue };
-            let all = text.split(['\\', '^', '=', ' ', ',', '\0']);
-            words.extend(all.filter(|word| is_telling(word)).map(str::to_lowercase));
-        }
-        words.sort_unstable();
-        words.dedup();
-        Names(words)
-    }
-
-    /// Whether a text names somebody: by one of these words, or by an identifier of its own.
-    pub fn are_in(&self, text: &str) -> bool {
-        if text.len() < 2 {
-            return false;
-        }
-        let lower = text.to_lowercase();
-        let is_there = |word: &String| {
-            lower.match_indices(word.as_str()).any(|(at, _)| {
-                let before = lower[..at].chars().next_back();
-                let after = lower[at + word.len()..].chars().next();
-                // Chinese has no spaces between words.
-                let ends = |c: Option<char>| c.is_none_or(|c| !c.is_ascii_alphanumeric());
-                !word.is_ascii() || ends(before) && ends(after)
-            })
-        };
-        self.0.iter().any(is_there) || hidden_identifier(text).is_some()
-    }
-}
-
-fn is_telling(word: &str) -> bool {
-    match word.is_ascii() {
-        true => word.len() >= SHORTEST,
-        false => word.chars().count() >= 2,
+    let [family, given, middle] = [(); 3].map(|()| parts.next().unwrap_or_default());
+    match name.chars().any(|c| c >= '\u{2e80}') {
+        false => vec![format!("{given} {family}").trim().to_owned(), middle.to_owned()],
+        true => vec![[family, given].concat(), family.into(), given.into(), middle.into()],
     }
 }

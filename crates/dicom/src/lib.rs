@@ -23,6 +23,7 @@
 //! | `facts`, `people` | facts about an image, such as its kind; its patient |
 //! | [`profile`], `rules`, `place` | the treatment of each attribute |
 //! | `clean`, `spelling`, `stamp` | the new data set; formats of values; its declaration |
+//! | `texts`, `overlays`, `remarks` | identifiers in texts that stay; overlays; comments in JPEG |
 //! | `pixels`, `picture` | text that is burnt into pixels: which images are searched; the search |
 //! | `packed`, `rle` | pixels that are compressed by JPEG or by run length |
 //! | `devices` | areas into which known devices write who the patient is |
@@ -36,6 +37,7 @@ mod facts;
 mod fault;
 mod files;
 mod letters;
+mod overlays;
 mod packed;
 mod part10;
 mod people;
@@ -44,12 +46,14 @@ mod pixels;
 mod place;
 pub mod profile;
 mod reading;
+mod remarks;
 mod rle;
 mod rules;
 mod spelling;
 mod stamp;
 mod survey;
 mod tally;
+mod texts;
 
 pub use clean::{Executor, Outcome, Released, Scratch};
 pub use fault::{Fault, FilesError, ImageError, PlanFault, RuleFault};

@@ -9,12 +9,12 @@ use std::fmt;
 
 use dicom_core::Tag;
 
-use crate::devices;
 use crate::element::{ITEM, SEQUENCE_END};
 use crate::facts::{CLASS, DataSet};
 use crate::packed::{self, Unpacked};
 use crate::part10::Frame;
 use crate::picture::{Area, Picture, Shape};
+use crate::{devices, overlays};
 
 pub(crate) const PIXELS: Tag = Tag(0x7fe0, 0x0010);
 /// The class of directories, and the attribute with their records (PS3.3, F.3).
@@ -72,6 +72,8 @@ pub enum Withheld {
     Unreadable,
     /// It is not an image but a directory. The release changes the file names that it lists.
     Directory,
+    /// An overlay lies in unused bits of its pixels, and cannot be removed as an attribute.
+    Overlay,
 }
 
 impl fmt::Display for Withheld {
@@ -85,6 +87,7 @@ impl fmt::Display for Withheld {
                  that is not read"
             }
             Withheld::Unreadable => "the pixels are not those that the image describes",
+            Withheld::Overlay => "an overlay is stored within the pixels",
             Withheld::Directory => {
                 "a directory of files (DICOMDIR), which have new names in the release"
             }
@@ -96,6 +99,9 @@ impl fmt::Display for Withheld {
 /// is covered. Packed pixels are unpacked up to `limit` bytes.
 pub(crate) fn judge(set: &DataSet<'_>, frame: &Frame, covers: bool, limit: usize) -> Verdict {
     let Some((pixels, end)) = set.element(PIXELS).copied() else { return Verdict::Clear };
+    if overlays::is_in_pixels(set) {
+        return Verdict::Withheld(Withheld::Overlay);
+    }
     let (said, written) = (set.text(BURNED_IN), devices::areas(set));
     if said != "YES" && written.is_empty() && !is_suspicious(set) {
         return Verdict::Clear;

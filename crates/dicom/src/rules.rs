@@ -138,6 +138,11 @@ impl Rules {
         found.map_or(self.unknown, |(.., decision)| *decision)
     }
 
+    /// Whether a rule for everything keeps what is not known.
+    pub fn keeps_unknown(&self) -> bool {
+        self.unknown.fate == Fate::Keep
+    }
+
     /// Whether some private attribute of this creator may be kept.
     pub fn has_private(&self, group: u16, creator: &str) -> bool {
         self.unknown.fate != Fate::Remove

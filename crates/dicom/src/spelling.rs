@@ -73,6 +73,24 @@ pub(crate) fn fit(vr: VR, value: &mut String, is_token: bool) -> bool {
     }
 }
 
+/// A meaningless value that is valid for its representation.
+pub(crate) fn dummy(vr: VR) -> &'static [u8] {
+    match vr {
+        VR::DA => b"19000101",
+        VR::DT => b"19000101000000",
+        VR::TM => b"000000",
+        VR::AS => b"000Y",
+        VR::DS | VR::IS => b"0",
+        VR::UI => b"2.25.0",
+        VR::UR => b"urn:x",
+        VR::US | VR::SS => &[0; 2],
+        VR::UL | VR::SL | VR::FL | VR::AT | VR::OL | VR::OF => &[0; 4],
+        VR::FD | VR::UV | VR::SV | VR::OD | VR::OV => &[0; 8],
+        VR::OB | VR::OW | VR::UN => &[0; 2],
+        _ => b"ANONYMIZED",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

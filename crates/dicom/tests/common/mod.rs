@@ -66,6 +66,15 @@ pub fn patient() -> Vec<Vec<u8>> {
     ]
 }
 
+/// A file with the elements of [`patient`] and these, which replace those with the same tags.
+pub fn with(more: &[Vec<u8>]) -> Vec<u8> {
+    let mut elements = [more, &patient()].concat();
+    let tag = |element: &Vec<u8>| [element[1], element[0], element[3], element[2]];
+    elements.sort_by_key(tag);
+    elements.dedup_by_key(|element| tag(element));
+    file(EXPLICIT, &elements.concat())
+}
+
 /// A plan with these rules and tables.
 pub fn plan(rules: &str) -> Plan {
     let head = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n";
