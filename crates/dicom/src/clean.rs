@@ -350,7 +350,8 @@ impl Walk<'_, '_> {
             self.element(element, *end, set.encoding, &set.letters, decision)?;
             let uid = [INSTANCE, STUDY, SERIES].iter().position(|tag| *tag == element.tag);
             if let Some(uid) = uid {
-                let written = self.out.bytes.get(start + 8..).unwrap_or_default();
+                let header = element.value - element.start;
+                let written = self.out.bytes.get(start + header..).unwrap_or_default();
                 self.released[uid] = crate::part10::text_of(written);
             }
         }

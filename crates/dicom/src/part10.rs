@@ -80,8 +80,11 @@ impl Frame {
     pub fn write(&self, class: &str, instance: &str) -> Result<Vec<u8>, Fault> {
         let mut group = Vec::with_capacity(256);
         put(&mut group, Tag(2, 1), VR::OB, &[0, 1])?;
-        put(&mut group, Tag(2, 2), VR::UI, class.as_bytes())?;
-        put(&mut group, Tag(2, 3), VR::UI, instance.as_bytes())?;
+        for (tag, uid) in [(Tag(2, 2), class), (Tag(2, 3), instance)] {
+            if !uid.is_empty() {
+                put(&mut group, tag, VR::UI, uid.as_bytes())?;
+            }
+        }
         put(&mut group, Tag(2, 0x10), VR::UI, self.syntax.as_bytes())?;
         put(&mut group, Tag(2, 0x12), VR::UI, IMPLEMENTATION.as_bytes())?;
         put(&mut group, Tag(2, 0x13), VR::SH, b"MEDVEIL")?;

@@ -306,7 +306,8 @@ impl<'a> Builder<'a> {
                 continue;
             }
             return Ok(match letter {
-                'm' if vr == VR::TM => Fate::Keep,
+                // A shift moves whole days, so times and the offset of their zone stay.
+                'm' if matches!(vr, VR::TM | VR::SH) => Fate::Keep,
                 'm' => Fate::Apply(self.bind(NO_RULE, &*action("shift-date"), known.kind)?),
                 'V' | 'P' | 'd' | 's' | 'g' => Fate::Clean,
                 _ => Fate::Keep,

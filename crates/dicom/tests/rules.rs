@@ -3,7 +3,7 @@
 
 mod common;
 
-use common::{EXPLICIT, element, file, holds, item, patient, plan, released, rule, value};
+use common::{EXPLICIT, element, file, holds, item, patient, plan, released, rule, value, with};
 
 #[test]
 fn without_rules_the_basic_profile_holds() {
@@ -155,4 +155,19 @@ fn a_creator_that_stands_twice_in_an_item_keeps_nothing() {
     let safe = plan("[dicom]\nretain = [\"safe-private\"]\n");
     let (_, out) = released(&safe, &file(EXPLICIT, &elements.concat()));
     assert!(!holds(&out, "4711") && !holds(&out, "SIEMENS"));
+}
+
+#[test]
+fn modified_dates_keep_the_offset_of_the_time_zone() {
+    let plan = plan("[dicom]\nretain = [\"modified-dates\"]\n");
+    let (_, out) = released(&plan, &with(&[element(0x0008_0201, "SH", b"+0800")]));
+    assert_eq!(value(&out, 0x0008_0201).as_deref(), Some("+0800"));
+    assert!(!holds(&out, "20240105") && holds(&out, "113107"));
+}
+
+#[test]
+fn a_uid_of_unknown_representation_names_the_file_like_any_other() {
+    let (name, out) = released(&plan(""), &with(&[element(0x0008_0018, "UN", b"1.2.3.4\0")]));
+    let (expected, usual) = released(&plan(""), &with(&[]));
+    assert_eq!((name, value(&out, 0x0002_0003)), (expected, value(&usual, 0x0002_0003)));
 }

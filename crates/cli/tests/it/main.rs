@@ -13,6 +13,7 @@ mod custody;
 mod databases;
 mod emergencies;
 mod hierarchies;
+mod images;
 mod joint_jobs;
 mod keys;
 mod ledger;
