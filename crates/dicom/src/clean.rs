@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use dicom_core::{Tag, VR};
 use medveil_deid::action::{Cell, Effect, Refusal, Secret};
-use medveil_deid::plan::{BurnedIn, Clean, Invalid, Plan};
+use medveil_deid::plan::{Invalid, Plan};
 use medveil_deid::study::{Record, Study};
 use medveil_deid::table::Counts;
 
@@ -29,9 +29,6 @@ use crate::{overlays, remarks};
 pub struct Executor {
     rules: Rules,
     invalid: Invalid,
-    burned_in: BurnedIn,
-    /// Whether text in pixels is covered.
-    covers: bool,
     plan_rules: usize,
     /// The most bytes that a compressed data set, or compressed pixels, may have.
     limit: usize,
@@ -128,12 +125,9 @@ impl Executor {
     /// # Errors
     /// A rule whose place is invalid or whose action cannot be bound.
     pub fn new(plan: &Plan, study: &Study, limit: usize) -> Result<Executor, PlanFault> {
-        let options = plan.dicom.clone().unwrap_or_default();
         Ok(Executor {
             rules: Rules::new(plan, study)?,
             invalid: plan.head.invalid,
-            burned_in: options.burned_in,
-            covers: options.cleans(Clean::PixelData),
             plan_rules: plan.rules.len(),
             limit,
         })
@@ -183,8 +177,8 @@ impl Executor {
             return Ok(Outcome::Withheld(Withheld::Directory));
         }
         let mut covered = false;
-        if self.burned_in == BurnedIn::Withhold {
-            match pixels::judge(&set, &frame, self.covers, self.limit) {
+        if let Some(search) = &self.rules.search {
+            match pixels::judge(&set, &frame, search, self.limit) {
                 Verdict::Clear => {}
                 Verdict::Withheld(reason) => {
                     scratch.tally.withheld += 1;
@@ -221,6 +215,7 @@ impl Executor {
             out: Output::default(),
             path: Vec::new(),
             in_content: false,
+            covered,
             released: Default::default(),
         };
         let stamp = Stamp::new(&self.rules.claims, covered, frame.encoding, &set);
@@ -290,6 +285,8 @@ struct Walk<'a, 'b> {
     path: Vec<Tag>,
     /// Whether the current element belongs to the answers of a report, and they must not be kept.
     in_content: bool,
+    /// Whether areas of the pixels were covered.
+    covered: bool,
     /// The new UIDs of instance, study and series.
     released: [String; 3],
 }
@@ -507,7 +504,8 @@ impl Walk<'_, '_> {
                 Ok(())
             }
             Fate::Keep => {
-                self.count(decision, |counts| &mut counts.kept);
+                let changed = self.covered && element.tag == pixels::PIXELS;
+                self.count(decision, |it| if changed { &mut it.changed } else { &mut it.kept });
                 self.copy(element.start..end);
                 Ok(())
             }

@@ -26,6 +26,25 @@ const MODALITY: Tag = Tag(0x0008, 0x0060);
 const CONVERSION: Tag = Tag(0x0008, 0x0064);
 const REGIONS: Tag = Tag(0x0018, 0x6011);
 
+/// The demands of a plan on pixels.
+pub(crate) struct Search {
+    /// Whether text that is found is covered. Otherwise the image is withheld.
+    pub covers: bool,
+    /// Areas to cover in every image.
+    pub areas: Vec<Area>,
+}
+
+impl Search {
+    /// Covers the text that is found, and these areas: left, top, width and height.
+    pub fn covering(areas: &[[u16; 4]]) -> Search {
+        let area = |area: &[u16; 4]| {
+            let [left, top, width, height] = area.map(usize::from);
+            (left..left + width, top..top + height)
+        };
+        Search { covers: true, areas: areas.iter().map(area).collect() }
+    }
+}
+
 /// The treatment of an image's pixels.
 pub(crate) enum Verdict {
     /// They stay unchanged.
@@ -95,27 +114,40 @@ impl fmt::Display for Withheld {
     }
 }
 
-/// Judges whether the pixels of an image may name somebody. If `covers` is set, text that is found
-/// is covered. Packed pixels are unpacked up to `limit` bytes.
-pub(crate) fn judge(set: &DataSet<'_>, frame: &Frame, covers: bool, limit: usize) -> Verdict {
-    let Some((pixels, end)) = set.element(PIXELS).copied() else { return Verdict::Clear };
+/// Judges whether the pixels of an image may name somebody. Packed pixels are unpacked up to
+/// `limit` bytes.
+pub(crate) fn judge(set: &DataSet<'_>, frame: &Frame, search: &Search, limit: usize) -> Verdict {
+    let Some((pixels, end)) = set.element(PIXELS).copied() else {
+        // Pixels in floating point (PS3.3, C.7.6.24) cannot be covered.
+        let is_float = [8, 9].into_iter().any(|it| set.element(Tag(PIXELS.0, it)).is_some());
+        let fails = is_float && !search.areas.is_empty();
+        return if fails { Verdict::Withheld(Withheld::Unreadable) } else { Verdict::Clear };
+    };
     if overlays::is_in_pixels(set) {
         return Verdict::Withheld(Withheld::Overlay);
     }
-    let (said, written) = (set.text(BURNED_IN), devices::areas(set));
-    if said != "YES" && written.is_empty() && !is_suspicious(set) {
+    let (said, mut written) = (set.text(BURNED_IN), devices::areas(set));
+    let may_have_text = said == "YES" || !written.is_empty() || is_suspicious(set);
+    written.extend(search.areas.iter().cloned());
+    if !may_have_text && written.is_empty() {
         return Verdict::Clear;
     }
+    let verdict = |picture: Picture, bytes: &[u8]| {
+        let text = if may_have_text { picture.text(bytes) } else { Vec::new() };
+        let written = written.iter().filter(|area| !picture.is_blank(bytes, area)).cloned();
+        let written = written.collect();
+        decide(set, &said, text, written, picture, search.covers)
+    };
     if frame.is_native() && pixels.end.is_some() {
         let shape = Shape::of(set);
         let picture = shape.and_then(|it| Picture::new(it, pixels.value..end, set.encoding.big));
         return match picture {
-            Some(picture) => look(set, &said, written, picture, set.bytes, covers),
+            Some(picture) => verdict(picture, set.bytes),
             None => Verdict::Withheld(Withheld::Unreadable),
         };
     }
     match packed::unpack(set, &frame.syntax, limit) {
-        Unpacked::Plain(file, picture) => match look(set, &said, written, picture, &file, covers) {
+        Unpacked::Plain(file, picture) => match verdict(picture, &file) {
             Verdict::Covered(cover) => Verdict::Covered(Cover { unpacked: Some(file), ..cover }),
             other => other,
         },
@@ -128,18 +160,16 @@ pub(crate) fn judge(set: &DataSet<'_>, frame: &Frame, covers: bool, limit: usize
     }
 }
 
-/// Looks for text in a picture. `said` is what the image says about text in its pixels, and
-/// `written` are the areas into which its device writes. `bytes` are those of the picture.
-fn look(
+/// Decides about a picture. `said` is what the image says about text in its pixels, `areas` look
+/// like text, and `written` are the areas of its device and of the plan that are not blank.
+fn decide(
     set: &DataSet<'_>,
     said: &str,
+    mut areas: Vec<Area>,
     mut written: Vec<Area>,
     picture: Picture,
-    bytes: &[u8],
     covers: bool,
 ) -> Verdict {
-    let mut areas = picture.text(bytes);
-    written.retain(|area| !picture.is_blank(bytes, area));
     if !covers {
         return match (said, areas.is_empty(), written.is_empty()) {
             ("YES", ..) => Verdict::Withheld(Withheld::Annotated),

@@ -7,12 +7,13 @@ use dicom_core::{Tag, VR};
 use foldhash::{HashMap, HashMapExt};
 use medveil_deid::action::{Action, Change, Effect, METHODS, Reads, Site, Transform};
 use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::{Clean, Images, Match, Plan, Retain};
+use medveil_deid::plan::{BurnedIn, Clean, Images, Match, Plan, Retain};
 use medveil_deid::report::Loss;
 use medveil_deid::study::Study;
 
 use crate::element::{is_known, representation};
 use crate::fault::{PlanFault, RuleFault};
+use crate::pixels::{PIXELS, Search};
 use crate::place::Place;
 use crate::profile::{Attribute, attribute_of, attributes, safe_private};
 
@@ -103,6 +104,8 @@ pub(crate) struct Rules {
     pub renumber: Box<dyn Transform>,
     /// Whether the answers in reports are kept.
     pub keeps_content: bool,
+    /// The search for text in pixels; `None` if somebody has looked at the images.
+    pub search: Option<Search>,
 }
 
 impl Rules {
@@ -162,6 +165,7 @@ struct Builder<'a> {
     actions: Vec<Prepared>,
     /// Actions by rule and kind.
     bound: HashMap<(u16, Option<Kind>), u16>,
+    search: Option<Search>,
 }
 
 impl<'a> Builder<'a> {
@@ -175,7 +179,10 @@ impl<'a> Builder<'a> {
         };
         let places = plan.rules.iter().enumerate().map(place).collect::<Result<_, _>>()?;
         let options = plan.dicom.clone().unwrap_or_default();
-        Ok(Builder { plan, study, options, places, actions: Vec::new(), bound: HashMap::new() })
+        let search = (options.burned_in == BurnedIn::Withhold)
+            .then(|| Search { covers: options.cleans(Clean::PixelData), areas: Vec::new() });
+        let (actions, bound) = (Vec::new(), HashMap::new());
+        Ok(Builder { plan, study, options, places, actions, bound, search })
     }
 
     fn build(mut self) -> Result<Rules, PlanFault> {
@@ -220,6 +227,7 @@ impl<'a> Builder<'a> {
             claims,
             renumber,
             keeps_content,
+            search: self.search,
         })
     }
 
@@ -243,6 +251,12 @@ impl<'a> Builder<'a> {
                 _ => continue,
             };
             let mut decision = self.by_rule(number, vr, kind, form)?;
+            let covers = rule.action.covers().filter(|_| tag == Some(PIXELS));
+            if let Some(areas) = covers.filter(|_| sequences.is_empty()) {
+                self.search = Some(Search::covering(areas));
+                // The pixels are covered before the attributes are copied.
+                decision.fate = Fate::Keep;
+            }
             // A shift keeps only the times of visits, so the time of a birth is removed.
             let shifts = self.plan.rules[number].action.method().change == Change::Shifted;
             if vr == VR::TM && shifts && known.is_some_and(|known| !known.options.contains('m')) {
@@ -375,7 +389,7 @@ impl<'a> Builder<'a> {
         let has = |options: &[char]| letters.contains(options);
         let mut codes = vec![("113100", "Basic Application Confidentiality Profile")];
         let options = [
-            (self.options.cleans(Clean::PixelData), "113101", "Clean Pixel Data Option"),
+            (self.search.as_ref().is_some_and(|it| it.covers), "113101", "Clean Pixel Data Option"),
             (has(&['g']), "113103", "Clean Graphics Option"),
             (has(&['s']), "113104", "Clean Structured Content Option"),
             (has(&['d']), "113105", "Clean Descriptors Option"),

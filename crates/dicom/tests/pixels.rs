@@ -4,7 +4,7 @@
 mod common;
 
 use common::pictures::{self, COLUMNS, JPEG, RLE, ROWS, block, fragments};
-use common::{EXPLICIT, element, file, patient, plan, released, run};
+use common::{EXPLICIT, element, file, holds, patient, plan, released, rule, run, with};
 use medveil_dicom::{Outcome, Withheld};
 
 /// An ultrasound image of 128 by 64 pixels, with letters in it if `letters` is set.
@@ -174,4 +174,31 @@ fn packed_pixels_that_cannot_be_read_are_withheld() {
         withheld(&file("1.2.840.10008.1.2.4.90", &elements.concat()))
     };
     assert_eq!((said("another"), said("LOGIQ9")), (None, Some(Withheld::Compressed)));
+}
+
+fn clean_pixels(action: &str) -> medveil_deid::plan::Plan {
+    plan(&rule("dicom = \"PixelData\"", action))
+}
+
+#[test]
+fn the_action_clean_pixels_does_what_the_option_does() {
+    let option = "[dicom]\nclean = [\"pixel-data\"]\n";
+    let image = ultrasound(true, "YES");
+    let by_action = released(&clean_pixels("\"clean-pixels\""), &image);
+    assert!(by_action == released(&plan(option), &image) && holds(&by_action.1, "113101"));
+    let (_, unseen) = released(&plan(&format!("{option}burned-in = \"release\"\n")), &image);
+    assert!(!holds(&unseen, "113101"), "nothing was cleaned");
+}
+
+#[test]
+fn the_areas_of_a_plan_are_covered_in_every_image_or_it_is_withheld() {
+    let plan = clean_pixels("{ clean-pixels = { areas = [[2, 1, 999, 2], [500, 500, 9, 9]] } }");
+    let number = |tag, number: u16| element(tag, "US", &number.to_le_bytes());
+    let shape = [number(0x0028_0010, 4), number(0x0028_0011, 4), number(0x0028_0100, 8)];
+    let slice = |pixels| with(&[&shape[..], &[pixels]].concat());
+    let (_, out) = released(&plan, &slice(element(0x7fe0_0010, "OB", b"abcdefghijklmnop")));
+    assert!(out.ends_with(b"abcdef\0\0ij\0\0mnop"));
+    for unread in [fragments(&[vec![1; 8]]), element(0x7fe0_0008, "OB", &[1; 64])] {
+        assert!(matches!(run(&plan, &slice(unread)), Ok(Outcome::Withheld(_))));
+    }
 }

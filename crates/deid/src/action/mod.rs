@@ -25,6 +25,7 @@ use crate::kind::{Kind, Text};
 use crate::study::{Prf, Record, Study};
 
 mod age_from_date;
+mod clean_pixels;
 mod clean_text;
 mod document;
 mod drop_row;
@@ -77,6 +78,7 @@ pub const METHODS: &[&Method] = &[
     &perturb::METHOD,
     &substitute::METHOD,
     &clean_text::METHOD,
+    &clean_pixels::METHOD,
     &drop_row::METHOD,
 ];
 
@@ -257,6 +259,12 @@ pub trait Action: fmt::Debug + Send + Sync {
     /// Whether it drops whole records because of their values.
     fn drops_records(&self) -> bool {
         false
+    }
+
+    /// The areas that it covers in every image, as left, top, width and height. `None` if the
+    /// action does not work on pixels.
+    fn covers(&self) -> Option<&[[u16; 4]]> {
+        None
     }
 
     /// Binds the action to a study and a place.

@@ -1,0 +1,112 @@
+//! The action `clean-pixels`: text in the pixels of a DICOM image is covered.
+//!
+//! The reader of images does the work, and asks for [`Action::covers`]. Any other value is removed,
+//! since nothing has looked into it.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::{
+    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
+    Site, Takes, Transform,
+};
+use crate::kind::Text;
+
+/// Covers text in pixels.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct CleanPixels {
+    areas: Vec<[u16; 4]>,
+}
+
+pub(super) const METHOD: Method = Method {
+    name: "clean-pixels",
+    title: None,
+    summary: Text {
+        en: "covers text in the `PixelData` of a DICOM image; removes any other value",
+        zh: "遮盖 DICOM 图像 `PixelData` 中的文字；其他取值一律删除",
+    },
+    parameters: &[Parameter {
+        name: "areas",
+        shape: Shape::List(&Shape::List(&Shape::Integer(0, 65_535))),
+        default: Some("[]"),
+        doc: Text {
+            en: "areas to cover in every image, each as left, top, width and height in pixels",
+            zh: "每幅图像中都要遮盖的区域，各以左、上、宽、高（像素）给出",
+        },
+    }],
+    guarantee: Text {
+        en: "the areas are covered, or the image is withheld; other text is found by a heuristic",
+        zh: "所列区域必被遮盖，否则图像不予发布；其他文字由启发式方法查找",
+    },
+    citation: "DICOM PS3.15, E.3.1 (Clean Pixel Data Option)",
+    output: Output::Same,
+    change: Change::Removed,
+    takes: Takes::Any,
+    first: super::by_default,
+    parse: |value| {
+        let action: CleanPixels = super::parameters(value)?;
+        if action.areas.iter().any(|[.., width, height]| *width == 0 || *height == 0) {
+            return Err(ParameterError("an area needs a width and a height above 0".into()));
+        }
+        Ok(Box::new(action))
+    },
+};
+
+impl Action for CleanPixels {
+    fn method(&self) -> &'static Method {
+        &METHOD
+    }
+
+    fn parameters(&self) -> Value {
+        super::beyond_default(self)
+    }
+
+    fn on_whole(&self) -> Option<Effect> {
+        Some(Effect::Removed)
+    }
+
+    fn covers(&self) -> Option<&[[u16; 4]]> {
+        Some(&self.areas)
+    }
+
+    fn prepare(&self, _: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
+        Ok(Box::new(NoPixels))
+    }
+}
+
+struct NoPixels;
+
+impl Transform for NoPixels {
+    fn apply(&self, _: &Cell<'_>, _: &mut String) -> Result<Effect, Refusal> {
+        Ok(Effect::Removed)
+    }
+
+    fn reads(&self) -> Reads {
+        Reads::Value
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::super::tests::run;
+    use super::*;
+
+    #[test]
+    fn a_value_that_is_no_image_is_removed() {
+        assert_eq!(run("clean-pixels", json!({}), None, "iVBORw0KGgo="), Ok(None));
+    }
+
+    #[test]
+    fn an_area_has_four_numbers_and_is_not_empty() {
+        let is_read = |area| (METHOD.parse)(json!({ "areas": [area] })).is_ok();
+        assert!(is_read(json!([0, 0, 65_535, 40])));
+        for area in
+            [json!([0, 0, 9]), json!([0, 0, 9, 9, 9]), json!([5, 5, 0, 9]), json!([-1, 0, 9, 9])]
+        {
+            assert!(!is_read(area.clone()), "{area}");
+        }
+    }
+}
