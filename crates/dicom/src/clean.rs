@@ -22,7 +22,7 @@ use crate::spelling::{dummy, fit, spell};
 use crate::stamp::Stamp;
 use crate::tally::Tally;
 use crate::texts::{Identifiers, is_searched};
-use crate::{overlays, remarks};
+use crate::{faces, overlays, remarks};
 
 /// A plan's rules for images, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
@@ -175,6 +175,10 @@ impl Executor {
         if pixels::is_directory(&set) {
             scratch.tally.withheld += 1;
             return Ok(Outcome::Withheld(Withheld::Directory));
+        }
+        if let Some(reason) = self.rules.claims.no_faces.then(|| faces::judge(&set)).flatten() {
+            scratch.tally.withheld += 1;
+            return Ok(Outcome::Withheld(reason));
         }
         let mut covered = false;
         if let Some(search) = &self.rules.search {

@@ -25,6 +25,7 @@
 //! | `clean`, `spelling`, `stamp` | the new data set; formats of values; its declaration |
 //! | `texts`, `overlays`, `remarks` | identifiers in texts that stay; overlays; comments in JPEG |
 //! | `pixels`, `picture` | text that is burnt into pixels: which images are searched; the search |
+//! | `faces` | objects that may show a face |
 //! | `packed`, `rle` | pixels that are compressed by JPEG or by run length |
 //! | `devices` | areas into which known devices write who the patient is |
 //! | `survey`, `reading` | the kinds of identifiers in images; single values |
@@ -33,6 +34,7 @@
 mod clean;
 mod devices;
 mod element;
+mod faces;
 mod facts;
 mod fault;
 mod files;

@@ -22,7 +22,7 @@ const DIRECTORY: &str = "1.2.840.10008.1.3.10";
 const RECORDS: Tag = Tag(0x0004, 0x1220);
 const BURNED_IN: Tag = Tag(0x0028, 0x0301);
 const IMAGE_TYPE: Tag = Tag(0x0008, 0x0008);
-const MODALITY: Tag = Tag(0x0008, 0x0060);
+pub(crate) const MODALITY: Tag = Tag(0x0008, 0x0060);
 const CONVERSION: Tag = Tag(0x0008, 0x0064);
 const REGIONS: Tag = Tag(0x0018, 0x6011);
 
@@ -93,6 +93,19 @@ pub enum Withheld {
     Directory,
     /// An overlay lies in unused bits of its pixels, and cannot be removed as an attribute.
     Overlay,
+    /// The image declares that its patient can be recognised in it.
+    Recognizable,
+    /// It is a photograph.
+    Photograph,
+    /// It may show the head, from which a face can be rendered.
+    Head,
+}
+
+impl Withheld {
+    /// Whether the image may show a face.
+    pub fn is_face(self) -> bool {
+        matches!(self, Withheld::Recognizable | Withheld::Photograph | Withheld::Head)
+    }
 }
 
 impl fmt::Display for Withheld {
@@ -107,6 +120,9 @@ impl fmt::Display for Withheld {
             }
             Withheld::Unreadable => "the pixels are not those that the image describes",
             Withheld::Overlay => "an overlay is stored within the pixels",
+            Withheld::Recognizable => "the image says that the patient can be recognised in it",
+            Withheld::Photograph => "a photograph may show a face",
+            Withheld::Head => "it may show a face: nothing says that it lies below the neck",
             Withheld::Directory => {
                 "a directory of files (DICOMDIR), which have new names in the release"
             }

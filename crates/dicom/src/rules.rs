@@ -80,6 +80,8 @@ pub(crate) struct Claims {
     pub codes: Vec<(&'static str, &'static str)>,
     /// The treatment of dates: (0028,0303).
     pub dates: &'static str,
+    /// Whether objects that may show a face are withheld.
+    pub no_faces: bool,
 }
 
 /// The treatment of an attribute that may depend on the sequences around it.
@@ -387,9 +389,11 @@ impl<'a> Builder<'a> {
         // Times are kept if dates are shifted.
         let shifts = letters.contains('m');
         let has = |options: &[char]| letters.contains(options);
+        let no_faces = self.options.cleans(Clean::RecognizableVisualFeatures);
         let mut codes = vec![("113100", "Basic Application Confidentiality Profile")];
         let options = [
             (self.search.as_ref().is_some_and(|it| it.covers), "113101", "Clean Pixel Data Option"),
+            (no_faces, "113102", "Clean Recognizable Visual Features Option"),
             (has(&['g']), "113103", "Clean Graphics Option"),
             (has(&['s']), "113104", "Clean Structured Content Option"),
             (has(&['d']), "113105", "Clean Descriptors Option"),
@@ -419,7 +423,7 @@ impl<'a> Builder<'a> {
             (_, true) => "UNMODIFIED",
             _ => "REMOVED",
         };
-        Claims { removed, codes, dates }
+        Claims { removed, codes, dates, no_faces }
     }
 
     fn bind(

@@ -4,7 +4,9 @@
 use dicom_core::{Tag, VR};
 
 use crate::element::{Encoding, ITEM};
+use crate::faces::FEATURES;
 use crate::facts::DataSet;
+use crate::pixels::PIXELS;
 use crate::rules::Claims;
 
 const REMOVED: Tag = Tag(0x0012, 0x0062);
@@ -42,6 +44,9 @@ impl Stamp {
         }
         if covered {
             add(BURNED_IN, VR::CS, b"NO");
+        }
+        if claims.no_faces && set.element(PIXELS).is_some() {
+            add(FEATURES, VR::CS, b"NO");
         }
         // This attribute belongs to images and reports, but not to directories of media.
         if set.value(crate::facts::STUDY).is_some() {

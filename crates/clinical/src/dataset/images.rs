@@ -102,6 +102,7 @@ fn warning(withheld: usize) -> Option<Warning> {
 /// The note for the steward on a withheld image, with the reason.
 fn note((name, reason): &(String, Reason)) -> Words {
     let (en, zh) = match reason {
+        Reason::Pixels(it) if it.is_face() => (it.to_string(), "可能显示面部".to_owned()),
         Reason::Pixels(reason) => (reason.to_string(), "像素中可能含有身份信息".to_owned()),
         Reason::Fault(fault) => (fault.to_string(), format!("文件无法读取（{fault}）")),
     };

@@ -51,6 +51,8 @@ pub enum Clean {
     StructuredContent,
     /// Text in pixels is covered.
     PixelData,
+    /// Images that may show a face are withheld.
+    RecognizableVisualFeatures,
 }
 
 /// The treatment of images that may have text in their pixels.

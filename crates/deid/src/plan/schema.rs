@@ -411,7 +411,7 @@ fn images() -> Value {
                 "What stays that the profile would remove. · 保留的内容。",
             ),
             "clean": list(
-                &["descriptors", "graphics", "structured-content", "pixel-data"],
+                &["descriptors", "graphics", "structured-content", "pixel-data", "recognizable-visual-features"],
                 "What is cleaned instead of removed. · 清理后保留的内容。",
             ),
             "burned-in": {

@@ -1,0 +1,89 @@
+//! The option Clean Recognizable Visual Features (PS3.15, E.3.2): finds the objects that may show a
+//! face.
+//!
+//! No face is searched for or removed. An object is released only if its attributes show that it
+//! has none.
+
+use dicom_core::Tag;
+
+use crate::facts::{CLASS, DataSet};
+use crate::pixels::{MODALITY, PIXELS, Withheld};
+
+pub(crate) const FEATURES: Tag = Tag(0x0028, 0x0302);
+const BODY_PART: Tag = Tag(0x0018, 0x0015);
+
+/// Attributes with the shape of a body: pixels of three kinds, contours, surfaces and clouds of
+/// points.
+const SHAPES: [Tag; 6] = [
+    PIXELS,
+    Tag(0x7fe0, 0x0008),
+    Tag(0x7fe0, 0x0009),
+    Tag(0x3006, 0x0039),
+    Tag(0x0066, 0x0002),
+    Tag(0x0066, 0x0011),
+];
+
+/// The descriptions of study and series, and the name of the protocol.
+const DESCRIPTIONS: [Tag; 3] = [Tag(0x0008, 0x1030), Tag(0x0008, 0x103e), Tag(0x0018, 0x1030)];
+
+/// The classes of photographs and their videos, of photographs of the eye and of the skin.
+const PHOTOGRAPHS: [&str; 4] = [
+    "1.2.840.10008.5.1.4.1.1.77.1.4",
+    "1.2.840.10008.5.1.4.1.1.77.1.5.1",
+    "1.2.840.10008.5.1.4.1.1.77.1.5.2",
+    "1.2.840.10008.5.1.4.1.1.77.1.7",
+];
+/// Secondary captures, which may be any picture, such as the rendering of a head.
+const CAPTURES: &str = "1.2.840.10008.5.1.4.1.1.7";
+/// Volumes that are made by X-ray devices.
+const X_RAY_VOLUMES: &str = "1.2.840.10008.5.1.4.1.1.13";
+
+/// Modalities that do not show the surface of a body: projections, ultrasound, microscopes.
+const WITHOUT_SURFACE: [&str; 15] = [
+    "BDUS", "BMD", "CR", "DX", "GM", "IO", "IVOCT", "IVUS", "MG", "PX", "RF", "RG", "SM", "US",
+    "XA",
+];
+
+/// Terms of Body Part Examined (PS3.16, Annex L) that lie below the neck, without blanks.
+const BELOW_THE_NECK: &str = "ABDOMEN ABDOMENPELVIS ADRENAL ANKLE BLADDER BREAST CALF CHEST \
+    CHESTABDOMEN CHESTABDPELVIS COCCYX COLON ELBOW FEMUR FINGER FOOT FOREARM GALLBLADDER HAND \
+    HEART HIP KIDNEY KNEE LEG LIVER LSPINE LSSPINE LUNG OVARY PANCREAS PELVIS PROSTATE RECTUM \
+    SPLEEN SSPINE STOMACH THIGH THORAX TOE TSPINE UTERUS WRIST \
+    胸部 腹部 上腹部 下腹部 全腹部 盆腔 胸椎 腰椎 心脏 乳腺 肝脏 膝关节 髋关节 踝关节 腕关节";
+
+/// Words of descriptions that speak of the head. Devices often keep the body part of their first
+/// protocol for a whole study.
+const OF_THE_HEAD: [&str; 17] = [
+    "HEAD", "BRAIN", "SKULL", "FACE", "FACIAL", "NECK", "SINUS", "ORBIT", "WHOLE", "头", "颅",
+    "脑", "面部", "颈", "鼻", "眼", "全身",
+];
+
+/// The reason to withhold an object; `None` if it is known to show no face.
+pub(crate) fn judge(set: &DataSet<'_>) -> Option<Withheld> {
+    match set.text(FEATURES).to_uppercase().as_str() {
+        "YES" => return Some(Withheld::Recognizable),
+        "NO" => return None,
+        _ if !SHAPES.into_iter().any(|tag| set.element(tag).is_some()) => return None,
+        _ => {}
+    }
+    let (class, modality) = (set.text(CLASS), set.text(MODALITY));
+    let is_of = |root: &str| {
+        class.strip_prefix(root).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    };
+    if PHOTOGRAPHS.into_iter().any(is_of) || ["XC", "OP", "DMS"].contains(&modality.as_str()) {
+        return Some(Withheld::Photograph);
+    }
+    let is_flat =
+        WITHOUT_SURFACE.contains(&modality.as_str()) && !is_of(CAPTURES) && !is_of(X_RAY_VOLUMES);
+    (!is_flat && !is_below_the_neck(set)).then_some(Withheld::Head)
+}
+
+fn is_below_the_neck(set: &DataSet<'_>) -> bool {
+    let part = set.text(BODY_PART).to_uppercase().replace([' ', '_', '-'], "");
+    let speaks_of_head = |tag| {
+        let text = set.text(tag).to_uppercase();
+        OF_THE_HEAD.iter().any(|word| text.contains(word))
+    };
+    BELOW_THE_NECK.split(' ').any(|term| term == part)
+        && !DESCRIPTIONS.into_iter().any(speaks_of_head)
+}
