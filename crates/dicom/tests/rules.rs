@@ -4,6 +4,7 @@
 mod common;
 
 use common::{EXPLICIT, element, file, holds, item, patient, plan, released, rule, value, with};
+use medveil_deid::plan::{Plan, builtin};
 
 #[test]
 fn without_rules_the_basic_profile_holds() {
@@ -170,4 +171,16 @@ fn a_uid_of_unknown_representation_names_the_file_like_any_other() {
     let (name, out) = released(&plan(""), &with(&[element(0x0008_0018, "UN", b"1.2.3.4\0")]));
     let (expected, usual) = released(&plan(""), &with(&[]));
     assert_eq!((name, value(&out, 0x0002_0003)), (expected, value(&usual, 0x0002_0003)));
+}
+
+#[test]
+fn the_plan_dicom_basic_gives_the_pseudonym_of_other_plans_and_its_comments_are_all_options() {
+    let (basic, image) = (builtin::find("dicom-basic").unwrap(), with(&[]));
+    let (_, out) = released(&basic.plan(), &image);
+    let (_, other) = released(&builtin::find("hipaa-safe-harbor").unwrap().plan(), &image);
+    assert_eq!(value(&out, 0x0010_0020), value(&other, 0x0010_0020));
+    assert!(holds(&out, "113100") && !holds(&out, "113108") && !holds(&out, "P0001"));
+    let options =
+        Plan::from_toml(&basic.text.replace("    # \"", "    \"")).unwrap().dicom.unwrap();
+    assert_eq!((options.retain.len(), options.clean.len()), (7, 5));
 }

@@ -433,7 +433,7 @@ pub(super) fn load_plan(name: &str) -> Result<Plan, Failure> {
             .map_err(|error| Failure::unusable(format!("{name}: {error}")));
     }
     let file = std::fs::read(name).map_err(|error| {
-        let names: Vec<&str> = builtin::list().iter().map(|plan| plan.name).collect();
+        let names: Vec<&str> = builtin::all().map(|plan| plan.name).collect();
         Failure::unusable(format!(
             "{name}: neither a plan file ({error}) nor a built-in plan ({})",
             names.join(", ")

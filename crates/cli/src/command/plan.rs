@@ -30,13 +30,12 @@ pub fn run(args: &PlanArgs, console: &Console) -> Result<(), Failure> {
 
 fn list(json: bool, console: &Console) -> Result<(), Failure> {
     if json {
-        let plans: Vec<_> = builtin::list()
-            .iter()
+        let plans: Vec<_> = builtin::all()
             .map(|plan| json!({ "name": plan.name, "title": plan.title.en, "title_zh": plan.title.zh }))
             .collect();
         return console.json(&json!({ "plans": plans }));
     }
-    for plan in builtin::list() {
+    for plan in builtin::all() {
         console.print(format_args!(
             "{:24} {}",
             plan.name,

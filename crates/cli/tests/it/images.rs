@@ -62,11 +62,10 @@ fn released_images_pass_dciodvfy_no_worse_than_their_sources() {
         retain = ["modified-dates", "patient-characteristics", "safe-private"]
         clean = ["descriptors", "graphics", "structured-content", "pixel-data"]"#;
     home.write("options.toml", format!("{HEAD}{options}"));
-    home.write("basic.toml", HEAD);
     let overlay = home.path("overlay.dcm");
     for (source, plan) in [
-        (&slice, "basic.toml"),
-        (&overlay, "basic.toml"),
+        (&slice, "dicom-basic"),
+        (&overlay, "dicom-basic"),
         (&overlay, "hipaa-safe-harbor"),
         (&overlay, "options.toml"),
         (&ultrasound, "options.toml"),

@@ -1,9 +1,10 @@
-//! The built-in plans for tables and FHIR.
+//! The built-in plans.
 //!
 //! Each plan is a file in the folder `plans/`, and can be read and copied:
-//! `medveil plan show NAME > my-plan.toml`. It decides about every [`Kind`](crate::kind::Kind) and
-//! every type of FHIR element, and drops anything unknown. Each rule names the clause that requires
-//! it. A test pins the digest of each plan, so that nobody changes one by accident.
+//! `medveil plan show NAME > my-plan.toml`. Those of [`list`] decide about every
+//! [`Kind`](crate::kind::Kind) and every type of FHIR element, and drop anything unknown.
+//! `dicom-basic` is for images alone. Each rule names the clause that requires it. A test pins the
+//! digest of each plan, so that nobody changes one by accident.
 
 use super::Plan;
 use crate::kind::Text;
@@ -26,20 +27,25 @@ impl Builtin {
     }
 }
 
-/// Every built-in plan.
+/// The built-in plans that work on every format.
 pub fn list() -> &'static [Builtin] {
     BUILTINS
 }
 
+/// Every built-in plan: those of [`list`], and then those for images alone.
+pub fn all() -> impl Iterator<Item = &'static Builtin> {
+    BUILTINS.iter().chain(FOR_IMAGES)
+}
+
 /// The built-in plan with this name.
 pub fn find(name: &str) -> Option<&'static Builtin> {
-    BUILTINS.iter().find(|builtin| builtin.name == name)
+    all().find(|builtin| builtin.name == name)
 }
 
 /// The built-in plan with this digest, from this version or an earlier one. A contract names the
 /// digest of its plan, and must find the plan for as long as it is valid.
 pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
-    let texts = BUILTINS.iter().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
+    let texts = all().map(|builtin| builtin.text).chain(EARLIER.iter().copied());
     texts.filter_map(|text| Plan::from_toml(text).ok()).find(|plan| plan.digest() == *digest)
 }
 
@@ -63,8 +69,8 @@ earlier! {
 }
 
 macro_rules! builtins {
-    ($($name:literal, $en:literal, $zh:literal;)*) => {
-        const BUILTINS: &[Builtin] = &[$(Builtin {
+    ($list:ident: $($name:literal, $en:literal, $zh:literal;)*) => {
+        const $list: &[Builtin] = &[$(Builtin {
             name: $name,
             title: Text { en: $en, zh: $zh },
             text: include_str!(concat!("../../../../plans/", $name, ".toml")),
@@ -73,6 +79,7 @@ macro_rules! builtins {
 }
 
 builtins! {
+    BUILTINS:
     "hipaa-safe-harbor", "De-identified data under the Safe Harbor method of HIPAA", "按 HIPAA 安全港方法去标识化的数据";
     "hipaa-limited-data-set", "A limited data set under HIPAA, for recipients with a data use agreement", "HIPAA 有限数据集，供签有数据使用协议的接收方使用";
     "gbt-37964-public", "De-identified data for anybody, under GB/T 37964-2019", "按 GB/T 37964-2019 去标识化，完全公开共享";
@@ -81,6 +88,11 @@ builtins! {
     "tele-consultation", "A de-identified history for a doctor of another hospital, for the time of a consultation", "远程会诊期间供外院医生查看的去标识化病史";
     "public-health-report", "Case reports for trends and outbreak signals", "用于趋势分析与暴发预警的病例报告";
     "diabetes-research", "Diabetes research: noise on glucose and medication figures, names and numbers masked", "糖尿病研究：血糖与用药数值加噪，姓名与证件号屏蔽";
+}
+
+builtins! {
+    FOR_IMAGES:
+    "dicom-basic", "Images alone, by the Basic Profile of DICOM PS3.15", "仅用于图像，按 DICOM PS3.15 基本保密配置去标识化";
 }
 
 #[cfg(test)]
@@ -96,8 +108,7 @@ mod tests {
     /// a published name.
     #[test]
     fn changing_a_builtin_plan_is_a_decision() {
-        let found: String = list()
-            .iter()
+        let found: String = all()
             .map(|builtin| format!("{}  {}\n", hex::encode(builtin.plan().digest()), builtin.name))
             .collect();
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../plans/SHA256SUMS");
@@ -134,7 +145,7 @@ mod tests {
 
     #[test]
     fn titles_and_names_are_those_of_the_file_in_both_languages() {
-        for builtin in list() {
+        for builtin in all() {
             let head = builtin.plan().head;
             assert_eq!(head.name, builtin.name);
             assert_eq!(head.title, builtin.title.en, "{}", builtin.name);
@@ -179,7 +190,7 @@ mod tests {
 
     #[test]
     fn every_rule_names_its_source() {
-        for builtin in list() {
+        for builtin in all() {
             for rule in builtin.plan().rules {
                 let source = rule.source.unwrap_or_default();
                 assert!(

@@ -532,7 +532,7 @@ mod tests {
     #[test]
     fn every_builtin_plan_satisfies_the_schema_and_strays_do_not() {
         let schema = schema();
-        for builtin in builtin::list() {
+        for builtin in builtin::all() {
             let plan = Plan::from_toml(builtin.text).unwrap().to_json();
             assert_eq!(check(&plan, &schema, &schema), Ok(()), "{}", builtin.name);
         }

@@ -16,7 +16,7 @@ pub(super) struct Plans {}
 
 impl Run for Plans {
     fn run(&self, _: &Inputs, _: &AtomicBool) -> Result<Value, Fault> {
-        let plans = builtin::list().iter().map(|plan| (plan.name.to_owned(), plan.text.into()));
+        let plans = builtin::all().map(|plan| (plan.name.to_owned(), plan.text.into()));
         Ok(Value::Object(plans.collect()))
     }
 }

@@ -41,7 +41,7 @@ fn chosen(form: &Form) -> Option<Result<Plan, Failed>> {
         "" => {
             let digest: Digest = form.get("plan").parse().ok()?;
             let of_digest = |it: &&builtin::Builtin| it.plan().digest() == digest.0;
-            match builtin::list().iter().find(of_digest) {
+            match builtin::all().find(of_digest) {
                 Some(found) => Ok(Plan::built_in(found)),
                 // One of an earlier version.
                 None => Plan::read(&builtin::of_digest(&digest.0)?.to_json().to_string()),

@@ -277,8 +277,7 @@ fn owners(draft: &Draft) -> std::collections::BTreeSet<OrganisationId> {
 
 /// The built-in plans by their digests, and that of the contract as it is.
 fn plans(look: &Look, terms: &Terms) -> Vec<(String, String)> {
-    let mut plans: Vec<(String, String)> = builtin::list()
-        .iter()
+    let mut plans: Vec<(String, String)> = builtin::all()
         .map(|builtin| {
             let digest = Digest(builtin.plan().digest()).to_string();
             (digest, format!("{}: {}", builtin.name, look.say(builtin.title.en, builtin.title.zh)))
