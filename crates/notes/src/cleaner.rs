@@ -1,6 +1,7 @@
 //! The three layers together.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use aho_corasick::{AhoCorasick, MatchKind};
 use medveil_identifiers::kind::Kind;
@@ -214,12 +215,14 @@ impl<'a> Cleaner<'a> {
                     (start, end) = whole_organisation(text, start, end);
                 }
                 if guess.kind == Kind::PersonName {
-                    match whole_name(text, start, end) {
-                        Some(whole) => end = whole,
-                        None => continue,
-                    }
-                    if (pieces.len() > 1 || end > piece_end) && guess.lead > 0 {
-                        names.insert(&text[start..end]);
+                    let Some(whole) = whole_name(text, start, end) else { continue };
+                    let title = title_at_end(text, start, whole);
+                    end = title.as_ref().map_or(whole, |title| title.start);
+                    if (pieces.len() > 1 || whole > piece_end) && guess.lead > 0 {
+                        // A surname alone is a name elsewhere only with its title.
+                        let alone = name::chinese_surname(&text[start..]) == Some(end - start);
+                        names
+                            .insert(&text[start..title.filter(|_| alone).map_or(end, |it| it.end)]);
                     }
                 }
                 let reason = Reason::Guess { lead: guess.lead };
@@ -235,7 +238,8 @@ impl<'a> Cleaner<'a> {
         let longest = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(&names);
         let Ok(words) = longest else { return };
         for hit in words.find_iter(text) {
-            let (start, end) = (hit.start(), hit.end());
+            let title = title_at_end(text, hit.start(), hit.end());
+            let (start, end) = (hit.start(), title.map_or(hit.end(), |title| title.start));
             let letter = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() && !is_han(c));
             let cut = !text[start..].starts_with(is_han)
                 && (letter(text[..start].chars().next_back())
@@ -343,6 +347,19 @@ fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> {
         given += 1;
     }
     (given > 0).then_some(at)
+}
+
+/// The title in which the guess of a Chinese name ends: 女士 in 李女士, and 小姐 if only 王小 of
+/// 王小姐 was guessed. A title identifies nobody, and stays.
+fn title_at_end(text: &str, start: usize, end: usize) -> Option<Range<usize>> {
+    let surname = start + name::chinese_surname(&text[start..])?;
+    // 某 is no title, but stands for the given name.
+    let titles = || known::TITLES.iter().chain(&name::TITLES).filter(|title| **title != "某");
+    text.get(surname..end)?.char_indices().find_map(|(at, _)| {
+        let at = surname + at;
+        let there = titles().filter(|title| text[at..].starts_with(**title));
+        there.map(|title| at + title.len()).max().filter(|last| *last >= end).map(|last| at..last)
+    })
 }
 
 /// The length of what stands for a given name that is not told: 某 in 李某, 某某, 某明.
@@ -502,6 +519,25 @@ mod tests {
             .iter()
             .map(|found| &text[found.start..found.end])
             .collect()
+    }
+
+    #[test]
+    fn a_title_stays_behind_its_surname() {
+        let titles =
+            ["女士", "先生", "小姐", "阿姨", "大爷", "医生", "主任", "护士", "教授", "师傅"];
+        for (surname, title) in
+            ["李", "王", "沈", "欧阳"].iter().flat_map(|it| titles.map(|t| (it, t)))
+        {
+            let text = format!(
+                "患者{surname}{title}，56岁。\n姓名：{surname}{title}\n{surname}{title}说头痛"
+            );
+            assert_eq!(pieces(&text), [*surname; 3], "{text}");
+        }
+        assert_eq!(pieces("患者李女士，56岁，行李已带走。"), ["李"]);
+        assert_eq!(title_at_end("张建国先生", 0, 15), Some(9..15));
+        for name in ["王小明", "李大伟", "李某"] {
+            assert_eq!(title_at_end(name, 0, name.len()), None, "{name}");
+        }
     }
 
     #[test]
