@@ -153,6 +153,15 @@ pub struct DeidArgs {
     /// Folders of earlier releases to the same recipient, made with the same key: checked together with this one
     #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
     pub earlier: Vec<PathBuf>,
+    /// A file of names, numbers and addresses to look for in free text, one a line: staff
+    #[arg(long, value_name = "FILE")]
+    pub known: Option<PathBuf>,
+    /// Write the place, kind, layer and reason of each decision on free text into this file
+    #[arg(long, value_name = "FILE")]
+    pub explain: Option<PathBuf>,
+    /// With --explain: add the words themselves. The file then identifies patients
+    #[arg(long, requires = "explain")]
+    pub quote: bool,
     /// The file for the report if the release is refused for its risk
     #[arg(long, value_name = "FILE")]
     pub refused_report: Option<PathBuf>,
@@ -427,6 +436,9 @@ pub struct VerifyArgs {
     /// The folder of the plan's hierarchy files, if it names any
     #[arg(long, value_name = "DIR", requires = "raw")]
     pub hierarchies: Option<PathBuf>,
+    /// The list of known people, if the run was given one
+    #[arg(long, value_name = "FILE", requires = "raw")]
+    pub known: Option<PathBuf>,
     /// The earlier releases that the run was given
     #[arg(long, value_name = "RELEASE", requires = "raw", num_args = 1..)]
     pub earlier: Vec<PathBuf>,

@@ -70,9 +70,11 @@
 pub mod action;
 pub mod assess;
 pub mod codes;
+pub mod decisions;
 pub mod detect;
 pub mod fhirpath;
 pub mod hierarchy;
+pub mod known_list;
 pub mod linked_codes;
 pub mod merkle;
 pub mod pipeline;

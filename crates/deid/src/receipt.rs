@@ -76,6 +76,9 @@ pub struct Receipt {
     /// The commitment to the seed of the noise.
     #[serde(with = "hex_hash")]
     pub seed_commitment: Hash,
+    /// The commitment to the list of known people in hexadecimal, if the run had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub known_commitment: Option<String>,
     /// The key for the leaves of the output.
     #[serde(with = "hex_hash")]
     pub output_leaf_key: Hash,
@@ -182,6 +185,7 @@ impl Draft<'_> {
             plan_sha256: self.plan.digest(),
             key_commitment: self.key.commitment(),
             seed_commitment: self.study.seed_commitment(),
+            known_commitment: self.study.known_commitment().map(hex::encode),
             output_leaf_key: self.output_leaf_key,
             day: Some(self.study.day().to_iso()),
             input_root: dataset_root(suite, &self.files, |file| &file.input),
@@ -241,6 +245,9 @@ pub enum Contradiction {
     /// The receipt was made with another seed.
     #[error("the seed is not the one that the receipt was made with")]
     Seed,
+    /// The receipt was made with another list of known people, or without one.
+    #[error("`--known` must name the list that the run had, and be left out if it had none")]
+    Known,
     /// The receipt was changed.
     #[error("the receipt was changed after it was made: its authentication code does not hold")]
     Mac,
@@ -311,6 +318,9 @@ impl Receipt {
         let mut found = Vec::new();
         if study.seed_commitment() != self.seed_commitment {
             found.push(Contradiction::Seed);
+        }
+        if study.known_commitment().map(hex::encode) != self.known_commitment {
+            found.push(Contradiction::Known);
         }
         if self.expected_mac(study) != self.mac {
             found.push(Contradiction::Mac);

@@ -34,7 +34,9 @@ use zeroize::Zeroizing;
 
 use crate::code::calendar::Date;
 use crate::codes::CodeTable;
+use crate::decisions::Decisions;
 use crate::kind::Kind;
+use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 
@@ -43,6 +45,7 @@ pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
 pub struct MasterKey {
     bytes: Zeroizing<[u8; 32]>,
     codes: Option<Arc<CodeTable>>,
+    known: Option<Arc<KnownList>>,
 }
 
 /// The reason why a key file can't be used. The message shows nothing of the file's content.
@@ -64,7 +67,7 @@ pub const KEY_HEADER: &str = "medveil-key-v1";
 impl MasterKey {
     /// Makes a key of these bytes, which must come from a cryptographic generator.
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
-        MasterKey { bytes: Zeroizing::new(bytes), codes: None }
+        MasterKey { bytes: Zeroizing::new(bytes), codes: None, known: None }
     }
 
     /// Adds the random codes that are stored with the key. `pseudonymize = { codes = "random" }`
@@ -72,6 +75,13 @@ impl MasterKey {
     #[must_use]
     pub fn with_codes(self, codes: CodeTable) -> Self {
         MasterKey { codes: Some(Arc::new(codes)), ..self }
+    }
+
+    /// Adds the people whom the organisation knows. Like the key, the list is secret, and is needed
+    /// to repeat a run.
+    #[must_use]
+    pub fn with_known(self, known: KnownList) -> Self {
+        MasterKey { known: Some(Arc::new(known)), ..self }
     }
 
     /// The random codes that are stored with the key.
@@ -101,7 +111,7 @@ impl MasterKey {
         let mut bytes = Zeroizing::new([0u8; 32]);
         let digits = lines.next().unwrap_or_default();
         hex::decode_to_slice(digits, bytes.as_mut_slice()).map_err(|_| KeyError::Digits)?;
-        Ok(MasterKey { bytes, codes: None })
+        Ok(MasterKey { bytes, codes: None, known: None })
     }
 
     /// The text of a key file.
@@ -143,6 +153,8 @@ pub struct Study {
     day: Date,
     codes: Option<Arc<CodeTable>>,
     used: Arc<UsedCodes>,
+    known: Option<Arc<KnownList>>,
+    decisions: Option<Arc<Decisions>>,
 }
 
 impl Study {
@@ -159,7 +171,28 @@ impl Study {
             seed
         }));
         let (codes, used) = (key.codes.clone(), Arc::default());
-        Study { id: id.to_owned(), suite, root, seed, day: FIRST_DAY, codes, used }
+        let (id, known) = (id.to_owned(), key.known.clone());
+        Study { id, suite, root, seed, day: FIRST_DAY, codes, used, known, decisions: None }
+    }
+
+    /// Lets `clean-text` add its decisions to `decisions`. The release does not change.
+    #[must_use]
+    pub fn explaining(self, decisions: Option<Arc<Decisions>>) -> Self {
+        Study { decisions, ..self }
+    }
+
+    pub(crate) fn decisions(&self) -> Option<&Arc<Decisions>> {
+        self.decisions.as_ref()
+    }
+
+    /// The people whom the organisation knows, if the key came with a list.
+    pub fn known(&self) -> Option<&Arc<KnownList>> {
+        self.known.as_ref()
+    }
+
+    /// A value for receipts that commits to that list and hides it.
+    pub fn known_commitment(&self) -> Option<[u8; 32]> {
+        self.known.as_ref().map(|list| self.prf(&["known-list"]).tag(&[list.digest()]))
     }
 
     /// Sets the day for which ages are calculated. The study never reads the clock. The receipt
@@ -238,7 +271,7 @@ impl Study {
     pub fn noise(&self, file: &str) -> NoiseKey {
         let mut key = Zeroizing::new([0; 32]);
         expand(&self.root, &[b"noise", self.seed.as_slice(), file.as_bytes()], key.as_mut_slice());
-        NoiseKey { prf: Prf::new(self.suite, &key), first: 0, positions: None }
+        NoiseKey { prf: Prf::new(self.suite, &key), file: file.into(), first: 0, positions: None }
     }
 }
 
@@ -272,6 +305,7 @@ fn expand(secret: &[u8; 32], parts: &[&[u8]], out: &mut [u8]) {
 #[derive(Clone, Debug)]
 pub struct NoiseKey {
     prf: Prf,
+    file: Arc<str>,
     /// The index of the first record of the file.
     first: u64,
     positions: Option<Arc<[u64]>>,
@@ -363,6 +397,11 @@ impl Record<'_> {
     /// The identifiers of people that the record was [told](Record::tell).
     pub fn told(&self) -> &[(Kind, String)] {
         self.told.get().map_or(&[], Vec::as_slice)
+    }
+
+    /// The file of the record, and its index there.
+    pub(crate) fn origin(&self) -> (Arc<str>, u64) {
+        (Arc::clone(&self.noise.file), self.index)
     }
 
     /// The message from which the key of the record's random streams is derived.

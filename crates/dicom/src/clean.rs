@@ -2,9 +2,11 @@
 //! values where the object requires them.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use dicom_core::{Tag, VR};
 use medveil_deid::action::{Cell, Effect, Refusal, Secret};
+use medveil_deid::known_list::KnownList;
 use medveil_deid::plan::{Invalid, Plan};
 use medveil_deid::study::{Record, Study};
 use medveil_deid::table::Counts;
@@ -29,6 +31,7 @@ use crate::{faces, overlays, remarks};
 pub struct Executor {
     rules: Rules,
     invalid: Invalid,
+    list: Option<Arc<KnownList>>,
     plan_rules: usize,
     /// The most bytes that a compressed data set, or compressed pixels, may have.
     limit: usize,
@@ -128,6 +131,7 @@ impl Executor {
         Ok(Executor {
             rules: Rules::new(plan, study)?,
             invalid: plan.head.invalid,
+            list: study.known().cloned(),
             plan_rules: plan.rules.len(),
             limit,
         })
@@ -214,7 +218,7 @@ impl Executor {
             source: &source,
             record,
             scratch,
-            identifiers: Identifiers::new(&named),
+            identifiers: Identifiers::new(&named, self.list.as_deref().map(KnownList::known)),
             subject,
             out: Output::default(),
             path: Vec::new(),

@@ -22,10 +22,12 @@ pub(crate) struct Identifiers<'a> {
     words: Vec<String>,
     /// Their spellings. Most images have no description that needs them.
     known: OnceCell<Known>,
+    /// The people whom the organisation knows.
+    list: Option<&'a Known>,
 }
 
 impl<'a> Identifiers<'a> {
-    pub fn new(people: &'a [(Kind, String)]) -> Identifiers<'a> {
+    pub fn new(people: &'a [(Kind, String)], list: Option<&'a Known>) -> Identifiers<'a> {
         let values = people.iter().filter(|(kind, _)| is_personal(*kind));
         let mut words: Vec<String> = values
             .flat_map(|(_, value)| value.split(['^', '=', ' ', ',']))
@@ -34,7 +36,7 @@ impl<'a> Identifiers<'a> {
             .collect();
         words.sort_unstable();
         words.dedup();
-        Identifiers { people, words, known: OnceCell::new() }
+        Identifiers { people, words, known: OnceCell::new(), list }
     }
 
     /// Whether the text of an attribute identifies somebody.
@@ -64,7 +66,8 @@ impl<'a> Identifiers<'a> {
             Known::new(values.map(|(kind, value)| (*kind, value.as_str())))
         });
         let text = text.replace('^', " ");
-        Cleaner::default().find(&text, &[known]).iter().any(|found| is_sure(&text, found))
+        let known: Vec<&Known> = [known].into_iter().chain(self.list).collect();
+        Cleaner::default().find(&text, &known).iter().any(|found| is_sure(&text, found))
     }
 }
 

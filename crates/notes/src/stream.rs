@@ -63,6 +63,21 @@ impl Decision<'_> {
 }
 
 impl Cleaner<'_> {
+    /// As [`clean`](Self::clean), and tells each decision, in the order of the text.
+    pub fn explain(
+        &self,
+        text: &str,
+        known: &[&Known],
+        stand_ins: &dyn StandIns,
+        out: &mut String,
+        tell: &mut dyn FnMut(&Decision<'_>),
+    ) -> Vec<Finding> {
+        let (text, mut position) = (markup::with_letters(text), Position::FIRST);
+        let (found, terms) = self.replace(&text, known, stand_ins, out);
+        position.decisions(&text, [&found[..], &terms].concat()).iter().for_each(tell);
+        found
+    }
+
     /// Cleans a text of any length. It is UTF-8, UTF-16 with a mark, or GB18030, as its beginning
     /// shows; what is written is UTF-8.
     ///
@@ -94,7 +109,7 @@ impl Cleaner<'_> {
         tell: &mut dyn FnMut(&Decision<'_>) -> io::Result<()>,
     ) -> Result<Removed, StreamError> {
         let mut source = Source::open(input)?;
-        let mut position = Position { line: 1, column: 1, after_return: false };
+        let mut position = Position::FIRST;
         let (mut removed, mut held, mut out) = (Removed::default(), String::new(), String::new());
         loop {
             let more = source.read(&mut held)?;
@@ -104,21 +119,12 @@ impl Cleaner<'_> {
             let end = if more { end_of_part(&held) } else { held.len() };
             out.clear();
             let part = markup::with_letters(&held[..end]);
-            let (mut found, terms) = self.replace(&part, known, stand_ins, &mut out);
+            let (found, terms) = self.replace(&part, known, stand_ins, &mut out);
             for finding in &found {
                 *removed.kinds.entry(finding.kind).or_default() += 1;
                 *removed.layers.entry(finding.layer()).or_default() += 1;
             }
-            found.extend(terms);
-            found.sort_by_key(|finding| finding.start);
-            let mut at = 0;
-            for Finding { kind, start, end, reason } in found {
-                position.pass(&part[at..start]);
-                at = start;
-                let Position { line, column, .. } = position;
-                tell(&Decision { line, column, text: &part[start..end], kind, reason })?;
-            }
-            position.pass(&part[at..]);
+            position.decisions(&part, [found, terms].concat()).iter().try_for_each(&mut *tell)?;
             output.write_all(out.as_bytes())?;
             held.drain(..end);
             if !more {
@@ -137,6 +143,22 @@ struct Position {
 }
 
 impl Position {
+    const FIRST: Position = Position { line: 1, column: 1, after_return: false };
+
+    /// Passes a text, and gives its findings their places.
+    fn decisions<'a>(&mut self, text: &'a str, mut found: Vec<Finding>) -> Vec<Decision<'a>> {
+        found.sort_by_key(|finding| finding.start);
+        let (mut at, mut decisions) = (0, Vec::with_capacity(found.len()));
+        for Finding { kind, start, end, reason } in found {
+            self.pass(&text[at..start]);
+            at = start;
+            let Position { line, column, .. } = *self;
+            decisions.push(Decision { line, column, text: &text[start..end], kind, reason });
+        }
+        self.pass(&text[at..]);
+        decisions
+    }
+
     fn pass(&mut self, text: &str) {
         for c in text.chars() {
             match c {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_clinical::dataset::Stage;
 use medveil_deid::kind::Kind;
+use medveil_deid::known_list::KnownList;
 use medveil_notes::{Cleaner, Decision, Known, Layer, Model, Tags};
 use serde_json::json;
 
@@ -18,21 +19,12 @@ use crate::failure::Failure;
 /// Cleans files of plain text.
 pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let files = files(&args.inputs)?;
-    let named = args.known.as_deref().map(std::fs::read_to_string).transpose();
-    let named = named
-        .map_err(|error| Failure::unusable(format!("cannot read the known names: {error}")))?;
-    let named = named.unwrap_or_default();
-    // A line is a name, or a number or an address: each is looked for as what it may be.
-    let kind = |line: &str| match line.bytes().any(|byte| byte.is_ascii_digit()) {
-        true if line.chars().any(char::is_whitespace) || !line.is_ascii() => Kind::Address,
-        true => Kind::UniqueId,
-        false => Kind::PersonName,
-    };
-    let lines =
-        named.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
-    let known = Known::new(lines.map(|line| (kind(line), line)));
+    let list = args.known.as_deref().map(super::known::read).transpose()?;
+    let known: Vec<&Known> = list.iter().map(KnownList::known).collect();
     let cleaner = Cleaner::new(Model::built_in(), args.caution);
-    let mut explanation = Explanation::begin(args, console)?;
+    let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite, console);
+    let mut explanation = args.explain.as_deref().map(begin).transpose()?;
     let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut kinds: BTreeMap<Kind, u64> = BTreeMap::new();
     let mut layers: BTreeMap<Layer, u64> = BTreeMap::new();
@@ -50,7 +42,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
             explanation.as_mut().map_or(Ok(()), |explanation| explanation.add(name, decision))
         };
         let removed = cleaner
-            .explain_stream(&mut input, &[&known], &Tags, &mut output, &mut tell)
+            .explain_stream(&mut input, &known, &Tags, &mut output, &mut tell)
             .map_err(|error| failed(&error))?;
         output.flush().map_err(|error| failed(&error))?;
         removed.kinds.iter().for_each(|(kind, count)| *kinds.entry(*kind).or_default() += count);

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Instant;
 
 use medveil_clinical::dataset::{self, DatasetError, Released, Request, Stage};
 use medveil_clinical::key_file;
 use medveil_deid::assess::Joined;
+use medveil_deid::decisions::Decisions;
 use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
 use medveil_deid::kind::Kind;
 use medveil_deid::linked_codes::LinkedPatients;
@@ -16,7 +18,8 @@ use medveil_deid::report::{IDENTIFIERS_REMOVED, Report, Warning};
 use medveil_deid::study::{MasterKey, Study};
 use serde_json::json;
 
-use super::{job, random, read_key, total_size, write_new};
+use super::explanation::Explanation;
+use super::{job, known, random, read_key, total_size, write_new};
 use crate::args::DeidArgs;
 use crate::console::{Console, Lang, interruptible};
 use crate::database;
@@ -30,6 +33,7 @@ use crate::resources::Resources;
 pub fn check(args: &DeidArgs) -> Result<(), Failure> {
     load_plan(&args.plan)?;
     args.key.as_deref().map(read_key).transpose()?;
+    args.known.as_deref().map(known::read).transpose()?;
     let stage = Stage::new(&args.out, &[], args.overwrite);
     stage.map(drop).map_err(Failure::unusable)
 }
@@ -55,10 +59,14 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         Some(path) => read_key(path)?,
         None => MasterKey::from_bytes(*random()?),
     };
+    let key = known::beside(key, args.known.as_deref())?;
+    let explanation = begin_explanation(args, console)?;
+    let decisions = explanation.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
     let id = args.study.clone().unwrap_or_else(|| plan.head.name.clone());
     let now = chrono::Utc::now();
     let study = Study::new(&key, &id, plan.head.suite, args.seed.as_ref().map(|seed| seed.0))
-        .in_year_of(now.timestamp().unsigned_abs());
+        .in_year_of(now.timestamp().unsigned_abs())
+        .explaining(decisions.clone());
     let cancelled = interruptible();
     let bar = console.progress(total_size(&args.inputs));
     let progress = |bytes| bar.inc(bytes);
@@ -104,6 +112,10 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         }
         other => other?,
     };
+    if let Some((mut explanation, decisions)) = explanation.zip(decisions) {
+        explanation.add_run(&decisions, &released.receipt)?;
+        explanation.finish()?;
+    }
     let steward = write_for_steward(&released.report, args, console)?;
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
@@ -155,6 +167,15 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         steward.display()
     ));
     Ok(())
+}
+
+/// Begins the file of `--explain`, if it is asked for.
+fn begin_explanation(args: &DeidArgs, console: &Console) -> Result<Option<Explanation>, Failure> {
+    let plan = PathBuf::from(&args.plan);
+    let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
+    let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite, console);
+    args.explain.as_deref().map(begin).transpose()
 }
 
 /// Writes the report with exact figures about the raw data. It is beside the release and not in it,

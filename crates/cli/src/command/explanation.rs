@@ -1,13 +1,15 @@
-//! The file of `medveil clean-text --explain`: a line of JSON for each decision.
+//! The file of `--explain` in `clean-text` and `deid`: a line of JSON for each decision.
 
+use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
+use medveil_deid::decisions::{Decided, Decisions};
+use medveil_deid::receipt::Receipt;
 use medveil_notes::{Decision, Reason};
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
-use crate::args::CleanTextArgs;
 use crate::console::Console;
 use crate::failure::Failure;
 
@@ -20,46 +22,63 @@ pub(super) struct Explanation {
 }
 
 impl Explanation {
-    /// Begins the file, if the arguments ask for one.
-    pub(super) fn begin(args: &CleanTextArgs, console: &Console) -> Result<Option<Self>, Failure> {
-        let Some(path) = &args.explain else { return Ok(None) };
+    /// Begins the file. It must lie outside of `others`, which the command reads or releases.
+    pub(super) fn begin(
+        path: &Path,
+        others: &[&PathBuf],
+        quotes: bool,
+        overwrite: bool,
+        console: &Console,
+    ) -> Result<Self, Failure> {
         let refuse = |en, zh| {
             Err(Failure::unusable(format!("`{}`: {}", path.display(), console.text(en, zh))))
         };
         let failed = |error| cannot_write(path, &error);
         let whole = resolved(path).map_err(failed)?;
         let lies_in = |other: &PathBuf| resolved(other).is_ok_and(|other| whole.starts_with(other));
-        if args.inputs.iter().chain(&args.known).chain([&args.out]).any(lies_in) {
+        if others.iter().copied().any(lies_in) {
             return refuse(
                 "the explanation stays with you: choose a place outside the inputs and --out",
                 "说明文件仅供本院留存：请选择输入与 --out 之外的位置",
             );
         }
-        if whole.is_dir() || whole.exists() && !args.overwrite {
+        if whole.is_dir() || whole.exists() && !overwrite {
             return refuse(
                 "it exists; choose another file, or say --overwrite",
                 "已存在；请另选文件，或加上 --overwrite",
             );
         }
         let file = NamedTempFile::new_in(whole.parent().unwrap_or(&whole)).map_err(failed)?;
-        Ok(Some(Explanation { file: BufWriter::new(file), path: whole, quotes: args.quote }))
+        Ok(Explanation { file: BufWriter::new(file), path: whole, quotes })
     }
 
     /// Adds a decision about the file of this name.
     pub(super) fn add(&mut self, name: &Path, decision: &Decision<'_>) -> io::Result<()> {
-        let Decision { line, column, text, kind, reason } = *decision;
-        let mut object = json!({
-            "file": name.to_string_lossy(), "line": line, "column": column,
-            "length": text.chars().count(), "removed": decision.is_removed(), "kind": kind.name(),
-            "layer": reason.layer().name(), "reason": reason.name(),
-        });
-        if let Reason::Guess { lead } = reason {
-            object["lead"] = lead.into();
-        }
-        if self.quotes {
-            object["text"] = text.into();
-        }
+        let object = object(&name.to_string_lossy(), Decided::new(decision, self.quotes));
         writeln!(self.file, "{object}")
+    }
+
+    /// Adds the decisions of the run that made this receipt.
+    pub(super) fn add_run(&mut self, run: &Decisions, receipt: &Receipt) -> Result<(), Failure> {
+        let formats: BTreeMap<&str, &str> =
+            receipt.files.iter().map(|file| (file.path.as_str(), file.format.as_str())).collect();
+        for (place, decisions) in run.take() {
+            // A run also tries its actions on texts of its own.
+            let Some(format) = formats.get(&*place.file) else { continue };
+            for decided in decisions {
+                let mut object = object(&place.file, decided);
+                if *format != "text" {
+                    // Only the lines of FHIR are counted from 1 already.
+                    object["record"] =
+                        (place.record + u64::from(!format.starts_with("fhir"))).into();
+                    object["place"] = Value::from(&*place.label);
+                    object["occurrence"] = (u64::from(place.occurrence) + 1).into();
+                }
+                writeln!(self.file, "{object}")
+                    .map_err(|error| cannot_write(&self.path, &error))?;
+            }
+        }
+        Ok(())
     }
 
     /// Puts the file in place.
@@ -68,6 +87,21 @@ impl Explanation {
         let file = file.into_inner().map_err(|error| cannot_write(&path, error.error()))?;
         file.persist(&path).map(drop).map_err(|error| cannot_write(&path, &error.error))
     }
+}
+
+fn object(file: &str, decided: Decided) -> Value {
+    let Decided { line, column, length, kind, reason, removed, text } = decided;
+    let mut object = json!({
+        "file": file, "line": line, "column": column, "length": length, "removed": removed,
+        "kind": kind.name(), "layer": reason.layer().name(), "reason": reason.name(),
+    });
+    if let Reason::Guess { lead } = reason {
+        object["lead"] = lead.into();
+    }
+    if let Some(text) = text {
+        object["text"] = text.into();
+    }
+    object
 }
 
 /// A path without links, as far as it exists.

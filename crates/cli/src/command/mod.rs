@@ -30,6 +30,7 @@ mod job_bench;
 #[cfg(feature = "node")]
 mod job_joint;
 pub mod key;
+mod known;
 pub mod manual;
 #[cfg(feature = "node")]
 pub mod outbreaks;

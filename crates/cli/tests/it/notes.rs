@@ -97,3 +97,86 @@ fn generated_notes_are_labelled_and_measured() {
     assert_eq!(wrong.code, Some(2));
     assert!(wrong.stderr.contains("`wrong.jsonl`: note 2: not JSON"), "{}", wrong.stderr);
 }
+
+/// A plan that cleans free text with surrogates and shifts dates, with these tables at its end.
+fn with_surrogates(home: &Home, tables: &str) {
+    let plan = r#"
+        [plan]
+        name = "notes"
+        version = 1
+        release-model = "controlled"
+        [[rule]]
+        match = { column = "note" }
+        action = "clean-text"
+        [[rule]]
+        match = { kind = "free-text" }
+        action = { clean-text = { stand-ins = "surrogates" } }
+        [[rule]]
+        match = { kind = "patient-id" }
+        action = "pseudonymize"
+        [[rule]]
+        match = { column = "visit_date" }
+        action = "shift-date"
+    "#;
+    home.write("plan.toml", format!("{plan}{tables}"));
+    std::fs::create_dir_all(home.path("raw")).unwrap();
+}
+
+#[test]
+fn a_release_looks_for_the_staff_and_is_repeated_only_with_the_same_list() {
+    let home = Home::new();
+    with_surrogates(&home, "");
+    home.write("raw/visits.csv", "patient_id,note\nP1,一般情况好\nP2,Seen with wren today.\n");
+    home.write("staff.txt", "Wren\n");
+    home.write("other.txt", "Okonkwo\n");
+    home.deid(&["raw"], "s", "without");
+    assert!(home.text("without/visits.csv").contains("wren"));
+    assert!(!home.text("without/receipt.json").contains("known_commitment"));
+    home.deid(&["raw", "--known", "staff.txt"], "s", "out");
+    assert!(home.text("out/visits.csv").contains("with [person-name] today"));
+    let verify = |more: &[&str]| {
+        home.run(
+            &[&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"], more].concat(),
+        )
+    };
+    assert_eq!(verify(&["--known", "staff.txt"]).code, Some(0));
+    for said in [verify(&[]), verify(&["--known", "other.txt"])] {
+        assert!(said.code == Some(1) && said.stdout.contains("`--known` must"), "{}", said.all());
+    }
+}
+
+#[test]
+fn a_release_explains_its_decisions_in_every_format_and_does_not_change() {
+    let home = Home::new();
+    with_surrogates(
+        &home,
+        "[[rule]]\nmatch = { fhir = \"Condition.note.text\" }\naction = \"clean-text\"",
+    );
+    let call = "请致电13812345678。";
+    let condition = format!(r#"{{"resourceType":"Condition","note":[{{"text":"{call}"}}]}}"#);
+    home.write("raw/a.txt", format!("一般情况好。\n{call}\n"));
+    home.write("raw/b.csv", format!("patient_id,note\nP1,一般情况好\nP2,{call}\n"));
+    home.write("raw/c.hl7", format!("MSH|^~\\&|||||||ORU^R01|1|P|2.5\rNTE|1||{call}\r"));
+    home.write("raw/d.ndjson", format!("{condition}\n{condition}\n"));
+    home.deid(&["raw"], "s", "plain");
+    home.deid(&["raw", "--explain", "why.jsonl"], "s", "out");
+    for name in ["a.txt", "b.csv", "c.hl7", "d.ndjson"] {
+        assert_eq!(home.read(&format!("out/{name}")), home.read(&format!("plain/{name}")));
+    }
+    let why = home.text("why.jsonl");
+    let place = |line: &str| {
+        let it: serde_json::Value = serde_json::from_str(line).unwrap();
+        assert_eq!((it["layer"].as_str(), it["column"].as_u64()), (Some("pattern"), Some(4)));
+        format!("{} {} {}", it["file"].as_str().unwrap(), it["record"], it["line"])
+    };
+    let expected = ["a.txt null 2", "b.csv 2 1", "c.hl7 1 1", "d.ndjson 1 1", "d.ndjson 2 1"];
+    assert_eq!(why.lines().map(place).collect::<Vec<_>>(), expected);
+    assert!(!why.contains("1381"), "{why}");
+    home.deid(&["raw", "--explain", "why.jsonl", "--quote", "--overwrite"], "s", "out");
+    assert!(home.text("why.jsonl").contains("13812345678"));
+    for inside in ["out/why.jsonl", "k.key"] {
+        let args = ["deid", "raw", "--plan", "plan.toml", "--key", "k.key", "--out", "out"];
+        let said = home.run(&[&args[..], &["--overwrite", "--explain", inside]].concat());
+        assert!(said.code == Some(2) && said.stderr.contains("outside"), "{}", said.all());
+    }
+}

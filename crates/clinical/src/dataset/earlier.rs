@@ -141,9 +141,10 @@ fn read(
         .map_err(|error| DatasetError::Receipt { file: shown.clone(), error })?;
     let plan = receipt.plan().map_err(|error| DatasetError::Receipt { file: shown, error })?;
     let study = Study::new(key, &receipt.study, receipt.suite, None);
-    // The seed changes only the noise, and the earlier run may have had another one.
     let contradictions = receipt.contradictions_under(key, &study);
-    if let Some(found) = contradictions.into_iter().find(|found| *found != Contradiction::Seed) {
+    // An earlier release may have had another seed, and another list of known people.
+    let counts = |it: &Contradiction| !matches!(it, Contradiction::Seed | Contradiction::Known);
+    if let Some(found) = contradictions.into_iter().find(counts) {
         return Err(fault(folder, found.to_string()));
     }
     let mut patients = Vec::new();

@@ -116,8 +116,9 @@ pub fn verify(
             "key, seed and authentication code fit",
             contradictions.iter().map(ToString::to_string).collect(),
         );
-        if contradictions.contains(&Contradiction::Key) {
-            // Another key makes other leaves from the same data, so nothing more can be checked.
+        if contradictions.iter().any(|it| matches!(it, Contradiction::Key | Contradiction::Known)) {
+            // Another key or list makes another release of the same data, so nothing more can be
+            // checked.
         } else if !repeats(&receipt.engine) {
             check_inputs(&receipt, rerun.inputs, &study, job, &mut result)?;
             result.repeated_by = Some(receipt.engine.clone());

@@ -7,6 +7,7 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use medveil_notes::{Cleaner, Key, Known, Model, StandIns, Surrogates, Tags};
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,9 @@ use super::{
     Action, Cell, Change, Document, Effect, Method, Output, Parameter, ParameterError, Reads,
     Refusal, Secret, Shape, Site, Takes, Transform,
 };
+use crate::decisions::{Decided, Decisions, TextPlace};
 use crate::kind::{Kind, Text};
+use crate::known_list::KnownList;
 use crate::study::Prf;
 
 /// Replaces what identifies people in a text.
@@ -111,6 +114,9 @@ impl Action for CleanText {
             surrogates: self.stand_ins == Words::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,
+            list: site.study.known().cloned(),
+            decisions: site.study.decisions().cloned(),
+            label: site.label.into(),
         }))
     }
 }
@@ -120,18 +126,33 @@ struct TextCleaner {
     surrogates: bool,
     prf: Prf,
     dates: Box<dyn Transform>,
+    list: Option<Arc<KnownList>>,
+    decisions: Option<Arc<Decisions>>,
+    label: Arc<str>,
 }
 
 impl TextCleaner {
     fn clean(&self, text: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
-        let known = known(cell.record.told());
+        let own = known(cell.record.told());
+        let known: Vec<&Known> =
+            [&*own].into_iter().chain(self.list.as_deref().map(KnownList::known)).collect();
         let key = InStudy { cleaner: self, cell };
         let surrogates = Surrogates(&key);
         let stand_ins: &dyn StandIns = if self.surrogates { &surrogates } else { &Tags };
-        match self.cleaner.clean(text, &[&known], stand_ins, out).is_empty() {
-            true => Effect::Kept,
-            false => Effect::Replaced,
-        }
+        let found = match &self.decisions {
+            None => self.cleaner.clean(text, &known, stand_ins, out),
+            Some(decisions) => {
+                let mut decided = Vec::new();
+                let found = self.cleaner.explain(text, &known, stand_ins, out, &mut |decision| {
+                    decided.push(Decided::new(decision, decisions.quotes()));
+                });
+                let ((file, record), label) = (cell.record.origin(), Arc::clone(&self.label));
+                let place = TextPlace { file, record, label, occurrence: cell.occurrence };
+                decisions.add(place, text, decided);
+                found
+            }
+        };
+        if found.is_empty() { Effect::Kept } else { Effect::Replaced }
     }
 }
 
