@@ -180,3 +180,43 @@ fn a_release_explains_its_decisions_in_every_format_and_does_not_change() {
         assert!(said.code == Some(2) && said.stderr.contains("outside"), "{}", said.all());
     }
 }
+
+#[test]
+fn a_note_gets_the_pseudonym_and_the_offset_of_the_patient_in_its_path() {
+    for (part, first, second) in [
+        ("file-name", "QP-A_冷清秋.txt", "QP-A 2024-03-06.txt"),
+        ("folder", "QP-A/冷清秋.txt", "QP-A/2024-03-06.txt"),
+    ] {
+        let home = Home::new();
+        with_surrogates(&home, &format!("[notes]\npatient = \"{part}\"\n"));
+        std::fs::create_dir(home.path("raw/QP-A")).unwrap();
+        home.write("raw/visits.csv", "patient_id,visit_date\nQP-A,2024-03-05\n");
+        home.write(&format!("raw/{first}"), "一般情况好，qp-a。\n");
+        home.write(&format!("raw/{second}"), "于2024-03-05复诊。\n");
+        let said = home.deid(&["raw", "--explain", "why.jsonl"], "s", "out");
+        assert!(said.stderr.contains(&format!("made of raw/{first}")), "{}", said.all());
+        let [patient, day] =
+            ["patient_id", "visit_date"].map(|name| home.column("out/visits.csv", name).remove(0));
+        assert_eq!(home.text(&format!("out/notes/{patient}/0001.txt")), format!("于{day}复诊。\n"));
+        assert!(!home.text(&format!("out/notes/{patient}/0002.txt")).contains("qp-a"));
+        assert!(home.text("why.jsonl").contains(r#""layer":"record""#));
+        for file in ["out/receipt.json", "out/report.json", "out/report.html"] {
+            let text = home.text(file);
+            assert!(!["QP-A", "冷清秋", "2024-03-06"].iter().any(|it| text.contains(it)), "{file}");
+        }
+        home.ok(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
+    }
+}
+
+#[test]
+fn notes_have_no_folder_without_a_pseudonym_and_are_refused_without_a_patient() {
+    let home = Home::new();
+    with_surrogates(&home, "[notes]\npatient = \"file-name\"\nkind = \"inpatient-number\"\n");
+    home.write("raw/Z1.txt", "一般情况好。\n");
+    home.write("raw/Z2.txt", "一般情况好。\n");
+    home.deid(&["raw"], "s", "out");
+    assert_eq!(super::names(&home.path("out/notes")), ["0001.txt", "0002.txt"]);
+    with_surrogates(&home, "[notes]\npatient = \"folder\"\n");
+    let said = home.run(&["deid", "raw", "--plan", "plan.toml", "--out", "other"]);
+    assert!(said.code == Some(2) && said.stderr.contains("a patient's folder"), "{}", said.all());
+}

@@ -157,6 +157,7 @@ pub fn deidentify_and_deliver(
         let settled = request.settled.get(&source.name).and_then(|settled| settled.format);
         source.format = settled.unwrap_or(source.format);
     }
+    super::text_names::rename(&mut sources.files, request.plan, request.study)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
     let released = deidentify_into(request, &sources, stage.path(), job)?;
     let text = released.receipt.to_text();

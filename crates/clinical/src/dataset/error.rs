@@ -94,6 +94,14 @@ pub enum DatasetError {
         /// The fault and its place.
         error: MessageFileError,
     },
+    /// The patient of a text file cannot be told or named.
+    #[error("{file}: the plan's `[notes]` cannot name the patient of this text: {reason}")]
+    NotePatient {
+        /// The input.
+        file: String,
+        /// The reason.
+        reason: String,
+    },
     /// A file of the release cannot be read or written.
     #[error("{file}: {error}")]
     File {

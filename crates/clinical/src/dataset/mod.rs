@@ -36,6 +36,7 @@ mod spool;
 mod stage;
 mod tables;
 mod terms;
+mod text_names;
 mod texts;
 mod together;
 mod verify;

@@ -1,7 +1,7 @@
 //! Files of plain text in a run: notes, letters, reports. Each file is one record.
 //!
 //! The first rule for `free-text` decides about it. A text names no patient by itself, so dates in
-//! it cannot move with those of the tables.
+//! it move with those of the tables only if the plan's `[notes]` tells the patient.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -13,7 +13,7 @@ use medveil_deid::detect::{self, ColumnFinding, TableScanner, Thoroughness, head
 use medveil_deid::kind::Kind;
 use medveil_deid::merkle::{self, Builder};
 use medveil_deid::plan::{Invalid, Match, Unmatched};
-use medveil_deid::report::Loss;
+use medveil_deid::report::{Loss, Words};
 use medveil_deid::study::{Prf, Suite};
 use medveil_deid::table::{Counts, Encoding, Job, Side, TableError, Trouble, text_of};
 use medveil_notes::Cleaner;
@@ -21,6 +21,8 @@ use medveil_notes::Cleaner;
 use super::deidentify::{Request, open};
 use super::error::DatasetError;
 use super::records::{Changes, Patients, RecordFormat, Task};
+use super::source::Source;
+use super::text_names;
 
 /// The format, for receipts and reports.
 pub(super) const FORMAT: &str = "text";
@@ -77,11 +79,14 @@ impl RecordFormat for Texts {
         })?;
         let leaf = merkle::leaf(&task.keys.input_leaves, &bytes);
         let record = task.keys.noise.record(0, leaf);
+        let patient = plan.notes.map(|notes| (notes.kind, text_names::patient(notes, source)));
+        record.tell(|| patient.iter().cloned().collect());
         let (mut cleaned, mut counts) = (String::new(), Counts::default());
         let effect = match &self.rule {
             Some((_, action)) => {
                 let value = Secret(&text);
-                let cell = Cell { value, subject: None, record: &record, occurrence: 0 };
+                let subject = patient.as_ref().map(|(_, number)| Secret(number));
+                let cell = Cell { value, subject, record: &record, occurrence: 0 };
                 match action.apply(&cell, &mut cleaned) {
                     Ok(effect) => effect,
                     Err(refusal) if plan.head.invalid == Invalid::Redact && !refusal.stops() => {
@@ -134,7 +139,7 @@ impl RecordFormat for Texts {
             },
             loss: self.loss,
             warnings: Vec::new(),
-            notes: Vec::new(),
+            notes: plan.notes.map(|_| origin(source)).into_iter().collect(),
         })
     }
 
@@ -148,6 +153,12 @@ impl RecordFormat for Texts {
             met: self.met,
         }
     }
+}
+
+/// The note for the steward on the file of which a renamed text was made.
+fn origin(source: &Source) -> Words {
+    let path = source.path.display().to_string().escape_debug().to_string();
+    Words { en: format!("made of {path}"), zh: format!("来自 {path}") }
 }
 
 /// The bytes of a text, if they are not more than a record may have.

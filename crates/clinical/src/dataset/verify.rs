@@ -3,6 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use medveil_deid::detect::Language;
+use medveil_deid::plan::Plan;
 use medveil_deid::receipt::{Contradiction, FileReceipt, Receipt, repeats};
 use medveil_deid::search::{Comparison, Searched};
 use medveil_deid::study::{MasterKey, Prf, Study, Suite};
@@ -14,6 +15,7 @@ use super::deidentify::{Request, Settled, deidentify_into};
 use super::error::DatasetError;
 use super::format::Format;
 use super::source::{Source, discover, names, only, parts};
+use super::text_names::rename;
 
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -120,7 +122,7 @@ pub fn verify(
             // Another key or list makes another release of the same data, so nothing more can be
             // checked.
         } else if !repeats(&receipt.engine) {
-            check_inputs(&receipt, rerun.inputs, &study, job, &mut result)?;
+            check_inputs(&receipt, &plan, rerun.inputs, &study, job, &mut result)?;
             result.repeated_by = Some(receipt.engine.clone());
         } else {
             let request = Request {
@@ -226,12 +228,14 @@ fn check_outputs(
 /// Checks that the raw data is the data of the receipt. Its leaves depend on no rule.
 fn check_inputs(
     receipt: &Receipt,
+    plan: &Plan,
     inputs: &[PathBuf],
     study: &Study,
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
-    let sources = discover(inputs)?.files;
+    let mut sources = discover(inputs)?.files;
+    rename(&mut sources, plan, study)?;
     for file in &receipt.files {
         let leaves = study.prf(&["input-leaves", &file.path]);
         let source = sources.iter().find(|source| source.name == file.path).cloned();
@@ -342,6 +346,7 @@ fn run_again(
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
     let mut sources = discover(request.inputs)?;
+    rename(&mut sources.files, request.plan, request.study)?;
     let of_receipt = |source: Source| match receipt.files.iter().find(|it| it.path == source.name) {
         Some(file) => described(source, file),
         None => source,

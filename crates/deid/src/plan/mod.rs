@@ -8,8 +8,9 @@
 //! dropped, unless the plan says `unmatched = "keep"`.
 //!
 //! `parse` reads plans, and [`schema`] publishes their format. [`builtin`] has the built-in plans.
-//! `images` has the options for DICOM. [`microsoft`] imports configurations, with `yaml` for those
-//! in YAML. `case` strengthens a plan for one release under a contract.
+//! `images` has the options for DICOM, and `notes` those for text files. [`microsoft`] imports
+//! configurations, with `yaml` for those in YAML. `case` strengthens a plan for one release under a
+//! contract.
 //!
 //! ```
 //! use medveil_deid::plan::Plan;
@@ -47,6 +48,7 @@ pub mod builtin;
 mod case;
 mod images;
 pub mod microsoft;
+mod notes;
 mod parse;
 pub mod schema;
 mod yaml;
@@ -54,6 +56,7 @@ mod yaml;
 pub use case::{Case, Circumstance, Strength};
 pub use images::{BurnedIn, Clean, Images, Retain};
 pub(crate) use medveil_anonymity::suggest;
+pub use notes::{Notes, PathPart};
 pub use parse::PlanError;
 pub(crate) use parse::unknown_field_help;
 
@@ -68,6 +71,8 @@ pub struct Plan {
     pub privacy: Option<Privacy>,
     /// The options for DICOM images, in addition to the rules.
     pub dicom: Option<Images>,
+    /// The way to the patients of text files.
+    pub notes: Option<Notes>,
 }
 
 /// The table `[plan]`.
@@ -393,6 +398,9 @@ impl Plan {
         }
         if let Some(dicom) = &self.dicom {
             plan["dicom"] = serde_json::json!(dicom);
+        }
+        if let Some(notes) = &self.notes {
+            plan["notes"] = serde_json::json!(notes);
         }
         canonical(plan)
     }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use toml::Spanned;
 
-use super::{Head, Images, Match, Plan, Privacy, Rule};
+use super::{Head, Images, Match, Notes, Plan, Privacy, Rule};
 use crate::action::{self, Action, METHODS};
 use crate::kind::Kind;
 use crate::metric::Metric;
@@ -51,6 +51,7 @@ struct RawPlan {
     rule: Vec<RawRule>,
     privacy: Option<Spanned<Privacy>>,
     dicom: Option<Images>,
+    notes: Option<Notes>,
 }
 
 #[derive(Deserialize)]
@@ -113,6 +114,7 @@ pub(super) fn from_toml(text: &str) -> Result<Plan, PlanError> {
         rules,
         privacy: raw.privacy.map(Spanned::into_inner),
         dicom: raw.dicom,
+        notes: raw.notes,
     })
 }
 
@@ -125,6 +127,7 @@ pub(super) fn from_json(text: &str) -> Result<Plan, PlanError> {
         rule: Vec<JsonRule>,
         privacy: Option<Privacy>,
         dicom: Option<Images>,
+        notes: Option<Notes>,
     }
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
@@ -163,7 +166,7 @@ pub(super) fn from_json(text: &str) -> Result<Plan, PlanError> {
             help: None,
         })?;
     }
-    Ok(Plan { head: raw.plan, rules, privacy: raw.privacy, dicom: raw.dicom })
+    Ok(Plan { head: raw.plan, rules, privacy: raw.privacy, dicom: raw.dicom, notes: raw.notes })
 }
 
 fn rule(raw: RawRule) -> Result<Rule, SpanError> {

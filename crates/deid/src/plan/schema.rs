@@ -30,6 +30,7 @@ pub fn schema() -> Value {
             },
             "privacy": { "$ref": "#/$defs/privacy" },
             "dicom": { "$ref": "#/$defs/dicom" },
+            "notes": { "$ref": "#/$defs/notes" },
         },
         "$defs": {
             "head": head(),
@@ -54,6 +55,7 @@ pub fn schema() -> Value {
             "hierarchy": hierarchies(),
             "privacy": privacy(),
             "dicom": images(),
+            "notes": notes(),
         },
     })
 }
@@ -419,6 +421,22 @@ fn images() -> Value {
                 "default": "withhold",
                 "description": "What happens to images that may have text in their pixels. · 像素中可能含文字的图像如何处理。",
             },
+        },
+    })
+}
+
+fn notes() -> Value {
+    json!({
+        "type": "object",
+        "required": ["patient"],
+        "additionalProperties": false,
+        "description": "Tells the patients of text files, which then get new names. · 指明文本文件所属的患者；这些文件将重新命名。",
+        "properties": {
+            "patient": {
+                "enum": ["file-name", "folder"],
+                "description": "The part of the path that is the patient's number. · 路径中哪一部分是患者编号。",
+            },
+            "kind": { "$ref": "#/$defs/kind" },
         },
     })
 }
