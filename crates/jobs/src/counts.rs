@@ -17,7 +17,7 @@ use crate::prepared::{Groups, groups, numbers, within};
 use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
 use crate::selection::{Seen, Selection};
-use crate::sketch::People;
+use crate::sketch::{People, RECORDS, Sketch};
 use crate::totals::{self, Key};
 
 /// The highest number of cells, totals included.
@@ -167,6 +167,10 @@ impl Counts {
             places.sum(selection, &measures, &mut tallies)?;
         }
         for (at, measure) in question.measure.iter().enumerate() {
+            let shares = places.shares(selection, &measures[at], keys.len());
+            for (tally, shares) in tallies.iter_mut().zip(shares) {
+                tally.measures[at].people.shares.push((measure.column.clone(), shares));
+            }
             if !measure.quantiles.is_empty() {
                 let ranked = quantiles::rank(selection, &places, &measures[at], keys.len())?;
                 tallies.iter_mut().zip(ranked).for_each(|(of, all)| of.measures[at].ranked = all);
@@ -239,23 +243,63 @@ impl Places {
         self.totals[usize::from(cell)].iter().map(|place| usize::from(*place))
     }
 
-    /// Counts patients and records.
-    fn count(&self, selection: &Selection, tallies: &mut [Tally]) {
-        let (mut last, mut records) = (vec![None; tallies.len()], vec![0; tallies.len()]);
-        for ((patient, _), cell) in selection.records.iter().zip(&self.of_record) {
-            records[usize::from(*cell)] += 1;
-            if last[usize::from(*cell)] == Some(*patient) {
-                continue;
-            }
-            for place in self.with_totals(*cell) {
-                if last[place].replace(*patient) != Some(*patient) {
-                    tallies[place].people.add(selection.fingerprints[*patient as usize]);
+    /// Calls `add` for each patient in each cell and total, with the patient's fingerprint and the
+    /// wrapping sum of their records there. `of_row` gives the number of a record, if it counts.
+    fn each_patient(
+        &self,
+        selection: &Selection,
+        of_row: impl Fn(u32) -> Option<u64>,
+        mut add: impl FnMut(usize, u64, u64),
+    ) {
+        let (mut sums, mut places) = (vec![None::<u64>; self.totals.len()], Vec::new());
+        let mut cells = self.of_record.iter();
+        for records in selection.by_patient() {
+            for ((_, row), cell) in records.iter().zip(cells.by_ref()) {
+                let Some(number) = of_row(*row) else { continue };
+                for place in self.with_totals(*cell) {
+                    let sum = sums[place].get_or_insert_with(|| {
+                        places.push(place);
+                        0
+                    });
+                    *sum = sum.wrapping_add(number);
                 }
             }
+            let fingerprint = selection.fingerprints[records[0].0 as usize];
+            for place in places.drain(..) {
+                add(place, fingerprint, sums[place].take().unwrap_or_default());
+            }
         }
-        for (cell, records) in (0..).zip(records) {
-            self.with_totals(cell).for_each(|place| tallies[place].records += records);
+    }
+
+    /// Counts patients and records.
+    fn count(&self, selection: &Selection, tallies: &mut [Tally]) {
+        let mut shares = vec![Sketch::default(); tallies.len()];
+        let add = |place: usize, fingerprint, records| {
+            tallies[place].people.add(fingerprint);
+            tallies[place].records += records;
+            shares[place].add_share(&selection.share_key, fingerprint, records);
+        };
+        self.each_patient(selection, |_| Some(1), add);
+        for (tally, shares) in tallies.iter_mut().zip(shares) {
+            tally.people.shares.push((RECORDS.to_owned(), shares));
         }
+    }
+
+    /// The sketch of the patients' amounts in each of so many cells.
+    fn shares(
+        &self,
+        selection: &Selection,
+        (column, amounts): &Numbered<'_>,
+        cells: usize,
+    ) -> Vec<Sketch> {
+        let (key, mut shares) = (&selection.share_key, vec![Sketch::default(); cells]);
+        let numbers: Vec<_> = amounts.iter().map(|of| of.map(|of| key.amount(of))).collect();
+        self.each_patient(
+            selection,
+            |row| numbers[column.codes[row as usize] as usize],
+            |place, fingerprint, share| shares[place].add_share(key, fingerprint, share),
+        );
+        shares
     }
 
     /// Adds up the amounts.

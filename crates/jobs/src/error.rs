@@ -125,7 +125,7 @@ pub enum JobError {
     Told(String),
     /// The recipient has had more figures than can be compared.
     #[error(
-        "the recipient has had figures about over {most} groups, and gets answers with noise only"
+        "the recipient has had over {most} different figures, and gets answers with noise only"
     )]
     ToldTooMuch {
         /// The limit.

@@ -14,7 +14,7 @@ use crate::error::JobError;
 use crate::prepared::{Groups, days, groups, holds, numbers, places, within};
 use crate::question::{Condition, Group, Outcome, Question, Time};
 use crate::selection::{Seen, Selection};
-use crate::sketch::People;
+use crate::sketch::{People, RECORDS};
 
 /// The names of the groups of some columns: that of `by`, then the predictors that are no amounts.
 pub(crate) type Names = Vec<Vec<Option<String>>>;
@@ -204,9 +204,26 @@ impl Observations {
         }
     }
 
+    /// All patients, with their shares of the records and of each amount.
+    pub(crate) fn people(&self, question: &Question) -> People {
+        let (selection, key) = (&self.selection, &self.selection.share_key);
+        let mut shares = vec![(RECORDS.to_owned(), selection.shares(std::iter::repeat(1)))];
+        if !question.is_yes_or_no() {
+            let outcomes = self.outcomes.iter().map(|outcome| key.amount(*outcome));
+            shares.push((question.outcome_column(), selection.shares(outcomes)));
+        }
+        let predictors = question.predictors.iter().zip(&self.amounts).filter(|(_, is)| **is);
+        for ((predictor, _), (of_label, labels)) in predictors.zip(&self.measured) {
+            let numbers: Vec<u64> = of_label.iter().map(|amount| key.amount(*amount)).collect();
+            let amounts = labels.iter().map(|label| numbers[*label as usize]);
+            shares.push((predictor.column.clone(), selection.shares(amounts)));
+        }
+        People { shares, ..selection.people(|_| true) }
+    }
+
     /// The patients behind an answer: all, then those of each curve.
-    pub(crate) fn figures(&self, names: &Names) -> Vec<People> {
-        let mut figures = vec![self.selection.people(|_| true)];
+    pub(crate) fn figures(&self, question: &Question, names: &Names) -> Vec<People> {
+        let mut figures = vec![self.people(question)];
         if self.has_by {
             figures.resize(1 + names[0].len(), People::default());
             for ((patient, _), place) in self.selection.records.iter().zip(self.places(0, names)) {

@@ -78,7 +78,7 @@ impl Regression {
         let names = data.names();
         let census = data.census(&names);
         census.check(question, rules)?;
-        let people = data.selection.people(|_| true);
+        let people = data.people(question);
         if told.tells("", &people, rules.fewest) {
             return Err(JobError::Disclosure(EARLIER));
         }

@@ -19,7 +19,7 @@ use medveil_deid::utility::Column;
 use crate::error::JobError;
 use crate::prepared::{holds, holds_as_text};
 use crate::question::{Condition, Question, Time};
-use crate::sketch::People;
+use crate::sketch::{People, ShareKey, Sketch};
 
 /// The columns of a table may take so many times the memory of the run.
 const HELD: usize = 16;
@@ -212,6 +212,7 @@ pub(crate) struct Selection {
     pub(crate) fingerprints: Vec<u64>,
     /// Records without a patient. They are left out.
     pub(crate) nobody: u64,
+    pub(crate) share_key: ShareKey,
 }
 
 impl Selection {
@@ -223,7 +224,12 @@ impl Selection {
     ) -> Result<Selection, JobError> {
         let seen = Seen::new(tables, &question.from)?;
         let patients = seen.patients(question.patient.as_deref())?;
-        let mut selection = Selection { records: Vec::new(), fingerprints: Vec::new(), nobody: 0 };
+        let mut selection = Selection {
+            records: Vec::new(),
+            fingerprints: Vec::new(),
+            nobody: 0,
+            share_key: ShareKey::new(key),
+        };
         // Several labels may be one patient. Only those of selected records are looked at.
         let mut numbers: HashMap<Cow<'_, str>, u32, RandomState> =
             HashMap::with_capacity_and_hasher(patients.labels.len(), RandomState::default());
@@ -300,6 +306,16 @@ impl Selection {
             }
         }
         people
+    }
+
+    /// The sketch of the patients' shares. `of_record` has the part of each of `records` in them.
+    pub(crate) fn shares(&self, mut of_record: impl Iterator<Item = u64>) -> Sketch {
+        let mut sketch = Sketch::default();
+        for records in self.by_patient() {
+            let share = of_record.by_ref().take(records.len()).fold(0, u64::wrapping_add);
+            sketch.add_share(&self.share_key, self.fingerprints[records[0].0 as usize], share);
+        }
+        sketch
     }
 
     /// The patients of each of some groups. `of_record` has the group of each of `records`.

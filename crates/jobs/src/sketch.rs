@@ -4,6 +4,14 @@
 //! Each person has a keyed fingerprint, which is added (by exclusive or) to one of the buckets. So
 //! two sets that differ by n persons differ in at most n buckets. Sets that differ by more persons
 //! rarely differ in so few.
+//!
+//! Two figures may have the same patients and still differ by one record, or by one amount that a
+//! `range` has cut. So a set has further sketches, of each patient's *share*: the number of their
+//! records, or their amounts in a column. These differ in the buckets of the patients whose shares
+//! differ.
+
+use medveil_deid::study::Prf;
+use siphasher::sip::SipHasher13;
 
 /// The number of buckets. Up to 16 persons rarely meet in one.
 pub(crate) const BUCKETS: usize = 256;
@@ -22,6 +30,11 @@ impl Sketch {
     /// Adds a person who is not in the set.
     pub(crate) fn add(&mut self, fingerprint: u64) {
         self.0[fingerprint as usize % BUCKETS] ^= fingerprint;
+    }
+
+    /// Adds the share of a person who is not in the set.
+    pub(crate) fn add_share(&mut self, key: &ShareKey, fingerprint: u64, share: u64) {
+        self.0[fingerprint as usize % BUCKETS] ^= key.digest(fingerprint, share);
     }
 
     /// The lowest number of persons by which two sets can differ. It is 0 only for equal sets.
@@ -50,11 +63,36 @@ impl Sketch {
     }
 }
 
-/// A set of patients: their number and its picture.
+/// The key of shares. Without it, a stored sketch shows no count and no amount.
+pub(crate) struct ShareKey(SipHasher13);
+
+impl ShareKey {
+    pub(crate) fn new(key: &Prf) -> ShareKey {
+        // Fingerprints are the tags of patients' ids, and no id begins with a zero byte.
+        let tag = key.tag(&[b"\0shares"]);
+        ShareKey(SipHasher13::new_with_key(tag.first_chunk().expect("32 bytes")))
+    }
+
+    /// A number for an amount. The wrapping sum of these is a patient's share, in any order.
+    pub(crate) fn amount(&self, amount: f64) -> u64 {
+        // Adding 0 makes one amount of 0 and -0.
+        self.0.hash(&(amount + 0.0).to_le_bytes())
+    }
+
+    fn digest(&self, fingerprint: u64, share: u64) -> u64 {
+        self.0.hash([fingerprint, share].map(u64::to_le_bytes).as_flattened())
+    }
+}
+
+/// The name of the shares that count records. Those of amounts have the name of their column.
+pub(crate) const RECORDS: &str = "";
+
+/// A set of patients: their number, its picture, and those of their shares by name.
 #[derive(Clone, Default)]
 pub(crate) struct People {
     pub(crate) count: u64,
     pub(crate) sketch: Sketch,
+    pub(crate) shares: Vec<(String, Sketch)>,
 }
 
 impl People {
@@ -62,6 +100,12 @@ impl People {
     pub(crate) fn add(&mut self, fingerprint: u64) {
         self.count += 1;
         self.sketch.add(fingerprint);
+    }
+
+    /// All sketches, each with the name under which it is compared. `of` is that of the set itself.
+    pub(crate) fn sketches(&self, of: &str) -> impl Iterator<Item = (String, &Sketch)> {
+        let shares = self.shares.iter().map(|(name, sketch)| (format!("\0shares {name}"), sketch));
+        std::iter::once((of.to_owned(), &self.sketch)).chain(shares)
     }
 }
 
@@ -88,6 +132,20 @@ mod tests {
             prop_assert_eq!(one.difference(&other) == 0, more == 0);
             prop_assert!(Sketch::of_hex(&one.to_hex()) == Some(one));
         }
+    }
+
+    #[test]
+    fn shares_differ_where_patients_differ_and_under_another_key() {
+        let shares = |key: u8, first: u64| {
+            let key =
+                ShareKey::new(&Prf::new(medveil_deid::study::Suite::International, &[key; 32]));
+            let mut sketch = Sketch::default();
+            (0..100).for_each(|n| sketch.add_share(&key, n, if n == 0 { first } else { 2 }));
+            sketch
+        };
+        assert_eq!(shares(1, 2).difference(&shares(1, 2)), 0);
+        assert_eq!(shares(1, 2).difference(&shares(1, 4)), 1);
+        assert_eq!(shares(1, 2).difference(&shares(2, 2)), 100);
     }
 
     #[test]

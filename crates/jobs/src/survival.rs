@@ -96,7 +96,7 @@ impl Survival {
         let lives = data.lives(&names);
         let mut survival = Survival::new(question, &names, &lives, rules)?;
         census.check(question, rules)?;
-        let people = data.figures(&names);
+        let people = data.figures(question, &names);
         if people.iter().any(|people| told.tells("", people, rules.fewest)) {
             return Err(JobError::Disclosure(EARLIER));
         }

@@ -23,8 +23,8 @@ use crate::span::{self, Span};
 /// The version of the files.
 const FORMAT: &str = "medveil-told/1";
 
-/// The most different groups that are compared. Each takes 2 KiB of memory.
-const MOST_GROUPS: usize = 1 << 16;
+/// The most different sketches that are compared. Each takes 2 KiB of memory, and a figure has two.
+const MOST_GROUPS: usize = 1 << 17;
 
 /// The marks of an earlier group: see [`Nearness`].
 const FRAGILE: u8 = 1;
@@ -42,7 +42,7 @@ pub struct Told {
     answers: usize,
     /// The privacy loss of those with noise: epsilon in millionths, delta in units of `10^-12`.
     pub(crate) spent: (u64, u64),
-    /// The groups, by the column that was measured, or nothing for counts.
+    /// The groups, by the [names of their sketches](People::sketches).
     groups: BTreeMap<String, Groups>,
     /// Whether there are more groups than are held. Then nothing may be compared.
     is_full: bool,
@@ -55,7 +55,8 @@ struct Groups {
 }
 
 struct Earlier {
-    people: People,
+    patients: u64,
+    sketch: Sketch,
     figure: Option<u64>,
     marks: u8,
 }
@@ -171,7 +172,8 @@ impl Told {
                 }
                 let (figure, is_fragile) = group.joint.unzip();
                 told.groups.entry(group.of).or_default().all.push(Earlier {
-                    people: People { count: group.patients, sketch },
+                    patients: group.patients,
+                    sketch,
                     figure,
                     marks: foreign | if is_fragile == Some(true) { FRAGILE } else { 0 },
                 });
@@ -190,7 +192,7 @@ impl Told {
 
     /// Refuses an exact answer if the record is too large to be compared.
     pub(crate) fn check(&self) -> Result<(), JobError> {
-        if self.is_full { Err(JobError::ToldTooMuch { most: MOST_GROUPS }) } else { Ok(()) }
+        if self.is_full { Err(JobError::ToldTooMuch { most: MOST_GROUPS / 2 }) } else { Ok(()) }
     }
 
     /// Whether a figure of this hospital alone would tell about fewer than `fewest` patients, beside
@@ -205,10 +207,10 @@ impl Told {
         self.groups.get(of).is_some_and(|of| of.all.iter().any(|of| of.figure == Some(figure)))
     }
 
+    /// Compares the patients of a figure, and each kind of their shares, with the earlier ones.
     pub(crate) fn nearness(&self, of: &str, people: &People, fewest: u64) -> Nearness {
         let mut found = Nearness { distance: people.count, ..Nearness::default() };
-        let Some(groups) = self.groups.get(of) else { return found };
-        let mut add = |(distance, marks): (u64, u8)| {
+        let mut add = |distance: u64, marks: u8| {
             if distance < fewest {
                 found.is_near |= distance > 0;
                 found.is_fragile |= marks & FRAGILE != 0;
@@ -218,19 +220,10 @@ impl Told {
                 }
             }
         };
-        let mut is_told = false;
-        for Earlier { people: earlier, marks, .. } in &groups.all {
-            if earlier.count.abs_diff(people.count) < fewest
-                && (earlier.count.min(people.count) >= fewest
-                    || earlier.sketch.meets(&people.sketch))
-            {
-                let distance = earlier.sketch.difference(&people.sketch) as u64;
-                is_told |= distance == 0;
-                add((distance, *marks));
+        for (name, sketch) in people.sketches(of) {
+            if let Some(groups) = self.groups.get(&name) {
+                groups.compare(people.count, sketch, fewest, &mut add);
             }
-        }
-        if !is_told && people.count >= fewest {
-            groups.span().nearest(&people.sketch).into_iter().for_each(add);
         }
         found
     }
@@ -253,12 +246,13 @@ impl Told {
         parts: impl Iterator<Item = Part<'a>>,
         spent: Option<(u64, u64)>,
     ) -> Result<(), JobError> {
-        let group = |Part { of, people, joint }: Part<'_>| Group {
-            of: of.to_owned(),
-            patients: people.count,
-            people: people.sketch.to_hex(),
-            joint,
-        };
+        let mut groups = Vec::new();
+        for Part { of, people, joint } in parts {
+            let patients = people.count;
+            for (of, sketch) in people.sketches(of) {
+                groups.push(Group { of, patients, people: sketch.to_hex(), joint });
+            }
+        }
         let file = File {
             format: FORMAT.to_owned(),
             key: self.key.clone(),
@@ -266,7 +260,7 @@ impl Told {
             title: title.to_owned(),
             hospitals: self.hospitals.clone(),
             spent,
-            groups: parts.map(group).collect(),
+            groups,
         };
         let text = serde_json::to_string(&file).expect("the record has string keys only");
         let path = self.folder.join(format!("{name}.told"));
@@ -283,18 +277,39 @@ impl Told {
 }
 
 impl Groups {
+    /// Calls `add` with the distance and the marks of each group, and of the sum of groups, that
+    /// may be near to the sketch of so many patients.
+    fn compare(&self, patients: u64, sketch: &Sketch, fewest: u64, add: &mut impl FnMut(u64, u8)) {
+        let mut is_told = false;
+        for earlier in &self.all {
+            if earlier.patients.abs_diff(patients) < fewest
+                && (earlier.patients.min(patients) >= fewest || earlier.sketch.meets(sketch))
+            {
+                let distance = earlier.sketch.difference(sketch) as u64;
+                is_told |= distance == 0;
+                add(distance, earlier.marks);
+            }
+        }
+        if !is_told
+            && patients >= fewest
+            && let Some((distance, marks)) = self.span().nearest(sketch)
+        {
+            add(distance, marks);
+        }
+    }
+
     /// The sums of the largest groups.
     fn span(&self) -> &Span {
         self.span.get_or_init(|| {
-            let mut all: Vec<(&People, u8)> =
-                self.all.iter().map(|earlier| (&earlier.people, earlier.marks)).collect();
-            all.sort_by(|(a, _), (b, _)| (b.count, &b.sketch.0).cmp(&(a.count, &a.sketch.0)));
+            let mut all: Vec<(u64, &Sketch, u8)> =
+                self.all.iter().map(|of| (of.patients, &of.sketch, of.marks)).collect();
+            all.sort_by(|a, b| (b.0, &b.1.0).cmp(&(a.0, &a.1.0)));
             all.dedup_by(|again, first| {
-                let is_same = again.0.sketch == first.0.sketch;
-                first.1 |= if is_same { again.1 } else { 0 };
+                let is_same = again.1 == first.1;
+                first.2 |= if is_same { again.2 } else { 0 };
                 is_same
             });
-            Span::new(all.iter().take(span::MOST).map(|(people, marks)| (&people.sketch, *marks)))
+            Span::new(all.into_iter().take(span::MOST).map(|(_, sketch, marks)| (sketch, marks)))
         })
     }
 }

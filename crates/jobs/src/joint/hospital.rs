@@ -184,7 +184,11 @@ impl Hospital {
             Ask::Ranks(ranges) => ranges.write(self.counts(&call.names)?).ok_or(FOREIGN),
             Ask::Census => {
                 let data = self.named(call)?;
-                numbers.census(&data.census(&call.names), &data.figures(&call.names), &key)?;
+                numbers.census(
+                    &data.census(&call.names),
+                    &data.figures(&question, &call.names),
+                    &key,
+                )?;
                 Ok(numbers.0)
             }
             Ask::Lives(bag) => cox::fill(*bag, &self.named(call)?.lives(&call.names)),
@@ -314,7 +318,8 @@ impl Hospital {
             };
             cells::figures(counts).into_iter().map(part).collect()
         } else {
-            let all = self.named(call)?.figures(&call.names);
+            let question = self.terms.question.clone();
+            let all = self.named(call)?.figures(&question, &call.names);
             all.into_iter().map(|people| (String::new(), people)).collect()
         };
         (parts.len() == figures).then_some(parts).ok_or(FOREIGN)

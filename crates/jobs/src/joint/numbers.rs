@@ -33,10 +33,11 @@ impl Numbers {
         Ok(amounts.iter().try_for_each(|amount| REAL.push(&mut self.0, &[*amount]))?)
     }
 
-    /// The number of patients, and a keyed digest of who they are.
+    /// The number of patients, and a keyed digest of who they are and of their shares.
     pub(super) fn people(&mut self, people: &People, key: &Prf) {
         self.count(people.count);
-        let tag = key.tag(&[b"figure", people.sketch.0.map(u64::to_be_bytes).as_flattened()]);
+        let buckets = people.sketches("").flat_map(|(_, sketch)| sketch.0.map(u64::to_be_bytes));
+        let tag = key.tag(&[b"figure", buckets.collect::<Vec<_>>().as_flattened()]);
         self.count(u64::from_be_bytes(*tag.first_chunk().expect("32 bytes")));
     }
 

@@ -80,6 +80,58 @@ fn a_tracker_is_defeated() {
     });
 }
 
+/// The sum of all amounts of HbA1c, of which none counts as more than `high`.
+fn capped(high: f64) -> Question {
+    question("table", &[&format!(r#"measure = [{{ column = "hba1c", range = [0, {high}] }}]"#)])
+}
+
+#[test]
+fn differencing_by_a_range_is_defeated() {
+    // Nobody else has more than 8.
+    let by_range =
+        |ask: &dyn Fn(&Question) -> Option<f64>| Some(ask(&total(&[]))? - ask(&capped(9.0))? + 9.0);
+    assert_defeated("two ranges", 0, |of| by_range(&|question| sum(of.ask(question))));
+    assert_defeated("two ranges at one hospital", 0, |of| {
+        by_range(&|question| sum(of.ask_alone(0, question)))
+    });
+    let hospitals = hospitals(0).remembering();
+    assert!([total(&[]), capped(6.0)].iter().all(|of| sum(hospitals.ask(of)).is_some()));
+}
+
+#[test]
+fn differencing_by_one_record_of_the_same_patients_is_defeated() {
+    let visits = || {
+        let row = |n: usize| (n % 3, format!("P{:07},{},{}", n % 300, 20 + n % 61, 5 + n % 4));
+        let hers = (0, format!("P0000000,99,{SECRET}"));
+        Hospitals::new("patient_id,age,hba1c", (0..900).map(row).chain([hers]))
+    };
+    let attack = |of: &Hospitals, pointer: &str| {
+        let ask = |question| figure(&of.ask(&question).unwrap(), pointer);
+        Some(ask(total(&[]))? - ask(total(&[NOT_HER]))?)
+    };
+    for (pointer, secret) in [("/cells/0/measures/hba1c/sum", SECRET), ("/cells/0/records", 1.0)] {
+        assert!((attack(&visits(), pointer).unwrap() - secret).abs() < 1e-9);
+        assert_eq!(attack(&visits().remembering(), pointer), None);
+    }
+}
+
+#[test]
+fn a_regression_with_one_amount_cut_is_refused() {
+    let with = |predictors: &str| {
+        let predictors = format!("predictors = [{predictors}]");
+        question("regression", &[r#"outcome = { column = "hba1c" }"#, &predictors])
+    };
+    let (whole, cut) = (r#"{ column = "age" }"#, r#"{ column = "age", range = [0, 90] }"#);
+    let (joint, alone) = (hospitals(0).remembering(), hospitals(0).remembering());
+    let asks: [&dyn Fn(&Question) -> Result<Answer, JobError>; 2] =
+        [&|question| joint.ask(question), &|question| alone.ask_alone(0, question)];
+    for ask in asks {
+        ask(&with(whole)).unwrap();
+        assert!(ask(&with(cut)).err().unwrap().to_string().contains("an earlier answer"));
+        ask(&with(&format!(r#"{whole}, {{ column = "sex" }}"#))).unwrap();
+    }
+}
+
 #[test]
 fn a_regression_without_one_patient_is_refused() {
     let hospitals = hospitals(0).remembering();
