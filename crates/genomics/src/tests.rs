@@ -113,6 +113,13 @@ fn lists_and_cohorts_are_read_as_spreadsheets_and_other_systems_save_them() {
 }
 
 #[test]
+fn alleles_are_not_exchanged_beside_a_third() {
+    let of = |record| counted("1 1 . A C\n1 1 . C A", vcf(&[record]), Absent::Missing).unwrap()[1];
+    assert_eq!(of("1 1 A C PASS 0/1"), Some([9, 1, 10, 0]));
+    assert_eq!(of("1 1 A C,G PASS 0/1 0/2"), None);
+}
+
+#[test]
 fn an_absent_variant_means_what_the_hospital_says() {
     let of =
         |absent| counted("1 1 . A C\n1 2 . A C", vcf(&["1 1 A C PASS"]), absent).map(|it| it[1]);

@@ -4,6 +4,8 @@ use medveil_facts::{Credentials, Day, Holder, Issuer, ProveError, Record, Subjec
 use medveil_ledger::action::*;
 use medveil_ledger::bounded::{BoundedList, OpaqueBytes};
 use medveil_ledger::measure::{Freeze, SuspendOrganisation};
+use medveil_ledger::role::KeyUse;
+use medveil_ledger::state::account::KeySet;
 use medveil_ledger::state::credential::*;
 use medveil_ledger::state::offer::*;
 use medveil_ledger::vocabulary::Purpose;
@@ -187,6 +189,19 @@ fn a_revocation_ends_a_proof_that_was_made_before_it() {
     let again = CredentialPublishKey { version: 3, key: scene.key().value.key };
     scene.chain.apply_action(&key(5), again);
     assert!(!scene.is_accepted(2, ProofVerify { key_version: 3, ..proof }));
+}
+
+#[test]
+fn an_everyday_key_revokes_no_credential() {
+    let Scene { mut chain, issuer, .. } = Scene::new();
+    let both = [(key(5).public(), KeyUse::Master), (key(41).public(), KeyUse::Everyday)];
+    let (account, keys) = (chain.account(&key(5)), KeySet::new(both.into()).unwrap());
+    chain.apply_action(&key(5), AccountSetKeys { account, keys });
+    let revocation = bytes(issuer.revoke("P1", &[]).unwrap());
+    let body = chain.body(&key(5), CredentialRevoke { version: 2, revocation });
+    let revoke = chain.verified(Body { signer: key(41).public(), ..body }.sign(&key(41)));
+    let outcome = chain.block(&[revoke]).receipts[0].outcome.clone();
+    assert!(matches!(outcome, Outcome::Refused(reason) if reason.name == "authority.key"));
 }
 
 #[test]
