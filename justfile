@@ -29,7 +29,7 @@ python:
 compare-questions *OPTIONS:
     cargo build --release
     python3 -m venv target/compare
-    target/compare/bin/pip install --quiet statsmodels lifelines scikit-learn dp-accounting
+    target/compare/bin/pip install --quiet -r crates/jobs/tests/reference/requirements.txt
     target/compare/bin/python crates/jobs/tests/reference/compare.py "${CARGO_TARGET_DIR:-target}/release/medveil" {{ OPTIONS }}
 
 # Formats the code.
