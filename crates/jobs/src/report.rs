@@ -17,6 +17,9 @@ use crate::table::{Cell, Figures, Hidden, Measured, Table};
 /// The width and the height of a chart.
 const SIZE: (f64, f64) = (640.0, 220.0);
 
+/// Half the length of a 95 % interval, in standard errors.
+const NORMAL_95: f64 = 1.959_963_984_540_054;
+
 impl Answer {
     /// The answer as a page that loads nothing from elsewhere.
     pub fn to_html(&self, question: &Question, first: Language) -> String {
@@ -264,8 +267,8 @@ impl Table {
                     "若公开，可与合计一起推算出其他未公开的单元格",
                 ),
                 Hidden::Earlier => say(
-                    "beside an earlier answer to the same recipient it would tell about too few patients",
-                    "与此前给同一接收方的答复对照，会泄露极少数患者的信息",
+                    "beside an earlier answer or release to the same recipient it would tell about too few patients",
+                    "与此前给同一接收方的答复或发布的数据对照，会泄露极少数患者的信息",
                 ),
                 Hidden::Dominated => say(
                     "one patient makes too large a part of the sum",
@@ -365,9 +368,39 @@ fn chart(curves: &[Curve]) -> Markup {
     } }
 }
 
+/// The coefficients but the constant, with their intervals and a line at 0. The table below has the
+/// same numbers.
+fn forest(all: &[Coefficient]) -> Markup {
+    let terms: Vec<&Coefficient> = all.iter().filter(|of| !of.column.is_empty()).collect();
+    let ends = |of: &Coefficient| {
+        [-1.0, 1.0].map(|side| of.estimate + side * NORMAL_95 * of.standard_error)
+    };
+    let low = terms.iter().map(|of| ends(of)[0]).fold(0.0, f64::min);
+    let high = terms.iter().map(|of| ends(of)[1]).fold(0.0, f64::max);
+    let x = |figure: f64| format!("{:.1}", 210.0 + (figure - low) / (high - low) * 410.0);
+    let label = |of: &Coefficient| {
+        let group = of.group.as_ref().map(|(group, _)| format!(": {group}")).unwrap_or_default();
+        of.column.chars().chain(group.chars()).take(16).collect::<String>()
+    };
+    let bottom = terms.len() * 24;
+    html! { @if terms.len() <= 40 && (high - low).is_normal() {
+        svg viewBox=(format!("0 0 {} {}", SIZE.0, bottom + 20)) aria-hidden="true" {
+            path d=(format!("M{} 0 V{bottom}", x(0.0))) stroke="currentColor" opacity="0.4" {}
+            text x=(x(0.0)) y=(bottom + 14) text-anchor="middle" font-size="12" fill="currentColor" { "0" }
+            @for (at, of) in terms.iter().enumerate() {
+                @let (y, [from, to]) = (at * 24 + 12, ends(of).map(x));
+                text x="200" y=(y + 4) text-anchor="end" font-size="12" fill="currentColor" { (label(of)) }
+                path d=(format!("M{from} {y} H{to}")) stroke="currentColor" stroke-width="2" {}
+                circle cx=(x(of.estimate)) cy=(y) r="4" fill="currentColor" {}
+            }
+        }
+    } }
+}
+
 /// Coefficients with their intervals. `ratio` is the name of their exponential, if it has a meaning.
 fn coefficients(outcome: &str, all: &[Coefficient], ratio: Option<(&str, &str)>) -> Markup {
     html! {
+        (forest(all))
         div .scroll { table {
             thead { tr {
                 th scope="col" { (name(outcome)) }
@@ -382,7 +415,7 @@ fn coefficients(outcome: &str, all: &[Coefficient], ratio: Option<(&str, &str)>)
                         ": " (name(group)) small { (say("compared with", "对照")) " " (name(reference)) }
                     }
                 }
-                @let half = 1.959_963_984_540_054 * of.standard_error;
+                @let half = NORMAL_95 * of.standard_error;
                 td .n { (short(of.estimate)) }
                 td .n { (short(of.estimate - half)) " – " (short(of.estimate + half)) }
                 @if ratio.is_some() { td .n { (short(of.estimate.exp())) } }
