@@ -10,11 +10,11 @@ use crate::error::JobError;
 use crate::joint::Joint;
 use crate::learning::Model;
 use crate::noise::Noise;
+use crate::people::People;
 use crate::question::{Kind, Question};
 use crate::regression::Regression;
 use crate::rules::Rules;
 use crate::selection::Selection;
-use crate::sketch::People;
 use crate::strength::Strength;
 use crate::survival::Survival;
 use crate::table::Table;
@@ -100,7 +100,7 @@ impl Answer {
             }
             Kind::Regression => {
                 let (model, people) = Regression::of(question, tables, key, rules, told)?;
-                (Found::Regression(model), vec![(String::new(), people)])
+                (Found::Regression(model), people)
             }
             Kind::Survival => {
                 let (survival, people) = Survival::of(question, tables, key, rules, told)?;

@@ -3,8 +3,10 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::error::JobError;
+use crate::people::People;
 use crate::question::{Kind, Question};
 use crate::rules::Rules;
+use crate::told::Told;
 
 /// The highest share of coefficients among the patients (DataSHIELD, `nfilter.glm`).
 const MOST_COEFFICIENTS: f64 = 0.33;
@@ -12,6 +14,7 @@ const MOST_COEFFICIENTS: f64 = 0.33;
 pub(crate) const FEW: &str = "too few patients have all these values";
 pub(crate) const EARLIER: &str =
     "beside an earlier answer to the same recipient, it would tell about too few patients";
+pub(crate) const FEW_APART: &str = "too few patients differ from the others: nearly all have an amount of 0, 1 or a limit of its `range`, or are in a release to the recipient";
 pub(crate) const SMALL_GROUP: &str = "a group has too few patients: join it with others by `bands` or `first`, or leave it out by a condition";
 pub(crate) const SMALL_PREDICTOR: &str = "a group of a predictor has too few patients: join it with others by `bands` or `first`, or leave it out by a condition";
 
@@ -68,6 +71,21 @@ impl Census {
         let terms = |groups: &Vec<u64>| groups.iter().filter(|of| **of > 0).skip(1).count();
         let of_groups: usize = self.groups.iter().skip(question.by.len()).map(terms).sum();
         self.check_width(usize::from(!is_survival) + self.amounts.len() + of_groups)
+    }
+
+    /// Refuses a model of one hospital for one of its figures.
+    pub(crate) fn check_figures(
+        figures: &[(String, People)],
+        rules: Rules,
+        told: &Told,
+    ) -> Result<(), JobError> {
+        if figures.iter().any(|(_, people)| people.has_few_apart(rules.fewest)) {
+            return Err(JobError::Disclosure(FEW_APART));
+        }
+        match figures.iter().any(|(of, people)| told.tells(of, people, rules.fewest)) {
+            true => Err(JobError::Disclosure(EARLIER)),
+            false => Ok(()),
+        }
     }
 
     /// Refuses so many coefficients that they would stand for single patients.

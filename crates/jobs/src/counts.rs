@@ -13,11 +13,11 @@ use medveil_deid::utility::Column;
 use rusqlite::Connection;
 
 use crate::error::JobError;
+use crate::people::{People, Share};
 use crate::prepared::{Groups, groups, numbers, within};
 use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
 use crate::selection::{Seen, Selection};
-use crate::sketch::{People, RECORDS, Sketch};
 use crate::totals::{self, Key};
 
 /// The highest number of cells, totals included.
@@ -78,6 +78,8 @@ pub(crate) struct Counts {
     pub(crate) joined: Vec<usize>,
     /// The columns that are measured.
     pub(crate) measures: Vec<Measure>,
+    /// Their names in the data, under which they are compared with earlier answers.
+    pub(crate) headers: Vec<String>,
     pub(crate) cells: BTreeMap<Key, Tally>,
     /// Records without a patient. They are left out.
     pub(crate) nobody: u64,
@@ -115,11 +117,10 @@ pub(crate) struct Amounts {
 impl Amounts {
     /// Adds the amounts of one patient: their number, and the sums of values and squares, both
     /// around `center`.
-    fn add(&mut self, fingerprint: u64, (values, sum, squares): Moments, center: f64) {
+    fn add(&mut self, (values, sum, squares): Moments, center: f64) {
         if values == 0 {
             return;
         }
-        self.people.add(fingerprint);
         let n = values as f64;
         let (mean, own) = (center + sum / n, (squares - sum * sum / n).max(0.0));
         let (before, all) = (self.values as f64, self.values as f64 + n);
@@ -159,18 +160,33 @@ impl Counts {
         }
         let (measures, places) = (measured(question, tables)?, Places::new(selection, &by));
         let keys = totals::cells(&sizes);
-        let empty =
-            Tally { measures: vec![Amounts::default(); measures.len()], ..Tally::default() };
+        let seen = Seen::new(tables, &question.from)?;
+        let headers = question.measure.iter().map(|of| Ok(seen.header(&of.column)?.to_owned()));
+        let headers = headers.collect::<Result<Vec<String>, JobError>>()?;
+        let amounts =
+            |header: &String| Amounts { people: People::of_amounts(header), ..Amounts::default() };
+        let empty = Tally {
+            people: People::of_records(seen.file()),
+            records: 0,
+            measures: headers.iter().map(amounts).collect(),
+        };
         let mut tallies = vec![empty; keys.len()];
-        places.count(selection, &mut tallies);
+        let count = |place: usize, patient, share: Share| {
+            tallies[place].records += share.sum;
+            selection.add(&mut tallies[place].people, patient, share);
+        };
+        places.each_patient(selection, |_| Some(Share::RECORD), count);
         if !measures.is_empty() {
             places.sum(selection, &measures, &mut tallies)?;
         }
         for (at, measure) in question.measure.iter().enumerate() {
-            let shares = places.shares(selection, &measures[at], keys.len());
-            for (tally, shares) in tallies.iter_mut().zip(shares) {
-                tally.measures[at].people.shares.push((measure.column.clone(), shares));
-            }
+            let (column, amounts) = &measures[at];
+            let share = |amount| selection.share_key.amount(amount, measure.range);
+            let shares: Vec<_> = amounts.iter().map(|amount| amount.map(share)).collect();
+            let count = |place: usize, patient, share| {
+                selection.add(&mut tallies[place].measures[at].people, patient, share);
+            };
+            places.each_patient(selection, |row| shares[column.codes[row] as usize], count);
             if !measure.quantiles.is_empty() {
                 let ranked = quantiles::rank(selection, &places, &measures[at], keys.len())?;
                 tallies.iter_mut().zip(ranked).for_each(|(of, all)| of.measures[at].ranked = all);
@@ -183,6 +199,7 @@ impl Counts {
             joined: vec![0; question.by.len()],
             groups: names.map(|(by, (_, groups))| (by.column.clone(), groups.names)).collect(),
             measures: question.measure.clone(),
+            headers,
             nobody: selection.nobody,
         })
     }
@@ -202,7 +219,7 @@ impl Counts {
         let tally = self.cells.get(key);
         match *measure {
             None => ("", tally.map(|tally| &tally.people)),
-            Some(at) => (&self.measures[at].column, tally.map(|tally| &tally.measures[at].people)),
+            Some(at) => (&self.headers[at], tally.map(|tally| &tally.measures[at].people)),
         }
     }
 }
@@ -243,63 +260,30 @@ impl Places {
         self.totals[usize::from(cell)].iter().map(|place| usize::from(*place))
     }
 
-    /// Calls `add` for each patient in each cell and total, with the patient's fingerprint and the
-    /// wrapping sum of their records there. `of_row` gives the number of a record, if it counts.
+    /// Calls `add` for each patient in each cell and total, with the patient's whole share there.
+    /// `of_row` gives the share of a record, if it has one.
     fn each_patient(
         &self,
         selection: &Selection,
-        of_row: impl Fn(u32) -> Option<u64>,
-        mut add: impl FnMut(usize, u64, u64),
+        of_row: impl Fn(usize) -> Option<Share>,
+        mut add: impl FnMut(usize, u32, Share),
     ) {
-        let (mut sums, mut places) = (vec![None::<u64>; self.totals.len()], Vec::new());
+        let (mut shares, mut places) = (vec![None::<Share>; self.totals.len()], Vec::new());
         let mut cells = self.of_record.iter();
         for records in selection.by_patient() {
             for ((_, row), cell) in records.iter().zip(cells.by_ref()) {
-                let Some(number) = of_row(*row) else { continue };
+                let Some(share) = of_row(*row as usize) else { continue };
                 for place in self.with_totals(*cell) {
-                    let sum = sums[place].get_or_insert_with(|| {
+                    if shares[place].is_none() {
                         places.push(place);
-                        0
-                    });
-                    *sum = sum.wrapping_add(number);
+                    }
+                    shares[place] = Some(shares[place].unwrap_or_default().and(share));
                 }
             }
-            let fingerprint = selection.fingerprints[records[0].0 as usize];
             for place in places.drain(..) {
-                add(place, fingerprint, sums[place].take().unwrap_or_default());
+                add(place, records[0].0, shares[place].take().unwrap_or_default());
             }
         }
-    }
-
-    /// Counts patients and records.
-    fn count(&self, selection: &Selection, tallies: &mut [Tally]) {
-        let mut shares = vec![Sketch::default(); tallies.len()];
-        let add = |place: usize, fingerprint, records| {
-            tallies[place].people.add(fingerprint);
-            tallies[place].records += records;
-            shares[place].add_share(&selection.share_key, fingerprint, records);
-        };
-        self.each_patient(selection, |_| Some(1), add);
-        for (tally, shares) in tallies.iter_mut().zip(shares) {
-            tally.people.shares.push((RECORDS.to_owned(), shares));
-        }
-    }
-
-    /// The sketch of the patients' amounts in each of so many cells.
-    fn shares(
-        &self,
-        selection: &Selection,
-        (column, amounts): &Numbered<'_>,
-        cells: usize,
-    ) -> Vec<Sketch> {
-        let (key, mut shares) = (&selection.share_key, vec![Sketch::default(); cells]);
-        let numbers: Vec<_> = amounts.iter().map(|of| of.map(|of| key.amount(of))).collect();
-        self.each_patient(
-            selection,
-            |row| numbers[column.codes[row as usize] as usize],
-            |place, fingerprint, share| shares[place].add_share(key, fingerprint, share),
-        );
-        shares
     }
 
     /// Adds up the amounts.
@@ -324,8 +308,7 @@ impl Places {
             let part = row.map(|row| row.get::<_, i64>(0)).transpose()?;
             if part.is_none_or(|part| part >> 16 != patient) {
                 for ((place, at), moments) in std::mem::take(&mut own) {
-                    let fingerprint = selection.fingerprints[patient as usize];
-                    tallies[place].measures[at].add(fingerprint, moments, centers[at]);
+                    tallies[place].measures[at].add(moments, centers[at]);
                 }
             }
             let Some((row, part)) = row.zip(part) else { return Ok(()) };

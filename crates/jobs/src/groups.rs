@@ -12,9 +12,9 @@ use medveil_deid::study::{Prf, Suite};
 use sha2::{Digest, Sha256};
 
 use crate::error::JobError;
+use crate::people::{People, fingerprint};
 use crate::question::Question;
 use crate::selection::{Seen, Selection};
-use crate::sketch::People;
 use crate::told::{Part, Told};
 
 /// The name under which groups with counted alleles are recorded. No column has it.
@@ -62,9 +62,7 @@ impl GenotypedGroups {
         let (hospitals, entry) = (hex::encode(Sha256::digest(names)), hex::encode(job));
         let people = |ids: &BTreeSet<String>| {
             let mut people = People::default();
-            for tag in ids.iter().map(|id| key.tag(&[id.as_bytes()])) {
-                people.add(u64::from_be_bytes(*tag.first_chunk().expect("32 bytes")));
-            }
+            ids.iter().for_each(|id| people.add(fingerprint(key, id)));
             people
         };
         let told = Told::read_for(folder, key, &hospitals, &entry)?;

@@ -13,8 +13,8 @@
 //!
 //! `selection` finds the records that count. `counts`, `quantiles` and `table` answer a table.
 //! `regression` and `survival` answer others from `observations`, their `census` and a `design`.
-//! `totals` hides cells that follow from others. `sketch` and `span` compare groups of patients
-//! without naming them.
+//! `totals` hides cells that follow from others. `people`, `sketch` and `span` compare groups of
+//! patients without naming them.
 
 mod answer;
 mod census;
@@ -27,6 +27,7 @@ mod learning;
 mod network;
 mod noise;
 mod observations;
+mod people;
 mod prepared;
 mod quantiles;
 mod question;

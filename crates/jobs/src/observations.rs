@@ -11,10 +11,10 @@ use crate::census::{Census, Spread};
 use crate::counts::Numbered;
 use crate::design::{Design, Matrix, Source};
 use crate::error::JobError;
+use crate::people::{People, Share};
 use crate::prepared::{Groups, days, groups, holds, numbers, places, within};
 use crate::question::{Condition, Group, Outcome, Question, Time};
 use crate::selection::{Seen, Selection};
-use crate::sketch::{People, RECORDS};
 
 /// The names of the groups of some columns: that of `by`, then the predictors that are no amounts.
 pub(crate) type Names = Vec<Vec<Option<String>>>;
@@ -33,6 +33,10 @@ pub(crate) struct Observations {
     pub(crate) grouped: Vec<(Groups, Vec<u32>)>,
     /// For each amount, that of each label, and the label of each observation.
     measured: Vec<(Vec<f64>, Vec<u32>)>,
+    /// The name of the table in the data.
+    file: String,
+    /// The names under which the outcome and each amount are compared, with their ranges.
+    compared: Vec<(String, Option<[f64; 2]>)>,
 }
 
 /// Which predictors are amounts, by the look of their columns.
@@ -89,6 +93,9 @@ impl Observations {
         let seen = Seen::new(tables, &question.from)?;
         let outcome = question.outcome.as_ref().expect("a model was checked to have an outcome");
         let column = seen.column(&outcome.column)?;
+        // A yes or no is another amount than the column's own.
+        let mark = if question.is_yes_or_no() { "\0is " } else { "" };
+        let mut compared = vec![(format!("{mark}{}", seen.header(&outcome.column)?), None)];
         let outcome = (column, outcome.amounts(column)?);
         let times = question.time.as_ref().map_or(Ok(Vec::new()), |time| time.amounts(&seen))?;
         let (mut grouped, mut measured) = (Vec::new(), Vec::new());
@@ -99,6 +106,7 @@ impl Observations {
         for (group, _) in question.predictors.iter().zip(amounts).filter(|(_, amount)| **amount) {
             let column = seen.column(&group.column)?;
             measured.push((column, within(numbers(&group.column, column)?, group.range)));
+            compared.push((seen.header(&group.column)?.to_owned(), group.range));
         }
 
         let mut selection = Selection::new(question, tables, key)?;
@@ -151,6 +159,8 @@ impl Observations {
             has_by: !question.by.is_empty(),
             grouped: grouped.into_iter().map(of_groups).collect(),
             measured: measured.into_iter().map(of_amounts).collect(),
+            file: seen.file().to_owned(),
+            compared,
             selection,
         })
     }
@@ -195,40 +205,35 @@ impl Observations {
         let of_amount = |(of_label, labels): &(Vec<f64>, Vec<u32>)| {
             Spread::of(labels.iter().map(|label| of_label[*label as usize]))
         };
+        let is_yes = self.outcomes.iter().map(|outcome| u32::from(*outcome == 1.0));
         Census {
             patients: self.selection.by_patient().count() as u64,
             records: self.outcomes.len() as u64,
-            with_outcome: self.selection.people(|at| self.outcomes[at] == 1.0).count,
+            with_outcome: self.selection.patients(2, is_yes)[1],
             groups: (0..names.len()).map(of_column).collect(),
             amounts: self.measured.iter().map(of_amount).collect(),
         }
     }
 
-    /// All patients, with their shares of the records and of each amount.
-    pub(crate) fn people(&self, question: &Question) -> People {
+    /// The figures behind a model, each with the name under which it is compared: all patients,
+    /// those of each group, the outcome, and each amount.
+    pub(crate) fn figures(&self, names: &Names) -> Vec<(String, People)> {
         let (selection, key) = (&self.selection, &self.selection.share_key);
-        let mut shares = vec![(RECORDS.to_owned(), selection.shares(std::iter::repeat(1)))];
-        if !question.is_yes_or_no() {
-            let outcomes = self.outcomes.iter().map(|outcome| key.amount(*outcome));
-            shares.push((question.outcome_column(), selection.shares(outcomes)));
+        // Survival has one record of each patient, however many there are.
+        let all =
+            if self.times.is_empty() { People::of_records(&self.file) } else { People::default() };
+        let mut counts = vec![selection.all(all, std::iter::repeat(Share::RECORD))];
+        for (at, groups) in names.iter().enumerate() {
+            counts.extend(selection.people(groups.len(), self.places(at, names)));
         }
-        let predictors = question.predictors.iter().zip(&self.amounts).filter(|(_, is)| **is);
-        for ((predictor, _), (of_label, labels)) in predictors.zip(&self.measured) {
-            let numbers: Vec<u64> = of_label.iter().map(|amount| key.amount(*amount)).collect();
-            let amounts = labels.iter().map(|label| numbers[*label as usize]);
-            shares.push((predictor.column.clone(), selection.shares(amounts)));
-        }
-        People { shares, ..selection.people(|_| true) }
-    }
-
-    /// The patients behind an answer: all, then those of each curve.
-    pub(crate) fn figures(&self, question: &Question, names: &Names) -> Vec<People> {
-        let mut figures = vec![self.people(question)];
-        if self.has_by {
-            figures.resize(1 + names[0].len(), People::default());
-            for ((patient, _), place) in self.selection.records.iter().zip(self.places(0, names)) {
-                figures[1 + place].add(self.selection.fingerprints[*patient as usize]);
-            }
+        let mut figures: Vec<_> = counts.into_iter().map(|of| (String::new(), of)).collect();
+        let (name, _) = &self.compared[0];
+        let outcomes = self.outcomes.iter().map(|outcome| key.amount(*outcome, None));
+        figures.push((name.clone(), selection.all(People::of_amounts(name), outcomes)));
+        for ((name, range), (of_label, labels)) in self.compared[1..].iter().zip(&self.measured) {
+            let shares: Vec<Share> = of_label.iter().map(|of| key.amount(*of, *range)).collect();
+            let shares = labels.iter().map(|label| shares[*label as usize]);
+            figures.push((name.clone(), selection.all(People::of_amounts(name), shares)));
         }
         figures
     }

@@ -11,14 +11,14 @@ use medveil_deid::study::Prf;
 use serde::Serialize;
 
 use crate::answer::line;
-use crate::census::{Census, EARLIER};
+use crate::census::Census;
 use crate::design::Design;
 use crate::error::JobError;
 use crate::joint::fit_alone;
 use crate::observations::{Observations, are_amounts};
+use crate::people::People;
 use crate::question::Question;
 use crate::rules::Rules;
-use crate::sketch::People;
 use crate::told::Told;
 
 /// A fitted regression.
@@ -73,15 +73,13 @@ impl Regression {
         key: &Prf,
         rules: Rules,
         told: &Told,
-    ) -> Result<(Regression, People), JobError> {
+    ) -> Result<(Regression, Vec<(String, People)>), JobError> {
         let data = Observations::new(question, tables, key, &are_amounts(question, tables)?)?;
         let names = data.names();
         let census = data.census(&names);
         census.check(question, rules)?;
-        let people = data.people(question);
-        if told.tells("", &people, rules.fewest) {
-            return Err(JobError::Disclosure(EARLIER));
-        }
+        let people = data.figures(&names);
+        Census::check_figures(&people, rules, told)?;
         let design = Design::new(question, &data.amounts, &names, &census)?;
         let solved = fit_alone(&data, &design, question.is_yes_or_no())?;
         Ok((Regression::new(question, &census, &design, &solved, rules), people))

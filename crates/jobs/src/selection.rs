@@ -4,8 +4,9 @@
 //! by its codes alone.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 use medveil_clinical::dataset::{self, DatasetError, TableColumns};
@@ -17,9 +18,9 @@ use medveil_deid::table::{Hold, Job, Trouble, subject_of};
 use medveil_deid::utility::Column;
 
 use crate::error::JobError;
+use crate::people::{self, People, Share, ShareKey, UNRELEASED};
 use crate::prepared::{holds, holds_as_text};
 use crate::question::{Condition, Question, Time};
-use crate::sketch::{People, ShareKey, Sketch};
 
 /// The columns of a table may take so many times the memory of the run.
 const HELD: usize = 16;
@@ -171,6 +172,16 @@ impl<'a> Seen<'a> {
         Ok(Seen { name, table: table_of(tables, name)? })
     }
 
+    /// The name of the table in the data. A question may spell it in several ways.
+    pub(crate) fn file(&self) -> &'a str {
+        &self.table.name
+    }
+
+    /// The name of a column in the data. A question may spell it in several ways.
+    pub(crate) fn header(&self, name: &str) -> Result<&'a str, JobError> {
+        Ok(&finding(self.table, self.name, name)?.name)
+    }
+
     pub(crate) fn column(&self, name: &str) -> Result<&'a Column, JobError> {
         let name = &finding(self.table, self.name, name)?.name;
         let column = self.table.columns.iter().find(|(other, _)| other == name);
@@ -213,7 +224,11 @@ pub(crate) struct Selection {
     /// Records without a patient. They are left out.
     pub(crate) nobody: u64,
     pub(crate) share_key: ShareKey,
+    pub(crate) released: Released,
 }
+
+/// The fingerprints of the patients whose records the recipient has.
+pub(crate) type Released = Arc<HashSet<u64, RandomState>>;
 
 impl Selection {
     /// Selects the records of a question. `key` makes the fingerprints of patients.
@@ -229,6 +244,7 @@ impl Selection {
             fingerprints: Vec::new(),
             nobody: 0,
             share_key: ShareKey::new(key),
+            released: Released::default(),
         };
         // Several labels may be one patient. Only those of selected records are looked at.
         let mut numbers: HashMap<Cow<'_, str>, u32, RandomState> =
@@ -240,9 +256,7 @@ impl Selection {
                 let identity = cell::identity(&patients.labels[label]);
                 (!cell::is_missing(&identity)).then(|| {
                     *numbers.entry(identity).or_insert_with_key(|identity| {
-                        let tag = key.tag(&[identity.as_bytes()]);
-                        let fingerprint = u64::from_be_bytes(*tag.first_chunk().expect("32 bytes"));
-                        selection.fingerprints.push(fingerprint);
+                        selection.fingerprints.push(people::fingerprint(key, identity));
                         selection.fingerprints.len() as u32 - 1
                     })
                 })
@@ -297,28 +311,43 @@ impl Selection {
         self.records.chunk_by(|one, other| one.0 == other.0)
     }
 
-    /// The patients who have a record that `is_in` accepts, by its place in `records`.
-    pub(crate) fn people(&self, is_in: impl Fn(usize) -> bool) -> People {
-        let (mut people, mut last) = (People::default(), None);
-        for (at, (patient, _)) in self.records.iter().enumerate() {
-            if is_in(at) && last.replace(*patient) != Some(*patient) {
-                people.add(self.fingerprints[*patient as usize]);
-            }
+    /// Adds a patient with their whole share to a set in which they are not yet.
+    pub(crate) fn add(&self, people: &mut People, patient: u32, share: Share) {
+        let fingerprint = self.fingerprints[patient as usize];
+        people.add(fingerprint);
+        people.add_share(&self.share_key, fingerprint, share);
+        people.apart[UNRELEASED] += u64::from(!self.released.contains(&fingerprint));
+    }
+
+    /// Adds all patients to an empty set. `of_record` has the share of each of `records`.
+    pub(crate) fn all(
+        &self,
+        mut people: People,
+        mut of_record: impl Iterator<Item = Share>,
+    ) -> People {
+        for records in self.by_patient() {
+            let share = of_record.by_ref().take(records.len()).fold(Share::default(), Share::and);
+            self.add(&mut people, records[0].0, share);
         }
         people
     }
 
-    /// The sketch of the patients' shares. `of_record` has the part of each of `records` in them.
-    pub(crate) fn shares(&self, mut of_record: impl Iterator<Item = u64>) -> Sketch {
-        let mut sketch = Sketch::default();
-        for records in self.by_patient() {
-            let share = of_record.by_ref().take(records.len()).fold(0, u64::wrapping_add);
-            sketch.add_share(&self.share_key, self.fingerprints[records[0].0 as usize], share);
+    /// The patients in each of some groups. `of_record` has the group of each of `records`.
+    pub(crate) fn people(
+        &self,
+        groups: usize,
+        of_record: impl Iterator<Item = usize>,
+    ) -> Vec<People> {
+        let (mut all, mut last) = (vec![People::default(); groups], vec![None; groups]);
+        for ((patient, _), group) in self.records.iter().zip(of_record) {
+            if last[group].replace(*patient) != Some(*patient) {
+                self.add(&mut all[group], *patient, Share::default());
+            }
         }
-        sketch
+        all
     }
 
-    /// The patients of each of some groups. `of_record` has the group of each of `records`.
+    /// The same, but only their numbers.
     pub(crate) fn patients(&self, groups: usize, of_record: impl Iterator<Item = u32>) -> Vec<u64> {
         let (mut counts, mut last) = (vec![0; groups], vec![None; groups]);
         for ((patient, _), group) in self.records.iter().zip(of_record) {

@@ -4,14 +4,6 @@
 //! Each person has a keyed fingerprint, which is added (by exclusive or) to one of the buckets. So
 //! two sets that differ by n persons differ in at most n buckets. Sets that differ by more persons
 //! rarely differ in so few.
-//!
-//! Two figures may have the same patients and still differ by one record, or by one amount that a
-//! `range` has cut. So a set has further sketches, of each patient's *share*: the number of their
-//! records, or their amounts in a column. These differ in the buckets of the patients whose shares
-//! differ.
-
-use medveil_deid::study::Prf;
-use siphasher::sip::SipHasher13;
 
 /// The number of buckets. Up to 16 persons rarely meet in one.
 pub(crate) const BUCKETS: usize = 256;
@@ -32,9 +24,10 @@ impl Sketch {
         self.0[fingerprint as usize % BUCKETS] ^= fingerprint;
     }
 
-    /// Adds the share of a person who is not in the set.
-    pub(crate) fn add_share(&mut self, key: &ShareKey, fingerprint: u64, share: u64) {
-        self.0[fingerprint as usize % BUCKETS] ^= key.digest(fingerprint, share);
+    /// Adds a person with a digest of something about them. The upper half of the bucket still
+    /// stands for the person, so that [`meets`](Sketch::meets) works whatever the digest is.
+    pub(crate) fn add_with(&mut self, fingerprint: u64, digest: u32) {
+        self.0[fingerprint as usize % BUCKETS] ^= fingerprint >> 32 << 32 | u64::from(digest);
     }
 
     /// The lowest number of persons by which two sets can differ. It is 0 only for equal sets.
@@ -44,7 +37,7 @@ impl Sketch {
 
     /// Whether two small sets have a person in common.
     pub(crate) fn meets(&self, other: &Sketch) -> bool {
-        self.0.iter().zip(other.0.iter()).any(|(a, b)| a == b && *a != 0)
+        self.0.iter().zip(other.0.iter()).any(|(a, b)| a >> 32 == b >> 32 && *a != 0 && *b != 0)
     }
 
     /// The picture as text.
@@ -60,52 +53,6 @@ impl Sketch {
             *bucket = u64::from_be_bytes(*bytes);
         }
         Some(sketch)
-    }
-}
-
-/// The key of shares. Without it, a stored sketch shows no count and no amount.
-pub(crate) struct ShareKey(SipHasher13);
-
-impl ShareKey {
-    pub(crate) fn new(key: &Prf) -> ShareKey {
-        // Fingerprints are the tags of patients' ids, and no id begins with a zero byte.
-        let tag = key.tag(&[b"\0shares"]);
-        ShareKey(SipHasher13::new_with_key(tag.first_chunk().expect("32 bytes")))
-    }
-
-    /// A number for an amount. The wrapping sum of these is a patient's share, in any order.
-    pub(crate) fn amount(&self, amount: f64) -> u64 {
-        // Adding 0 makes one amount of 0 and -0.
-        self.0.hash(&(amount + 0.0).to_le_bytes())
-    }
-
-    fn digest(&self, fingerprint: u64, share: u64) -> u64 {
-        self.0.hash([fingerprint, share].map(u64::to_le_bytes).as_flattened())
-    }
-}
-
-/// The name of the shares that count records. Those of amounts have the name of their column.
-pub(crate) const RECORDS: &str = "";
-
-/// A set of patients: their number, its picture, and those of their shares by name.
-#[derive(Clone, Default)]
-pub(crate) struct People {
-    pub(crate) count: u64,
-    pub(crate) sketch: Sketch,
-    pub(crate) shares: Vec<(String, Sketch)>,
-}
-
-impl People {
-    /// Adds a patient who is not in the set.
-    pub(crate) fn add(&mut self, fingerprint: u64) {
-        self.count += 1;
-        self.sketch.add(fingerprint);
-    }
-
-    /// All sketches, each with the name under which it is compared. `of` is that of the set itself.
-    pub(crate) fn sketches(&self, of: &str) -> impl Iterator<Item = (String, &Sketch)> {
-        let shares = self.shares.iter().map(|(name, sketch)| (format!("\0shares {name}"), sketch));
-        std::iter::once((of.to_owned(), &self.sketch)).chain(shares)
     }
 }
 
@@ -132,20 +79,6 @@ mod tests {
             prop_assert_eq!(one.difference(&other) == 0, more == 0);
             prop_assert!(Sketch::of_hex(&one.to_hex()) == Some(one));
         }
-    }
-
-    #[test]
-    fn shares_differ_where_patients_differ_and_under_another_key() {
-        let shares = |key: u8, first: u64| {
-            let key =
-                ShareKey::new(&Prf::new(medveil_deid::study::Suite::International, &[key; 32]));
-            let mut sketch = Sketch::default();
-            (0..100).for_each(|n| sketch.add_share(&key, n, if n == 0 { first } else { 2 }));
-            sketch
-        };
-        assert_eq!(shares(1, 2).difference(&shares(1, 2)), 0);
-        assert_eq!(shares(1, 2).difference(&shares(1, 4)), 1);
-        assert_eq!(shares(1, 2).difference(&shares(2, 2)), 100);
     }
 
     #[test]

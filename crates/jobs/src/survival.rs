@@ -12,14 +12,14 @@ use medveil_deid::utility::{Lifetime, cox, kaplan_meier, log_rank};
 use serde::Serialize;
 
 use crate::answer::line;
-use crate::census::{EARLIER, FEW, SMALL_GROUP};
+use crate::census::{Census, FEW, SMALL_GROUP};
 use crate::design::Design;
 use crate::error::JobError;
 use crate::observations::{Observations, are_amounts};
+use crate::people::People;
 use crate::question::Question;
 use crate::regression::Coefficient;
 use crate::rules::Rules;
-use crate::sketch::People;
 use crate::told::Told;
 
 /// Survival after a time.
@@ -96,17 +96,15 @@ impl Survival {
         let lives = data.lives(&names);
         let mut survival = Survival::new(question, &names, &lives, rules)?;
         census.check(question, rules)?;
-        let people = data.figures(question, &names);
-        if people.iter().any(|people| told.tells("", people, rules.fewest)) {
-            return Err(JobError::Disclosure(EARLIER));
-        }
+        let people = data.figures(&names);
+        Census::check_figures(&people, rules, told)?;
         if !question.predictors.is_empty() {
             let design = Design::new(question, &data.amounts, &names, &census)?;
             let times: Vec<(f64, bool)> = lives.iter().map(|of| (of.time, of.event)).collect();
             let solved = cox(&data.matrix(&design)?.rows(), &times, design.terms.len());
             survival.hazards = design.coefficients(question, &solved.ok_or(JobError::Singular)?);
         }
-        Ok((survival, people.into_iter().map(|people| (String::new(), people)).collect()))
+        Ok((survival, people))
     }
 
     /// The curves of these lives, without hazards. `names` begins with those of their groups.

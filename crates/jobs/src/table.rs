@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::answer::line;
 use crate::counts::{Amounts, Counts, Figure};
+use crate::people::{APART, UNRELEASED};
 use crate::quantiles::Quantile;
 use crate::question::Measure;
 use crate::rules::Rules;
@@ -91,7 +92,7 @@ pub enum Hidden {
     Few,
     /// It would follow from this that something hidden is.
     Total,
-    /// Beside an earlier answer it would tell about too few patients.
+    /// Beside an earlier answer or release it would tell about too few patients.
     Earlier,
     /// One patient makes too large a part of the sum.
     Dominated,
@@ -347,20 +348,45 @@ impl Check<'_> {
         measure: Option<usize>,
         already: BTreeMap<Key, Hidden>,
     ) -> BTreeMap<Key, Hidden> {
-        let size = |key: &Key| {
-            self.counts.people(&(key.clone(), measure)).1.map_or(0, |people| people.count)
+        let people = |key: &Key| self.counts.people(&(key.clone(), measure)).1;
+        let size = |key: &Key| people(key).map_or(0, |people| people.count);
+        let apart = |key: &Key, at: usize| people(key).map_or(0, |people| people.apart[at]);
+        let few = 1..self.rules.fewest;
+        // Mostly all patients are apart in some way, or none is. Then it adds nothing to their number.
+        let matters = |at: &usize| {
+            self.keys.iter().any(|key| apart(key, *at) > 0)
+                && self.keys.iter().any(|key| apart(key, *at) < size(key))
         };
+        let ways: Vec<usize> = (0..APART).filter(matters).collect();
         let protect = |hidden: &mut BTreeMap<Key, Hidden>| {
             // Sums of rounded counts tell no exact one.
-            if self.rules.round == 1 {
-                let known = hidden.keys().cloned().collect();
-                let more = totals::protect(&self.sizes, &known, &size, self.rules.fewest);
-                hidden.extend(more.into_iter().map(|key| (key, Hidden::Total)));
+            if self.rules.round > 1 {
+                return;
+            }
+            let mut all: BTreeSet<Key> = hidden.keys().cloned().collect();
+            loop {
+                all.extend(totals::protect(&self.sizes, &all, &size, &(0..few.end)));
+                let before = all.len();
+                for at in &ways {
+                    all.extend(totals::protect(&self.sizes, &all, &|key| apart(key, *at), &few));
+                }
+                if all.len() == before {
+                    break;
+                }
+            }
+            for key in all {
+                hidden.entry(key).or_insert(Hidden::Total);
             }
         };
         let mut hidden = already;
-        for key in self.keys.iter().filter(|key| !self.rules.allows(size(key))) {
-            hidden.entry(key.clone()).or_insert(Hidden::Few);
+        for key in &self.keys {
+            let reason = match ways.iter().find(|at| few.contains(&apart(key, **at))) {
+                _ if !self.rules.allows(size(key)) => Hidden::Few,
+                Some(&UNRELEASED) => Hidden::Earlier,
+                Some(_) => Hidden::Few,
+                None => continue,
+            };
+            hidden.entry(key.clone()).or_insert(reason);
         }
         protect(&mut hidden);
         // Earlier answers come last, so that a repeated question hides the same cells again.

@@ -17,7 +17,8 @@ use sha2::{Digest, Sha256};
 
 use crate::answer::Answer;
 use crate::error::JobError;
-use crate::sketch::{People, Sketch};
+use crate::people::People;
+use crate::sketch::Sketch;
 use crate::span::{self, Span};
 
 /// The version of the files.
@@ -42,7 +43,7 @@ pub struct Told {
     answers: usize,
     /// The privacy loss of those with noise: epsilon in millionths, delta in units of `10^-12`.
     pub(crate) spent: (u64, u64),
-    /// The groups, by the [names of their sketches](People::sketches).
+    /// The groups: by the column that was measured, nothing for counts, or the name of shares.
     groups: BTreeMap<String, Groups>,
     /// Whether there are more groups than are held. Then nothing may be compared.
     is_full: bool,
@@ -73,6 +74,8 @@ pub(crate) struct Nearness {
     pub(crate) is_fragile: bool,
     /// Such a group is part of a figure over other hospitals.
     pub(crate) is_foreign: bool,
+    /// Its patients' shares have not been told so, but nearly so.
+    pub(crate) has_other_shares: bool,
 }
 
 /// A hospital's part of a figure that is shown.
@@ -207,22 +210,24 @@ impl Told {
         self.groups.get(of).is_some_and(|of| of.all.iter().any(|of| of.figure == Some(figure)))
     }
 
-    /// Compares the patients of a figure, and each kind of their shares, with the earlier ones.
+    /// Compares the patients of a figure, and their shares, with the earlier ones.
     pub(crate) fn nearness(&self, of: &str, people: &People, fewest: u64) -> Nearness {
-        let mut found = Nearness { distance: people.count, ..Nearness::default() };
-        let mut add = |distance: u64, marks: u8| {
-            if distance < fewest {
-                found.is_near |= distance > 0;
-                found.is_fragile |= marks & FRAGILE != 0;
-                found.is_foreign |= marks & FOREIGN != 0;
-                if marks & FOREIGN == 0 {
-                    found.distance = found.distance.min(distance);
-                }
-            }
+        let near = |name: &str, sketch| {
+            let groups = self.groups.get(name);
+            groups.map(|groups| groups.near(people.count, sketch, fewest)).unwrap_or_default()
         };
-        for (name, sketch) in people.sketches(of) {
-            if let Some(groups) = self.groups.get(&name) {
-                groups.compare(people.count, sketch, fewest, &mut add);
+        let shares = people.shares.as_ref().map(|(name, of)| near(name, of)).unwrap_or_default();
+        let mut found = Nearness {
+            distance: people.count,
+            has_other_shares: shares.iter().map(|(distance, _)| *distance).min() > Some(0),
+            ..Nearness::default()
+        };
+        for (distance, marks) in near(of, &people.sketch).into_iter().chain(shares) {
+            found.is_near |= distance > 0;
+            found.is_fragile |= marks & FRAGILE != 0;
+            found.is_foreign |= marks & FOREIGN != 0;
+            if marks & FOREIGN == 0 {
+                found.distance = found.distance.min(distance);
             }
         }
         found
@@ -249,8 +254,9 @@ impl Told {
         let mut groups = Vec::new();
         for Part { of, people, joint } in parts {
             let patients = people.count;
-            for (of, sketch) in people.sketches(of) {
-                groups.push(Group { of, patients, people: sketch.to_hex(), joint });
+            let shares = people.shares.iter().map(|(name, sketch)| (name.as_str(), sketch));
+            for (of, sketch) in std::iter::once((of, &people.sketch)).chain(shares) {
+                groups.push(Group { of: of.to_owned(), patients, people: sketch.to_hex(), joint });
             }
         }
         let file = File {
@@ -277,25 +283,21 @@ impl Told {
 }
 
 impl Groups {
-    /// Calls `add` with the distance and the marks of each group, and of the sum of groups, that
-    /// may be near to the sketch of so many patients.
-    fn compare(&self, patients: u64, sketch: &Sketch, fewest: u64, add: &mut impl FnMut(u64, u8)) {
-        let mut is_told = false;
-        for earlier in &self.all {
-            if earlier.patients.abs_diff(patients) < fewest
+    /// The distance and the marks of each group, and of a sum of groups, that differs from the
+    /// sketch of so many patients by too few.
+    fn near(&self, patients: u64, sketch: &Sketch, fewest: u64) -> Vec<(u64, u8)> {
+        let may_be_near = |earlier: &&Earlier| {
+            earlier.patients.abs_diff(patients) < fewest
                 && (earlier.patients.min(patients) >= fewest || earlier.sketch.meets(sketch))
-            {
-                let distance = earlier.sketch.difference(sketch) as u64;
-                is_told |= distance == 0;
-                add(distance, earlier.marks);
-            }
+        };
+        let distance =
+            |earlier: &Earlier| (earlier.sketch.difference(sketch) as u64, earlier.marks);
+        let mut found: Vec<(u64, u8)> = self.all.iter().filter(may_be_near).map(distance).collect();
+        if patients >= fewest && found.iter().all(|(distance, _)| *distance > 0) {
+            found.extend(self.span().nearest(sketch));
         }
-        if !is_told
-            && patients >= fewest
-            && let Some((distance, marks)) = self.span().nearest(sketch)
-        {
-            add(distance, marks);
-        }
+        found.retain(|(distance, _)| *distance < fewest);
+        found
     }
 
     /// The sums of the largest groups.

@@ -10,6 +10,7 @@
 //! Where one does, the smallest cell of the same sum is hidden as well.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// A cell: its group in each column, or `None` for all groups together.
 pub(crate) type Key = Vec<Option<u32>>;
@@ -31,12 +32,13 @@ pub(crate) fn cells(groups: &[usize]) -> Vec<Key> {
     })
 }
 
-/// The cells that must be hidden besides `hidden`. `size` is the number of patients of a cell.
+/// The cells that must be hidden besides `hidden`. `size` is the number of patients of a cell, and
+/// `few` has the numbers that hidden cells may not add up to.
 pub(crate) fn protect(
     groups: &[usize],
     hidden: &BTreeSet<Key>,
     size: &dyn Fn(&Key) -> u64,
-    fewest: u64,
+    few: &Range<u64>,
 ) -> BTreeSet<Key> {
     let sums = sums(groups);
     let mut all = hidden.clone();
@@ -44,7 +46,7 @@ pub(crate) fn protect(
         let before = all.len();
         for sum in &sums {
             let parts = || sum.parts.iter().filter(|part| all.contains(*part));
-            let few = parts().map(size).fold(0, u64::saturating_add) < fewest;
+            let few = few.contains(&parts().map(size).fold(0, u64::saturating_add));
             let total = all.contains(&sum.total);
             let follows = match parts().count() {
                 0 => total,
@@ -188,7 +190,7 @@ mod tests {
         let sizes = sizes(&[3], &[100, 3, 40]);
         let hidden = hidden(&sizes, 11);
         assert_eq!(hidden.len(), 1);
-        let more = protect(&[3], &hidden, &|key| sizes[key], 11);
+        let more = protect(&[3], &hidden, &|key| sizes[key], &(0..11));
         assert_eq!(more, BTreeSet::from([vec![Some(2)]]), "the smallest of the others");
     }
 
@@ -211,7 +213,7 @@ mod tests {
         ]);
         let solved = solved(&sums(&groups), &hidden);
         assert_eq!(solved, [at(1, 2), at(2, 2)]);
-        let more = protect(&groups, &hidden, &|_| 20, 11);
+        let more = protect(&groups, &hidden, &|_| 20, &(0..11));
         let all: BTreeSet<Key> = hidden.union(&more).cloned().collect();
         assert!(!more.is_empty() && super::solved(&sums(&groups), &all).is_empty());
     }
@@ -226,7 +228,7 @@ mod tests {
             let groups = [rows, columns];
             let sizes = sizes(&groups, &inner[..rows * columns]);
             let few = hidden(&sizes, 11);
-            let more = protect(&groups, &few, &|key| sizes[key], 11);
+            let more = protect(&groups, &few, &|key| sizes[key], &(0..11));
             let all: BTreeSet<Key> = few.union(&more).cloned().collect();
             let solved = solved(&sums(&groups), &all);
             // If all is hidden but an empty table, nothing is told.

@@ -12,7 +12,7 @@ use medveil_jobs::Answer;
 use medveil_jobs::joint::{Combiner, Hospital, Member, Progress, Terms};
 use medveil_ledger::action::{Combined, JobCombine, JobShare};
 use medveil_ledger::state::job::JobFault;
-use medveil_ledger::{Action, Digest, OrganisationId};
+use medveil_ledger::{Action, Digest, OrganisationId, ReleaseId};
 use serde_json::json;
 
 use super::folder::{message_file, read, write};
@@ -196,12 +196,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(replies)
     }
 
-    /// The hospital's side of the rounds, with all that the recipient has been told so far.
+    /// The hospital's side of the rounds, with all that the recipient has been given so far.
     fn hospital(&self, part: &Part, terms: Terms, seed: &[u8; 32]) -> Result<Hospital, Stop> {
         let tables = self.tables(part, &terms.question)?;
         let ((key, told), name) = (self.told(part)?, self.ledger.organisation());
-        Hospital::new(terms, name.as_str(), seed, tables, key, Some(told))
-            .map_err(|error| part.leave(&error))
+        let hospital = Hospital::new(terms, name.as_str(), seed, tables, key, Some(told));
+        let (dataset, recipient) = (part.job.hospitals[&name], part.grant.request.organisation);
+        let given = self.store.given(dataset.0, recipient, ReleaseId::derive(part.id, dataset))?;
+        let released = given.iter().flat_map(|given| &given.patients).map(String::as_str);
+        Ok(hospital.map_err(|error| part.leave(&error))?.with_released(released))
     }
 
     /// The key of patients' fingerprints, and the folder with what the recipient has been told.

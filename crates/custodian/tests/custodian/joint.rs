@@ -255,6 +255,29 @@ fn a_second_answer_does_not_show_the_patient_by_whom_it_differs() {
 }
 
 #[test]
+fn an_answer_does_not_show_the_patient_whom_a_release_has_left_out() {
+    let mut study = Study::new(3, RULES);
+    for number in 1..=3 {
+        study.keepers.remove(&number);
+        let (chain, path) =
+            (study.chain().id, study.folder(number).join("custodian/custodian.sqlite"));
+        let mut store = store::Store::open(&path, chain, member(number)).unwrap();
+        // The asker has the records of all but the first patient of the first hospital.
+        let patients =
+            (1 + u32::from(number == 1)..=PATIENTS).map(|n| format!("P{n:04}")).collect();
+        let given = store::Given { release: ReleaseId([number; 32]), version: 1, patients };
+        let dataset = study.datasets[usize::from(number) - 1];
+        store.set_members(&given, dataset.0, member(ASKER)).unwrap();
+        store.set_posted(given.release, 1).unwrap();
+        drop(store);
+        study.start(number);
+    }
+    study.submit(BY_SEX);
+    let answer = study.answer();
+    assert_eq!(answer["cells"][0]["hidden"], "earlier");
+}
+
+#[test]
 fn a_job_outlives_a_hospital_that_stops_and_a_freeze_drops_nobody() {
     let mut study = Study::new(4, RULES);
     study.submit(BY_SEX);

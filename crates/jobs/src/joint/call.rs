@@ -114,7 +114,7 @@ impl Call {
             Ask::Cells => (cells::length(question, &self.names), "use fewer groups or measures"),
             Ask::Ranks(ranges) => (ranges.length(), "use fewer groups or quantiles"),
             Ask::Noisy => (noisy::length(question), "use fewer groups or measures"),
-            Ask::Census => (numbers::census_length(question, self), "use fewer groups"),
+            Ask::Census => (numbers::census_length(self), "use fewer groups"),
             Ask::Lives(bag) => (bag.length(), "it has too many different times; round them"),
             Ask::Fit(guess) | Ask::Products(guess, ..) => {
                 (fit::length(guess.beta.len()), "use fewer predictors or groups")

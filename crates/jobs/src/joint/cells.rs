@@ -14,9 +14,9 @@ use crate::census::Spread;
 use crate::counts::{Amounts, Counts, Figure, Tally};
 use crate::error::JobError;
 use crate::observations::Names;
+use crate::people::People;
 use crate::quantiles::Ranked;
 use crate::question::Question;
-use crate::sketch::People;
 use crate::totals;
 
 /// More than can be lost when the hospitals round their sums of fourth powers.
@@ -78,13 +78,14 @@ pub(super) fn read(
             .collect(),
         joined: joined.iter().map(|groups| *groups as usize).collect(),
         measures: question.measure.clone(),
+        headers: vec![String::new(); question.measure.len()],
         cells: BTreeMap::new(),
         nobody: sums.count()?,
     };
     let mut people = |sums: &mut Sums<'_>| {
-        let (count, figure) = sums.people(fewest)?;
+        let (people, figure) = sums.people(fewest)?;
         figures.push(figure);
-        Ok::<People, JobError>(People { count, ..People::default() })
+        Ok::<People, JobError>(people)
     };
     for cell in totals::cells(&counts.sizes()) {
         let mut tally =

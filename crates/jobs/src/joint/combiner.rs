@@ -319,8 +319,7 @@ impl Combiner {
                 (known.cells, known.figures) = (state.has_names.then_some(sum), figures);
             }
             Ask::Census => {
-                let (census, figures) = Sums(&sum).census(question, &state.call, rules.fewest)?;
-                census.check(question, *rules)?;
+                let (census, figures) = Sums(&sum).census(question, &state.call, *rules)?;
                 if let Some(training) = &state.training {
                     census.check_width(training.weights.len())?;
                 } else if !question.predictors.is_empty() {

@@ -15,12 +15,13 @@
 //! of the two figures, which makes them risky. The same holds for a figure of four hospitals, less
 //! those of three of them, together or alone. ∎
 //!
-//! A figure that has been told exactly so is told again.
+//! A figure about the very patients of an earlier one is told, unless the shares of a few of them
+//! differ.
 
 use rand_core::Rng;
 
 use super::numbers::Sums;
-use crate::sketch::People;
+use crate::people::{People, UNRELEASED};
 use crate::told::Told;
 
 /// The numbers of one figure.
@@ -53,13 +54,14 @@ pub(super) fn write(
         // A yes is a large random number, which covers the distances of the others.
         let mut yes = |is: bool| i128::from(is) * (i128::from(random.next_u64()) + (1 << 40));
         let near = told.nearness(of, people, fewest);
-        let is_small = (1..fewest).contains(&people.count);
+        let is_small =
+            [people.count, people.apart[UNRELEASED]].iter().any(|of| (1..fewest).contains(of));
         numbers.extend([
             yes(near.distance >= fewest) + i128::from(near.distance),
             yes(near.is_foreign),
             yes(near.is_near || near.is_fragile),
             yes(is_small),
-            yes(!told.has(of, *figure)),
+            yes(!told.has(of, *figure) || near.has_other_shares),
         ]);
     }
     numbers

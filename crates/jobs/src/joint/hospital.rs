@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_clinical::dataset::TableColumns;
+use medveil_deid::cell;
 use medveil_deid::study::Prf;
 use medveil_masks::Key;
 use medveil_privacy::{BudgetError, Spend};
@@ -20,9 +21,9 @@ use crate::counts::{Counts, grouped};
 use crate::error::JobError;
 use crate::learning::{self, Learning, Step};
 use crate::observations::{Names, Observations, are_amounts};
+use crate::people::{People, fingerprint};
 use crate::question::Kind;
-use crate::selection::Selection;
-use crate::sketch::People;
+use crate::selection::{Released, Selection};
 use crate::steps;
 use crate::told::{Part, Told};
 
@@ -39,6 +40,7 @@ pub struct Hospital {
     tables: Vec<TableColumns>,
     key: Prf,
     told: Option<PathBuf>,
+    released: Released,
     pub(super) step: Option<Arc<dyn Step>>,
     /// The counts worked out in earlier rounds.
     counts: Option<(Names, Counts)>,
@@ -80,6 +82,7 @@ impl Hospital {
             tables,
             key,
             told,
+            released: Released::default(),
             step,
             counts: None,
             observations: None,
@@ -92,6 +95,15 @@ impl Hospital {
         if Learning::of(&self.terms.question).model == model {
             self.step = Some(step);
         }
+        self
+    }
+
+    /// Names the patients whose records the recipient has, by their ids. It could subtract these,
+    /// so an exact figure needs enough other patients, or none.
+    #[must_use]
+    pub fn with_released<'a>(mut self, ids: impl IntoIterator<Item = &'a str>) -> Hospital {
+        let ids = ids.into_iter().map(|id| fingerprint(&self.key, &cell::identity(id)));
+        self.released = Arc::new(ids.collect());
         self
     }
 
@@ -184,11 +196,7 @@ impl Hospital {
             Ask::Ranks(ranges) => ranges.write(self.counts(&call.names)?).ok_or(FOREIGN),
             Ask::Census => {
                 let data = self.named(call)?;
-                numbers.census(
-                    &data.census(&call.names),
-                    &data.figures(&question, &call.names),
-                    &key,
-                )?;
+                numbers.census(&data.census(&call.names), &data.figures(&call.names), &key)?;
                 Ok(numbers.0)
             }
             Ask::Lives(bag) => cox::fill(*bag, &self.named(call)?.lives(&call.names)),
@@ -318,9 +326,7 @@ impl Hospital {
             };
             cells::figures(counts).into_iter().map(part).collect()
         } else {
-            let question = self.terms.question.clone();
-            let all = self.named(call)?.figures(&question, &call.names);
-            all.into_iter().map(|people| (String::new(), people)).collect()
+            self.named(call)?.figures(&call.names)
         };
         (parts.len() == figures).then_some(parts).ok_or(FOREIGN)
     }
@@ -330,7 +336,8 @@ impl Hospital {
             Some(known) => known,
             None => {
                 let question = &self.terms.question;
-                let selection = Selection::new(question, &self.tables, &self.key)?;
+                let mut selection = Selection::new(question, &self.tables, &self.key)?;
+                selection.released = self.released.clone();
                 (names.clone(), Counts::of(question, &self.tables, &selection, Some(names))?)
             }
         };
@@ -338,10 +345,11 @@ impl Hospital {
     }
 
     fn observations(&mut self, amounts: &[bool]) -> Result<&Observations, JobError> {
-        let data = match self.observations.take().filter(|known| known.amounts == amounts) {
+        let mut data = match self.observations.take().filter(|known| known.amounts == amounts) {
             Some(known) => known,
             None => Observations::new(&self.terms.question, &self.tables, &self.key, amounts)?,
         };
+        data.selection.released = self.released.clone();
         Ok(self.observations.insert(data))
     }
 

@@ -5,13 +5,14 @@ use medveil_masks::fixed::{Format, REAL};
 use sha2::{Digest, Sha256};
 
 use super::call::Call;
-use crate::census::{Census, Spread};
+use crate::census::{Census, FEW_APART, Spread};
 use crate::error::JobError;
+use crate::people::{APART, People};
 use crate::question::Question;
-use crate::sketch::People;
+use crate::rules::Rules;
 
 /// The numbers of a set of patients, and of a mean with its squares.
-pub(super) const PEOPLE: usize = 2;
+pub(super) const PEOPLE: usize = 2 + APART;
 pub(super) const SPREAD: usize = 2 * REAL.numbers;
 
 pub(super) const IMPOSSIBLE: JobError =
@@ -33,11 +34,11 @@ impl Numbers {
         Ok(amounts.iter().try_for_each(|amount| REAL.push(&mut self.0, &[*amount]))?)
     }
 
-    /// The number of patients, and a keyed digest of who they are and of their shares.
+    /// The number of patients, those of the patients apart, and a keyed digest of who they are.
     pub(super) fn people(&mut self, people: &People, key: &Prf) {
         self.count(people.count);
-        let buckets = people.sketches("").flat_map(|(_, sketch)| sketch.0.map(u64::to_be_bytes));
-        let tag = key.tag(&[b"figure", buckets.collect::<Vec<_>>().as_flattened()]);
+        people.apart.iter().for_each(|apart| self.count(*apart));
+        let tag = key.tag(&[b"figure", people.sketch.0.map(u64::to_be_bytes).as_flattened()]);
         self.count(u64::from_be_bytes(*tag.first_chunk().expect("32 bytes")));
     }
 
@@ -55,26 +56,25 @@ impl Numbers {
     pub(super) fn census(
         &mut self,
         census: &Census,
-        figures: &[People],
+        figures: &[(String, People)],
         key: &Prf,
     ) -> Result<(), JobError> {
         let counts = [census.patients, census.records, census.with_outcome];
         counts.iter().chain(census.groups.iter().flatten()).for_each(|count| self.count(*count));
         census.amounts.iter().try_for_each(|of| self.spread(census.records, *of))?;
-        figures.iter().for_each(|people| self.people(people, key));
+        figures.iter().for_each(|(_, people)| self.people(people, key));
         Ok(())
     }
 }
 
-pub(super) fn census_length(question: &Question, call: &Call) -> usize {
-    let amounts = call.amounts.iter().filter(|is_amount| **is_amount).count();
-    let groups: usize = call.names.iter().map(Vec::len).sum();
-    3 + groups + amounts * SPREAD + figures(question, call) * PEOPLE
+pub(super) fn census_length(call: &Call) -> usize {
+    let (groups, amounts) = sizes(call);
+    3 + groups + amounts * SPREAD + (2 + groups + amounts) * PEOPLE
 }
 
-/// The figures of a model: all patients, and those of each curve.
-fn figures(question: &Question, call: &Call) -> usize {
-    1 + call.names.iter().take(question.by.len()).map(Vec::len).sum::<usize>()
+/// The groups and the amounts of a model. Each is a figure, as are all patients and the outcome.
+fn sizes(call: &Call) -> (usize, usize) {
+    (call.names.iter().map(Vec::len).sum(), call.amounts.iter().filter(|is| **is).count())
 }
 
 impl<'a> Sums<'a> {
@@ -97,12 +97,16 @@ impl<'a> Sums<'a> {
         (0..count).map(|_| self.amount(REAL)).collect()
     }
 
-    /// The number of patients and, unless they are too few, a number that stands for who they are.
-    pub(super) fn people(&mut self, fewest: u64) -> Result<(u64, Option<u64>), JobError> {
-        let count = self.count()?;
+    /// The counts of some patients and, unless they are too few, a number that stands for them.
+    pub(super) fn people(&mut self, fewest: u64) -> Result<(People, Option<u64>), JobError> {
+        let mut people = People { count: self.count()?, ..People::default() };
+        for apart in &mut people.apart {
+            *apart = self.count()?;
+        }
         let digest: [u8; 32] = Sha256::digest(self.take(1)[0].to_be_bytes()).into();
         let figure = u64::from_be_bytes(*digest.first_chunk().expect("32 bytes"));
-        Ok((count, (count >= fewest).then_some(figure)))
+        let figure = (people.count >= fewest).then_some(figure);
+        Ok((people, figure))
     }
 
     pub(super) fn spread(&mut self, count: u64) -> Spread {
@@ -117,11 +121,12 @@ impl<'a> Sums<'a> {
         Spread { mean: near + off / count, squares: squares.max(0.0) }
     }
 
+    /// The census, and what stands for the patients of each figure, if the rules allow a model.
     pub(super) fn census(
         &mut self,
         question: &Question,
         call: &Call,
-        fewest: u64,
+        rules: Rules,
     ) -> Result<(Census, Vec<Option<u64>>), JobError> {
         let (patients, records, with_outcome) = (self.count()?, self.count()?, self.count()?);
         let mut groups = Vec::new();
@@ -130,9 +135,16 @@ impl<'a> Sums<'a> {
         }
         let amounts = call.amounts.iter().filter(|is_amount| **is_amount);
         let amounts = amounts.map(|_| self.spread(records)).collect();
-        let figures = (0..figures(question, call)).map(|_| Ok(self.people(fewest)?.1));
-        let figures = figures.collect::<Result<_, JobError>>()?;
-        Ok((Census { patients, records, with_outcome, groups, amounts }, figures))
+        let census = Census { patients, records, with_outcome, groups, amounts };
+        census.check(question, rules)?;
+        let (groups, amounts) = sizes(call);
+        let figure = |_| match self.people(rules.fewest)? {
+            (people, _) if people.has_few_apart(rules.fewest) => {
+                Err(JobError::Disclosure(FEW_APART))
+            }
+            (_, figure) => Ok(figure),
+        };
+        Ok((census, (0..2 + groups + amounts).map(figure).collect::<Result<_, _>>()?))
     }
 }
 

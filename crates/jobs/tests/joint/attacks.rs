@@ -94,6 +94,14 @@ fn differencing_by_a_range_is_defeated() {
     assert_defeated("two ranges at one hospital", 0, |of| {
         by_range(&|question| sum(of.ask_alone(0, question)))
     });
+    assert_defeated("two ranges, and she is alone at her hospital", 3, |of| {
+        by_range(&|question| sum(of.ask(question)))
+    });
+    assert_defeated("two ranges and two spellings", 0, |of| {
+        let other = question("table", &[r#"measure = [{ column = "HBA1C", range = [0, 9] }]"#]);
+        let all = sum(of.ask(&total(&[])))?;
+        Some(all - figure(&of.ask(&other).unwrap(), "/cells/0/measures/HBA1C/sum")? + 9.0)
+    });
     let hospitals = hospitals(0).remembering();
     assert!([total(&[]), capped(6.0)].iter().all(|of| sum(hospitals.ask(of)).is_some()));
 }
@@ -110,26 +118,94 @@ fn differencing_by_one_record_of_the_same_patients_is_defeated() {
         Some(ask(total(&[]))? - ask(total(&[NOT_HER]))?)
     };
     for (pointer, secret) in [("/cells/0/measures/hba1c/sum", SECRET), ("/cells/0/records", 1.0)] {
-        assert!((attack(&visits(), pointer).unwrap() - secret).abs() < 1e-9);
+        let found = attack(&visits(), pointer).unwrap();
+        assert!((found - secret).abs() < 1e-9);
         assert_eq!(attack(&visits().remembering(), pointer), None);
+        println!(
+            "one record: the secret is {secret}; {found:.6} without the guard, no figure with it"
+        );
+    }
+}
+
+/// The two ways to ask hospitals that remember: together, and the first alone.
+fn in_both_ways(check: impl Fn(&dyn Fn(&Question) -> Result<Answer, JobError>)) {
+    let (joint, alone) = (hospitals(0).remembering(), hospitals(0).remembering());
+    check(&|question| joint.ask(question));
+    check(&|question| alone.ask_alone(0, question));
+}
+
+fn model(outcome: &str, predictors: &str) -> Question {
+    let outcome = format!(r#"outcome = {{ column = "{outcome}" }}"#);
+    question("regression", &[&outcome, &format!("predictors = [{predictors}]")])
+}
+
+#[test]
+fn a_range_that_leaves_one_amount_gives_no_figure() {
+    let measure = r#"measure = [{ column = "hba1c", range = [9, 100] }]"#;
+    in_both_ways(|ask| {
+        let answer =
+            json(&ask(&question("table", &[measure, r#"by = [{ column = "sex" }]"#])).unwrap());
+        for cell in answer["cells"].as_array().unwrap() {
+            let is_hers = cell["by"][0] != "M";
+            assert!(cell["patients"].is_u64());
+            assert!(!is_hers || cell["measures"]["hba1c"]["hidden"] == "few", "{cell}");
+        }
+        let error = ask(&model("age", r#"{ column = "hba1c", range = [9, 100] }"#)).err().unwrap();
+        assert!(error.to_string().contains("too few patients differ from the others"));
+    });
+}
+
+#[test]
+fn a_regression_with_one_patient_in_another_group_is_refused() {
+    let rows =
+        (0..900_usize).map(|n| (n % 3, format!("P{n:07},{},{}", 20 + n % 2 * 50, 5 + n % 7)));
+    let her = (0, format!("P9999999,50,{SECRET}"));
+    let hospitals = Hospitals::new("patient_id,age,hba1c", rows.chain([her])).remembering();
+    let ask = |limit| {
+        hospitals.ask(&model("hba1c", &format!(r#"{{ column = "age", bands = [{limit}] }}"#)))
+    };
+    ask(50).unwrap();
+    assert!(ask(51).err().unwrap().to_string().contains("an earlier answer"));
+}
+
+#[test]
+fn differencing_against_a_release_is_defeated() {
+    let hospitals = hospitals(0);
+    let ask = |released: usize, question: &Question| {
+        let ids: Vec<String> = (0..released).map(|n| format!("P{n:07}")).collect();
+        let terms = hospitals.terms(question);
+        let hospital =
+            |at| hospitals.hospital(at, &terms).with_released(ids.iter().map(|id| &**id));
+        let mut all: Vec<Hospital> = (0..3).map(hospital).collect();
+        joint::run(terms, &mut all)
+    };
+    // The release has everybody but her.
+    let known: f64 = (0..900).map(|n| 5.0 + f64::from(n % 31) / 10.0).sum();
+    let found = sum(ask(0, &total(&[]))).unwrap() - known;
+    assert!((found - SECRET).abs() < 1e-9);
+    assert_eq!(sum(ask(900, &total(&[]))), None);
+    println!("a release: the secret is {SECRET}; {found:.6} without the guard, no figure with it");
+    assert!(ask(900, &model("hba1c", r#"{ column = "age" }"#)).is_err());
+    assert!(sum(ask(900, &total(&[NOT_HER]))).is_some() && sum(ask(800, &total(&[]))).is_some());
+}
+
+#[test]
+fn further_models_of_a_cohort_are_answered_though_a_hospital_is_small() {
+    let hospitals = hospitals(3).remembering();
+    let (age, sex) = (r#"{ column = "age" }"#, r#"{ column = "sex" }"#);
+    for predictors in [sex, age, &format!("{age}, {sex}")] {
+        hospitals.ask(&model("hba1c", predictors)).unwrap();
     }
 }
 
 #[test]
 fn a_regression_with_one_amount_cut_is_refused() {
-    let with = |predictors: &str| {
-        let predictors = format!("predictors = [{predictors}]");
-        question("regression", &[r#"outcome = { column = "hba1c" }"#, &predictors])
-    };
     let (whole, cut) = (r#"{ column = "age" }"#, r#"{ column = "age", range = [0, 90] }"#);
-    let (joint, alone) = (hospitals(0).remembering(), hospitals(0).remembering());
-    let asks: [&dyn Fn(&Question) -> Result<Answer, JobError>; 2] =
-        [&|question| joint.ask(question), &|question| alone.ask_alone(0, question)];
-    for ask in asks {
-        ask(&with(whole)).unwrap();
-        assert!(ask(&with(cut)).err().unwrap().to_string().contains("an earlier answer"));
-        ask(&with(&format!(r#"{whole}, {{ column = "sex" }}"#))).unwrap();
-    }
+    in_both_ways(|ask| {
+        ask(&model("hba1c", whole)).unwrap();
+        assert!(ask(&model("hba1c", cut)).err().unwrap().to_string().contains("an earlier answer"));
+        ask(&model("hba1c", &format!(r#"{whole}, {{ column = "sex" }}"#))).unwrap();
+    });
 }
 
 #[test]

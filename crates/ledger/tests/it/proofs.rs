@@ -135,16 +135,20 @@ fn a_proof_cannot_be_replayed_for_another_offer_asker_patient_question_or_chain(
     let mut scene = Scene::new();
     let first = scene.offer(2, "P1", &DIABETES);
     let proof = scene.prove(first).unwrap();
-    for (asker, patient, conditions) in [
+    let replays = [
         (2, "P1", DIABETES),
         (3, "P1", DIABETES),
         (2, "P2", DIABETES),
         (2, "P1", [DIABETES[0], "HbA1c >= 9 %"]),
         (2, "P1", ["diagnosis I10-I14", DIABETES[1]]),
-    ] {
-        let offer = scene.offer(asker, patient, &conditions);
-        assert!(!scene.is_accepted(asker, ProofVerify { offer, ..proof.clone() }));
-    }
+    ];
+    let is_accepted = |(asker, patient, conditions): &&(u8, &str, [&str; 2])| {
+        let offer = scene.offer(*asker, patient, conditions);
+        scene.is_accepted(*asker, ProofVerify { offer, ..proof.clone() })
+    };
+    let accepted = replays.iter().filter(is_accepted).count();
+    println!("replay: {accepted} of {} are accepted", replays.len());
+    assert_eq!(accepted, 0);
     let elsewhere = scene.prove_on(ChainId([7; 32]), first).unwrap();
     assert!(!scene.is_accepted(2, elsewhere));
 }

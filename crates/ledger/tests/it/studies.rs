@@ -259,6 +259,7 @@ fn the_dictionary_of_a_district_finds_no_more_than_the_quota_and_nobody_without_
     // Four members that conspire find none of these, and neither does the quota of another study.
     assert_eq!(found(outputs(&chain, study, &ALL[1..5], &guesses)), 0);
     assert_eq!(found(outputs(&chain, other, &ALL[2..], &guesses)), 0);
+    println!("dictionary: the quota ends after {days} of 34,699 days of birth");
 }
 
 /// The contribution of the hospital with this number.
