@@ -14,7 +14,7 @@ use rusqlite::Connection;
 
 use crate::error::JobError;
 use crate::people::{People, Share};
-use crate::prepared::{Groups, groups, numbers, within};
+use crate::prepared::{Groups, check_distinct, groups, numbers, within};
 use crate::quantiles::{self, Ranked};
 use crate::question::{Group, Measure, Question};
 use crate::selection::{Seen, Selection};
@@ -163,6 +163,7 @@ impl Counts {
         let seen = Seen::new(tables, &question.from)?;
         let headers = question.measure.iter().map(|of| Ok(seen.header(&of.column)?.to_owned()));
         let headers = headers.collect::<Result<Vec<String>, JobError>>()?;
+        check_distinct("measure", headers.iter())?;
         let amounts =
             |header: &String| Amounts { people: People::of_amounts(header), ..Amounts::default() };
         let empty = Tally {

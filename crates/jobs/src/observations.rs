@@ -12,7 +12,7 @@ use crate::counts::Numbered;
 use crate::design::{Design, Matrix, Source};
 use crate::error::JobError;
 use crate::people::{People, Share};
-use crate::prepared::{Groups, days, groups, holds, numbers, places, within};
+use crate::prepared::{Groups, check_distinct, days, groups, holds, numbers, places, within};
 use crate::question::{Condition, Group, Outcome, Question, Time};
 use crate::selection::{Seen, Selection};
 
@@ -108,6 +108,7 @@ impl Observations {
             measured.push((column, within(numbers(&group.column, column)?, group.range)));
             compared.push((seen.header(&group.column)?.to_owned(), group.range));
         }
+        check_distinct("predictors", compared.iter().map(|(name, _)| name))?;
 
         let mut selection = Selection::new(question, tables, key)?;
         let mut keep = |column: &Column, is_known: Vec<bool>| {

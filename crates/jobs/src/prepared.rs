@@ -1,6 +1,6 @@
 //! Conditions and groups, worked out once for each distinct value of a column.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use medveil_deid::cell;
 use medveil_deid::code::calendar::Date;
@@ -103,6 +103,19 @@ pub(crate) fn within(mut amounts: Vec<Option<f64>>, range: Option<[f64; 2]>) -> 
         amounts.iter_mut().flatten().for_each(|amount| *amount = amount.clamp(low, high));
     }
     amounts
+}
+
+/// Refuses amounts of which two are one column of the data. With two ranges, their difference
+/// would be that of the few amounts between the limits.
+pub(crate) fn check_distinct<'a>(
+    place: &str,
+    mut headers: impl Iterator<Item = &'a String>,
+) -> Result<(), JobError> {
+    let mut seen = BTreeSet::new();
+    match headers.find(|header| !seen.insert(*header)) {
+        Some(header) => Err(JobError::question(place, format!("`{header}` is an amount twice"))),
+        None => Ok(()),
+    }
 }
 
 /// Groups the labels of a column.

@@ -156,6 +156,17 @@ fn a_range_that_leaves_one_amount_gives_no_figure() {
 }
 
 #[test]
+fn one_question_cannot_have_a_column_with_two_ranges() {
+    let both = r#"{ column = "age" }, { column = "AGE", range = [0, 90] }"#;
+    in_both_ways(|ask| {
+        for question in [question("table", &[&format!("measure = [{both}]")]), model("hba1c", both)]
+        {
+            assert!(ask(&question).err().unwrap().to_string().contains("`age` is an amount twice"));
+        }
+    });
+}
+
+#[test]
 fn a_regression_with_one_patient_in_another_group_is_refused() {
     let rows =
         (0..900_usize).map(|n| (n % 3, format!("P{n:07},{},{}", 20 + n % 2 * 50, 5 + n % 7)));
