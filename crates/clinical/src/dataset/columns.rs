@@ -56,7 +56,7 @@ pub fn held<'a>(
         let columns = match wanted.is_empty() {
             true => Vec::new(),
             false => table
-                .held(open(source)?, &|name| wanted.iter().any(|other| other == name), &hold, job)
+                .select(open(source)?, &|name| wanted.iter().any(|other| other == name), &hold, job)
                 .map_err(fail)?,
         };
         all.push(TableColumns { name: source.name.clone(), findings, columns });

@@ -15,19 +15,17 @@
 //! People and visits are held as fingerprints, and only if something is known about them.
 
 use std::collections::{BTreeSet, HashSet};
-use std::fs::File;
-use std::io::Read;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::bind::{Binding, Fate};
-use super::csv_run::{self, FileKeys};
 use super::error::{TableError, Trouble};
 use super::execute::{Rows, Transformed, Value, by_name, transform};
 use super::job::Job;
+use super::keys::FileKeys;
 use super::linkage::{SubjectColumn, column};
 use super::order::{Order, Scratch};
-use super::parquet_run;
+use super::reader::Reader;
 use super::repeated::{ChangedNumbers, Repeated};
 use crate::action::{Cell, Effect, Output, Secret};
 use crate::assess::{FingerprintMap, Groups, SEED, push, spread};
@@ -410,35 +408,18 @@ fn measures(kind: Option<Kind>) -> bool {
     })
 }
 
-/// Gathers from a CSV file the facts that other tables need.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub(super) fn gather_csv(
-    input: impl Read + Send,
+/// Gathers from a table the facts that other tables need.
+pub(super) fn gather<R: Reader>(
+    input: R::Input,
     terms: &Terms<'_>,
     wanted: Wanted,
     into: &mut Alike,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
-    if csv_run::visit(input, terms, job, &FactGatherer { wanted }, |part| into.absorb(part))? {
+    if R::visit(input, terms, job, &FactGatherer { wanted }, |part| into.absorb(part))? {
         into.plain.insert(terms.beside.file.to_owned());
     }
     Ok(())
-}
-
-/// Gathers from a Parquet file the facts that other tables need.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub(super) fn gather_parquet(
-    file: File,
-    terms: &Terms<'_>,
-    wanted: Wanted,
-    into: &mut Alike,
-    job: &Job<'_>,
-) -> Result<(), TableError> {
-    parquet_run::visit(file, terms, job, &FactGatherer { wanted }, |part| into.absorb(part))
 }
 
 /// A computation that sees every block of a table, whatever the format.

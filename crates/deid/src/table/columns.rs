@@ -1,18 +1,11 @@
 //! Columns of a table in memory, for analyses that need records side by side. They hold every n-th
 //! record, or the records that pass some tests.
 
-use std::fs::File;
-use std::io::Read;
-
-use super::csv::{Block, RawBlock};
-use super::csv_run::open;
 use super::dictionary::{Dictionary, Values};
 use super::error::{TableError, Trouble};
 use super::execute::Rows;
 use super::job::Job;
-use super::parquet_file::Source;
-use super::parquet_run::{BatchText, next, width};
-use crate::pipeline;
+use super::reader::Reader;
 use crate::utility::Column;
 
 /// A test of a value. It is asked once for each distinct value.
@@ -30,73 +23,20 @@ pub struct Hold<'a> {
     pub most: Option<usize>,
 }
 
-/// Reads every `stride`-th record of a CSV file, in the columns whose names `wanted` accepts.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub fn columns_csv(
-    input: impl Read + Send,
+/// Reads every `stride`-th record that `filter` lets pass, in the columns whose names `wanted`
+/// accepts.
+pub(super) fn select<R: Reader>(
+    input: R::Input,
     wanted: &dyn Fn(&str) -> bool,
-    stride: u64,
+    (stride, filter): (u64, &Hold<'_>),
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
-    held_csv(input, wanted, (stride, &Hold::default()), job)
-}
-
-/// Reads every `stride`-th record of a Parquet file, in the columns whose names `wanted` accepts.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub fn columns_parquet(
-    file: File,
-    wanted: &dyn Fn(&str) -> bool,
-    stride: u64,
-    job: &Job<'_>,
-) -> Result<Vec<(String, Column)>, TableError> {
-    held_parquet(file, wanted, (stride, &Hold::default()), job)
-}
-
-pub(super) fn held_csv(
-    input: impl Read + Send,
-    wanted: &dyn Fn(&str) -> bool,
-    (stride, hold): (u64, &Hold<'_>),
-    job: &Job<'_>,
-) -> Result<Vec<(String, Column)>, TableError> {
-    let mut opened = open(input, job)?;
-    let (dialect, columns) = (opened.dialect, opened.names.len());
-    let header_rows = u64::from(dialect.header);
-    let (mut growing, numbers) = GrowingColumns::new(&opened.names, wanted, hold);
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            Ok((sampled(&block, block.first_record - header_rows, &numbers, stride), size))
-        },
-        |(part, size)| growing.absorb(&part).map(|()| (job.progress)(size)),
-    )?;
-    Ok(growing.finish())
-}
-
-pub(super) fn held_parquet(
-    file: File,
-    wanted: &dyn Fn(&str) -> bool,
-    (stride, hold): (u64, &Hold<'_>),
-    job: &Job<'_>,
-) -> Result<Vec<(String, Column)>, TableError> {
-    let source = Source::open(file)?;
-    let (mut growing, numbers) = GrowingColumns::new(&source.names()?, wanted, hold);
-    let cut = source.cut(0);
-    let mut batches = source.batches(cut.batch_rows)?;
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| {
-            let text = BatchText::of_readable(&batch, job.max_record)?;
-            Ok((sampled(&text, batch.first, &numbers, stride), batch.bytes))
-        },
-        |(part, bytes)| growing.absorb(&part).map(|()| (job.progress)(bytes)),
+    let mut table = R::open(input, job)?;
+    let (mut growing, numbers) = GrowingColumns::new(table.names(), wanted, filter);
+    table.read(
+        job,
+        |rows, first| sampled(rows, first, &numbers, stride),
+        |part, bytes| growing.absorb(&part).map(|()| (job.progress)(bytes)),
     )?;
     Ok(growing.finish())
 }
@@ -194,7 +134,7 @@ impl<'a> GrowingColumns<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::table::Hints;
+    use crate::table::{Hints, columns_csv};
 
     #[test]
     fn every_nth_record_is_taken_whatever_the_blocks() {

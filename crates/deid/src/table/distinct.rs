@@ -2,20 +2,14 @@
 
 use std::collections::HashSet;
 use std::fmt;
-use std::fs::File;
-use std::io::Read;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use foldhash::fast::FixedState;
 
-use super::csv::Block;
-use super::csv_run::open;
 use super::error::TableError;
 use super::execute::Rows;
 use super::job::Job;
-use super::parquet_file::Source;
-use super::parquet_run::{BatchText, next, width};
-use crate::pipeline;
+use super::reader::Reader;
 
 /// The distinct values of one column.
 #[derive(Clone, PartialEq, Eq)]
@@ -41,72 +35,27 @@ impl fmt::Debug for Distinct {
     }
 }
 
-/// The distinct values of a CSV file, in the columns whose names `wanted` accepts. At most `limit`
-/// values are held for each column.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub fn distinct_csv(
-    input: impl Read + Send,
+/// The distinct values of the columns whose names `wanted` accepts. At most `limit` values are held
+/// for each column.
+pub(super) fn distinct<R: Reader>(
+    input: R::Input,
     wanted: &dyn Fn(&str) -> bool,
     limit: usize,
     job: &Job<'_>,
 ) -> Result<Vec<Distinct>, TableError> {
-    let mut opened = open(input, job)?;
-    let dialect = opened.dialect;
-    let columns = opened.names.len();
-    let mut sets = Sets::new(&opened.names, wanted, limit);
-    let wanted = sets.numbers.clone();
-    let full = sets.full.clone();
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw| {
-            let size = raw.bytes.len() as u64;
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            Ok((of_block(&block, &wanted, &full), size))
-        },
-        |(part, size)| {
-            sets.absorb(part);
-            (job.progress)(size);
-            Ok(())
-        },
-    )?;
-    Ok(sets.finish(&opened.names))
-}
-
-/// The distinct values of a Parquet file, in the columns whose names `wanted` accepts. At most
-/// `limit` values are held for each column.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub fn distinct_parquet(
-    file: File,
-    wanted: &dyn Fn(&str) -> bool,
-    limit: usize,
-    job: &Job<'_>,
-) -> Result<Vec<Distinct>, TableError> {
-    let source = Source::open(file)?;
-    let names = source.names()?;
-    let mut sets = Sets::new(&names, wanted, limit);
-    let wanted = sets.numbers.clone();
-    let full = sets.full.clone();
-    let cut = source.cut(0);
-    let mut batches = source.batches(cut.batch_rows)?;
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| {
-            let text = BatchText::of_readable(&batch, job.max_record)?;
-            Ok((of_block(&text, &wanted, &full), batch.bytes))
-        },
-        |(part, bytes)| {
+    let mut table = R::open(input, job)?;
+    let mut sets = Sets::new(table.names(), wanted, limit);
+    let (wanted, full) = (sets.numbers.clone(), sets.full.clone());
+    table.read(
+        job,
+        |rows, _| of_block(rows, &wanted, &full),
+        |part, bytes| {
             sets.absorb(part);
             (job.progress)(bytes);
             Ok(())
         },
     )?;
-    Ok(sets.finish(&names))
+    Ok(sets.finish(table.names()))
 }
 
 /// The distinct values of a block, for each wanted column.
@@ -176,8 +125,8 @@ impl Sets {
 mod tests {
     use std::num::NonZeroUsize;
 
-    use super::super::Hints;
     use super::*;
+    use crate::table::{Hints, distinct_csv};
 
     fn distinct(text: &str, limit: usize, threads: usize) -> Vec<Distinct> {
         let cancelled = AtomicBool::new(false);

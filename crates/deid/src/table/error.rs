@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::encoding::InvalidByte;
+use super::csv::encoding::InvalidByte;
 use crate::action::{ParameterError, Refusal};
 use crate::hierarchy::BuildError;
 use crate::kind::Kind;

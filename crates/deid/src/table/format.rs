@@ -1,8 +1,8 @@
 //! A single interface for tables of any format.
 //!
 //! Code that works on a table calls its [`TableFormat`] and names no format. A new format is a type
-//! that implements this trait. It has its own file, beside [`csv_format`](super::csv_format) and
-//! [`parquet_format`](super::parquet_format).
+//! that implements this trait. It has a folder of its own, beside `csv` and `parquet`.
+//! Jobs that only read cells are written once, over its [`Reader`](super::reader::Reader).
 
 use std::fmt::Debug;
 use std::fs::File;
@@ -11,7 +11,7 @@ use std::path::Path;
 
 use super::alike::{Alike, Look, Terms, Wanted};
 use super::columns::Hold;
-use super::dialect::Hints;
+use super::csv::dialect::Hints;
 use super::distinct::Distinct;
 use super::error::TableError;
 use super::execute::Attributes;
@@ -87,7 +87,7 @@ pub trait TableFormat: Debug + Sync {
     ) -> Result<Vec<(String, Column)>, TableError>;
 
     /// The records that `hold` selects, in the columns that `wanted` names.
-    fn held(
+    fn select(
         &self,
         input: File,
         wanted: &dyn Fn(&str) -> bool,

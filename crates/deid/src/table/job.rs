@@ -7,7 +7,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
 use super::bind::BoundColumn;
-use super::dialect::Hints;
+use super::csv::dialect::Hints;
 use super::error::{TableError, Trouble};
 use super::generalise::Generalisation;
 use super::linkage::{PatientColumns, Persons, Tie};

@@ -6,26 +6,18 @@
 //! matter. For each earlier release that is compared, the patient takes one more pair. It ties the
 //! pseudonym in that release to the patient. Only the sizes of classes are ever written anywhere.
 
-use std::fs::File;
-use std::io::Read;
-
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use super::bind::Binding;
-use super::csv::Block;
-use super::csv_run::open;
-use super::dialect::{Dialect, Hints};
 use super::error::{TableError, Trouble};
 use super::execute::{Rows, Transformed};
 use super::job::Job;
 use super::names;
-use super::parquet_file::Source;
-use super::parquet_run::{BatchText, next, width};
+use super::reader::Reader;
 use crate::action::{Cell, Change, Effect, Secret, Site, Transform};
 use crate::assess::{FingerprintMap, Groups, SEED, push, spread};
 use crate::cell::{identity, text};
 use crate::kind::{Class, Kind};
-use crate::pipeline;
 use crate::plan::{Plan, Unmatched};
 use crate::study::{Record, Study};
 
@@ -307,51 +299,16 @@ pub(super) fn column(binding: &Binding, c: usize) -> SubjectColumn {
     SubjectColumn { column: finding.name.clone(), kind: finding.kind }
 }
 
-/// The patients of a released CSV file, by their pseudonyms in it.
-///
-/// # Errors
-/// The first fault in source order, with its place; a column that is missing.
-pub fn patients_csv(
-    input: impl Read + Send,
-    dialect: Dialect,
+/// The patients of a released table, by their pseudonyms in it.
+pub(super) fn patients<R: Reader>(
+    input: R::Input,
     columns: &PatientColumns,
     job: &Job<'_>,
 ) -> Result<Persons, TableError> {
-    let hints = Hints { clean: true, ..dialect.hints() };
-    let job = &Job { hints, ..*job };
-    let mut opened = open(input, job)?;
-    let (dialect, n) = (opened.dialect, opened.names.len());
-    let released = ReleasedColumns::new(columns, &opened.names)?;
+    let mut table = R::open(input, job)?;
+    let released = ReleasedColumns::new(columns, table.names())?;
     let mut persons = Persons::default();
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw| Ok(released.block(&Block::parse(&raw, &dialect, Some(n))?)),
-        |part| persons.absorb(part),
-    )?;
-    Ok(persons.complete())
-}
-
-/// The patients of a released Parquet file, by their pseudonyms in it.
-///
-/// # Errors
-/// The first fault in source order, with its place; a column that is missing.
-pub fn patients_parquet(
-    file: File,
-    columns: &PatientColumns,
-    job: &Job<'_>,
-) -> Result<Persons, TableError> {
-    let source = Source::open(file)?;
-    let released = ReleasedColumns::new(columns, &source.names()?)?;
-    let cut = source.cut(0);
-    let mut batches = source.batches(cut.batch_rows)?;
-    let mut persons = Persons::default();
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| Ok(released.block(&BatchText::of_readable(&batch, job.max_record)?)),
-        |part| persons.absorb(part),
-    )?;
+    table.read(job, |rows, _| released.block(rows), |part, _| persons.absorb(part))?;
     Ok(persons.complete())
 }
 

@@ -9,8 +9,6 @@
 //! number for at least half of the visits in both tables. Single numbers may be equal by chance.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::Read;
 
 use medveil_identifiers::decimal::Decimal;
 
@@ -19,7 +17,7 @@ use super::bind::Binding;
 use super::error::TableError;
 use super::execute::{Rows, Transformed, Value};
 use super::job::Job;
-use super::{csv_run, parquet_run};
+use super::reader::Reader;
 use crate::assess::{FingerprintMap, SEED, both, push, spread, under};
 use crate::cell::text;
 use crate::study::Record;
@@ -176,13 +174,10 @@ fn number(cell: &str) -> Option<u64> {
     Some(spread(both(mantissa as u64, u64::from(scale))))
 }
 
-/// Finds the columns of a CSV file that repeat numbers which other tables change. `changed` names
+/// Finds the columns of a table that repeat numbers which other tables change. `changed` names
 /// those columns with their files.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub(super) fn compare_csv(
-    input: impl Read + Send,
+pub(super) fn compare<R: Reader>(
+    input: R::Input,
     terms: &Terms<'_>,
     changed: &[(String, String)],
     alike: &mut Alike,
@@ -191,27 +186,7 @@ pub(super) fn compare_csv(
     let compare =
         NumberComparer { sample: &alike.changed.sample, level: alike.changed.sample_level };
     let mut seen = SampledVisits::default();
-    csv_run::visit(input, terms, job, &compare, |part| seen.absorb(part))?;
-    alike.changed.conclude(terms.beside.file, changed, seen);
-    Ok(())
-}
-
-/// Finds the columns of a Parquet file that repeat numbers which other tables change. `changed`
-/// names those columns with their files.
-///
-/// # Errors
-/// The first fault in source order, with its place.
-pub(super) fn compare_parquet(
-    file: File,
-    terms: &Terms<'_>,
-    changed: &[(String, String)],
-    alike: &mut Alike,
-    job: &Job<'_>,
-) -> Result<(), TableError> {
-    let compare =
-        NumberComparer { sample: &alike.changed.sample, level: alike.changed.sample_level };
-    let mut seen = SampledVisits::default();
-    parquet_run::visit(file, terms, job, &compare, |part| seen.absorb(part))?;
+    R::visit(input, terms, job, &compare, |part| seen.absorb(part))?;
     alike.changed.conclude(terms.beside.file, changed, seen);
     Ok(())
 }

@@ -3,14 +3,13 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::io::Read;
 
 use super::bind::{BoundColumn, Fate};
-use super::csv_run::open;
 use super::error::{TableError, Trouble};
 use super::execute::{NewColumn, Rows};
 use super::job::Job;
 use super::names::find;
+use super::reader::Reader;
 use crate::action::Effect;
 use crate::assess::{SEED, push};
 use crate::detect::{
@@ -148,20 +147,17 @@ pub struct Hidden {
     pub cells: u64,
 }
 
-/// Refuses a CSV file if a spreadsheet has rounded the numbers of its patients. Several patients
-/// would seem to be one. Only the first records are checked.
-///
-/// # Errors
-/// [`Trouble::Rounded`], or the first fault in the beginning of the table.
-pub(super) fn refuse_rounded_csv(
-    input: impl Read,
+/// Refuses a table if a program has rounded the numbers of its patients. Several patients would
+/// seem to be one. Only the first records are checked.
+pub(super) fn refuse_rounded<R: Reader>(
+    input: R::Input,
     subject: &str,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
-    let mut opened = open(input, job)?;
-    let column = find(&opened.names, subject)?;
-    match opened.reading()?.rounded().any(|rounded| rounded == column) {
-        true => Err(TableError::at_column(column + 1, &opened.names[column], Trouble::Rounded)),
+    let mut table = R::open(input, job)?;
+    let column = find(table.names(), subject)?;
+    match table.rounded()?.contains(&column) {
+        true => Err(TableError::at_column(column + 1, &table.names()[column], Trouble::Rounded)),
         false => Ok(()),
     }
 }

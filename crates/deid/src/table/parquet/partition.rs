@@ -1,4 +1,4 @@
-//! The work on one partition of a [spread](super::Spread) table.
+//! The work on one partition of a [spread](crate::table::Spread) table.
 //!
 //! Errands and answers are Borsh. They pass between processes of one version during one run, and
 //! are no format. They hold values of quasi-identifiers and fingerprints of patients, so whoever
@@ -11,19 +11,11 @@ use std::sync::Arc;
 use borsh::{BorshDeserialize, BorshSerialize};
 use parquet::basic::Compression;
 
-use super::alike::{self, Alike, Beside, Facts, Terms, Wanted};
-use super::bind::{BoundColumn, Fate};
-use super::error::{TableError, Trouble};
-use super::generalise::Chosen;
-use super::job::{Counts, Job};
-use super::linkage::{Follow, Persons};
-use super::order::Order;
-use super::parquet_file::{Sink, Source};
-use super::parquet_record::header;
-use super::parquet_run::{self, BatchResult, Run, bind, next, released_schema, spec, width};
-use super::recode::Roles;
-use super::survey::{Column, Sought, SurveyPart};
-use super::{FileKeys, parts, recode_parquet};
+use super::file::{Sink, Source};
+use super::reader::ParquetReader;
+use super::record::header;
+use super::run::{self, BatchResult, Run, bind, next, released_schema, spec, width};
+use super::{parts, recode};
 use crate::action::{Given, Merged, Refusal};
 use crate::assess::{Assessor, Share};
 use crate::hierarchy::Hierarchy;
@@ -31,6 +23,16 @@ use crate::kind::Kind;
 use crate::merkle::{Cutter, Stretch};
 use crate::pipeline;
 use crate::search::Recoding;
+use crate::table::FileKeys;
+use crate::table::alike::{self, Alike, Beside, Facts, Terms, Wanted};
+use crate::table::bind::{BoundColumn, Fate};
+use crate::table::error::{TableError, Trouble};
+use crate::table::generalise::Chosen;
+use crate::table::job::{Counts, Job};
+use crate::table::linkage::{Follow, Persons};
+use crate::table::order::Order;
+use crate::table::recode::Roles;
+use crate::table::survey::{Column, Sought, SurveyPart};
 
 /// Consecutive records of a table, as a file of Parquet.
 pub struct Partition<'a> {
@@ -136,8 +138,7 @@ impl Partition<'_> {
                     subject: subject.as_deref(),
                     watched: &|name| watched.iter().any(|other| other == name),
                 };
-                let (survey, hidden) =
-                    recode_parquet::survey(self.file, &sought, job).map_err(in_table)?;
+                let (survey, hidden) = recode::survey(self.file, &sought, job).map_err(in_table)?;
                 let hidden =
                     hidden.into_iter().map(|it| (it.name, it.kind.name().into(), it.cells));
                 encode::<Surveyed>(&(survey.into_part(first), hidden.collect()))
@@ -147,7 +148,7 @@ impl Partition<'_> {
                 let sensitive = sensitive.into_iter().map(|name| (name, None)).collect();
                 let roles =
                     Roles { quasi_identifiers: known.collect(), sensitive, dropped, subject };
-                let done = recode_parquet::recode(self.file, output, &roles, &recoding, job);
+                let done = recode::recode(self.file, output, &roles, &recoding, job);
                 let done = done.map_err(in_table)?;
                 encode(&(done.rows, done.suppressed_rows))
             }
@@ -190,11 +191,11 @@ impl Partition<'_> {
             Pass::Gather { ages, noise } => {
                 let mut found = Alike::new(plan.privacy.as_ref().and_then(|it| it.contributions));
                 let wanted = Wanted { ages, noise, changed: false };
-                alike::gather_parquet(self.file, &terms, wanted, &mut found, job)?;
+                alike::gather::<ParquetReader>(self.file, &terms, wanted, &mut found, job)?;
                 encode(&found.facts())
             }
             Pass::Survey => {
-                let surveyed = parquet_run::survey(self.file, &terms, job)?;
+                let surveyed = run::survey(self.file, &terms, job)?;
                 encode(&surveyed.map(|(_, _, survey)| survey.into_part(0)))
             }
             Pass::Release { chosen, follows, counted } => {

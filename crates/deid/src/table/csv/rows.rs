@@ -6,9 +6,9 @@ use std::ops::Range;
 use encoding_rs::GB18030;
 use memchr::memchr2;
 
-use super::csv::{QUOTE, closing_quote};
 use super::dialect::Dialect;
 use super::encoding::Encoding;
+use super::{QUOTE, closing_quote};
 
 /// A row. It has no `Debug`, because it is patient data.
 pub(super) struct Row {

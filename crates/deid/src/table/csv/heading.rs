@@ -6,14 +6,14 @@
 //! no row is certain, the file is refused, because a record that is mistaken for a header would be
 //! released.
 
-use super::csv::write_field;
 use super::dialect::{Around, Dialect, Hints, said_delimiter};
-use super::error::{TableError, Trouble};
 use super::rows::{Row, first_rows};
 use super::sums::Sums;
+use super::write_field;
 use crate::code::calendar::Date;
 use crate::detect::{self, Strength};
 use crate::kind::Kind;
+use crate::table::error::{TableError, Trouble};
 
 /// The place of the first record, and the columns.
 #[derive(Debug, Default)]

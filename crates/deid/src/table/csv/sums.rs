@@ -11,11 +11,11 @@
 use encoding_rs::GB18030;
 use medveil_identifiers::number::{Dressed, Mark};
 
-use super::csv::{QUOTE, closing_quote};
 use super::dialect::Dialect;
 use super::encoding::Encoding;
 use super::marks::field_end;
 use super::rows::{self, Row, first_rows};
+use super::{QUOTE, closing_quote};
 use crate::detect::{self, Strength, are_digits};
 use crate::kind::{Class, Kind};
 

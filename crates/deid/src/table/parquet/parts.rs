@@ -5,15 +5,16 @@
 use std::fs::File;
 use std::io;
 
-use super::error::{TableError, Trouble};
-use super::job::{Job, Side};
-use super::linkage::{PatientColumns, Persons, patients_parquet};
-use super::parquet_file::Source;
-use super::parquet_record::header;
-use super::parquet_run::{BatchText, next, width};
+use super::file::Source;
+use super::reader::ParquetReader;
+use super::record::header;
+use super::run::{BatchText, next, width};
 use crate::merkle::{Builder, Hash, leaf};
 use crate::pipeline;
 use crate::study::{Prf, Suite};
+use crate::table::error::{TableError, Trouble};
+use crate::table::job::{Job, Side};
+use crate::table::linkage::{PatientColumns, Persons, patients};
 
 /// The format of such a table in a receipt. Its path is that of the folder with the files.
 pub const IN_PARTS: &str = "parquet (zstd) in parts";
@@ -56,7 +57,7 @@ pub fn patients_of_parts(
 ) -> Result<Persons, TableError> {
     let mut persons = Persons::default();
     for file in files {
-        persons.absorb(patients_parquet(file?, columns, job)?)?;
+        persons.absorb(patients::<ParquetReader>(file?, columns, job)?)?;
     }
     Ok(persons.complete())
 }

@@ -8,14 +8,14 @@ use std::io::{Cursor, Read};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use super::csv::{Block, Blocks, RawBlock};
 use super::dialect::{Around, Dialect, Hints};
 use super::encoding::{Encoding, TextReader, UTF8_MARK, ends_in_returns, replace_returns};
-use super::error::{TableError, Trouble};
 use super::heading::{self, Heading};
-use super::job::Job;
-use super::reading::Reading;
 use super::sieve::{Sieve, TAIL};
+use super::{Block, Blocks, RawBlock};
+use crate::table::error::{TableError, Trouble};
+use crate::table::job::Job;
+use crate::table::reading::Reading;
 
 /// The number of bytes that are read before a run starts. It is fixed, so that the settings of a
 /// run do not change what is detected.

@@ -1,23 +1,21 @@
-//! Reads a CSV file without releasing it: the kinds of its columns, its risk, and its Merkle root.
+//! Reads a CSV file without releasing it: the kinds of its columns and its Merkle root.
 
 use std::io::Read;
 
 use crossbeam_channel::unbounded;
 
-use super::bind::{SUBJECT_KINDS, find_subject};
-use super::csv::{Block, Blocks, RawBlock};
-use super::csv_run::leaves_of;
 use super::dialect::Dialect;
-use super::error::TableError;
-use super::execute::{Attributes, observe, of_population, spec_as_it_stands};
-use super::job::{Job, Side};
 use super::open::{Opened, open};
-use crate::assess::{Assessment, Assessor};
+use super::run::leaves_of;
+use super::{Block, Blocks, RawBlock};
 use crate::detect::{self, ColumnFinding, Readings, TableScanner};
 use crate::kind::Class;
 use crate::merkle::{Builder, Hash};
 use crate::pipeline;
 use crate::study::{Prf, Suite};
+use crate::table::bind::{SUBJECT_KINDS, find_subject};
+use crate::table::error::TableError;
+use crate::table::job::{Job, Side};
 
 /// The number of records from which kinds are detected before a run starts.
 const DETECTION_RECORDS: usize = 4096;
@@ -70,78 +68,6 @@ pub fn scan(
     };
     opened.note_rounded(reading.rounded().filter(identifies).count());
     Ok((opened.describe(), findings))
-}
-
-/// Measures a CSV file as it is.
-pub fn assess(
-    input: impl Read + Send,
-    quasi_identifiers: &[String],
-    sensitive: &[String],
-    job: &Job<'_>,
-) -> Result<Assessment, TableError> {
-    let attributes = Attributes { quasi_identifiers, sensitive, subject: None };
-    measure(input, &attributes, job).map(|(_, assessment)| assessment)
-}
-
-/// Measures a CSV file as it is. `attributes` says which columns are quasi-identifiers and which
-/// are sensitive. The first result describes the file's dialect.
-pub(super) fn measure(
-    input: impl Read + Send,
-    attributes: &Attributes<'_>,
-    job: &Job<'_>,
-) -> Result<(String, Assessment), TableError> {
-    observe_all(input, attributes, None, job)
-}
-
-/// Counts the equivalence classes of `table` in a CSV file of its population. It uses the
-/// quasi-identifiers by which the table was measured.
-pub fn count_in(
-    input: impl Read + Send,
-    table: &Assessment,
-    job: &Job<'_>,
-) -> Result<Assessment, TableError> {
-    let subject = table.subject.as_deref();
-    let attributes =
-        Attributes { quasi_identifiers: &table.quasi_identifiers, sensitive: &[], subject };
-    observe_all(input, &attributes, Some(table), job).map(|(_, assessment)| assessment)
-}
-
-fn observe_all(
-    input: impl Read + Send,
-    attributes: &Attributes<'_>,
-    sample: Option<&Assessment>,
-    job: &Job<'_>,
-) -> Result<(String, Assessment), TableError> {
-    let mut opened = open(input, job)?;
-    let dialect = opened.dialect;
-    let columns = opened.names.len();
-    let attributes = &of_population(attributes, sample, &opened.names);
-    let found = || match sample {
-        None => detect_subject(&opened),
-        Some(_) => Ok(None),
-    };
-    let spec = spec_as_it_stands(&opened.names, attributes, found)?;
-    let mut assessor = match sample {
-        Some(table) => Assessor::of_population(spec.clone(), table),
-        None => Assessor::new(spec.clone()),
-    };
-    let followed = assessor.followed();
-    let header_rows = u64::from(dialect.header);
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw| {
-            let block = Block::parse(&raw, &dialect, Some(columns))?;
-            let size: usize = (0..block.records()).map(|r| block.record(r).len()).sum();
-            Ok((observe(&spec, &followed, &block, block.first_record - header_rows), size as u64))
-        },
-        |(part, size)| {
-            assessor.absorb(part);
-            (job.progress)(size);
-            Ok(())
-        },
-    )?;
-    Ok((opened.describe(), assessor.finish_counted()))
 }
 
 /// The Merkle root of a CSV file over header and records. `leaf_of` makes the leaf of a record: as
@@ -252,7 +178,7 @@ pub fn kinds(
 }
 
 /// Detects the column that names the patients, from the first records.
-fn detect_subject<R: Read>(opened: &Opened<R>) -> Result<Option<usize>, TableError> {
+pub(super) fn detect_subject<R: Read>(opened: &Opened<R>) -> Result<Option<usize>, TableError> {
     let names: Vec<&str> = opened.names.iter().map(String::as_str).collect();
     let mut scanner = TableScanner::new(&names, detect::Options::default());
     if let Some(raw) = &opened.first {

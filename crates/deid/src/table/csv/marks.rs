@@ -7,7 +7,7 @@
 use fearless_simd::prelude::*;
 use fearless_simd::{Level, Simd, dispatch, u8x64};
 
-use super::csv::QUOTE;
+use super::QUOTE;
 
 /// The places of delimiters, line feeds and quotes, in order.
 pub(super) struct Marks<'a> {

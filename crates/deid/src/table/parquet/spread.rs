@@ -1,7 +1,7 @@
 //! A table whose records lie in partitions on several machines.
 //!
 //! A pass over a file gives each block of records to a thread, and adds up the results in order.
-//! [`Spread`] does the same with [partitions](super::Partition). Whatever concerns the whole table
+//! [`Spread`] does the same with [partitions](crate::table::Partition). Whatever concerns the whole table
 //! is decided once, by the code that decides it for a file:
 //!
 //! | decision | made from |
@@ -23,27 +23,13 @@ use std::sync::Arc;
 use arrow_schema::SchemaRef;
 use borsh::BorshDeserialize;
 
-use super::alike::{Alike, Look, Terms, Wanted};
-use super::columns::Hold;
-use super::contributions::Contributions;
-use super::dialect::Hints;
-use super::distinct::Distinct;
-use super::error::{TableError, Trouble};
-use super::execute::Attributes;
-use super::format::{TableFormat, Written};
-use super::generalise::Generalisation;
-use super::job::{Counts, Job, Protection, Side, TableOutcome};
-use super::linkage::{Follow, PatientColumns, Persons};
-use super::parquet_file::Source;
-use super::parquet_record::header;
-use super::parquet_run::{self, bind, detect_first, released_schema, spec};
+use super::file::Source;
 use super::partition::{
     Errand, Hashed, Named, Pass, Released, Surveyed, cannot, decode, encode, given,
 };
-use super::recode::{Counted, Recoded, Roles};
-use super::survey::{Column, Sought, Survey, SurveyPart};
-use super::watch::Hidden;
-use super::{IN_PARTS, Parquet, recode_parquet};
+use super::recode;
+use super::record::header;
+use super::run::{self, bind, detect_first, released_schema, spec};
 use crate::assess::{Assessment, Assessor};
 use crate::detect::{self, ColumnFinding};
 use crate::hierarchy::Hierarchy;
@@ -52,6 +38,21 @@ use crate::merkle::{Builder, Stretch, leaf};
 use crate::plan::Knows;
 use crate::search::Recoding;
 use crate::study::{Prf, Suite};
+use crate::table::alike::{Alike, Look, Terms, Wanted};
+use crate::table::columns::Hold;
+use crate::table::contributions::Contributions;
+use crate::table::csv::dialect::Hints;
+use crate::table::distinct::Distinct;
+use crate::table::error::{TableError, Trouble};
+use crate::table::execute::Attributes;
+use crate::table::format::{TableFormat, Written};
+use crate::table::generalise::Generalisation;
+use crate::table::job::{Counts, Job, Protection, Side, TableOutcome};
+use crate::table::linkage::{Follow, PatientColumns, Persons};
+use crate::table::recode::{Counted, Recoded, Roles};
+use crate::table::survey::{Column, Sought, Survey, SurveyPart};
+use crate::table::watch::Hidden;
+use crate::table::{IN_PARTS, Parquet};
 use crate::utility;
 
 /// The machines that hold a table.
@@ -59,7 +60,7 @@ pub trait Cluster: Debug + Send + Sync {
     /// The number of records of the table.
     fn records(&self) -> u64;
 
-    /// Has every partition [serve](super::Partition::serve) an errand, and passes each answer to
+    /// Has every partition [serve](crate::table::Partition::serve) an errand, and passes each answer to
     /// `each` once, in the order of the table.
     ///
     /// # Errors
@@ -169,7 +170,7 @@ impl TableFormat for Spread {
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
         let errand = errand(&Source::open(head.try_clone()?)?, terms, Pass::Survey, job)?;
-        let Some((binding, focus, survey)) = parquet_run::survey(head, terms, job)? else {
+        let Some((binding, focus, survey)) = run::survey(head, terms, job)? else {
             return Ok(None);
         };
         let mut survey = survey.cleared();
@@ -258,7 +259,7 @@ impl TableFormat for Spread {
     ) -> Result<(Survey, Vec<Hidden>), TableError> {
         let mut watched = Source::open(head.try_clone()?)?.names()?;
         watched.retain(|name| (sought.watched)(name));
-        let mut survey = recode_parquet::survey(head, sought, job)?.0.cleared();
+        let mut survey = recode::survey(head, sought, job)?.0.cleared();
         let named = |columns: &[Column]| -> Vec<Named> {
             columns.iter().map(|(name, it)| (name.clone(), it.as_deref().cloned())).collect()
         };
@@ -303,7 +304,7 @@ impl TableFormat for Spread {
         _: &Job<'_>,
     ) -> Result<Recoded, TableError> {
         let head = Source::open(head)?;
-        let schema = recode_parquet::released_schema(head.schema(), &roles.places(&head.names()?)?);
+        let schema = recode::released_schema(head.schema(), &roles.places(&head.names()?)?);
         let known = roles.quasi_identifiers.iter();
         let errand = Errand::Recode {
             known: known.map(|(name, it)| (name.clone(), Hierarchy::clone(it))).collect(),
@@ -352,7 +353,7 @@ impl TableFormat for Spread {
         Err(not_here())
     }
 
-    fn held(
+    fn select(
         &self,
         _: File,
         _: &dyn Fn(&str) -> bool,

@@ -11,10 +11,10 @@
 use std::fmt::Write as _;
 
 use super::encoding::{Encoding, UTF8_MARK, ends_in_returns, in_own_encoding, replace_returns};
-use super::error::{Place, TableError, Trouble};
 use crate::code::calendar::Order;
 use crate::kind::Text;
 use crate::plan::Plan;
+use crate::table::error::{Place, TableError, Trouble};
 
 /// The dialect of a CSV file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +75,7 @@ pub struct Hints {
 
 impl Hints {
     /// Adds the plan's statements about the data where the user makes none.
-    pub(super) fn with(self, plan: &Plan) -> Hints {
+    pub(in crate::table) fn with(self, plan: &Plan) -> Hints {
         let dates = match self.dates {
             Order::Undeclared => plan.head.date_order.unwrap_or_default(),
             said => said,

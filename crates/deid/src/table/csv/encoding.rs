@@ -12,8 +12,8 @@ use encoding_rs::{
     SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252, X_USER_DEFINED,
 };
 
-use super::error::{TableError, Trouble};
 use crate::detect;
+use crate::table::error::{TableError, Trouble};
 
 /// The encodings that can be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -379,9 +379,9 @@ pub(super) fn replace_returns(text: &mut [u8]) {
 /// Carries a byte that the encoding doesn't have through `std::io`.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("not valid {encoding}: byte {offset}")]
-pub(super) struct InvalidByte {
-    pub(super) encoding: &'static str,
-    pub(super) offset: u64,
+pub(in crate::table) struct InvalidByte {
+    pub(in crate::table) encoding: &'static str,
+    pub(in crate::table) offset: u64,
 }
 
 /// Converts a whole file to UTF-8, unless it is in UTF-8 or GB 18030, and its line ends to line

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use memchr::memchr;
 
-use super::csv::RawBlock;
+use super::RawBlock;
 use super::dialect::{Around, Dialect};
 use super::encoding::{Encoding, UTF8_MARK};
 use super::rows::{Row, first_rows, split};

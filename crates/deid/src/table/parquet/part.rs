@@ -17,12 +17,12 @@ use arrow_schema::{DataType, Field};
 use arrow_select::filter::filter_record_batch;
 use parquet::basic::Compression;
 
-use super::error::{TableError, Trouble};
-use super::names;
-use super::parquet_file::{Batch, Sink, Source, schema};
-use super::parquet_record::{Column, cells, columns, header};
-use super::parquet_run::BatchText;
-use super::parquet_text;
+use super::file::{Batch, Sink, Source, schema};
+use super::record::{Column, cells, columns, header};
+use super::run::BatchText;
+use super::text;
+use crate::table::error::{TableError, Trouble};
+use crate::table::names;
 
 /// A Parquet file that is read record by record.
 pub struct ParquetRecords {
@@ -78,12 +78,8 @@ impl ParquetRecords {
     pub fn texts(&self, column: &str) -> Result<Vec<String>, TableError> {
         let at = names::find(&self.source.names()?, column)?;
         let of = self.source.schema().field(at).data_type();
-        if !parquet_text::is_readable(of) {
-            return Err(TableError::at_column(
-                at + 1,
-                column,
-                Trouble::Type(parquet_text::name(of)),
-            ));
+        if !text::is_readable(of) {
+            return Err(TableError::at_column(at + 1, column, Trouble::Type(text::name(of))));
         }
         let mut texts = Vec::new();
         let mut batches = self.source.batches_of(&[at], self.source.cut(0).batch_rows)?;
@@ -189,7 +185,7 @@ pub fn write_records(
 
 /// The columns of a header, with the types in which they are restored.
 fn restored_fields(header: &[u8]) -> Option<Vec<Field>> {
-    let field = |(name, of): (&str, &str)| Some(Field::new(name, parquet_text::of_name(of)?, true));
+    let field = |(name, of): (&str, &str)| Some(Field::new(name, text::of_name(of)?, true));
     columns(header)?.into_iter().map(field).collect()
 }
 
@@ -205,7 +201,7 @@ fn restore(fields: &[Field], records: &[&[u8]]) -> Result<RecordBatch, usize> {
         }
         let texts: Result<StringArray, _> =
             values.map(|value| value.map(std::str::from_utf8).transpose()).collect();
-        parquet_text::restore(&texts.map_err(|_| c)?, field.data_type()).ok_or(c)
+        text::restore(&texts.map_err(|_| c)?, field.data_type()).ok_or(c)
     };
     let columns = fields.iter().enumerate().map(column).collect::<Result<Vec<_>, _>>()?;
     let records =
@@ -331,7 +327,7 @@ mod tests {
             let restored = opened(&bytes);
             prop_assert_eq!(records(&restored), chosen);
             for (before, now) in whole.source.schema().fields().iter().zip(restored.source.schema().fields()) {
-                prop_assert!(before.data_type() == now.data_type() || !parquet_text::is_readable(before.data_type()));
+                prop_assert!(before.data_type() == now.data_type() || !text::is_readable(before.data_type()));
             }
         }
     }
@@ -357,7 +353,7 @@ mod tests {
         assert!(made(b"no header", &record).is_err());
         let mut cells = cells(&record).unwrap();
         cells[1] = Some(&b"seven"[..]);
-        let said = made(&whole.header(), &super::super::parquet_record::record(cells))
+        let said = made(&whole.header(), &crate::table::parquet_record::record(cells))
             .unwrap_err()
             .to_string();
         assert!(said.contains("column 2 `age`") && !said.contains("seven"), "{said}");

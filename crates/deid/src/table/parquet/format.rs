@@ -4,25 +4,26 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use super::alike::{self, Alike, Look, Terms, Wanted};
-use super::columns::Hold;
-use super::dialect::Hints;
-use super::distinct::{Distinct, distinct_parquet};
-use super::error::{TableError, Trouble};
-use super::execute::Attributes;
-use super::format::{TableFormat, Written};
-use super::generalise::Generalisation;
-use super::job::{Job, Protection, Side, TableOutcome};
-use super::linkage::{PatientColumns, Persons, patients_parquet};
-use super::parquet_file::Source;
-use super::recode::{Counted, Recoded, Roles};
-use super::survey::{Sought, Survey};
-use super::watch::Hidden;
-use super::{columns, parquet_look, parquet_run, recode_parquet, repeated};
+use super::reader::ParquetReader;
+use super::{look, recode, run};
 use crate::assess::Assessment;
 use crate::detect::{self, ColumnFinding};
 use crate::search::Recoding;
 use crate::study::{Prf, Suite};
+use crate::table::alike::{self, Alike, Look, Terms, Wanted};
+use crate::table::columns::Hold;
+use crate::table::csv::dialect::Hints;
+use crate::table::distinct::Distinct;
+use crate::table::error::TableError;
+use crate::table::execute::Attributes;
+use crate::table::format::{TableFormat, Written};
+use crate::table::generalise::Generalisation;
+use crate::table::job::{Job, Protection, Side, TableOutcome};
+use crate::table::linkage::{PatientColumns, Persons};
+use crate::table::recode::{Counted, Recoded, Roles};
+use crate::table::survey::{Sought, Survey};
+use crate::table::watch::Hidden;
+use crate::table::{columns, distinct, linkage, measure, repeated, watch};
 use crate::utility::Column;
 
 /// Apache Parquet.
@@ -40,7 +41,7 @@ impl TableFormat for Parquet {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), TableError> {
-        parquet_look::scan(input, options, job)
+        look::scan(input, options, job)
     }
 
     fn kinds(
@@ -49,20 +50,15 @@ impl TableFormat for Parquet {
         wanted: &dyn Fn(&str) -> bool,
         job: &Job<'_>,
     ) -> Result<Vec<ColumnFinding>, TableError> {
-        parquet_look::kinds(input, wanted, job)
+        look::kinds(input, wanted, job)
     }
 
     fn release_hints(&self, _: File, job: &Job<'_>) -> Result<Hints, TableError> {
         Ok(job.hints)
     }
 
-    fn refuse_rounded(&self, input: File, subject: &str, _: &Job<'_>) -> Result<(), TableError> {
-        let source = Source::open(input)?;
-        let (names, rounded) = (source.names()?, source.rounded()?);
-        match rounded.into_iter().find(|column| names[*column] == subject) {
-            Some(column) => Err(TableError::at_column(column + 1, subject, Trouble::Rounded)),
-            None => Ok(()),
-        }
+    fn refuse_rounded(&self, input: File, subject: &str, job: &Job<'_>) -> Result<(), TableError> {
+        watch::refuse_rounded::<ParquetReader>(input, subject, job)
     }
 
     fn distinct(
@@ -72,7 +68,7 @@ impl TableFormat for Parquet {
         limit: usize,
         job: &Job<'_>,
     ) -> Result<Vec<Distinct>, TableError> {
-        distinct_parquet(input, wanted, limit, job)
+        distinct::distinct::<ParquetReader>(input, wanted, limit, job)
     }
 
     fn columns(
@@ -82,17 +78,17 @@ impl TableFormat for Parquet {
         stride: u64,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::columns_parquet(input, wanted, stride, job)
+        columns::select::<ParquetReader>(input, wanted, (stride, &Hold::default()), job)
     }
 
-    fn held(
+    fn select(
         &self,
         input: File,
         wanted: &dyn Fn(&str) -> bool,
         hold: &Hold<'_>,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::held_parquet(input, wanted, (1, hold), job)
+        columns::select::<ParquetReader>(input, wanted, (1, hold), job)
     }
 
     fn measure(
@@ -101,7 +97,7 @@ impl TableFormat for Parquet {
         attributes: &Attributes<'_>,
         job: &Job<'_>,
     ) -> Result<(String, Assessment), TableError> {
-        Ok((String::new(), parquet_look::measure(input, attributes, job)?))
+        measure::measure::<ParquetReader>(input, attributes, job)
     }
 
     fn count_in(
@@ -110,7 +106,7 @@ impl TableFormat for Parquet {
         table: &Assessment,
         job: &Job<'_>,
     ) -> Result<Assessment, TableError> {
-        parquet_look::count_in(input, table, job)
+        measure::count_in::<ParquetReader>(input, table, job)
     }
 
     fn survey(
@@ -119,7 +115,7 @@ impl TableFormat for Parquet {
         sought: &Sought<'_>,
         job: &Job<'_>,
     ) -> Result<(Survey, Vec<Hidden>), TableError> {
-        recode_parquet::survey(input, sought, job)
+        recode::survey(input, sought, job)
     }
 
     fn count(
@@ -129,7 +125,7 @@ impl TableFormat for Parquet {
         roles: &Roles,
         job: &Job<'_>,
     ) -> Result<Counted, TableError> {
-        recode_parquet::count_surveyed(survey, population, roles, job)
+        recode::count_surveyed(survey, population, roles, job)
     }
 
     fn recode(
@@ -140,11 +136,11 @@ impl TableFormat for Parquet {
         recoding: &Recoding,
         job: &Job<'_>,
     ) -> Result<Recoded, TableError> {
-        recode_parquet::recode(input, output, roles, recoding, job)
+        recode::recode(input, output, roles, recoding, job)
     }
 
     fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
-        parquet_run::look(input, terms, job)
+        run::look(input, terms, job)
     }
 
     fn gather(
@@ -155,7 +151,7 @@ impl TableFormat for Parquet {
         into: &mut Alike,
         job: &Job<'_>,
     ) -> Result<(), TableError> {
-        alike::gather_parquet(input, terms, wanted, into, job)
+        alike::gather::<ParquetReader>(input, terms, wanted, into, job)
     }
 
     fn compare(
@@ -166,7 +162,7 @@ impl TableFormat for Parquet {
         alike: &mut Alike,
         job: &Job<'_>,
     ) -> Result<(), TableError> {
-        repeated::compare_parquet(input, terms, changed, alike, job)
+        repeated::compare::<ParquetReader>(input, terms, changed, alike, job)
     }
 
     fn search(
@@ -176,7 +172,7 @@ impl TableFormat for Parquet {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        parquet_run::search_in(input, terms, folder, job)
+        run::search_in(input, terms, folder, job)
     }
 
     fn deidentify(
@@ -188,7 +184,7 @@ impl TableFormat for Parquet {
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        parquet_run::deidentify_in(input, output, terms, protection, job)
+        run::deidentify_in(input, output, terms, protection, job)
     }
 
     fn hash(
@@ -199,7 +195,7 @@ impl TableFormat for Parquet {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, TableError> {
-        parquet_look::hash(input, leaves, suite, job).map(Some)
+        look::hash(input, leaves, suite, job).map(Some)
     }
 
     fn patients(
@@ -209,6 +205,6 @@ impl TableFormat for Parquet {
         columns: &PatientColumns,
         job: &Job<'_>,
     ) -> Result<Option<Persons>, TableError> {
-        patients_parquet(input, columns, job).map(Some)
+        linkage::patients::<ParquetReader>(input, columns, job).map(Some)
     }
 }

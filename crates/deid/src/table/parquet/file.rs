@@ -23,8 +23,9 @@ use parquet::basic::Compression;
 use parquet::errors::ParquetError;
 use parquet::file::properties::WriterProperties;
 
-use super::error::{TableError, Trouble};
-use super::{parquet_int96, parquet_text};
+use super::int96;
+use super::text;
+use crate::table::error::{TableError, Trouble};
 
 /// The number of records from which kinds are detected before a run starts, as for CSV.
 const DETECTION_RECORDS: usize = 4096;
@@ -68,11 +69,11 @@ impl Source {
             || ArrowReaderMetadata::load(&file, ArrowReaderOptions::new()),
             "its footer cannot be read; the file is cut off, damaged or no Parquet file",
         )?;
-        let int96 = parquet_int96::columns(&metadata);
+        let int96 = int96::columns(&metadata);
         let mut in_seconds = None;
         if !int96.is_empty() {
             let retyped = |unit| {
-                let schema = Arc::new(parquet_int96::schema(&metadata, unit));
+                let schema = Arc::new(int96::schema(&metadata, unit));
                 let options = ArrowReaderOptions::new().with_schema(schema);
                 guard(
                     || ArrowReaderMetadata::try_new(metadata.metadata().clone(), options),
@@ -146,7 +147,7 @@ impl Source {
         let mut found = vec![false; floats.len()];
         while let Some(batch) = batches.next_batch()? {
             for (found, column) in found.iter_mut().zip(batch.records.columns()) {
-                *found |= parquet_text::is_rounded(column);
+                *found |= text::is_rounded(column);
             }
         }
         let mut found = found.into_iter();
@@ -352,7 +353,7 @@ impl Batches {
         let seconds = guard(|| again.reader.next().transpose(), "its timestamps cannot be read")?;
         let columns: Vec<&dyn Array> =
             again.places.iter().map(|at| &**records.column(*at)).collect();
-        let beyond = seconds.and_then(|seconds| parquet_int96::overflow(&columns, &seconds));
+        let beyond = seconds.and_then(|seconds| int96::overflow(&columns, &seconds));
         match beyond {
             None => Ok(()),
             Some(row) => {

@@ -4,22 +4,23 @@ use std::io::{Read, Write};
 
 use sha2::{Digest, Sha256};
 
-use super::csv::{Block, RawBlock, write_field};
-use super::csv_run::{Opened, open, write_error};
 use super::dialect::Dialect;
-use super::error::{TableError, Trouble};
-use super::execute::is_empty;
-use super::job::Job;
-use super::reading::is_rounded;
-use super::recode::{
-    Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
-};
-use super::survey::{Sought, Survey, SurveyPart};
-use super::watch::{Hidden, Watch, hidden_in};
+use super::open::{Opened, open};
+use super::run::write_error;
+use super::{Block, RawBlock, write_field};
 use crate::action::Refusal;
 use crate::cell;
 use crate::pipeline;
 use crate::search::Recoding;
+use crate::table::error::{TableError, Trouble};
+use crate::table::execute::is_empty;
+use crate::table::job::Job;
+use crate::table::reading::is_rounded;
+use crate::table::recode::{
+    Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
+};
+use crate::table::survey::{Sought, Survey, SurveyPart};
+use crate::table::watch::{Hidden, Watch, hidden_in};
 
 /// Surveys a CSV file as it stands, and looks for identifiers in the watched columns.
 ///

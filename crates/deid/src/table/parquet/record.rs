@@ -18,16 +18,14 @@ use arrow_cast::cast;
 use arrow_cast::display::{ArrayFormatter, FormatOptions};
 use arrow_schema::{ArrowError, DataType, Schema};
 
-use super::parquet_text;
+use super::text;
 
 /// The canonical bytes of a schema.
 pub(super) fn header(schema: &Schema) -> Vec<u8> {
     let mut out = Vec::new();
     for field in schema.fields() {
         cell(&mut out, |out| out.extend_from_slice(field.name().as_bytes()));
-        cell(&mut out, |out| {
-            out.extend_from_slice(parquet_text::name(field.data_type()).as_bytes())
-        });
+        cell(&mut out, |out| out.extend_from_slice(text::name(field.data_type()).as_bytes()));
     }
     out
 }
@@ -127,7 +125,7 @@ impl Column {
                     .collect::<Result<_, _>>()?;
                 Column::Struct { nulls: array.nulls().cloned(), fields }
             }
-            other if parquet_text::is_readable(other) => Column::Text(parquet_text::read(array)?),
+            other if text::is_readable(other) => Column::Text(text::read(array)?),
             _ => Column::Text(displayed(array)?),
         })
     }

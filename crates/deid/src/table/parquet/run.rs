@@ -6,7 +6,7 @@
 //!
 //! A Parquet file has no header row: **row N in an error is record N, from 1**.
 //!
-//! Leaves are made from the values (see [`super::parquet_record`]), not from the bytes of the file.
+//! Leaves are made from the values (see [`super::record`]), not from the bytes of the file.
 //! So a file keeps its root if another program writes it again with the same types. The leaves
 //! cover every column of the input, even those that are dropped.
 
@@ -20,23 +20,10 @@ use arrow_schema::{DataType, Field, SchemaRef};
 use arrow_select::filter::filter_record_batch;
 use arrow_select::zip::zip;
 
-use super::FileKeys;
-use super::alike::{Beside, Look, Terms, Visitor, left_out};
-use super::bind::{Binding, Fate};
-use super::contributions::{self, Contributions};
-use super::error::{TableError, Trouble};
-use super::execute::{self, NewColumn, Rows, Value, transform};
-use super::generalise::{self, Chosen, Generalisation};
-use super::job::{Counts, Job, Protection, Side, TableOutcome};
-use super::linkage::{Follow, PatientColumns, Persons};
-use super::order::Order;
-use super::parquet_file::{Batch, BatchSizes, Batches, Sink, Source, compression_name, schema};
-use super::parquet_order::OutgoingBatches;
-use super::parquet_record::{Column, header};
-use super::parquet_text;
-use super::reading::Reading;
-use super::survey::{Focus, Survey, SurveyPart};
-use super::watch::is_watched;
+use super::file::{Batch, BatchSizes, Batches, Sink, Source, compression_name, schema};
+use super::order::OutgoingBatches;
+use super::record::{Column, header};
+use super::text;
 use crate::action::{Output, Refusal};
 use crate::assess::{Assessment, Assessor, Followed, Part, Spec};
 use crate::detect::{self, ColumnFinding, TableScanner};
@@ -44,12 +31,25 @@ use crate::merkle::{self, Builder, Hash, leaf};
 use crate::pipeline::{self, Width};
 use crate::plan::Plan;
 use crate::study::{Prf, Study};
+use crate::table::FileKeys;
+use crate::table::alike::{Beside, Look, Terms, left_out};
+use crate::table::bind::{Binding, Fate};
+use crate::table::contributions::{self, Contributions};
+use crate::table::error::{TableError, Trouble};
+use crate::table::execute::{self, NewColumn, Rows, Value, transform};
+use crate::table::generalise::{self, Chosen, Generalisation};
+use crate::table::job::{Counts, Job, Protection, Side, TableOutcome};
+use crate::table::linkage::{Follow, PatientColumns, Persons};
+use crate::table::order::Order;
+use crate::table::reading::Reading;
+use crate::table::survey::{Focus, Survey, SurveyPart};
+use crate::table::watch::is_watched;
 
 /// The number of rows that feed the utility figures of a large table, as for CSV.
 const UTILITY_ROWS: u64 = 50_000;
 
 /// Makes the first pass over a Parquet file whose plan asks for a search, as for
-/// [CSV](super::search_csv).
+/// [CSV](crate::table::search_csv).
 ///
 /// # Errors
 /// The first fault in source order, with its place; a hierarchy that does not fit.
@@ -140,39 +140,9 @@ pub(super) fn look(file: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look,
     }
 }
 
-/// Shows every batch to a visitor, and passes his results to `each` in order.
-pub(super) fn visit<V: Visitor>(
-    file: File,
-    terms: &Terms<'_>,
-    job: &Job<'_>,
-    visitor: &V,
-    mut each: impl FnMut(V::Part),
-) -> Result<(), TableError> {
-    let source = Source::open(file)?;
-    let (binding, cut) = bind(&source, terms, job)?;
-    let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
-    pipeline::run(
-        width(job, cut),
-        || next(&mut batches, job),
-        |batch| {
-            let text = BatchText::new(&batch, job.max_record)?;
-            let leaves = match visitor.draws() {
-                true => text.leaves(&terms.keys.input_leaves, batch.first, job.max_record)?,
-                false => Vec::new(),
-            };
-            let records = terms.keys.noise.records(batch.first, &leaves);
-            visitor.block(terms, &binding, &text, batch.first, &records)
-        },
-        |part| {
-            each(part);
-            Ok(())
-        },
-    )
-}
-
 /// De-identifies one Parquet file, and generalises it by the result of its [search]. A release that
 /// changes the order of its records is held in memory.
-/// [`TableFormat::deidentify`](super::TableFormat::deidentify) bounds that memory.
+/// [`TableFormat::deidentify`](crate::table::TableFormat::deidentify) bounds that memory.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
@@ -347,8 +317,8 @@ pub(super) fn released_schema(
     let mut fields = Vec::new();
     for (c, (field, column)) in input.fields().iter().zip(&binding.columns).enumerate() {
         let of = field.data_type();
-        if column.released() && !parquet_text::is_readable(of) {
-            let trouble = Trouble::Type(parquet_text::name(of));
+        if column.released() && !text::is_readable(of) {
+            let trouble = Trouble::Type(text::name(of));
             return Err(TableError::at_column(c + 1, &column.finding.name, trouble));
         }
         match &column.fate {
@@ -360,7 +330,7 @@ pub(super) fn released_schema(
                 fields.push(Field::new(field.name(), of.clone(), nullable));
             }
             Fate::Apply { output: Output::Same, .. } => {
-                fields.push(Field::new(field.name(), parquet_text::changed(of), true));
+                fields.push(Field::new(field.name(), text::changed(of), true));
             }
             Fate::Apply { output: Output::Text, .. } => {
                 fields.push(Field::new(field.name(), DataType::Utf8, true))
@@ -371,7 +341,7 @@ pub(super) fn released_schema(
 }
 
 /// A batch as text.
-pub(super) struct BatchText {
+pub(in crate::table) struct BatchText {
     columns: Vec<Option<Column>>,
     rows: usize,
 }
@@ -384,7 +354,7 @@ impl BatchText {
 
     /// Reads the columns that detection can read.
     pub(super) fn of_readable(batch: &Batch, max_record: usize) -> Result<BatchText, TableError> {
-        Self::of(batch, max_record, parquet_text::is_readable)
+        Self::of(batch, max_record, text::is_readable)
     }
 
     fn of(
@@ -556,7 +526,7 @@ impl Run<'_> {
             arrays.push(array.unwrap_or_else(|row| {
                 if failure.as_ref().is_none_or(|(first, _)| row < *first) {
                     let (number, name) = (batch.first + row as u64 + 1, &column.finding.name);
-                    let trouble = Trouble::Fit(parquet_text::name(to));
+                    let trouble = Trouble::Fit(text::name(to));
                     failure = Some((row, TableError::at_cell(number, c + 1, name, trouble)));
                 }
                 old.clone()
@@ -623,7 +593,7 @@ fn changed<'a>(
     if old.data_type() == to && !kept.contains(&false) {
         return Ok(old.clone());
     }
-    let as_text = parquet_text::is_text(to);
+    let as_text = text::is_text(to);
     let nulls = old.logical_nulls();
     let texts: StringArray = (0..old.len())
         .map(|row| match new.get(row) {
@@ -634,7 +604,7 @@ fn changed<'a>(
                 .then(|| text(row)),
         })
         .collect();
-    let array = parquet_text::write(&texts, to)?;
+    let array = text::write(&texts, to)?;
     match as_text || !kept.contains(&true) {
         true => Ok(array),
         false => zip(&BooleanArray::from(kept), old, &array).map_err(|_| 0),

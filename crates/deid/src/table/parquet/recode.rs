@@ -9,20 +9,20 @@ use arrow_array::{ArrayRef, RecordBatch};
 use arrow_schema::{DataType, Field, SchemaRef};
 use sha2::{Digest, Sha256};
 
-use super::error::{TableError, Trouble};
-use super::execute::Rows;
-use super::job::Job;
-use super::parquet_file::{Batch, Batches, Sink, Source, schema};
-use super::parquet_record::Column;
-use super::parquet_run::{next, width};
-use super::parquet_text::{self, is_readable};
-use super::recode::{
-    Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
-};
-use super::survey::{Sought, Survey, SurveyPart};
-use super::watch::{Hidden, Watch, hidden_in};
+use super::file::{Batch, Batches, Sink, Source, schema};
+use super::record::Column;
+use super::run::{next, width};
+use super::text::{self, is_readable};
 use crate::pipeline;
 use crate::search::Recoding;
+use crate::table::error::{TableError, Trouble};
+use crate::table::execute::Rows;
+use crate::table::job::Job;
+use crate::table::recode::{
+    Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
+};
+use crate::table::survey::{Sought, Survey, SurveyPart};
+use crate::table::watch::{Hidden, Watch, hidden_in};
 
 /// Surveys a Parquet file as it stands, and looks for identifiers in the watched columns.
 ///
@@ -41,7 +41,7 @@ pub(super) fn survey(
         // Nobody could look into it.
         let of = source.schema().field(column).data_type();
         if !is_readable(of) {
-            let trouble = Trouble::Type(parquet_text::name(of));
+            let trouble = Trouble::Type(text::name(of));
             return Err(TableError::at_column(column + 1, name, trouble));
         }
     }

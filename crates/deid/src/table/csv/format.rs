@@ -4,24 +4,26 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use super::alike::{self, Alike, Look, Terms, Wanted};
-use super::columns::Hold;
 use super::dialect::{Dialect, Hints};
-use super::distinct::{Distinct, distinct_csv};
-use super::error::TableError;
-use super::execute::Attributes;
-use super::format::{TableFormat, Written};
-use super::generalise::Generalisation;
-use super::job::{Job, Protection, Side, TableOutcome};
-use super::linkage::{PatientColumns, Persons, patients_csv};
-use super::recode::{Counted, Recoded, Roles};
-use super::survey::{Sought, Survey};
-use super::watch::{Hidden, refuse_rounded_csv};
-use super::{columns, csv_look, csv_run, open, recode_csv, repeated};
+use super::reader::CsvReader;
+use super::{look, open, recode, run};
 use crate::assess::Assessment;
 use crate::detect::{self, ColumnFinding};
 use crate::search::Recoding;
 use crate::study::{Prf, Suite};
+use crate::table::alike::{self, Alike, Look, Terms, Wanted};
+use crate::table::columns::Hold;
+use crate::table::distinct::Distinct;
+use crate::table::error::TableError;
+use crate::table::execute::Attributes;
+use crate::table::format::{TableFormat, Written};
+use crate::table::generalise::Generalisation;
+use crate::table::job::{Job, Protection, Side, TableOutcome};
+use crate::table::linkage::{PatientColumns, Persons};
+use crate::table::recode::{Counted, Recoded, Roles};
+use crate::table::survey::{Sought, Survey};
+use crate::table::watch::Hidden;
+use crate::table::{columns, distinct, linkage, measure, repeated, watch};
 use crate::utility::Column;
 
 /// Delimited text.
@@ -39,7 +41,7 @@ impl TableFormat for Csv {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), TableError> {
-        csv_look::scan(input, options, job)
+        look::scan(input, options, job)
     }
 
     fn kinds(
@@ -48,7 +50,7 @@ impl TableFormat for Csv {
         wanted: &dyn Fn(&str) -> bool,
         job: &Job<'_>,
     ) -> Result<Vec<ColumnFinding>, TableError> {
-        csv_look::kinds(input, wanted, job)
+        look::kinds(input, wanted, job)
     }
 
     fn release_hints(&self, input: File, job: &Job<'_>) -> Result<Hints, TableError> {
@@ -56,7 +58,7 @@ impl TableFormat for Csv {
     }
 
     fn refuse_rounded(&self, input: File, subject: &str, job: &Job<'_>) -> Result<(), TableError> {
-        refuse_rounded_csv(input, subject, job)
+        watch::refuse_rounded::<CsvReader<File>>(input, subject, job)
     }
 
     fn distinct(
@@ -66,7 +68,7 @@ impl TableFormat for Csv {
         limit: usize,
         job: &Job<'_>,
     ) -> Result<Vec<Distinct>, TableError> {
-        distinct_csv(input, wanted, limit, job)
+        distinct::distinct::<CsvReader<File>>(input, wanted, limit, job)
     }
 
     fn columns(
@@ -76,17 +78,17 @@ impl TableFormat for Csv {
         stride: u64,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::columns_csv(input, wanted, stride, job)
+        columns::select::<CsvReader<File>>(input, wanted, (stride, &Hold::default()), job)
     }
 
-    fn held(
+    fn select(
         &self,
         input: File,
         wanted: &dyn Fn(&str) -> bool,
         hold: &Hold<'_>,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::held_csv(input, wanted, (1, hold), job)
+        columns::select::<CsvReader<File>>(input, wanted, (1, hold), job)
     }
 
     fn measure(
@@ -95,7 +97,7 @@ impl TableFormat for Csv {
         attributes: &Attributes<'_>,
         job: &Job<'_>,
     ) -> Result<(String, Assessment), TableError> {
-        csv_look::measure(input, attributes, job)
+        measure::measure::<CsvReader<File>>(input, attributes, job)
     }
 
     fn count_in(
@@ -104,7 +106,7 @@ impl TableFormat for Csv {
         table: &Assessment,
         job: &Job<'_>,
     ) -> Result<Assessment, TableError> {
-        csv_look::count_in(input, table, job)
+        measure::count_in::<CsvReader<File>>(input, table, job)
     }
 
     fn survey(
@@ -113,7 +115,7 @@ impl TableFormat for Csv {
         sought: &Sought<'_>,
         job: &Job<'_>,
     ) -> Result<(Survey, Vec<Hidden>), TableError> {
-        recode_csv::survey(input, sought, job)
+        recode::survey(input, sought, job)
     }
 
     fn count(
@@ -123,7 +125,7 @@ impl TableFormat for Csv {
         roles: &Roles,
         job: &Job<'_>,
     ) -> Result<Counted, TableError> {
-        recode_csv::count_surveyed(survey, population, roles, job)
+        recode::count_surveyed(survey, population, roles, job)
     }
 
     fn recode(
@@ -134,11 +136,11 @@ impl TableFormat for Csv {
         recoding: &Recoding,
         job: &Job<'_>,
     ) -> Result<Recoded, TableError> {
-        recode_csv::recode(input, output, roles, recoding, job)
+        recode::recode(input, output, roles, recoding, job)
     }
 
     fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
-        csv_run::look(input, terms, job)
+        run::look(input, terms, job)
     }
 
     fn gather(
@@ -149,7 +151,7 @@ impl TableFormat for Csv {
         into: &mut Alike,
         job: &Job<'_>,
     ) -> Result<(), TableError> {
-        alike::gather_csv(input, terms, wanted, into, job)
+        alike::gather::<CsvReader<File>>(input, terms, wanted, into, job)
     }
 
     fn compare(
@@ -160,7 +162,7 @@ impl TableFormat for Csv {
         alike: &mut Alike,
         job: &Job<'_>,
     ) -> Result<(), TableError> {
-        repeated::compare_csv(input, terms, changed, alike, job)
+        repeated::compare::<CsvReader<File>>(input, terms, changed, alike, job)
     }
 
     fn search(
@@ -170,7 +172,7 @@ impl TableFormat for Csv {
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        csv_run::search_in(input, terms, folder, job)
+        run::search_in(input, terms, folder, job)
     }
 
     fn deidentify(
@@ -182,7 +184,7 @@ impl TableFormat for Csv {
         protection: Protection<'_>,
         job: &Job<'_>,
     ) -> Result<TableOutcome, TableError> {
-        csv_run::deidentify_in(input, Some(size), output, terms, protection, job)
+        run::deidentify_in(input, Some(size), output, terms, protection, job)
     }
 
     fn hash(
@@ -197,7 +199,7 @@ impl TableFormat for Csv {
             Written::Source(described) => Dialect::of_source(described),
             Written::Release(described) => Dialect::from_description(described),
         };
-        dialect.map(|dialect| csv_look::hash_under(leaves, input, dialect, suite, job)).transpose()
+        dialect.map(|dialect| look::hash_under(leaves, input, dialect, suite, job)).transpose()
     }
 
     fn patients(
@@ -208,6 +210,10 @@ impl TableFormat for Csv {
         job: &Job<'_>,
     ) -> Result<Option<Persons>, TableError> {
         let dialect = Dialect::from_description(described);
-        dialect.map(|dialect| patients_csv(input, dialect, columns, job)).transpose()
+        let patients = |dialect: Dialect| {
+            let hints = Hints { clean: true, ..dialect.hints() };
+            linkage::patients::<CsvReader<File>>(input, columns, &Job { hints, ..*job })
+        };
+        dialect.map(patients).transpose()
     }
 }

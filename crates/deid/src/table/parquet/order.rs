@@ -1,4 +1,4 @@
-//! Writes the records of a Parquet file, in their own order or by their [ranks](super::order).
+//! Writes the records of a Parquet file, in their own order or by their [ranks](crate::table::order).
 //!
 //! Shuffled records have one more column in memory, with rank and leaf. When there are too many for
 //! memory, they are sorted and written to a temporary file. At the end, all of these files are read
@@ -14,10 +14,10 @@ use arrow_schema::{DataType, Field, SchemaRef};
 use arrow_select::interleave::interleave_record_batch;
 use parquet::basic::Compression;
 
-use super::error::{TableError, Trouble};
-use super::order::Scratch;
-use super::parquet_file::{Batches, Sink, Source, schema};
+use super::file::{Batches, Sink, Source, schema};
 use crate::merkle::{Builder, Hash};
+use crate::table::error::{TableError, Trouble};
+use crate::table::order::Scratch;
 
 /// Writes records, and builds the Merkle tree over them.
 pub(super) struct OutgoingBatches<'a> {

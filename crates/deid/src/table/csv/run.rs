@@ -1,86 +1,33 @@
 //! Runs a plan over CSV files.
 
-use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::path::Path;
-use std::sync::Arc;
 
-use super::alike::{Beside, Look, Terms, Visitor, left_out};
-use super::bind::{Binding, Fate};
-use super::contributions::{self, Contributions};
-use super::csv::{Block, RawBlock, write_field};
-use super::csv_look::detect_columns;
 use super::dialect::Dialect;
-use super::error::{TableError, Trouble};
-use super::execute::{self, Rows, Transformed, Value, transform};
-use super::generalise::{self, Generalisation};
-use super::job::{Counts, Job, Protection, Side, TableOutcome};
-use super::linkage::{Follow, PatientColumns, Persons};
-pub(super) use super::open::{Opened, open};
-use super::order::{Order, Outgoing};
-use super::survey::{Survey, SurveyPart};
+use super::look::detect_columns;
+use super::open::{Opened, open};
+use super::{Block, RawBlock, write_field};
 use crate::action::Refusal;
 use crate::assess::{Assessment, Assessor, Followed, Part, Spec};
-use crate::cell::same_header;
 use crate::detect::ColumnFinding;
-use crate::kind::Kind;
 use crate::merkle::{self, Builder, Hash, leaf};
 use crate::pipeline;
 use crate::plan::Plan;
-use crate::study::{NoiseKey, Prf, Study};
-
-/// The keys of one file, and the kinds of its columns if they are settled before the run.
-pub struct FileKeys {
-    /// The key for the leaves of the input.
-    pub input_leaves: Prf,
-    /// The key for the leaves of the output.
-    pub output_leaves: Prf,
-    /// The key for the random choices.
-    pub noise: NoiseKey,
-    /// The kinds of the columns by name. A part of a larger file takes them from the whole file.
-    /// Without them, they are detected.
-    pub kinds: Option<Arc<BTreeMap<String, Option<Kind>>>>,
-}
-
-impl FileKeys {
-    /// Replaces the detected kinds by the known ones.
-    pub(super) fn use_known_kinds(&self, findings: &mut [ColumnFinding]) {
-        let Some(kinds) = &self.kinds else { return };
-        for finding in findings {
-            let alike = || {
-                kinds
-                    .iter()
-                    .find(|(name, _)| same_header(name, &finding.name))
-                    .map(|(_, kind)| kind)
-            };
-            if let Some(kind) = kinds.get(&finding.name).or_else(alike) {
-                finding.kind = *kind;
-            }
-        }
-    }
-}
+use crate::study::{Prf, Study};
+use crate::table::alike::{Beside, Look, Terms, left_out};
+use crate::table::bind::{Binding, Fate};
+use crate::table::contributions::{self, Contributions};
+use crate::table::error::{TableError, Trouble};
+use crate::table::execute::{self, Transformed, Value, transform};
+use crate::table::generalise::{self, Generalisation};
+use crate::table::job::{Counts, Job, Protection, Side, TableOutcome};
+use crate::table::keys::FileKeys;
+use crate::table::linkage::{Follow, PatientColumns, Persons};
+use crate::table::order::{Order, Outgoing};
+use crate::table::survey::{Survey, SurveyPart};
 
 /// The number of rows that feed the utility figures of a large table.
 const UTILITY_ROWS: u64 = 50_000;
-
-impl Rows for Block<'_> {
-    fn rows(&self) -> usize {
-        self.records()
-    }
-
-    #[inline(always)]
-    fn text(&self, row: usize, column: usize) -> &str {
-        Block::text(self, row, column)
-    }
-
-    fn column(&self, column: usize) -> impl Iterator<Item = &str> {
-        Block::column(self, column)
-    }
-
-    fn repeated(&self, column: usize) -> Vec<bool> {
-        Block::repeated(self, column)
-    }
-}
 
 /// Makes the first pass over a CSV file whose plan asks for a search. The result says how to
 /// generalise the file after its rules. It is `None` if the plan asks for no search. `folder` has
@@ -146,7 +93,10 @@ pub(super) fn search_in(
 }
 
 /// Opens a table's plan: the decision for every column.
-fn bind<R: Read>(opened: &mut Opened<R>, terms: &Terms<'_>) -> Result<Binding, TableError> {
+pub(super) fn bind<R: Read>(
+    opened: &mut Opened<R>,
+    terms: &Terms<'_>,
+) -> Result<Binding, TableError> {
     let findings = detect_first(opened, terms.keys)?;
     let mut binding =
         Binding::new(terms.plan, terms.study, findings)?.with_patient_column(&terms.beside);
@@ -163,49 +113,9 @@ pub(super) fn look(input: impl Read, terms: &Terms<'_>, job: &Job<'_>) -> Result
     Ok(Look::new(&binding, &Block::parse(raw, &opened.dialect, Some(opened.names.len()))?))
 }
 
-/// Shows every block to a visitor, and passes his results to `each` in order. Returns whether every
-/// row is a record.
-pub(super) fn visit<V: Visitor>(
-    input: impl Read + Send,
-    terms: &Terms<'_>,
-    job: &Job<'_>,
-    visitor: &V,
-    mut each: impl FnMut(V::Part),
-) -> Result<bool, TableError> {
-    let job = &Job { hints: job.hints.with(terms.plan), ..*job };
-    let mut opened = open(input, job)?;
-    let binding = bind(&mut opened, terms)?;
-    let (dialect, columns) = (opened.dialect, opened.names.len());
-    pipeline::run(
-        job.width(),
-        || opened.next_block(job),
-        |raw: RawBlock| {
-            // A visitor that draws needs the hash of the whole record.
-            let front = if visitor.draws() { columns } else { visitor.front(&binding) };
-            let block = Block::parse_front(&raw, &dialect, columns, front);
-            let block = block.map_err(|error| name_column(error, &binding))?;
-            let first = block.first_record - u64::from(dialect.header);
-            let leaves = if visitor.draws() {
-                leaves_of(&block, &terms.keys.input_leaves)
-            } else {
-                Vec::new()
-            };
-            let records = terms.keys.noise.records(first, &leaves);
-            visitor
-                .block(terms, &binding, &block, first, &records)
-                .map_err(|error| block.locate(error))
-        },
-        |part| {
-            each(part);
-            Ok(())
-        },
-    )?;
-    Ok(opened.is_plain())
-}
-
 /// De-identifies one CSV file, and generalises it by the result of its [search]. A release that
 /// changes the order of its records is held in memory.
-/// [`TableFormat::deidentify`](super::TableFormat::deidentify) bounds that memory.
+/// [`TableFormat::deidentify`](crate::table::TableFormat::deidentify) bounds that memory.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
@@ -575,7 +485,7 @@ fn pieces(binding: &Binding) -> Vec<OutputPiece> {
     pieces
 }
 
-fn name_column(mut error: TableError, binding: &Binding) -> TableError {
+pub(super) fn name_column(mut error: TableError, binding: &Binding) -> TableError {
     if let Some((number, name)) = &mut error.place.column
         && let Some(column) = binding.columns.get(*number - 1)
     {
