@@ -7,7 +7,7 @@
 
 use std::collections::HashMap;
 
-use medveil_deid::action::{Change, Method, Reads, Site, Takes, Transform};
+use medveil_deid::action::{Change, Effect, Method, Reads, Site, Takes, Transform};
 use medveil_deid::kind::{Class, Kind};
 use medveil_deid::plan::{Match, Plan, Unmatched};
 use medveil_deid::report::Loss;
@@ -373,18 +373,14 @@ impl<'a> Builder<'a> {
         };
         for (number, rule) in self.plan.rules.iter().enumerate() {
             let action = rule.action.method();
-            let method = action.name;
-            let parameters = rule.action.parameters();
-            let plain = parameters.as_object().is_none_or(|all| all.is_empty());
-            let removes = method == "redact" && plain;
+            let keeps = action.change == Change::Kept;
+            let removes = rule.action.on_whole() == Some(Effect::Removed);
             let matches = match &rule.matcher {
                 Match::Kind(wanted) => kind == Some(*wanted),
                 Match::Hl7(_) => self.places[number].is_some_and(|rule| {
                     // A rule for more than this value applies only to the main value of the field.
-                    let own = rule.component > 0
-                        || method == "keep"
-                        || removes
-                        || !beside && reads(action, kind);
+                    let own =
+                        rule.component > 0 || keeps || removes || !beside && reads(action, kind);
                     rule.covers(place) && own
                 }),
                 _ => false,
@@ -392,9 +388,9 @@ impl<'a> Builder<'a> {
             if !matches {
                 continue;
             }
-            let fate = match method {
-                "keep" => Fate::Keep,
-                _ if removes => Fate::Remove,
+            let fate = match (keeps, removes) {
+                (true, _) => Fate::Keep,
+                (_, true) => Fate::Remove,
                 _ => Fate::Apply(self.bind(number, kind)?),
             };
             return Ok(Decision { fate, rule: u16::try_from(number).unwrap_or(NO_RULE) });
@@ -438,7 +434,7 @@ fn hides_identifiers(plan: &Plan) -> bool {
     let hides = |kind: &Kind| {
         let of_kind = |matcher: &Match| matches!(matcher, Match::Kind(wanted) if wanted == kind);
         match plan.rules.iter().find(|rule| of_kind(&rule.matcher)) {
-            Some(rule) => rule.action.method().name != "keep",
+            Some(rule) => rule.action.method().change != Change::Kept,
             None => plan.head.unmatched == Unmatched::Drop,
         }
     };

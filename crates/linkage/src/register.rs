@@ -144,7 +144,7 @@ fn locally_coded(plan: &Plan, findings: &[ColumnFinding]) -> Option<String> {
     let subject = named.among(findings).subject?;
     let kind = findings.iter().find(|it| it.name == subject)?.kind;
     let rule = &plan.rules[plan.rule_for_column(&subject, kind)?];
-    (rule.action.method().name == "pseudonymize").then_some(subject)
+    rule.action.pseudonyms().map(|_| subject)
 }
 
 /// Adds the patients of a table. Returns the number of records that name none.

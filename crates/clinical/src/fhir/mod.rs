@@ -261,8 +261,7 @@ impl FhirExecutor {
                 transform,
                 labels: Labels::of(method),
                 identity: change.is_token(),
-                restorable: change == Change::Encrypted
-                    || found.action.parameters()["reversible"] == true,
+                restorable: found.action.is_reversible(),
                 shifts: change == Change::Shifted,
                 cost: match Loss::of_parameters(&found.action.parameters()) {
                     // A loss that does not fit into the integers is more than any budget grants.

@@ -179,9 +179,9 @@ fn compare_cells(
     {
         let kind = kinds.get(name).copied().flatten();
         let rule = plan.rule_for_column(name, kind).map(|rule| &plan.rules[rule]);
-        let oldest = rule.filter(|_| kind == Some(Kind::Age)).and_then(|rule| {
-            rule.action.parameters()["top"].as_f64().map(|top| Some(format!("{top}+")))
-        });
+        let oldest = rule
+            .filter(|_| kind == Some(Kind::Age))
+            .and_then(|rule| rule.action.top().map(|top| Some(format!("{top}+"))));
         if columns.generalised.contains(name) {
             if !labels.fit(name, expected, released, oldest.is_some()) {
                 found.push(Difference {

@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_deid::cell::same_header;
 use medveil_deid::codes::CodeTable;
 use medveil_deid::linked_codes::LinkedCode;
-use medveil_deid::plan::Plan;
+use medveil_deid::plan::{Plan, Rule};
 use medveil_deid::study::Study as Secrets;
 use medveil_ledger::action::StudyEvaluate;
 use medveil_ledger::state::study::{
@@ -220,7 +220,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 
 /// Refuses a plan whose run an auditor could not repeat.
 fn check_plan(plan: &Plan, dataset: &Dataset, patient: &str) -> Result<(), Reason> {
-    if plan.rules.iter().any(|rule| rule.action.parameters()["codes"] == "random") {
+    if plan.rules.iter().any(Rule::draws_codes) {
         return Err(unfit("a custodian draws no random codes"));
     }
     for file in dataset.schema.iter().filter(|it| it.layout().is_some_and(|it| it.is_table())) {
@@ -237,7 +237,7 @@ fn check_plan(plan: &Plan, dataset: &Dataset, patient: &str) -> Result<(), Reaso
             let rule = plan.rule_for_column(name, *kind).map(|rule| &plan.rules[rule]);
             same_header(name, patient)
                 && !plan.links_column(name, *kind)
-                && rule.is_some_and(|rule| rule.action.method().name == "pseudonymize")
+                && rule.is_some_and(|rule| rule.action.pseudonyms().is_some())
         });
         if is_local {
             let path = &file.path;

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
+    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
+    Refusal, Shape, Site, Takes, Transform,
 };
 use crate::code::calendar::Date;
 use crate::kind::Text;
@@ -83,6 +83,11 @@ impl Action for AgeFromDate {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
+    }
+
+    fn age_day(&self) -> Option<AgeDay<'_>> {
+        // `at` may be any date, because the day of the run is considered too.
+        Some(AgeDay::OfRun)
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {

@@ -26,7 +26,7 @@ use crate::study::Prf;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct CleanText {
-    stand_ins: Words,
+    stand_ins: StandInStyle,
     caution: u8,
     keep: Vec<Kind>,
 }
@@ -34,14 +34,14 @@ pub struct CleanText {
 /// The kind of replacement for the identifiers in a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Words {
+enum StandInStyle {
     Tags,
     Surrogates,
 }
 
 impl Default for CleanText {
     fn default() -> Self {
-        CleanText { stand_ins: Words::Tags, caution: Cleaner::CAUTION, keep: Vec::new() }
+        CleanText { stand_ins: StandInStyle::Tags, caution: Cleaner::CAUTION, keep: Vec::new() }
     }
 }
 
@@ -108,10 +108,14 @@ impl Action for CleanText {
         super::beyond_default(self)
     }
 
+    fn is_heuristic(&self) -> bool {
+        true
+    }
+
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         Ok(Box::new(TextCleaner {
             cleaner: Cleaner::new(Model::built_in(), self.caution).keeping(&self.keep),
-            surrogates: self.stand_ins == Words::Surrogates,
+            surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,
             list: site.study.known().cloned(),

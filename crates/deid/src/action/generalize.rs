@@ -30,8 +30,8 @@ use serde_json::{Number, Value};
 
 use self::bins::{Bins, Edges};
 use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
+    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
+    Refusal, Shape, Site, Takes, Transform,
 };
 use crate::code::calendar::{Date, Precision};
 use crate::code::{address, icd10, postcode, zip3};
@@ -332,6 +332,14 @@ impl Action for Generalize {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
+    }
+
+    fn age_day(&self) -> Option<AgeDay<'_>> {
+        AgeDay::of(&self.as_of, self.top.is_some())
+    }
+
+    fn top(&self) -> Option<f64> {
+        self.top.as_ref()?.as_f64()
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {

@@ -267,6 +267,31 @@ pub trait Action: fmt::Debug + Send + Sync {
         None
     }
 
+    /// Whether the holder of the key can restore the values.
+    fn is_reversible(&self) -> bool {
+        self.method().change == Change::Encrypted
+    }
+
+    /// Whether it finds identifiers by heuristics, so that it may miss some.
+    fn is_heuristic(&self) -> bool {
+        false
+    }
+
+    /// The origin of its pseudonyms, if a plan can choose it.
+    fn pseudonyms(&self) -> Option<Pseudonyms> {
+        None
+    }
+
+    /// The day for which it computes ages, if it computes any.
+    fn age_day(&self) -> Option<AgeDay<'_>> {
+        None
+    }
+
+    /// The number from which on all values fall into one class, such as the age of the oldest.
+    fn top(&self) -> Option<f64> {
+        None
+    }
+
     /// Binds the action to a study and a place.
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError>;
 
@@ -274,6 +299,34 @@ pub trait Action: fmt::Debug + Send + Sync {
     /// is needed to find patients in those releases.
     fn former(&self, _: &Site<'_>) -> Option<Box<dyn Transform>> {
         None
+    }
+}
+
+/// The origin of an action's pseudonyms.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pseudonyms {
+    /// Whether they are drawn at random, and not computed with the key.
+    pub random: bool,
+    /// Whether they are those of a study of the consortium.
+    pub linked: bool,
+}
+
+/// The day for which an action computes ages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AgeDay<'a> {
+    /// The day of the run.
+    OfRun,
+    /// A day that the plan names.
+    Named(&'a str),
+}
+
+impl<'a> AgeDay<'a> {
+    /// The day by the setting `as-of`. Its default stands for the day of the run.
+    fn of(as_of: &'a str, computes_ages: bool) -> Option<Self> {
+        match as_of == AS_OF {
+            true => computes_ages.then_some(AgeDay::OfRun),
+            false => Some(AgeDay::Named(as_of)),
+        }
     }
 }
 
@@ -690,6 +743,23 @@ pub(crate) mod tests {
             };
             assert_eq!(form(spelt_out), form(least), "{}", method.name);
         }
+    }
+
+    #[test]
+    fn an_action_answers_for_its_settings() {
+        use serde_json::json;
+        let of = |name, settings| (method(name).unwrap().parse)(settings).unwrap();
+        assert!(of("encrypt", json!({})).is_reversible());
+        assert!(of("pseudonymize", json!({ "reversible": true })).is_reversible());
+        assert!(!of("pseudonymize", json!({})).is_reversible());
+        let random = of("pseudonymize", json!({ "codes": "random" })).pseudonyms();
+        assert_eq!(random, Some(Pseudonyms { random: true, linked: false }));
+        assert_eq!(of("hash", json!({})).pseudonyms(), None);
+        let pooled = of("generalize", json!({ "to": "year", "top": 90 }));
+        assert_eq!((pooled.top(), pooled.age_day()), (Some(90.0), Some(AgeDay::OfRun)));
+        let dated = of("generalize", json!({ "to": "year", "top": 90, "as-of": "2020-01-01" }));
+        assert_eq!(dated.age_day(), Some(AgeDay::Named("2020-01-01")));
+        assert_eq!(of("redact", json!({})).age_day(), None);
     }
 
     #[test]

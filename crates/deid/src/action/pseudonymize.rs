@@ -30,8 +30,8 @@ use zeroize::Zeroizing;
 use super::format_preserving::FormatPreserving;
 use super::merged::Merged;
 use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Tagged, Takes, Transform,
+    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Pseudonyms, Reads,
+    Refusal, Shape, Site, Tagged, Takes, Transform,
 };
 use crate::codes::{CodeTable, stretch};
 use crate::kind::{Kind, Text};
@@ -237,6 +237,17 @@ impl Action for Pseudonymize {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
+    }
+
+    fn is_reversible(&self) -> bool {
+        self.reversible
+    }
+
+    fn pseudonyms(&self) -> Option<Pseudonyms> {
+        Some(Pseudonyms {
+            random: self.codes == Codes::Random,
+            linked: self.linkage == Linkage::Consortium,
+        })
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    Action, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads, Refusal, Shape,
-    Site, Takes, Transform,
+    Action, AgeDay, Cell, Change, Effect, Method, Output, Parameter, ParameterError, Reads,
+    Refusal, Shape, Site, Takes, Transform,
 };
 use crate::kind::{Kind, Text};
 
@@ -129,6 +129,10 @@ impl Action for Redact {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
+    }
+
+    fn age_day(&self) -> Option<AgeDay<'_>> {
+        AgeDay::of(&self.as_of, !self.partial.is_empty())
     }
 
     fn on_whole(&self) -> Option<Effect> {

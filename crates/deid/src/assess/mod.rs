@@ -40,6 +40,7 @@ use std::borrow::Cow;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use crate::action::Change;
 use crate::cell::{identity, is_same, meaning, text};
 use crate::hierarchy::days_of;
 use crate::kind::Kind;
@@ -701,7 +702,7 @@ impl ColumnSpec {
     /// Whether the column releases direct identifiers unchanged.
     fn is_plain_identifier(&self) -> bool {
         self.released
-            && self.action == "keep"
+            && Change::of(&self.action) == Change::Kept
             && self.kind.is_some_and(|kind| kind.class() == crate::kind::Class::DirectIdentifier)
     }
 }

@@ -7,7 +7,7 @@ use std::fmt::Write;
 use medveil_detect::{ColumnFinding, Language};
 use serde_json::Value;
 
-use crate::action::{Cell, Effect, Secret, Site};
+use crate::action::{Cell, Change, Effect, Secret, Site};
 use crate::hierarchy;
 use crate::kind::{Class, Kind};
 use crate::plan::{Plan, ReleaseModel};
@@ -171,8 +171,8 @@ fn choices(kind: Kind, model: ReleaseModel) -> &'static [&'static str] {
 /// of a quasi-identifier into new ones of the same kind. The other actions keep them, or shift
 /// dates.
 fn released(action: &str, kind: Kind, values: &[String]) -> Vec<String> {
-    let generalizes = action.contains("generalize");
-    let plan = generalizes.then(|| Plan::from_toml(&plan_of(action)).ok()).flatten();
+    let coarsens = |plan: &Plan| plan.rules[0].action.method().change == Change::Coarser;
+    let plan = Plan::from_toml(&plan_of(action)).ok().filter(coarsens);
     let study = Study::new(&MasterKey::from_bytes([0; 32]), "draft", Suite::International, None);
     let site = Site { study: &study, kind: Some(kind), label: "draft" };
     let transform = plan.and_then(|plan| plan.rules[0].action.prepare(&site).ok());

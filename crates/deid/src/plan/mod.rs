@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use crate::action::{self, Action};
+use crate::action::{self, Action, AgeDay};
 use crate::cell;
 use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
@@ -172,7 +172,12 @@ pub struct Rule {
 
 impl Rule {
     fn links(&self) -> bool {
-        self.action.parameters()["linkage"] == "consortium"
+        self.action.pseudonyms().is_some_and(|pseudonyms| pseudonyms.linked)
+    }
+
+    /// Whether it draws its pseudonyms at random.
+    pub fn draws_codes(&self) -> bool {
+        self.action.pseudonyms().is_some_and(|pseudonyms| pseudonyms.random)
     }
 }
 
@@ -462,11 +467,9 @@ impl Plan {
     /// one. It would miss persons who have joined the oldest since.
     pub fn stale(&self, run: Date) -> Option<String> {
         let is_stale = |day: &str| Date::parse(day).is_some_and(|day| day.date.year() < run.year());
-        let rule = self.rules.iter().position(|rule| {
-            // The parameter `at` of `age-from-date` may have any date, because that action also
-            // considers the day of the run.
-            rule.action.parameters()["as-of"].as_str().is_some_and(is_stale)
-        });
+        let rule = self.rules.iter().position(
+            |rule| matches!(rule.action.age_day(), Some(AgeDay::Named(day)) if is_stale(day)),
+        );
         let hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
         let hierarchy = hierarchies.filter_map(|(column, spec)| match spec {
             HierarchySpec::Dates(dates) if dates.top.is_some() && is_stale(&dates.as_of) => {
@@ -480,7 +483,7 @@ impl Plan {
 
     /// Whether a rule needs a table of codes: it draws random ones, or it [links](Plan::links).
     pub fn draws_codes(&self) -> bool {
-        self.links() || self.rules.iter().any(|rule| rule.action.parameters()["codes"] == "random")
+        self.links() || self.rules.iter().any(Rule::draws_codes)
     }
 
     /// Whether a rule writes the pseudonyms of a study of the consortium.
@@ -495,15 +498,7 @@ impl Plan {
 
     /// Whether a rule computes ages on the day of the run.
     pub fn reckons_ages(&self) -> bool {
-        self.rules.iter().any(|rule| {
-            let parameters = rule.action.parameters();
-            match rule.action.method().name {
-                "age-from-date" => true,
-                "generalize" => parameters["top"].is_number() && parameters["as-of"].is_null(),
-                "redact" => parameters["partial"].is_array() && parameters["as-of"].is_null(),
-                _ => false,
-            }
-        })
+        self.rules.iter().any(|rule| rule.action.age_day() == Some(AgeDay::OfRun))
     }
 
     /// The kinds that the rules match.

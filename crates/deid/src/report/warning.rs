@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::{Item, Words};
 use crate::kind::{Class, Kind};
 use crate::plan::Plan;
-use crate::table::{BoundColumn, SUBJECT_KINDS, TableOutcome, is_watched};
+use crate::table::{BoundColumn, Fate, SUBJECT_KINDS, TableOutcome, is_watched};
 
 /// A fact that no figure shows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -69,7 +69,8 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
         columns.filter(|column| wanted(column)).map(|column| column.finding.name.as_str()).collect()
     };
     let class = |column: &BoundColumn| column.finding.kind.map(Kind::class);
-    let kept = |column: &BoundColumn| column.released() && column.action() == "keep";
+    let kept = |column: &BoundColumn| matches!(column.fate, Fate::Keep);
+    let action = |column: &BoundColumn| Some(&plan.rules.get(column.rule?)?.action);
 
     let identified =
         names(&|column| kept(column) && class(column) == Some(Class::DirectIdentifier));
@@ -88,7 +89,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
             format!("自由文本原样发布，可能包含个人身份信息：{}", texts.join("、")),
         ));
     }
-    let cleaned = names(&|column| column.action() == "clean-text");
+    let cleaned = names(&|column| action(column).is_some_and(|action| action.is_heuristic()));
     if !cleaned.is_empty() {
         found.push(Warning::new(
             "free-text-cleaned",
@@ -143,12 +144,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
             format!("方案未涉及，因此未发布：{}", unmatched.join("、")),
         ));
     }
-    let reversible = names(&|column| {
-        let rule = column.rule.and_then(|rule| plan.rules.get(rule));
-        rule.is_some_and(|rule| {
-            rule.action.parameters()["reversible"] == true || column.action() == "encrypt"
-        })
-    });
+    let reversible = names(&|column| action(column).is_some_and(|action| action.is_reversible()));
     if !reversible.is_empty() {
         found.push(Warning::new(
             "reversible",

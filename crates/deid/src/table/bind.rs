@@ -6,7 +6,7 @@ use super::alike::Beside;
 use super::error::{TableError, Trouble};
 use super::names::{self, plan_spelling};
 use super::watch::Watched;
-use crate::action::{Cell, Change, Effect, Output, Secret, Site, Transform};
+use crate::action::{Cell, Change, Effect, Method, Output, Secret, Site, Transform};
 use crate::assess::{ColumnSpec, Known, Spec, Whose};
 use crate::detect::ColumnFinding;
 use crate::kind::{Class, Kind};
@@ -144,18 +144,18 @@ impl Binding {
                 },
                 Some(rule) => {
                     let action = plan.rules[rule].action.as_ref();
-                    let name = action.method().name;
+                    let Method { name, change, output, .. } = *action.method();
                     let site = Site { study, kind: finding.kind, label: &finding.name };
                     let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
-                    if name == "keep" {
+                    if change == Change::Kept {
                         Fate::Keep
-                    } else if name == "shift-date" && subject.is_none() {
+                    } else if change == Change::Shifted && subject.is_none() {
                         return Err(at(Trouble::NoSubject { action: name }));
                     } else {
                         let transform = action
                             .prepare(&site)
                             .map_err(|error| at(Trouble::Action { action: name, error }))?;
-                        Fate::Apply { action: name, output: action.method().output, transform }
+                        Fate::Apply { action: name, output, transform }
                     }
                 }
             };
@@ -256,8 +256,8 @@ pub(super) const MAX_CLASSES: usize = 1 << 19;
 fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {
     /// An age that nobody exceeds.
     const OLDEST: &str = "150";
-    let Fate::Apply { action: "generalize", transform, .. } = &column.fate else { return None };
-    let pools = plan.rules[column.rule?].action.parameters()["top"].is_number();
+    let Fate::Apply { transform, .. } = &column.fate else { return None };
+    let pools = plan.rules[column.rule?].action.top().is_some();
     if !pools || column.finding.kind != Some(Kind::Age) {
         return None;
     }

@@ -67,9 +67,9 @@ impl Tie {
             return kept.then_some(Tie { subject, transforms: Vec::new() });
         };
         let action = plan.rules[rule].action.as_ref();
-        match action.method().name {
-            "keep" => Some(Tie { subject, transforms: Vec::new() }),
-            name if links(name) => {
+        match action.method().change {
+            Change::Kept => Some(Tie { subject, transforms: Vec::new() }),
+            change if change.is_token() => {
                 let site = Site { study, kind: subject.kind, label: &subject.column };
                 let mut transforms = vec![action.prepare(&site).ok()?];
                 transforms.extend(action.former(&site));

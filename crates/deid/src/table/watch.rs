@@ -10,7 +10,7 @@ use super::execute::{NewColumn, Rows};
 use super::job::Job;
 use super::names::find;
 use super::reader::Reader;
-use crate::action::Effect;
+use crate::action::{Change, Effect};
 use crate::assess::{SEED, push};
 use crate::detect::{
     hidden_identifier, holds_values, labelled_identifier, may_hide, names_values, tells_day,
@@ -41,7 +41,7 @@ impl Watched {
     /// Works out the content that must not be released in each column.
     pub(super) fn in_columns(plan: &Plan, columns: &[BoundColumn]) -> Vec<Watched> {
         let hides_days = match plan.rule_for_column("", Some(Kind::EventDate)) {
-            Some(rule) => plan.rules[rule].action.method().name != "keep",
+            Some(rule) => plan.rules[rule].action.method().change != Change::Kept,
             None => plan.head.unmatched == Unmatched::Drop,
         };
         let labels = columns.iter().position(|column| names_values(&column.finding.name));
