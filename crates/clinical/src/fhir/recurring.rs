@@ -15,7 +15,7 @@
 pub(super) struct KnownTexts {
     /// The two places where texts were seen to differ, counted from the start of the text.
     windows: [usize; 2],
-    slots: Vec<Text>,
+    slots: Vec<KnownText>,
     /// Rises with each text that is found and falls with each that is not.
     credit: i32,
     /// The number of texts that are still skipped without a search.
@@ -24,7 +24,7 @@ pub(super) struct KnownTexts {
 
 /// A text that was read before.
 #[derive(Clone, Debug, Default)]
-struct Text {
+struct KnownText {
     words: u64,
     /// The deepest nesting at which the text was found valid.
     depth: u32,
@@ -79,8 +79,8 @@ impl KnownTexts {
         }
         let mut taken = 0;
         if self.slots.is_empty() {
-            self.slots.resize_with(SLOTS, Text::default);
-            taken += SLOTS * size_of::<Text>();
+            self.slots.resize_with(SLOTS, KnownText::default);
+            taken += SLOTS * size_of::<KnownText>();
         }
         let found = &bytes[at..end];
         let words = self.words(bytes, at);
@@ -95,7 +95,7 @@ impl KnownTexts {
             };
             if windows != self.windows {
                 self.windows = windows;
-                self.slots.fill(Text::default());
+                self.slots.fill(KnownText::default());
             }
         }
         let words = self.words(bytes, at);

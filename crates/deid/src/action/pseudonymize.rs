@@ -21,12 +21,10 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use aes_siv::KeyInit;
-use aes_siv::siv::Aes256Siv;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use zeroize::Zeroizing;
 
+use self::spelling::{HEX, UUID, is_uuid, write_base32, write_digits, write_uuid};
 use super::format_preserving::FormatPreserving;
 use super::merged::Merged;
 use super::{
@@ -36,7 +34,13 @@ use super::{
 use crate::codes::{CodeTable, stretch};
 use crate::kind::{Kind, Text};
 use crate::linked_codes::{UsedCodes, digests};
-use crate::study::{Prf, RecentPrf, Study};
+use crate::study::{Prf, RecentPrf};
+
+mod reversible;
+mod spelling;
+
+pub(super) use self::reversible::Reversible;
+pub use self::reversible::{REVERSIBLE_MARK, Restorer};
 
 /// Replaces an identifier by a pseudonym.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -262,10 +266,7 @@ impl Action for Pseudonymize {
             return Ok(Box::new(Preserving { cipher, prefix: self.prefix.clone() }));
         }
         if self.reversible {
-            return Ok(Box::new(Reversible {
-                identity: true,
-                ..Reversible::new(site.study, &self.prefix)
-            }));
+            return Ok(Box::new(Reversible::new(site.study, &self.prefix).of_identities()));
         }
         let table = |what: &str| {
             let missing = format!("{what} are kept in a table beside a key file: give --key FILE");
@@ -412,213 +413,6 @@ pub(super) fn preserving_tweak(namespace: &str, scope: &str) -> String {
     format!("{}:{namespace}:{scope}", namespace.len())
 }
 
-/// The prefix of a reversible pseudonym, by which `reidentify` finds it.
-pub const REVERSIBLE_MARK: &str = "MVR";
-
-/// Encrypts values so that the key holder can restore them.
-pub(super) struct Reversible {
-    key: Zeroizing<[u8; 64]>,
-    prefix: String,
-    /// Whether to encrypt the normalised identity instead of the text as it was typed.
-    identity: bool,
-    pads: bool,
-}
-
-impl Reversible {
-    pub(super) fn new(study: &Study, prefix: &str) -> Self {
-        Reversible {
-            key: reversible_key(study),
-            prefix: prefix.to_owned(),
-            pads: true,
-            identity: false,
-        }
-    }
-
-    /// The form in releases before version 0.2.0.
-    pub(super) fn unpadded(study: &Study, prefix: &str) -> Box<dyn Transform> {
-        Box::new(Reversible { pads: false, ..Reversible::new(study, prefix) })
-    }
-
-    fn seal(&self, value: &str) -> Result<Vec<u8>, aes_siv::Error> {
-        let mut siv = Aes256Siv::new((&*self.key).into());
-        match self.pads {
-            true => match uuid_bytes(value) {
-                Some(bytes) => siv.encrypt([UUID_HEADER], &bytes),
-                None => siv.encrypt([PADDED], &padded(value)),
-            },
-            false => siv.encrypt([UNPADDED], value.as_bytes()),
-        }
-    }
-}
-
-fn reversible_key(study: &Study) -> Zeroizing<[u8; 64]> {
-    let mut key = Zeroizing::new([0; 64]);
-    key[..32].copy_from_slice(study.subkey(&["reversible", "mac"]).as_slice());
-    key[32..].copy_from_slice(study.subkey(&["reversible", "encrypt"]).as_slice());
-    key
-}
-
-impl Transform for Reversible {
-    fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        let text = if self.identity { cell.value.identity() } else { Cow::Borrowed(cell.value.0) };
-        let too_long = |_| Refusal::TooLong { actual: text.len(), limit: u32::MAX as usize };
-        let sealed = self.seal(&text).map_err(too_long)?;
-        out.push_str(&self.prefix);
-        out.push_str(REVERSIBLE_MARK);
-        write_base32(&sealed, (sealed.len() * 8).div_ceil(5), out);
-        Ok(Effect::Replaced)
-    }
-
-    fn reads(&self) -> Reads {
-        Reads::Value
-    }
-}
-
-/// Restores reversible pseudonyms of one study.
-pub struct Restorer {
-    key: Zeroizing<[u8; 64]>,
-}
-
-impl Restorer {
-    /// A restorer for the pseudonyms of `study`.
-    pub fn new(study: &Study) -> Self {
-        Restorer { key: reversible_key(study) }
-    }
-
-    /// The value behind one pseudonym, which must begin with its mark. `None` if it is not a
-    /// pseudonym of this study.
-    pub fn restore(&self, pseudonym: &str) -> Option<Zeroizing<String>> {
-        let sealed = read_base32(pseudonym.strip_prefix(REVERSIBLE_MARK)?)?;
-        let open =
-            |header: &[u8]| Aes256Siv::new((&*self.key).into()).decrypt([header], &sealed).ok();
-        if let Some(mut value) = open(PADDED) {
-            value.truncate(value.iter().rposition(|byte| *byte == END)?);
-            return String::from_utf8(value).ok().map(Zeroizing::new);
-        }
-        if let Some(value) = open(UNPADDED) {
-            return String::from_utf8(value).ok().map(Zeroizing::new);
-        }
-        let bytes = open(UUID_HEADER)?.try_into().ok()?;
-        let mut text = Zeroizing::new(String::new());
-        push_uuid(&bytes, &mut text);
-        Some(text)
-    }
-}
-
-/// The associated data for padded values.
-const PADDED: &[u8] = b"medveil/reversible/v2";
-/// The associated data for values in releases before version 0.2.0.
-const UNPADDED: &[u8] = b"medveil/reversible/v1";
-/// The associated data for the bytes of UUIDs. Their tokens are short enough for an id in FHIR.
-const UUID_HEADER: &[u8] = b"medveil/reversible/uuid/v1";
-
-/// The byte that ends a value, before its padding with zeros.
-const END: u8 = 0x80;
-
-/// The value with its end mark, padded to one of a few lengths. The shortest makes a token of 64
-/// characters, the most that an id in FHIR can have.
-fn padded(value: &str) -> Zeroizing<Vec<u8>> {
-    const SHORTEST: usize = 22;
-    let length = value.len() + 1;
-    let length = if length <= SHORTEST { SHORTEST } else { length.next_power_of_two().max(64) };
-    let mut padded = Zeroizing::new(Vec::with_capacity(length));
-    padded.extend_from_slice(value.as_bytes());
-    padded.push(END);
-    padded.resize(length, 0);
-    padded
-}
-
-/// The bytes of a UUID, if writing them gives the same text again.
-fn uuid_bytes(text: &str) -> Option<[u8; 16]> {
-    if !is_uuid(text) || text.bytes().any(|b| b.is_ascii_uppercase()) {
-        return None;
-    }
-    let mut bytes = [0; 16];
-    hex::decode_to_slice(text.replace('-', ""), &mut bytes).ok()?;
-    Some(bytes)
-}
-
-const HEX: &[u8; 16] = b"0123456789abcdef";
-/// Crockford's base32, which has no characters that look alike.
-const BASE32: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-
-/// Writes at most `length` characters. Missing bits of the last one are zero.
-fn write_base32(bytes: &[u8], length: usize, out: &mut String) {
-    let mut left = length.min((bytes.len() * 8).div_ceil(5));
-    for five in bytes.chunks(5) {
-        let mut word = [0; 8];
-        word[3..3 + five.len()].copy_from_slice(five);
-        let word = u64::from_be_bytes(word);
-        let letters: [u8; 8] =
-            std::array::from_fn(|i| BASE32[(word >> (35 - 5 * i) & 31) as usize]);
-        let written = left.min(letters.len());
-        out.push_str(std::str::from_utf8(&letters[..written]).expect("the letters are ASCII"));
-        left -= written;
-        if left == 0 {
-            return;
-        }
-    }
-}
-
-fn read_base32(text: &str) -> Option<Vec<u8>> {
-    let (mut buffer, mut bits) = (0u32, 0);
-    let mut bytes = Vec::with_capacity(text.len() * 5 / 8);
-    for letter in text.bytes() {
-        let digit = BASE32.iter().position(|b| *b == letter)?;
-        buffer = (buffer << 5 | digit as u32) & 0xfff;
-        bits += 5;
-        if bits >= 8 {
-            bits -= 8;
-            bytes.push((buffer >> bits) as u8);
-        }
-    }
-    Some(bytes)
-}
-
-fn write_digits(tag: &[u8; 32], length: usize, out: &mut String) {
-    // Two halves of 128 bits give 38 + 38 digits. The modulo bias is below 2^-120 for each group of
-    // digits.
-    let (high, low) = tag.split_at(16);
-    let mut halves =
-        [high, low].map(|half| u128::from_be_bytes(half.try_into().expect("half of 32 bytes")));
-    for position in 0..length {
-        let half = &mut halves[usize::from(position >= 24)];
-        out.push((b'0' + (*half % 10) as u8) as char);
-        *half /= 10;
-    }
-}
-
-/// The number of characters in a UUID. Every spelling has at least as many bytes.
-const UUID: usize = 36;
-
-/// Whether the text has the form of a UUID (RFC 9562).
-fn is_uuid(text: &str) -> bool {
-    text.len() == UUID
-        && text.bytes().enumerate().all(|(i, b)| match i {
-            8 | 13 | 18 | 23 => b == b'-',
-            _ => b.is_ascii_hexdigit(),
-        })
-}
-
-/// Writes a UUID of version 8, "custom" (RFC 9562, 5.8), made from the tag.
-fn write_uuid(tag: &[u8; 32], out: &mut String) {
-    let mut bytes: [u8; 16] = tag[..16].try_into().expect("16 of 32 bytes");
-    bytes[6] = bytes[6] & 0x0f | 0x80;
-    bytes[8] = bytes[8] & 0x3f | 0x80;
-    push_uuid(&bytes, out);
-}
-
-fn push_uuid(bytes: &[u8; 16], out: &mut String) {
-    let (mut text, mut at) = ([b'-'; 36], 0);
-    for (i, byte) in bytes.iter().enumerate() {
-        at += usize::from(matches!(i, 4 | 6 | 8 | 10));
-        text[at] = HEX[(byte >> 4) as usize];
-        text[at + 1] = HEX[(byte & 15) as usize];
-        at += 2;
-    }
-    out.push_str(std::str::from_utf8(&text).expect("the digits are ASCII"));
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -626,7 +420,7 @@ mod tests {
     use super::super::Secret;
     use super::super::tests::{run, run_in};
     use super::*;
-    use crate::study::{MasterKey, Suite};
+    use crate::study::{MasterKey, Study, Suite};
 
     #[test]
     fn same_value_same_pseudonym_in_one_study_and_unlinkable_in_another() {
