@@ -8,7 +8,7 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use medveil_deid::codes::{CodeTable, Keep};
+use medveil_deid::codes::{Append, CodeTable};
 use medveil_deid::study::MasterKey;
 use zeroize::Zeroizing;
 
@@ -54,11 +54,11 @@ pub fn read_to_draw(path: &Path) -> Result<MasterKey, KeyFileError> {
         Ok::<_, io::Error>((file, text))
     };
     let (file, text) = open().map_err(KeyFileError::of(&table))?;
-    let keep = move |new: &str| {
+    let append = move |new: &str| {
         (&file).write_all(new.as_bytes())?;
         file.sync_all()
     };
-    with_codes(key, &table, &text, Box::new(keep))
+    with_codes(key, &table, &text, Box::new(append))
 }
 
 /// Reads a key file with its table of codes, if there is one, to repeat a run.
@@ -88,10 +88,10 @@ fn with_codes(
     key: MasterKey,
     table: &Path,
     text: &str,
-    keep: Keep,
+    append: Append,
 ) -> Result<MasterKey, KeyFileError> {
     let mut seed = Zeroizing::new([0; 32]);
     getrandom::fill(seed.as_mut_slice()).map_err(KeyFileError::of(table))?;
-    let codes = CodeTable::new(text, *seed, keep).map_err(KeyFileError::of(table))?;
+    let codes = CodeTable::new(text, *seed, append).map_err(KeyFileError::of(table))?;
     Ok(key.with_codes(codes))
 }

@@ -22,7 +22,7 @@ use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::interrupt::{Interrupt, Point};
 use crate::keys::{ReleaseKeys, suite};
-use crate::layout::{Layout, SchemaFile};
+use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, at, latest, version};
 use crate::linkage::identities::{self, Identity};
 use crate::linkage::study_of;
@@ -256,7 +256,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 .ok_or_else(|| Reason::Source { fault: format!("{name}: not in the schema") })?;
             let records = Records::read(&folder.join(name), name, layout)?;
             let tree = records.tree(receipt.suite, &Prf::new(receipt.suite, output_key))?;
-            if layout == Layout::Images {
+            if layout.format().is_folder() {
                 // Images are in the order of their new names.
                 output.push(Output::new(Side::new(records, tree), private.images.clone(), None));
                 continue;

@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path};
 use std::sync::Arc;
 
-use medveil_clinical::dataset::Format;
+pub(crate) use medveil_clinical::dataset::formats::Layout;
 use medveil_deid::kind::Kind;
-use medveil_deid::table::{Dialect, Hints};
 use serde::Deserialize;
 
 /// A file in the registered schema.
@@ -54,105 +53,13 @@ impl SchemaFile {
     /// The layout of the original file. [`SchemaFile::layout`] is the layout without the parts that
     /// are no records.
     pub(crate) fn source(&self) -> Option<Layout> {
-        Dialect::of_source(&self.format).map(Layout::Csv).or_else(|| self.layout())
+        Layout::of_source(&self.format)
     }
 
     /// The layout of the records, both opened and released ones; `None` if this version cannot read
     /// it.
     pub(crate) fn layout(&self) -> Option<Layout> {
-        match self.format.as_str() {
-            "fhir r4 (ndjson)" => Some(Layout::Ndjson),
-            "fhir r4 (json)" => Some(Layout::Json),
-            medveil_hl7::FORMAT => Some(Layout::Messages),
-            medveil_dicom::FORMAT => Some(Layout::Images),
-            text if text.starts_with("parquet (") => Some(Layout::Parquet),
-            text => Dialect::from_description(text).map(Layout::Csv),
-        }
-    }
-}
-
-/// The format of a file's records.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Layout {
-    Csv(Dialect),
-    /// A record is a row. The header contains names and types, and leaves are made from values.
-    Parquet,
-    /// A record is a line, with a resource or a Bundle.
-    Ndjson,
-    /// A record is the whole file, with a resource or a Bundle.
-    Json,
-    /// A record is a message of HL7 v2, with the text around it.
-    Messages,
-    /// A record is a DICOM file. All of them together count as one file of the dataset.
-    Images,
-}
-
-impl Layout {
-    /// Whether the first leaf of a file is its header.
-    pub(crate) fn has_header(self) -> bool {
-        match self {
-            Layout::Csv(dialect) => dialect.header,
-            Layout::Parquet => true,
-            Layout::Ndjson | Layout::Json | Layout::Messages | Layout::Images => false,
-        }
-    }
-
-    pub(crate) fn format(self) -> Format {
-        match self {
-            Layout::Csv(_) => Format::Csv,
-            Layout::Parquet => Format::Parquet,
-            Layout::Ndjson => Format::FhirNdjson,
-            Layout::Json => Format::FhirJson,
-            Layout::Messages => Format::Hl7,
-            Layout::Images => Format::Dicom,
-        }
-    }
-
-    /// The layout after the parts that are no records have been removed.
-    pub(crate) fn released(self) -> Layout {
-        match self {
-            Layout::Csv(dialect) => Layout::Csv(dialect.released()),
-            other => other,
-        }
-    }
-
-    pub(crate) fn is_table(self) -> bool {
-        matches!(self, Layout::Csv(_) | Layout::Parquet)
-    }
-
-    /// Whether a record may name several patients.
-    pub(crate) fn may_mix_patients(self) -> bool {
-        matches!(self, Layout::Ndjson | Layout::Json | Layout::Messages)
-    }
-
-    /// Whether the records count where the share of suppressed ones is limited. Messages and images
-    /// are never suppressed for a table, and their number would void the limit.
-    pub(crate) fn counts_for_suppression(self) -> bool {
-        !matches!(self, Layout::Messages | Layout::Images)
-    }
-
-    /// The positions from which the noise of these records follows. The place of an image changes
-    /// when others are added, and its noise must not: it follows from the image's bytes alone.
-    pub(crate) fn positions(self, records: &[u64]) -> Arc<[u64]> {
-        match self {
-            Layout::Images => vec![0; records.len()].into(),
-            _ => records.into(),
-        }
-    }
-
-    /// The number of bytes before the first record.
-    pub(crate) fn mark_len(self) -> usize {
-        match self {
-            Layout::Csv(dialect) => dialect.mark_len(),
-            _ => 0,
-        }
-    }
-
-    pub(crate) fn hints(self) -> Hints {
-        match self {
-            Layout::Csv(dialect) => Hints { clean: true, ..dialect.hints() },
-            _ => Hints::default(),
-        }
+        self.source().map(Layout::released)
     }
 }
 

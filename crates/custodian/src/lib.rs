@@ -39,7 +39,7 @@
 //! | `database_source` | the results of queries, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
 //! | `versions` | registers the present files as a new version |
-//! | `layout`, `records` | the records of tables, FHIR, HL7 v2 messages and images |
+//! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |

@@ -10,7 +10,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use medveil_clinical::dataset::{Format, Source, is_data, is_named_as_image};
+use medveil_clinical::dataset::{Source, is_data, is_named_as_image};
 use medveil_ledger::{Digest, Slug};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
@@ -40,7 +40,7 @@ impl Listing {
     /// Whether it takes long to read what is listed: it is elsewhere, or has images.
     pub(crate) fn is_costly(&self) -> bool {
         match self {
-            Listing::Folder(sources, _) => sources.iter().any(|of| of.format == Format::Dicom),
+            Listing::Folder(sources, _) => sources.iter().any(|of| of.format.is_folder()),
             Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_) => true,
         }
     }
@@ -301,7 +301,7 @@ fn sources_text(sources: &[Source]) -> String {
         changed.map(|time| time.as_nanos() as u64)
     };
     let of = |source: &Source| {
-        if source.format != Format::Dicom {
+        if !source.format.is_folder() {
             return (source.name.clone(), source.size, changed(&source.path));
         }
         // There may be millions, and the text is stored.

@@ -21,7 +21,7 @@ use crate::linkage::Codes;
 use crate::plans::suppression_limit;
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
-use crate::records::{MAX_RECORD, Records};
+use crate::records::{MAX_RECORD, Records, positions};
 use crate::settings::Settings;
 use crate::source::Dataset;
 
@@ -120,7 +120,7 @@ pub(crate) fn run(
             hints: records.layout.hints(),
             kinds: schema.kinds(),
             patient: Some(patients.column.to_owned()),
-            positions: records.layout.positions(&given),
+            positions: positions(records.layout, &given),
         };
         settled.insert(records.name.clone(), file);
         private.given.insert(records.name.clone(), given);
@@ -129,13 +129,14 @@ pub(crate) fn run(
         return Err(Reason::Empty);
     }
     let released = deidentify(work.path(), &settled, purpose, out, settings)?;
-    check_messages(&released, out)?;
+    check_read_back(&released, out)?;
     let mut result = measure(&released, private);
-    if let Some(images) = dataset.files.iter().find(|file| file.layout == Layout::Images) {
+    if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
         note_images(images, &released.image_origins, &mut result.private);
     }
     let drops = purpose.plan.rules.iter().any(|rule| rule.action.drops_records());
-    let counted = || dataset.files.iter().filter(|file| file.layout.counts_for_suppression());
+    let counted =
+        || dataset.files.iter().filter(|file| file.layout.format().facts().counts_for_suppression);
     let given = counted().filter_map(|file| result.private.given.get(&file.name));
     let (tables, given) = (counted().count(), given.map(|given| given.len() as u64).sum::<u64>());
     // With a single table, the search respects the limit.
@@ -147,13 +148,17 @@ pub(crate) fn run(
     Ok(result)
 }
 
-/// Checks that released messages can be told apart as they were written. Otherwise an auditor could
+/// Checks that released records can be told apart as they were written. Otherwise an auditor could
 /// not be shown them.
-fn check_messages(released: &Released, out: &Path) -> Result<(), Reason> {
+fn check_read_back(released: &Released, out: &Path) -> Result<(), Reason> {
     let receipt = &released.receipt;
     let key = Prf::new(receipt.suite, &receipt.output_leaf_key);
-    for file in receipt.files.iter().filter(|file| file.format == medveil_hl7::FORMAT) {
-        let records = Records::read(&out.join(&file.path), &file.path, Layout::Messages)?;
+    for file in &receipt.files {
+        let layout = Layout::of_source(&file.format);
+        let Some(layout) = layout.filter(|it| it.format().facts().may_run_together) else {
+            continue;
+        };
+        let records = Records::read(&out.join(&file.path), &file.path, layout)?;
         if records.tree(receipt.suite, &key)?.root() != file.output.root {
             let fault = format!("{}: the released messages run into each other", file.path);
             return Err(Reason::PlanFailed { fault });
@@ -213,7 +218,7 @@ pub(crate) fn deidentify(
         language: Language::Zh,
         settled,
     };
-    let has_images = settled.values().any(|file| file.format == Some(Format::Dicom));
+    let has_images = settled.values().any(|file| file.format.is_some_and(Format::is_folder));
     let job = Job {
         threads: settings.threads,
         memory: if has_images { MAX_IMAGE } else { settings.memory_mib.get() << 20 },
@@ -253,7 +258,10 @@ fn measure(released: &Released, mut private: Private) -> RunResult {
     let records: u64 = receipt.files.iter().map(|file| file.output.records).sum();
     let dropped: u64 = receipt.files.iter().map(|file| file.dropped).sum();
     // An auditor finds for each image whether it had to be withheld, so they need no limit.
-    let others = receipt.files.iter().filter(|file| file.format != medveil_dicom::FORMAT);
+    let others = receipt
+        .files
+        .iter()
+        .filter(|file| !Format::described(&file.format).is_some_and(Format::is_folder));
     let suppressed: u64 = others.map(|file| file.dropped).sum();
     let utility = match kept.len() {
         // No table was measured, so the utility is the share of remaining records.

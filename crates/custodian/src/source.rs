@@ -43,7 +43,7 @@ impl Dataset {
             let layout = file.source().ok_or_else(damaged)?;
             // Images lie anywhere in the folder.
             let path =
-                if layout == Layout::Images { folder.into() } else { folder.join(&file.path) };
+                if layout.format().is_folder() { folder.into() } else { folder.join(&file.path) };
             Records::read(&path, &file.path, layout)
         };
         let files = schema.iter().map(read).collect::<Result<_, _>>()?;

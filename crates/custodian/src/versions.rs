@@ -12,7 +12,8 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use medveil_clinical::dataset::{Format, Source, fingerprint};
+use medveil_clinical::dataset::formats::RecordFault;
+use medveil_clinical::dataset::{Source, fingerprint};
 use medveil_deid::study::Study;
 use medveil_deid::table::{Hints, Job};
 use medveil_dicom::Image;
@@ -24,12 +25,12 @@ use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::{make_private, remove};
 use crate::interrupt::{Interrupt, Point};
-use crate::layout::{Layout, SchemaFile};
+use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, latest};
 use crate::live_source::{self, Listing};
 use crate::reason::Reason;
+use crate::records::MAX_RECORD;
 use crate::records::images::{self, MAX_IMAGE};
-use crate::records::{MAX_RECORD, messages, parquet};
 use crate::settings::{DatasetSettings, Place};
 use crate::source::{Dataset, live};
 use crate::vault::Vault;
@@ -167,7 +168,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             }?;
             File::open(to)?.sync_all()
         };
-        for source in sources.iter().filter(|source| source.format != Format::Dicom) {
+        for source in sources.iter().filter(|source| !source.format.is_folder()) {
             let path = partial.join(&source.name);
             make_private(path.parent().unwrap_or(&partial))?;
             take(&source.path, &path).map_err(file_fault(&source.path))?;
@@ -198,9 +199,11 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             // A source that cannot be released in parts is not registered. An example is a Bundle
             // with several patients.
             let copy = self.copy(settings, version);
-            let mixed = Dataset::read_some(&copy, &schema, Layout::may_mix_patients)?;
+            let mixed = Dataset::read_some(&copy, &schema, |layout| {
+                layout.format().facts().may_mix_patients
+            })?;
             mixed.patients(&settings.patient)?;
-            check_batches(&copy, &schema)?;
+            check_whole_files(&copy, &schema)?;
             Ok((fingerprint, schema))
         });
         let (fingerprint, schema) = match found {
@@ -278,7 +281,7 @@ fn fingerprint_of(
     threads: std::num::NonZeroUsize,
     memory_mib: usize,
 ) -> Result<medveil_clinical::dataset::Fingerprint, Reason> {
-    let has_images = live(copy)?.iter().any(|source| source.format == Format::Dicom);
+    let has_images = live(copy)?.iter().any(|source| source.format.is_folder());
     let job = Job {
         threads,
         memory: if has_images { MAX_IMAGE } else { memory_mib << 20 },
@@ -291,23 +294,21 @@ fn fingerprint_of(
         .map_err(|error| Reason::Source { fault: error.to_string() })
 }
 
-/// Checks that the batches of messages are whole. A release has only parts of them, and cannot.
-fn check_batches(copy: &Path, schema: &str) -> Result<(), JobError> {
-    let job = Job {
-        threads: std::num::NonZeroUsize::MIN,
-        memory: MAX_RECORD,
-        max_record: MAX_RECORD,
-        hints: Hints::default(),
-        cancelled: &AtomicBool::new(false),
-        progress: &|_| (),
-    };
-    let files = SchemaFile::parse(schema).unwrap_or_default();
-    for file in files.iter().filter(|file| file.layout() == Some(Layout::Messages)) {
-        let path = copy.join(&file.path);
-        medveil_hl7::check_batches(File::open(&path).map_err(file_fault(&path))?, &job)
-            .map_err(|error| Reason::Source { fault: format!("{}: {error}", file.path) })?;
+/// Checks what only whole files show. A release has only parts of them.
+fn check_whole_files(copy: &Path, schema: &str) -> Result<(), JobError> {
+    for file in SchemaFile::parse(schema).unwrap_or_default() {
+        let (Some(layout), path) = (file.layout(), copy.join(&file.path)) else { continue };
+        let checked = layout.access().check_whole(&path);
+        checked.map_err(|fault| record_fault(fault, &file.path, &path))?;
     }
     Ok(())
+}
+
+fn record_fault(fault: RecordFault, name: &str, path: &Path) -> JobError {
+    match fault {
+        RecordFault::Read(error) => file_fault(path)(error).into(),
+        RecordFault::Content(fault) => Reason::Source { fault: format!("{name}: {fault}") }.into(),
+    }
 }
 
 /// An image that cannot be read or copied. It may have been removed since it was listed.
@@ -349,7 +350,7 @@ fn compare(copy: &Path, sources: &[Source]) -> Result<Change, JobError> {
         let Some(new) = sources.iter().find(|source| source.name == old.name) else {
             return Ok(altered());
         };
-        if old.format == Format::Dicom {
+        if old.format.is_folder() {
             match compare_images(old.images(), new.images())? {
                 Change::None => {}
                 Change::Added => change = Change::Added,
@@ -369,26 +370,11 @@ fn compare(copy: &Path, sources: &[Source]) -> Result<Change, JobError> {
 /// Whether a file has more records than its old version; `None` if old records are missing.
 fn more_than(new: &Source, old: &Source) -> Result<Option<bool>, JobError> {
     let boundary = begins_with(&new.path, &old.path).map_err(file_fault(&new.path))?;
-    let longer = new.size > old.size;
-    match (old.format, boundary) {
-        (_, Some(_)) if !longer => Ok(Some(false)),
-        // If a Parquet file is written again, its bytes change, but its records keep their order.
-        (Format::Parquet, _) if new.format == Format::Parquet => {
-            let more = parquet::more_than(&new.path, &old.path);
-            let more =
-                more.map_err(|fault| Reason::Source { fault: format!("{}: {fault}", new.name) })?;
-            Ok(more.map(|more| more > 0))
-        }
-        // A message has several lines, so the end of a line proves nothing.
-        (Format::Hl7, Some(_)) => {
-            let bytes = std::fs::read(&new.path).map_err(file_fault(&new.path))?;
-            Ok(messages::are_whole(&bytes, old.size as usize).then_some(true))
-        }
-        // The file is a single record.
-        (Format::FhirJson, _) if new.format == Format::FhirJson => Ok(None),
-        (_, Some(true)) => Ok(Some(true)),
-        _ => Ok(None),
+    if boundary.is_some() && new.size <= old.size {
+        return Ok(Some(false));
     }
+    let Some(access) = old.format.access() else { return Ok(None) };
+    access.has_more(old, new, boundary).map_err(|fault| record_fault(fault, &new.name, &new.path))
 }
 
 /// Whether a file begins with another one. If so, the result tells whether a line ends at that
@@ -436,7 +422,7 @@ mod tests {
             let rows: Vec<&[u8]> = rows.iter().map(Vec::as_slice).collect();
             let _ = std::fs::create_dir(folder);
             crate::records::write_opened(
-                Layout::Parquet,
+                crate::layout::Layout::of_source("parquet (zstd)").unwrap(),
                 Some(&header),
                 &rows,
                 &folder.join("a.parquet"),

@@ -38,7 +38,7 @@ pub fn read(
 ) -> Result<Vec<TableColumns>, JobError> {
     let most = job.memory.saturating_mul(HELD);
     let wanted = |file: &str, findings: &[ColumnFinding]| question.wanted(file, findings, most);
-    let tables = dataset::held(inputs, &wanted, job).map_err(|error| match error {
+    let tables = dataset::select(inputs, &wanted, job).map_err(|error| match error {
         DatasetError::Table { error, .. }
             if matches!(error.trouble, Trouble::TooMuchToHold { .. }) =>
         {

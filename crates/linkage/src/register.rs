@@ -5,7 +5,8 @@ use std::fmt;
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, DatasetError, Format, TableColumns};
+use medveil_clinical::dataset::formats::{Extent, Structure};
+use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_deid::cell;
 use medveil_deid::code::calendar::{Date, Order, Orders};
 use medveil_deid::detect::ColumnFinding;
@@ -111,12 +112,12 @@ pub fn gather(inputs: &[PathBuf], plan: &Plan, job: &Job<'_>) -> Result<Patients
         }
     }
     for source in dataset::discover(inputs).map_err(DatasetError::from)?.files {
-        let end = match source.format {
-            Format::FhirNdjson => b'\n',
-            // JSON has no such byte, so the file is one record.
-            Format::FhirJson => 0,
-            _ => continue,
-        };
+        let facts = source.format.facts();
+        if facts.structure != Structure::Resources {
+            continue;
+        }
+        // JSON has no zero byte, so with it the file is one record.
+        let end = if facts.extent == Extent::Single { 0 } else { b'\n' };
         let failed = |error| DatasetError::File { file: source.name.clone(), error };
         let mut file = BufReader::new(source.open().map_err(failed)?);
         let (mut record, longest) = (Vec::new(), job.max_record as u64);

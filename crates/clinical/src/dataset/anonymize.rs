@@ -25,7 +25,6 @@ use sha2::{Digest as _, Sha256};
 
 use super::deidentify::open;
 use super::error::DatasetError;
-use super::format::Format;
 use super::packing::{Output, Packing};
 use super::source::{Source, SourceError, only};
 
@@ -193,9 +192,9 @@ impl Table {
             out.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
         let staged =
             tempfile::Builder::new().prefix(".medveil-").tempfile_in(folder).map_err(failed)?;
-        let packing = match self.source.format {
-            Format::Csv => Packing::of_name(out),
-            _ => Packing::Plain,
+        let packing = match self.source.format.facts().is_delimited {
+            true => Packing::of_name(out),
+            false => Packing::Plain,
         };
         let place = staged.as_file().try_clone().map_err(failed)?;
         let place = Output::new(place, packing, folder).map_err(failed)?;

@@ -31,7 +31,7 @@ pub fn columns(
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Vec<String>,
     job: &Job<'_>,
 ) -> Result<Vec<TableColumns>, DatasetError> {
-    held(inputs, &|file, findings| (wanted(file, findings), Hold::default()), job)
+    select(inputs, &|file, findings| (wanted(file, findings), Hold::default()), job)
 }
 
 /// The names of the wanted columns of a table, and the records of which they are held.
@@ -41,7 +41,7 @@ type Wish<'a> = (Vec<String>, Hold<'a>);
 ///
 /// # Errors
 /// An input that cannot be read, with the place of the fault, and columns that take too much memory.
-pub fn held<'a>(
+pub fn select<'a>(
     inputs: &[PathBuf],
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,
     job: &Job<'_>,

@@ -18,7 +18,7 @@ use medveil_deid::table::{Beside, Dialect, Hints, Job, PatientColumns, Persons, 
 
 use super::earlier::EarlierReleases;
 use super::error::DatasetError;
-use super::format::Format;
+use super::formats::{Format, idle_rules, text_names};
 use super::linked;
 use super::notes;
 use super::place::Place;
@@ -157,7 +157,7 @@ pub fn deidentify_and_deliver(
         let settled = request.settled.get(&source.name).and_then(|settled| settled.format);
         source.format = settled.unwrap_or(source.format);
     }
-    super::text_names::rename(&mut sources.files, request.plan, request.study)?;
+    text_names::rename(&mut sources.files, request.plan, request.study)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
     let released = deidentify_into(request, &sources, stage.path(), job)?;
     let text = released.receipt.to_text();
@@ -253,22 +253,14 @@ pub(super) fn deidentify_into(
             }
         }
     }
-    let [images, resources, messages, texts] = formats.finish();
-    for patients in [&images, &resources, &messages].into_iter().flatten() {
+    let others = formats.finish();
+    for patients in others.values() {
         if patients.assessment.records > 0 {
             reports.push(patients.report(request.plan));
             figures.push((patients.name.to_owned(), patients.assessment.clone()));
         }
     }
-    if texts.is_some() && !columns.is_empty() {
-        columns.push((String::new(), Some(Kind::FreeText)));
-    }
-    let unused = request.plan.idle_rules(
-        &columns,
-        resources.as_ref().map(|of| of.met.as_slice()),
-        messages.as_ref().map(|of| of.met.as_slice()),
-        images.as_ref().map(|of| of.met.as_slice()),
-    );
+    let unused = idle_rules(request.plan, columns, &others);
     let report = Report::new(request.plan, request.study.id(), reports).at(request.time);
     let linkage = request.plan.links().then(|| request.study.linked_patients());
     let report = Report { linkage, ..report.with_idle_rules(request.plan, &unused) };

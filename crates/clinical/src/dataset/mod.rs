@@ -3,11 +3,11 @@
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
 //! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
 //!   ledger.
-//! - `tables.rs` releases tables. All other formats are in `records.rs`, and in one file each:
-//!   `resources.rs`, `messages.rs`, `images.rs`, `texts.rs`.
+//! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
+//!   `records.rs` all others.
 //! - `anonymize.rs` generalises one table without a plan.
-//! - `source.rs`, `packing.rs` and `sheets.rs` find and unpack the inputs; `stage.rs` puts a
-//!   release in place at once.
+//! - `source.rs` and `packing.rs` find and unpack the inputs; `stage.rs` puts a release in place at
+//!   once.
 //! - `together.rs`, `linked.rs` and `earlier.rs` follow patients over several tables and earlier
 //!   releases.
 
@@ -20,35 +20,29 @@ mod distinct;
 mod earlier;
 mod error;
 mod fingerprint;
-mod format;
-mod images;
+pub mod formats;
 mod linked;
-mod messages;
 mod notes;
 mod packing;
 mod place;
 mod records;
-mod resources;
 mod scan;
-mod sheets;
 mod source;
 mod spool;
 mod stage;
 mod tables;
 mod terms;
-mod text_names;
-mod texts;
 mod together;
 mod verify;
 
 pub use anonymize::{Anonymization, Table, count, count_by};
 pub use assess::{Assessed, assess, measure};
-pub use columns::{TableColumns, columns, held};
+pub use columns::{TableColumns, columns, select};
 pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify_and_deliver};
 pub use distinct::distinct_values;
 pub use error::DatasetError;
 pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
-pub use format::Format;
+pub use formats::Format;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
 pub use scan::{Scanned, scan};

@@ -1,7 +1,9 @@
-//! Files whose records are no rows of a table: resources of FHIR, HL7 v2 messages, images, and texts.
+//! Files whose records are no rows of a table, such as resources, messages, images and texts.
 //!
 //! A run knows their formats only by [`RecordFormat`].
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::fs::File;
 
 use medveil_deid::assess::Assessment;
@@ -12,13 +14,9 @@ use medveil_deid::table::{Counts, FileKeys, Job, Order, Outgoing, Side};
 
 use super::deidentify::{Request, open};
 use super::error::DatasetError;
-use super::format::Format;
-use super::images::Images;
-use super::messages::Messages;
+use super::formats::Format;
 use super::place::Place;
-use super::resources::Resources;
 use super::source::Source;
-use super::texts::Texts;
 
 /// A format of such files in one run.
 pub(super) trait RecordFormat {
@@ -150,14 +148,8 @@ impl Patients {
     }
 }
 
-/// The formats of a run, if it has such files. Reports list them in this order.
-#[derive(Default)]
-pub(super) struct RecordFormats {
-    images: Option<Box<dyn RecordFormat>>,
-    resources: Option<Box<dyn RecordFormat>>,
-    messages: Option<Box<dyn RecordFormat>>,
-    texts: Option<Box<dyn RecordFormat>>,
-}
+/// The formats of a run that are no tables, by their names. Reports list them in this order.
+pub(super) struct RecordFormats(BTreeMap<&'static str, Box<dyn RecordFormat>>);
 
 impl RecordFormats {
     /// Binds the plan for the formats of these sources.
@@ -166,37 +158,24 @@ impl RecordFormats {
         sources: &[Source],
         job: &Job<'_>,
     ) -> Result<RecordFormats, DatasetError> {
-        let has = |wanted: fn(Format) -> bool| sources.iter().any(|source| wanted(source.format));
-        let mut formats = RecordFormats::default();
-        if has(Format::is_fhir) {
-            formats.resources = Some(Box::new(Resources::new(request)?));
+        let mut formats = BTreeMap::new();
+        for source in sources {
+            if let Entry::Vacant(entry) = formats.entry(source.format.facts().name)
+                && let Some(format) = source.format.begin(request, job)?
+            {
+                entry.insert(format);
+            }
         }
-        if has(|format| format == Format::Hl7) {
-            formats.messages = Some(Box::new(Messages::new(request, job)?));
-        }
-        if has(|format| format == Format::Dicom) {
-            formats.images = Some(Box::new(Images::new(request, job)?));
-        }
-        if has(|format| format == Format::Text) {
-            formats.texts = Some(Box::new(Texts::new(request)?));
-        }
-        Ok(formats)
+        Ok(RecordFormats(formats))
     }
 
     /// The format of a source; `None` for tables.
     pub(super) fn of(&mut self, format: Format) -> Option<&mut Box<dyn RecordFormat>> {
-        match format {
-            Format::Csv | Format::Parquet => None,
-            Format::FhirNdjson | Format::FhirJson => self.resources.as_mut(),
-            Format::Hl7 => self.messages.as_mut(),
-            Format::Dicom => self.images.as_mut(),
-            Format::Text => self.texts.as_mut(),
-        }
+        self.0.get_mut(format.facts().name)
     }
 
-    /// The patients of each format, in the order of the fields.
-    pub(super) fn finish(self) -> [Option<Patients>; 4] {
-        [self.images, self.resources, self.messages, self.texts]
-            .map(|format| format.map(|format| format.finish()))
+    /// The patients of each format.
+    pub(super) fn finish(self) -> BTreeMap<&'static str, Patients> {
+        self.0.into_iter().map(|(name, format)| (name, format.finish())).collect()
     }
 }

@@ -10,12 +10,11 @@ use medveil_dicom::Image;
 use medveil_sheets::SheetError;
 use serde::Serialize;
 
-use super::format::Format;
-use super::images;
+use super::formats::recognise::{Unknown, ends_in};
+use super::formats::sheets::{self, is_workbook};
+use super::formats::{Format, READABLE, images};
 use super::packing::{Packing, UnpackError};
-use super::sheets;
 use super::spool::{self, Spool};
-use super::texts::is_prose;
 
 /// One input: a file, or a table inside a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,12 +75,7 @@ impl Source {
         if let Some(spread) = self.text.as_ref().and_then(|text| text.spread.as_deref()) {
             return Ok(spread);
         }
-        let format = match self.format {
-            Format::Hl7 => "HL7 v2 as a single table",
-            Format::Dicom => "DICOM as a single table",
-            Format::Text => "a plain text as a table",
-            _ => "FHIR as a single table",
-        };
+        let format = self.format.facts().as_table;
         let path = || self.path.display().to_string();
         self.format.table().ok_or_else(|| SourceError::Later { path: path(), format })
     }
@@ -114,9 +108,7 @@ pub enum SourceError {
         error: std::io::Error,
     },
     /// The folder contains no data.
-    #[error(
-        "{path}: the folder holds no file that can be read (CSV, workbooks, Parquet, FHIR JSON, FHIR NDJSON, HL7 v2, DICOM, plain text)"
-    )]
+    #[error("{path}: the folder holds no file that can be read ({})", READABLE)]
     Nothing {
         /// The folder.
         path: String,
@@ -357,18 +349,14 @@ impl Wrapped<'_> {
                 (Some(text), inner)
             }
         };
-        let format = match detect(path, Path::new(bare(name)), &head)? {
-            // Datasets of a consortium are tables and resources. Those that are registered must
-            // stay readable, so a text is a table of one column there.
-            Format::Text if !packed => Format::Csv,
-            format => format,
-        };
+        let format = Unknown { path, name: Path::new(bare(name)), head: &head }.format(!packed)?;
         let size = match &text {
             Some(text) => text.size(),
             None => std::fs::metadata(path).map(|metadata| metadata.len()),
         };
         // Data from a pipe has no name, so the format gives the extension.
-        let name = if piped { format!("{name}.{}", format.ending()) } else { name.to_owned() };
+        let ending = format.facts().endings.first().filter(|_| piped);
+        let name = ending.map_or_else(|| name.to_owned(), |ending| format!("{name}.{ending}"));
         let packing = match compressed {
             Packing::Plain => Packing::Plain,
             _ => Packing::of_name(Path::new(&name)),
@@ -413,11 +401,6 @@ fn add_sheet(path: &Path, error: std::io::Error, sources: &mut Sources) -> Resul
     sheets::add(book, &name, &|| File::open(book), Some(&sheet.to_string_lossy()), sources)
 }
 
-/// Extensions of data files. All other files of a folder are skipped and named in the report.
-const ENDINGS: [&str; 8] = ["csv", "tsv", "txt", "parquet", "json", "ndjson", "jsonl", "hl7"];
-/// Extensions of images. Most systems give images no extension, so every other file is also checked
-/// by its content.
-const IMAGES: [&str; 2] = ["dcm", "dicom"];
 /// Extensions of workbooks.
 const BOOKS: [&str; 4] = ["xlsx", "xlsm", "xls", "ods"];
 /// Extensions of compressed files, after that of their content.
@@ -449,7 +432,7 @@ pub(super) fn parts(folder: &Path) -> std::io::Result<impl Iterator<Item = std::
 /// Whether a file of this name may contain data.
 fn holds_data(name: &str) -> bool {
     let inner = Path::new(bare(name));
-    is_data(inner) || ends_in(inner, &BOOKS) || ends_in(inner, &IMAGES)
+    is_data(inner) || ends_in(inner, &BOOKS) || is_named_as_image(inner)
 }
 
 fn walk(
@@ -489,31 +472,24 @@ fn walk(
     Ok(())
 }
 
-/// Adds a file if it is an image. It is recognised by its mark `DICM`, or by its name, since old
-/// systems left out the mark.
+/// Adds a file if it is an image.
 fn add_image(path: &Path, name: &str, size: u64, sources: &mut Sources) -> std::io::Result<bool> {
-    let mut head = Vec::new();
-    File::open(path)?.take(132).read_to_end(&mut head)?;
-    let is_image = head.get(128..) == Some(b"DICM") || ends_in(path, &IMAGES);
+    let is_image = images::is_image(path)?;
     if is_image {
         sources.images.push(Image { path: path.to_owned(), name: name.to_owned(), size });
     }
     Ok(is_image)
 }
 
-/// Whether the name is that of a plain data file.
+/// Whether the name is that of a plain data file. Other files of a folder are skipped and named in
+/// the report.
 pub fn is_data(path: &Path) -> bool {
-    ends_in(path, &ENDINGS)
+    Format::ALL.iter().any(|format| !format.is_folder() && ends_in(path, format.facts().endings))
 }
 
 /// Whether the name is that of an image. Images with other names are known only by their content.
 pub fn is_named_as_image(path: &Path) -> bool {
-    ends_in(path, &IMAGES)
-}
-
-fn ends_in(path: &Path, wanted: &[&str]) -> bool {
-    let ending = path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
-    ending.is_some_and(|ending| wanted.contains(&ending.as_str()))
+    Format::ALL.iter().any(|format| format.is_folder() && ends_in(path, format.facts().endings))
 }
 
 /// The first bytes, which reveal the format.
@@ -521,107 +497,6 @@ fn head(file: &mut File) -> std::io::Result<Vec<u8>> {
     let mut head = Vec::with_capacity(64 << 10);
     file.take(64 << 10).read_to_end(&mut head)?;
     Ok(head)
-}
-
-/// Detects the format of a file by its first bytes. The name decides between the two formats of
-/// FHIR.
-fn detect(path: &Path, name: &Path, head: &[u8]) -> Result<Format, SourceError> {
-    let shown = || path.display().to_string();
-    if head.starts_with(b"PAR1") {
-        return Ok(Format::Parquet);
-    }
-    if let Some(what) = like_workbook(head) {
-        return Err(SourceError::Workbook { path: shown(), what });
-    }
-    let is_note = ends_in(name, &["txt"]) && is_prose(head);
-    if let Some(format) = like_document(head).filter(|format| !is_note || *format != XML) {
-        return Err(SourceError::Later { path: shown(), format });
-    }
-    if head.starts_with(b"PK\x03\x04") || Packing::of_head(head) != Packing::Plain {
-        return Err(SourceError::Compressed { path: shown() });
-    }
-    if head.get(128..132) == Some(b"DICM") {
-        return Err(SourceError::Later { path: shown(), format: "a packed DICOM file" });
-    }
-    if medveil_hl7::is_message(head) || ends_in(name, &["hl7"]) {
-        return Ok(Format::Hl7);
-    }
-    if matches!(head, [0xff, 0xfe, b'{' | b'[', 0, ..] | [0xfe, 0xff, 0, b'{' | b'[', ..]) {
-        return Err(SourceError::WideJson { path: shown() });
-    }
-    let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head);
-    let start = text.iter().position(|byte| !byte.is_ascii_whitespace()).unwrap_or(0);
-    match text.get(start) {
-        Some(b'{') => {}
-        Some(b'[') => {
-            // A table may begin like this as well: `[id],[name]`.
-            let next = text[start + 1..].iter().find(|byte| !byte.is_ascii_whitespace());
-            return match next {
-                Some(b'{' | b'[' | b']') => Err(SourceError::Array { path: shown() }),
-                _ if ends_in(name, &["json", "ndjson", "jsonl"]) => {
-                    Err(SourceError::NotFhir { path: shown() })
-                }
-                _ => Ok(Format::Csv),
-            };
-        }
-        _ if ends_in(name, &["txt"]) && is_prose(head) => return Ok(Format::Text),
-        _ => return Ok(Format::Csv),
-    }
-    if ends_in(name, &["ndjson", "jsonl"]) {
-        return Ok(Format::FhirNdjson);
-    }
-    // The first line of NDJSON is a complete resource. A single resource over several lines does
-    // not end on its first line.
-    let line_end = text[start..].iter().position(|byte| *byte == b'\n').map(|at| start + at);
-    let ndjson = line_end.is_some_and(|end| {
-        let more = text[end..].iter().any(|byte| !byte.is_ascii_whitespace());
-        more && serde_json::from_slice::<serde::de::IgnoredAny>(&text[start..end]).is_ok()
-    });
-    Ok(if ndjson { Format::FhirNdjson } else { Format::FhirJson })
-}
-
-/// Whether a file is a workbook.
-fn is_workbook(head: &[u8]) -> bool {
-    let holds = |wanted: &[u8]| memchr::memmem::find(head, wanted).is_some();
-    // The second mark is the container of Office before 2007. Encrypted workbooks of today also use
-    // it.
-    head.starts_with(b"PK\x03\x04") && (holds(b"xl/") || holds(b"opendocument.spreadsheet"))
-        || head.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
-}
-
-/// Describes a file that is no workbook, although a spreadsheet program opens it. Hospital systems
-/// name such files `.xls`.
-fn like_workbook(head: &[u8]) -> Option<&'static str> {
-    let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head).trim_ascii_start();
-    let begins = |wanted: &str| {
-        text.get(..wanted.len()).is_some_and(|text| text.eq_ignore_ascii_case(wanted.as_bytes()))
-    };
-    if begins("<html") || begins("<!doctype") || begins("<table") || begins("<meta") {
-        return Some("a web page that Excel opens as a workbook");
-    }
-    begins("<?xml").then_some("an XML file, such as Excel opens as a workbook")
-}
-
-const XML: &str = "an XML document";
-
-/// Describes a document that would pass for a table without rows, because it has no line breaks.
-fn like_document(head: &[u8]) -> Option<&'static str> {
-    let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head).trim_ascii_start();
-    let has = |wanted: &[u8]| memchr::memmem::find(text, wanted).is_some();
-    match text {
-        [b'<', b'a'..=b'z' | b'A'..=b'Z' | b'!' | b'?', ..] if has(b"</") || has(b"/>") => {
-            Some(XML)
-        }
-        [b'I', b'S', b'A', mark, ..]
-            if !mark.is_ascii_alphanumeric() && has(&[b'S', b'T', *mark]) =>
-        {
-            Some("an X12 interchange")
-        }
-        [b'U', b'N', b'A' | b'B', mark, ..] if !mark.is_ascii_alphanumeric() && has(b"UNH") => {
-            Some("an EDIFACT interchange")
-        }
-        _ => None,
-    }
 }
 
 fn read_error(path: &Path, error: std::io::Error) -> SourceError {

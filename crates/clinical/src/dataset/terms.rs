@@ -33,9 +33,7 @@ impl<'a> FileTerms<'a> {
         if settled.positions.is_empty() {
             return FileTerms { keys, hints: settled.hints, patient: None };
         }
-        // Lines of FHIR are numbered from 1.
-        let first = u64::from(source.format.is_fhir());
-        keys.noise = keys.noise.at(first, settled.positions.clone());
+        keys.noise = keys.noise.at(source.format.facts().first_record, settled.positions.clone());
         keys.kinds = Some(settled.kinds.clone());
         FileTerms { keys, hints: settled.hints, patient: settled.patient.as_deref() }
     }

@@ -13,9 +13,9 @@ use serde::Serialize;
 use super::compare::first_difference;
 use super::deidentify::{Request, Settled, deidentify_into};
 use super::error::DatasetError;
-use super::format::Format;
+use super::formats::Format;
+use super::formats::text_names::rename;
 use super::source::{Source, discover, names, only, parts};
-use super::text_names::rename;
 
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -177,7 +177,7 @@ fn check_outputs(
             result.add(what, differences);
             continue;
         }
-        let is_folder = file.format == medveil_dicom::FORMAT && path.is_dir();
+        let is_folder = folder_format(file).is_some() && path.is_dir();
         if is_folder && file.output.records == 0 {
             // All images were withheld.
             result.add(what, Vec::new());
@@ -212,7 +212,7 @@ fn check_outputs(
     let holds = |file: &FileReceipt, name: &str| {
         let is_inside = || name.strip_prefix(&file.path).is_some_and(|rest| rest.starts_with('/'));
         file.path == name
-            || file.format == medveil_dicom::FORMAT && is_inside() && name.ends_with(".dcm")
+            || folder_format(file).is_some_and(|format| is_inside() && is_written_as(format, name))
             || file.format == IN_PARTS && is_inside()
     };
     let known = |name: &str| {
@@ -251,10 +251,21 @@ fn check_inputs(
     Ok(())
 }
 
+/// The format of a file of the receipt, if it is released as a folder of records.
+fn folder_format(file: &FileReceipt) -> Option<Format> {
+    Format::described(&file.format).filter(|format| format.is_folder())
+}
+
+/// Whether a name has the extension that a run gives to the files of a format.
+fn is_written_as(format: Format, name: &str) -> bool {
+    name.rsplit_once('.').is_some_and(|(_, ending)| format.facts().endings.starts_with(&[ending]))
+}
+
 /// The source in the format of the receipt, where its content leaves a doubt.
 fn described(source: Source, file: &FileReceipt) -> Source {
-    let doubtful = matches!(source.format, Format::Csv | Format::Text);
-    let described = Format::described(&file.format).filter(|_| doubtful);
+    let is_doubtful = |format: &Format| format.facts().is_doubtful;
+    let described = Format::described(&file.format)
+        .filter(|format| is_doubtful(format) && is_doubtful(&source.format));
     let in_parts = file.format == IN_PARTS;
     Source { format: described.unwrap_or(source.format), in_parts, ..source }
 }
@@ -380,7 +391,7 @@ fn run_again(
             continue;
         }
         let released_file = folder.join(&then.path);
-        let is_folder = then.format == medveil_dicom::FORMAT || then.format == IN_PARTS;
+        let is_folder = folder_format(then).is_some() || then.format == IN_PARTS;
         let differences = match is_folder
             .then(|| side_differences(&then.output, &now.output, receipt, "the release", true))
         {

@@ -35,6 +35,7 @@
 //! | `scan`, `recurring`, `place` | JSON tokens; objects that recur; the path of a byte |
 //! | `reference`, `rename`, `pattern` | ids in references; replacing identifiers; their format |
 //! | `people`, `demographics` | the patients of a Bundle; the patients as a table |
+//! | `owner` | the one patient of a whole record, for a custodian |
 //! | `file`, `opening` | FHIR files; Merkle leaves of records |
 //! | `security`, `survey` | security labels; the kinds of identifiers |
 
@@ -54,6 +55,7 @@ pub mod model;
 mod name;
 mod named;
 mod opening;
+pub(crate) mod owner;
 pub mod path;
 mod pattern;
 mod people;

@@ -9,6 +9,7 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
+use medveil_clinical::dataset::formats::{Format, Structure};
 use medveil_identifiers::kind::{Class, Kind};
 use serde_json::Value;
 
@@ -61,7 +62,7 @@ impl Table {
 
     /// Whether it has columns of its own. FHIR, messages and images have places.
     pub(super) fn has_columns(&self) -> bool {
-        !["fhir", "hl7", "dicom"].iter().any(|format| self.format.starts_with(format))
+        Format::described(&self.format).is_none_or(|it| it.facts().structure == Structure::Columns)
     }
 
     fn rows(&self) -> u64 {

@@ -12,6 +12,7 @@ use std::{
     sync::Arc,
 };
 
+use medveil_clinical::dataset::Format;
 use medveil_sheets::Workbook;
 use serde_json::Value;
 
@@ -131,7 +132,7 @@ fn find(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<(PathBuf, St
 
 /// Where the rows of a table are, if they can be cut off one by one.
 fn source(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<Source> {
-    if !table.format.starts_with("csv") {
+    if !Format::described(&table.format)?.facts().is_delimited {
         return None;
     }
     let (file, sheet) = find(folder, inputs, table)?;

@@ -2,18 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_clinical::dataset::formats::Structure;
 use medveil_deid::action::Change;
 use medveil_deid::kind::Kind;
 use medveil_deid::plan::{Match, Plan};
-use medveil_deid::table::csv::{Block, RawBlock};
-use medveil_deid::table::{Dialect, parquet_record};
-use medveil_hl7::Reading;
 use medveil_ledger::state::challenge::Verdict;
 use serde_json::Value;
 
 use super::Fault;
 use crate::layout::{Layout, SchemaFile};
-use crate::records::images::MAX_IMAGE;
 
 /// Whether an action adds noise, which follows from the seed.
 fn draws(action: &str) -> bool {
@@ -89,72 +86,32 @@ pub(super) fn compare(
     if forms.expected == forms.released && columns.generalised.is_empty() {
         return Vec::new();
     }
-    match layout {
-        Layout::Csv(_) | Layout::Parquet => compare_cells(plan, layout, columns, forms, labels),
-        Layout::Ndjson | Layout::Json => compare_resources(plan, forms),
-        Layout::Messages => compare_places(plan, forms, components),
-        Layout::Images => {
-            compare_places(plan, forms, |image| medveil_dicom::attributes(image, MAX_IMAGE).ok())
-        }
+    match layout.format().facts().structure {
+        Structure::Columns => compare_cells(plan, layout, columns, forms, labels),
+        Structure::Resources => compare_resources(plan, forms),
+        Structure::Places => compare_places(plan, layout, forms),
     }
 }
 
 /// The names of the columns in a header.
 pub(super) fn names(layout: Layout, header: &[u8]) -> Vec<String> {
-    let names: Vec<String> = match layout {
-        Layout::Csv(dialect) => csv_cells(header, &dialect).unwrap_or_default(),
-        Layout::Parquet => {
-            let columns = parquet_record::columns(header).unwrap_or_default();
-            columns.into_iter().map(|(name, _)| name.to_owned()).collect()
-        }
-        Layout::Ndjson | Layout::Json | Layout::Messages | Layout::Images => Vec::new(),
-    };
+    let names = layout.access().names(layout, header).unwrap_or_default();
     names.into_iter().map(|name| name.trim().to_owned()).collect()
 }
 
-/// Whether a release has the header that the plan makes. In Parquet a generalised column becomes
-/// text.
+/// Whether a release has the header that the plan makes.
 pub(super) fn headers_agree(
     layout: Layout,
     expected: Option<&[u8]>,
     released: Option<&[u8]>,
     generalised: &[String],
 ) -> bool {
-    let (Layout::Parquet, Some(expected), Some(released)) = (layout, expected, released) else {
-        return expected == released;
-    };
-    let (Some(expected), Some(released)) =
-        (parquet_record::columns(expected), parquet_record::columns(released))
-    else {
-        return false;
-    };
-    let coarser = |name: &str| generalised.iter().any(|column| column == name.trim());
-    let expected =
-        expected.into_iter().map(|(name, of)| (name, if coarser(name) { "text" } else { of }));
-    expected.eq(released)
-}
-
-/// The cells of one record; `None` if the bytes are invalid.
-fn cells(layout: Layout, record: &[u8]) -> Option<Vec<Cell>> {
-    match layout {
-        Layout::Csv(dialect) => Some(csv_cells(record, &dialect)?.into_iter().map(Some).collect()),
-        Layout::Parquet => {
-            // Nested and binary values are compared by their bytes, since they contain neither
-            // labels nor noise.
-            let text = |bytes: &[u8]| {
-                std::str::from_utf8(bytes).map_or_else(|_| format!("{bytes:?}"), str::to_owned)
-            };
-            Some(parquet_record::cells(record)?.into_iter().map(|cell| cell.map(text)).collect())
+    match (expected, released) {
+        (Some(expected), Some(released)) => {
+            layout.access().headers_agree(expected, released, generalised)
         }
-        Layout::Ndjson | Layout::Json | Layout::Messages | Layout::Images => None,
+        _ => expected == released,
     }
-}
-
-fn csv_cells(record: &[u8], dialect: &Dialect) -> Option<Vec<String>> {
-    let raw = RawBlock::of_record(record);
-    let block = Block::parse(&raw, dialect, None).ok()?;
-    (block.records() == 1)
-        .then(|| (0..block.columns()).map(|column| block.text(0, column).to_owned()).collect())
 }
 
 fn compare_cells(
@@ -165,8 +122,9 @@ fn compare_cells(
     labels: &mut Labels,
 ) -> Vec<Difference> {
     let whole = |fault| vec![Difference { verdict: Verdict::AlteredValue, fault, column: None }];
+    let cells = |record| layout.access().cells(layout, record);
     let (Some(raw), Some(expected), Some(released)) =
-        (cells(layout, forms.raw), cells(layout, forms.expected), cells(layout, forms.released))
+        (cells(forms.raw), cells(forms.expected), cells(forms.released))
     else {
         return whole(Fault::Form);
     };
@@ -221,24 +179,12 @@ fn compare_cells(
     }
 }
 
-/// The values of a message or an image, each with the name of its place.
-type Placed = Vec<(String, Vec<u8>)>;
-
-fn components(message: &[u8]) -> Option<Placed> {
-    let all = Reading::open(message, None).ok()?.components().into_iter();
-    Some(all.map(|(place, value)| (place.to_string(), value.to_vec())).collect())
-}
-
 /// Compares two messages or images by the places of their values.
-fn compare_places(
-    plan: &Plan,
-    forms: &RecordForms<'_>,
-    read: fn(&[u8]) -> Option<Placed>,
-) -> Vec<Difference> {
+fn compare_places(plan: &Plan, layout: Layout, forms: &RecordForms<'_>) -> Vec<Difference> {
     let whole = |fault| vec![Difference { verdict: Verdict::AlteredValue, fault, column: None }];
     let mut places: BTreeMap<String, [Vec<Vec<u8>>; 3]> = BTreeMap::new();
     for (form, bytes) in [forms.raw, forms.expected, forms.released].into_iter().enumerate() {
-        let Some(values) = read(bytes) else { return whole(Fault::Form) };
+        let Some(values) = layout.access().places(bytes) else { return whole(Fault::Form) };
         for (place, value) in values {
             places.entry(place).or_default()[form].push(value);
         }

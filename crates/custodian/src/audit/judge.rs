@@ -150,7 +150,7 @@ fn are_coarser(plan: &Plan, generalised: &[(String, Vec<String>)], schema: &[Sch
 fn image_bytes(openings: &Openings, layouts: &[Layout]) -> u64 {
     let is_image = |row: &&OpenedRow| {
         place(row.row, openings.source.iter().map(|file| file.records))
-            .is_some_and(|(file, _)| layouts.get(file) == Some(&Layout::Images))
+            .is_some_and(|(file, _)| layouts.get(file).is_some_and(|it| it.format().is_folder()))
     };
     let size = |row: &OpenedRow| match &row.fate {
         Fate::Released { released, .. } => row.raw.record.len() + released.record.len(),
@@ -334,8 +334,8 @@ impl Audit<'_> {
         let orders: Vec<Option<Order>> = (0..context.schema.len()).map(order).collect();
         let mut ranked: Vec<&Row<'_>> = rows.values().collect();
         ranked.sort_by_cached_key(|row| {
-            let rank = match (context.layouts[row.file], &row.opened.fate) {
-                (Layout::Images, Fate::Released { place, .. }) => Some(u128::from(*place)),
+            let rank = match (context.layouts[row.file].format().is_folder(), &row.opened.fate) {
+                (true, Fate::Released { place, .. }) => Some(u128::from(*place)),
                 _ => orders[row.file].as_ref().map(|order| order.rank(row.record)),
             };
             (row.file, rank.unwrap_or(row.record.into()))
@@ -394,7 +394,7 @@ impl Audit<'_> {
         let drops = context.plan.rules.iter().any(|rule| rule.action.drops_records());
         let counted = context.schema.iter().zip(&context.layouts);
         let counted: Vec<&str> = counted
-            .filter(|(_, layout)| layout.counts_for_suppression())
+            .filter(|(_, layout)| layout.format().facts().counts_for_suppression)
             .map(|(file, _)| file.path.as_str())
             .collect();
         let output = context.openings.output.iter();

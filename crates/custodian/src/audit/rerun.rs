@@ -8,7 +8,7 @@ use medveil_clinical::dataset::Settled;
 use crate::layout::{Layout, SchemaFile};
 use crate::openings::OpenedFile;
 use crate::reason::Reason;
-use crate::records::{Records, write_opened};
+use crate::records::{self, Records, write_opened};
 use crate::run::{Purpose, deidentify, loss_of};
 use crate::settings::Settings;
 
@@ -50,7 +50,7 @@ pub(super) fn rerun(
             false => run(opened, &opened.released, purpose, scratch)?.epsilon,
         };
     }
-    if opened.layout == Layout::Images {
+    if opened.layout.format().is_folder() {
         let mut made: BTreeMap<u64, Vec<u8>> = origins.into_iter().zip(written).collect();
         let records = (0..).zip(all).map(|(at, record)| (record, made.remove(&at)));
         return Ok(Rerun { header, records: records.collect(), epsilon });
@@ -102,7 +102,7 @@ fn run(
         hints: opened.layout.hints(),
         kinds: opened.schema.kinds(),
         patient: None,
-        positions: opened.layout.positions(&positions),
+        positions: records::positions(opened.layout, &positions),
     };
     let settled = BTreeMap::from([(opened.file.path.clone(), settled)]);
     let released = deidentify(&input, &settled, purpose, &output, &Settings::default())?;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_clinical::dataset::formats::Structure;
 use medveil_deid::kind::Kind;
 use medveil_linkage::identity::{Inputs, birth_day, inputs};
 use medveil_linkage::{Patient, patients_of_resource};
@@ -36,7 +37,7 @@ pub(crate) fn of_source<'a>(
                 known.rows.push(first + record);
             }
         };
-        if matches!(records.layout, Layout::Ndjson | Layout::Json) {
+        if has_resources(records.layout) {
             records.each(|record, bytes| add(record, &|| of_resource(bytes)))?;
         } else if let Some(names) = columns(records.layout, schema) {
             let [ids, names, births] =
@@ -59,11 +60,15 @@ pub(crate) fn of_record(
     header: Option<&[u8]>,
     record: &[u8],
 ) -> Inputs {
-    if matches!(layout, Layout::Ndjson | Layout::Json) {
+    if has_resources(layout) {
         return of_resource(record);
     }
     let names = columns(layout, schema).unwrap_or_default();
     of_cells(names.map(|name| patient_of(layout, header, record, name?)))
+}
+
+fn has_resources(layout: Layout) -> bool {
+    layout.format().facts().structure == Structure::Resources
 }
 
 /// The columns of a table with identity number, name and birth date; `None` if they are too few to

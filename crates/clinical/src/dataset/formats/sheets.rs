@@ -7,14 +7,14 @@ use std::sync::Arc;
 
 use medveil_sheets::{Sheet, Table, Workbook};
 
-use super::format::Format;
-use super::packing::Packing;
-use super::source::{Hidden, Source, SourceError, Sources};
-use super::spool::Spool;
+use super::Format;
+use crate::dataset::packing::Packing;
+use crate::dataset::source::{Hidden, Source, SourceError, Sources};
+use crate::dataset::spool::Spool;
 
 /// Adds the tables of the workbook at `path`, which the inputs call `name`: all of them, or only
 /// the sheet `wanted`. Sheets without a table are listed as skipped.
-pub(super) fn add(
+pub(in crate::dataset) fn add(
     path: &Path,
     name: &str,
     open: &dyn Fn() -> io::Result<File>,
@@ -84,6 +84,15 @@ pub(super) fn add(
         });
     }
     Ok(())
+}
+
+/// Whether a file is a workbook.
+pub(in crate::dataset) fn is_workbook(head: &[u8]) -> bool {
+    let holds = |wanted: &[u8]| memchr::memmem::find(head, wanted).is_some();
+    // The second mark is the container of Office before 2007. Encrypted workbooks of today also use
+    // it.
+    head.starts_with(b"PK\x03\x04") && (holds(b"xl/") || holds(b"opendocument.spreadsheet"))
+        || head.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")
 }
 
 /// The longest name, in bytes. Systems allow 255, with the extension.

@@ -12,10 +12,10 @@ use medveil_deid::cell;
 use medveil_deid::plan::{Match, Notes, PathPart, Plan};
 use medveil_deid::study::Study;
 
-use super::error::DatasetError;
-use super::format::Format;
-use super::packing::Packing;
-use super::source::{Source, SourceError};
+use super::Format;
+use crate::dataset::error::DatasetError;
+use crate::dataset::packing::Packing;
+use crate::dataset::source::{Source, SourceError};
 
 /// The folder of a release that contains these texts.
 const FOLDER: &str = "notes";
@@ -32,7 +32,11 @@ pub(super) fn patient(notes: Notes, source: &Source) -> String {
 }
 
 /// Gives the texts their names in the release, if the plan tells their patients.
-pub(super) fn rename(files: &mut [Source], plan: &Plan, study: &Study) -> Result<(), DatasetError> {
+pub(in crate::dataset) fn rename(
+    files: &mut [Source],
+    plan: &Plan,
+    study: &Study,
+) -> Result<(), DatasetError> {
     let Some(notes) = plan.notes else { return Ok(()) };
     let order = study.prf(&["order-of-notes"]);
     let mut texts = Vec::new();

@@ -15,23 +15,79 @@ use medveil_deid::merkle::{self, Builder};
 use medveil_deid::plan::{Invalid, Match, Unmatched};
 use medveil_deid::report::{Loss, Words};
 use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Counts, Encoding, Job, Side, TableError, Trouble, text_of};
+use medveil_deid::table::{Counts, Encoding, Job, Side, TableError, Trouble, Written, text_of};
 use medveil_notes::Cleaner;
 
-use super::deidentify::{Request, open};
-use super::error::DatasetError;
-use super::records::{Changes, Patients, RecordFormat, Task};
-use super::source::Source;
-use super::text_names;
+use super::contract::{Extent, Facts, FileFormat};
+use super::recognise::Unknown;
+use super::{FormatError, text_names};
+use crate::dataset::deidentify::{Request, open};
+use crate::dataset::error::DatasetError;
+use crate::dataset::records::{Changes, Patients, RecordFormat, Task};
+use crate::dataset::source::{Source, SourceError};
 
 /// The format, for receipts and reports.
-pub(super) const FORMAT: &str = "text";
+const FORMAT: &str = "text";
 
 /// The place of all that a text says, as if it were the column of a table.
 const COLUMN: &str = "text";
 
+/// Plain text.
+#[derive(Debug)]
+pub(super) struct TextFiles;
+
+impl FileFormat for TextFiles {
+    fn facts(&self) -> &'static Facts {
+        const FACTS: Facts = Facts {
+            name: "plain text",
+            endings: &["txt"],
+            extent: Extent::Single,
+            is_doubtful: true,
+            as_table: "a plain text as a table",
+            ..Facts::USUAL
+        };
+        &FACTS
+    }
+
+    fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
+        Ok(!file.text().starts_with(b"[") && is_note(file))
+    }
+
+    fn is_described(&self, description: &str) -> bool {
+        description == FORMAT
+    }
+
+    fn scan(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        Ok(scan(source.open()?, options, job)?)
+    }
+
+    fn hash(
+        &self,
+        source: &Source,
+        _: Written<'_>,
+        leaves: &Prf,
+        suite: Suite,
+        job: &Job<'_>,
+    ) -> Result<Option<Side>, FormatError> {
+        Ok(Some(hash(source.open()?, leaves, suite, job)?))
+    }
+
+    fn begin(
+        &self,
+        request: &Request<'_>,
+        _: &Job<'_>,
+    ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
+        Ok(Some(Box::new(Texts::new(request)?)))
+    }
+}
+
 /// The texts of a run.
-pub(super) struct Texts {
+struct Texts {
     /// The rule for free text, and its action.
     rule: Option<(usize, Box<dyn Transform>)>,
     loss: Option<Loss>,
@@ -40,7 +96,7 @@ pub(super) struct Texts {
 }
 
 impl Texts {
-    pub(super) fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
+    fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
         let (plan, study) = (request.plan, request.study);
         let is_for_text = Match::Kind(Kind::FreeText);
         let at = plan.rules.iter().position(|rule| rule.matcher == is_for_text);
@@ -182,7 +238,7 @@ fn decoded(bytes: &[u8], job: &Job<'_>) -> Result<String, TableError> {
 }
 
 /// Scans a text, and gives the finding of a single column. Its lines take the place of cells.
-pub(super) fn scan(
+fn scan(
     input: File,
     options: detect::Options,
     job: &Job<'_>,
@@ -218,12 +274,7 @@ pub(super) fn scan(
 }
 
 /// Records, bytes and root of a text. An empty one has no record.
-pub(super) fn hash(
-    input: File,
-    leaves: &Prf,
-    suite: Suite,
-    job: &Job<'_>,
-) -> Result<Side, TableError> {
+fn hash(input: File, leaves: &Prf, suite: Suite, job: &Job<'_>) -> Result<Side, TableError> {
     let bytes = read(input, job).map_err(TableError::new)?;
     let mut tree = Builder::new(suite);
     if !bytes.is_empty() {
@@ -232,11 +283,16 @@ pub(super) fn hash(
     Ok(Side::new(&tree, tree.count(), bytes.len() as u64))
 }
 
+/// Whether a file is named as a text and holds sentences.
+pub(super) fn is_note(file: &Unknown<'_>) -> bool {
+    file.ends_in(TextFiles.facts().endings) && is_prose(file.head)
+}
+
 /// Whether the first bytes of a file are sentences, and no table.
 ///
 /// Most lines of a table have the same number of delimiters. A list of words or numbers has a
 /// header, or lines without blanks. A comma before a blank belongs to a sentence.
-pub(super) fn is_prose(head: &[u8]) -> bool {
+fn is_prose(head: &[u8]) -> bool {
     const LINES: usize = 40;
     // The last line may be cut off, even within a letter.
     let whole = head.iter().rposition(|byte| *byte == b'\n').map_or(head.len(), |at| at + 1);

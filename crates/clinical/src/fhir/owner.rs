@@ -7,12 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use medveil_clinical::fhir::reference::Reference;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::reference::Reference;
+
 /// The lines that contain records.
-pub(super) fn lines(bytes: &[u8]) -> Vec<Range<usize>> {
+pub(crate) fn lines(bytes: &[u8]) -> Vec<Range<usize>> {
     let mut at = 0;
     let all = bytes.split_inclusive(|byte| *byte == b'\n').map(|line| {
         let start = at;
@@ -55,7 +56,7 @@ struct Entry {
 /// The patient of a record: the id of a `Patient`, or of the patient to whom the record refers. For
 /// a Bundle, it is the patient of all resources that belong to somebody. An unreadable record has
 /// no patient.
-pub(super) fn patient(record: &[u8]) -> Result<Option<String>, String> {
+pub(crate) fn patient(record: &[u8]) -> Result<Option<String>, String> {
     let text = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record).trim_ascii();
     let Ok(resource) = serde_json::from_slice::<Resource>(text) else { return Ok(None) };
     let (mut known, mut patients) = (BTreeMap::new(), BTreeSet::new());
