@@ -46,6 +46,7 @@
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
 //! | [`joint`] | questions that several hospitals answer together |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that all hospitals of a study share |
+//! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `renewal` | posted releases whose consents or term end |
 //! | [`payroll`] | what each patient gets from a settlement |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
@@ -73,6 +74,7 @@ mod keys;
 mod layout;
 pub mod ledger;
 mod linkage;
+mod linked_codes;
 mod live_source;
 pub mod openings;
 mod pacs_source;

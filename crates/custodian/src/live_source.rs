@@ -185,7 +185,7 @@ impl LiveSources {
         answer
     }
 
-    /// Why the source was refused before with the same listing and the same version on the ledger.
+    /// The reason of an earlier refusal with the same listing and the same version on the ledger.
     /// It is not copied again, only to be refused again.
     pub(crate) fn refused(&self, label: Slug, listing: &str, version: u64) -> Option<Reason> {
         let (before, at_version, reason) = self.refused.get(&label)?;

@@ -62,17 +62,6 @@ impl std::fmt::Debug for Payroll {
 /// The number of blocks after which a payroll that could not be made or posted is tried again.
 const RETRY_BLOCKS: u64 = 100;
 
-/// These tables are added to older files, whose readers ignore them.
-pub(crate) const TABLES: &str = "
-    -- Settlements that were closed. `tried` is the height of the last attempt that failed.
-    CREATE TABLE IF NOT EXISTS payroll (settlement BLOB PRIMARY KEY, done INTEGER NOT NULL, tried INTEGER) WITHOUT ROWID;
-    CREATE INDEX IF NOT EXISTS payroll_open ON payroll (done) WHERE done = 0;
-    CREATE TABLE IF NOT EXISTS earning (
-        settlement BLOB NOT NULL, patient TEXT NOT NULL, fen INTEGER NOT NULL, reference BLOB NOT NULL, PRIMARY KEY (settlement, patient)
-    ) WITHOUT ROWID;
-    CREATE INDEX IF NOT EXISTS earning_of ON earning (patient);
-";
-
 /// The pools of a hospital's patients in a settlement.
 ///
 /// # Errors

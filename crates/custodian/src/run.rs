@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::keys::ReleaseKeys;
 use crate::layout::Layout;
-use crate::linkage::Codes;
+use crate::linked_codes::Codes;
 use crate::plans::suppression_limit;
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;

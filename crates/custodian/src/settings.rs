@@ -137,7 +137,7 @@ enum PlaceText {
     Pacs { pacs: String, hours: Option<NonZeroU32> },
 }
 
-/// Why a place cannot be used.
+/// The reason why a place cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 enum PlaceError {

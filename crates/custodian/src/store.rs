@@ -113,6 +113,17 @@ pub struct Given {
     pub patients: BTreeSet<String>,
 }
 
+/// The tables of payrolls. They are added to older files, whose readers ignore them.
+const PAYROLL_TABLES: &str = "
+    -- Settlements that were closed. `tried` is the height of the last attempt that failed.
+    CREATE TABLE IF NOT EXISTS payroll (settlement BLOB PRIMARY KEY, done INTEGER NOT NULL, tried INTEGER) WITHOUT ROWID;
+    CREATE INDEX IF NOT EXISTS payroll_open ON payroll (done) WHERE done = 0;
+    CREATE TABLE IF NOT EXISTS earning (
+        settlement BLOB NOT NULL, patient TEXT NOT NULL, fen INTEGER NOT NULL, reference BLOB NOT NULL, PRIMARY KEY (settlement, patient)
+    ) WITHOUT ROWID;
+    CREATE INDEX IF NOT EXISTS earning_of ON earning (patient);
+";
+
 /// The private database.
 #[derive(Debug)]
 pub struct Store {
@@ -189,7 +200,7 @@ impl Store {
                 expected: format!("`{organisation}` on the chain {chain}"),
             });
         }
-        db.execute_batch(crate::payroll::TABLES)?;
+        db.execute_batch(PAYROLL_TABLES)?;
         // An earlier run may have erased rows just before it ended.
         let mut store = Store { db, unclean: true };
         store.clean()?;

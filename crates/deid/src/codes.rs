@@ -27,12 +27,12 @@ pub const CODES_HEADER: &str = "medveil-codes-v1";
 const BYTES: usize = 16;
 
 /// A function that appends text to the table's file.
-pub type Keep = Box<dyn Fn(&str) -> io::Result<()> + Send + Sync>;
+pub type Append = Box<dyn Fn(&str) -> io::Result<()> + Send + Sync>;
 
 /// A table of codes.
 pub struct CodeTable {
     drawn: Mutex<Drawn>,
-    keep: Keep,
+    append: Append,
     /// Whether linked codes that are missing are drawn.
     is_trial: bool,
 }
@@ -54,8 +54,8 @@ pub struct CodesError {
 
 impl CodeTable {
     /// Reads a table from the text of its file. An empty text makes a new table. `seed` must come
-    /// from a cryptographic generator, and must be a new one each time. New codes go to `keep`.
-    pub fn new(text: &str, seed: [u8; 32], keep: Keep) -> Result<CodeTable, CodesError> {
+    /// from a cryptographic generator, and must be a new one each time. New codes go to `append`.
+    pub fn new(text: &str, seed: [u8; 32], append: Append) -> Result<CodeTable, CodesError> {
         let mut codes = HashMap::new();
         for (at, line) in text.lines().enumerate() {
             let fault = CodesError { line: at + 1 };
@@ -79,7 +79,7 @@ impl CodeTable {
         });
         Ok(CodeTable {
             drawn: Mutex::new(Drawn { codes, source: ChaCha20Rng::from_seed(seed), new }),
-            keep,
+            append,
             is_trial: false,
         })
     }
@@ -91,7 +91,7 @@ impl CodeTable {
             source: ChaCha20Rng::from_seed([0; 32]),
             new: Zeroizing::default(),
         };
-        CodeTable { drawn: Mutex::new(drawn), keep: Box::new(|_| Ok(())), is_trial: false }
+        CodeTable { drawn: Mutex::new(drawn), append: Box::new(|_| Ok(())), is_trial: false }
     }
 
     /// Lets a run go on with made-up codes where linked ones are missing. Its output must not be
@@ -124,10 +124,10 @@ impl CodeTable {
 
     /// Writes the new codes to the file. Call this before the release leaves. Otherwise, its codes
     /// may never lead back to an identifier.
-    pub fn keep(&self) -> io::Result<()> {
+    pub fn save(&self) -> io::Result<()> {
         let mut drawn = self.drawn.lock().unwrap_or_else(PoisonError::into_inner);
         if !drawn.new.is_empty() {
-            (self.keep)(&drawn.new)?;
+            (self.append)(&drawn.new)?;
             drawn.new = Zeroizing::new(String::new());
         }
         Ok(())
@@ -169,8 +169,8 @@ mod tests {
         let (a, b) = (first.code(&[1; 32]), first.code(&[2; 32]));
         assert!(a != b && first.code(&[1; 32]) == a);
         assert_ne!(table("", 2).0.code(&[1; 32]), a, "another table has another code");
-        first.keep().unwrap();
-        first.keep().unwrap();
+        first.save().unwrap();
+        first.save().unwrap();
         let text = file.lock().unwrap().clone();
         assert_eq!(text.lines().count(), 3);
         let (again, _) = table(&text, 9);

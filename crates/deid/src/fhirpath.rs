@@ -141,7 +141,7 @@ pub fn parse(text: &str) -> Result<Node, SyntaxError> {
 }
 
 impl Node {
-    /// How a message names this part.
+    /// The name of this part in messages.
     pub fn found(&self) -> String {
         match &self.form {
             Form::This => "`$this`".to_owned(),

@@ -8,7 +8,8 @@
 //! - [`detect`] finds the [`kind`] of each column. [`code`] and [`codes`] read identifiers and
 //!   codes.
 //! - [`plan`] reads the rules, and [`action`] has one module for each action. [`fhirpath`] is the
-//!   syntax of their paths and conditions. [`study`] has the keys.
+//!   syntax of their paths and conditions. [`study`] has the keys, and [`linked_codes`] the
+//!   pseudonyms that hospitals share.
 //! - [`table`] reads and writes CSV and Parquet. [`pipeline`] spreads the work over threads.
 //! - [`search`] chooses among the levels of each [`hierarchy`], by a privacy [`model`] and a
 //!   [`metric`].

@@ -14,7 +14,7 @@ use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
 use medveil_deid::kind::Class;
 use medveil_deid::study::Prf;
-use medveil_deid::table::{Hold, Job, Trouble, subject_of};
+use medveil_deid::table::{Filter, Job, Trouble, subject_of};
 use medveil_deid::utility::Column;
 
 use crate::error::JobError;
@@ -66,7 +66,7 @@ impl Question {
         file: &str,
         findings: &[ColumnFinding],
         most: usize,
-    ) -> (Vec<String>, Hold<'static>) {
+    ) -> (Vec<String>, Filter<'static>) {
         let named = |name: &str| Some(find(findings, name)?.name.clone());
         let cohorts = self.patients_with.iter().chain(&self.patients_without);
         let conditions = std::iter::once(&self.conditions).chain(cohorts.map(|of| &of.conditions));
@@ -74,7 +74,7 @@ impl Question {
         let uses: Vec<_> = uses.filter(|((table, _), _)| is_called(file, table)).collect();
         let mut wanted: Vec<String> =
             uses.iter().flat_map(|((_, columns), _)| columns).filter_map(|of| named(of)).collect();
-        let mut hold = Hold { most: Some(most), ..Hold::default() };
+        let mut hold = Filter { most: Some(most), ..Filter::default() };
         let subject = subject_of(findings).map(ToOwned::to_owned);
         let said = self.patient.as_deref().and_then(named);
         // A table that is used twice has other conditions each time.

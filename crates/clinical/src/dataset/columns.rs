@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use medveil_deid::detect::ColumnFinding;
-use medveil_deid::table::{Hold, Job};
+use medveil_deid::table::{Filter, Job};
 use medveil_deid::utility::Column;
 
 use super::deidentify::open;
@@ -31,11 +31,11 @@ pub fn columns(
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Vec<String>,
     job: &Job<'_>,
 ) -> Result<Vec<TableColumns>, DatasetError> {
-    select(inputs, &|file, findings| (wanted(file, findings), Hold::default()), job)
+    select(inputs, &|file, findings| (wanted(file, findings), Filter::default()), job)
 }
 
 /// The names of the wanted columns of a table, and the records of which they are held.
-type Wish<'a> = (Vec<String>, Hold<'a>);
+type Wish<'a> = (Vec<String>, Filter<'a>);
 
 /// Like [`columns`], for only some of the records.
 ///
@@ -52,11 +52,16 @@ pub fn select<'a>(
         let job = &source.job(job);
         let Some(table) = source.format.table() else { continue };
         let findings = table.kinds(open(source)?, &|_| true, job).map_err(fail)?;
-        let (wanted, hold) = wanted(&source.name, &findings);
+        let (wanted, filter) = wanted(&source.name, &findings);
         let columns = match wanted.is_empty() {
             true => Vec::new(),
             false => table
-                .select(open(source)?, &|name| wanted.iter().any(|other| other == name), &hold, job)
+                .select(
+                    open(source)?,
+                    &|name| wanted.iter().any(|other| other == name),
+                    &filter,
+                    job,
+                )
                 .map_err(fail)?,
         };
         all.push(TableColumns { name: source.name.clone(), findings, columns });

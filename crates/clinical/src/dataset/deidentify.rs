@@ -177,7 +177,7 @@ pub fn deidentify_and_deliver(
         // The codes are stored before the release appears. Otherwise nobody could trace the release
         // back.
         codes
-            .keep()
+            .save()
             .map_err(|error| DatasetError::File { file: "table of codes".to_owned(), error })?;
     }
     deliver(&released.receipt, stage.path())

@@ -145,7 +145,7 @@ impl Workspace {
     }
 
     /// Remembers the replacement of the token, which stands in `replacements` from `from` on.
-    fn keep(&mut self, place: usize, state: StateId, token: &[u8], from: usize) {
+    fn remember(&mut self, place: usize, state: StateId, token: &[u8], from: usize) {
         if self.replaced.is_empty() {
             self.replaced.resize_with(REPLACED, Replaced::default);
         }
@@ -241,7 +241,7 @@ impl Splicer<'_> {
                 _ => replacements.extend_from_slice(value.as_bytes()),
             }
             if by_value {
-                self.work.keep(place, state, token, from);
+                self.work.remember(place, state, token, from);
             }
         }
         self.tape.entries[at].fate =

@@ -15,7 +15,6 @@ pub(crate) mod identities;
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid::cell::same_header;
-use medveil_deid::codes::CodeTable;
 use medveil_deid::linked_codes::LinkedCode;
 use medveil_deid::plan::{Plan, Rule};
 use medveil_deid::study::Study as Secrets;
@@ -35,6 +34,7 @@ use crate::custodian::Custodian;
 use crate::error::JobError;
 use crate::interrupt::Interrupt;
 use crate::ledger::{Ledger, latest};
+use crate::linked_codes::Codes;
 use crate::openings::{OpenedBatch, OpenedEvaluation, OpenedLink, OpenedLinks, OpenedRecord};
 use crate::reason::Reason;
 use crate::run::{Patients, Purpose};
@@ -45,23 +45,6 @@ use crate::vault::Vault;
 /// The inputs of one batch. An auditor gets the whole batch of each patient who is drawn, with the
 /// answers of a quorum: 200 kB if there are seven members.
 const BATCH: usize = 1024;
-
-/// The linked codes of a run.
-#[derive(Default)]
-pub(crate) struct Codes {
-    /// The codes by their digests.
-    pub(crate) known: Vec<([u8; 16], LinkedCode)>,
-    /// Whether the run goes on without the code of a patient. An auditor has only the codes of the
-    /// rows that were released.
-    pub(crate) may_lack: bool,
-}
-
-impl Codes {
-    pub(crate) fn table(&self) -> CodeTable {
-        let table = CodeTable::of_linked(self.known.iter().copied());
-        if self.may_lack { table.for_a_trial() } else { table }
-    }
-}
 
 /// The study of a contract.
 pub(crate) fn study_of(terms: &Terms) -> Result<Digest, Reason> {

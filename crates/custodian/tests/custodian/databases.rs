@@ -74,7 +74,7 @@ impl His {
         self.world.chain().latest::<Dataset>(&self.world.dataset).unwrap()
     }
 
-    /// Why the dataset is not up to date after a turn.
+    /// The reason why the dataset is not up to date after a turn.
     fn fault(&self) -> Option<String> {
         let turn = self.keeper().turn().unwrap();
         turn.faulty.first().map(|(_, name)| name.clone())

@@ -119,15 +119,15 @@ fn prune(spec: &mut HierarchySpec, hierarchy: &Hierarchy) {
             *last = true;
         }
     }
-    fn keep<T>(levels: &mut Vec<T>, useful: &[bool]) {
+    fn retain_useful<T>(levels: &mut Vec<T>, useful: &[bool]) {
         let mut useful = useful.iter();
         levels.retain(|_| *useful.next().unwrap_or(&true));
     }
     match spec {
-        HierarchySpec::Dates(spec) => keep(&mut spec.levels, &useful),
-        HierarchySpec::Division(spec) => keep(&mut spec.levels, &useful),
-        HierarchySpec::Prefix(spec) => keep(&mut spec.levels, &useful),
-        HierarchySpec::Icd10(spec) => keep(&mut spec.levels, &useful),
+        HierarchySpec::Dates(spec) => retain_useful(&mut spec.levels, &useful),
+        HierarchySpec::Division(spec) => retain_useful(&mut spec.levels, &useful),
+        HierarchySpec::Prefix(spec) => retain_useful(&mut spec.levels, &useful),
+        HierarchySpec::Icd10(spec) => retain_useful(&mut spec.levels, &useful),
         _ => {}
     }
 }

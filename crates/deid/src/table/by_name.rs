@@ -4,7 +4,7 @@
 use std::fs::File;
 use std::io::Read;
 
-use super::columns::{Hold, select};
+use super::columns::{Filter, select};
 use super::csv::dialect::{Dialect, Hints};
 use super::csv::reader::CsvReader;
 use super::distinct::{Distinct, distinct};
@@ -36,7 +36,7 @@ pub fn columns_csv(
     stride: u64,
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
-    select::<CsvReader<_>>(input, wanted, (stride, &Hold::default()), job)
+    select::<CsvReader<_>>(input, wanted, (stride, &Filter::default()), job)
 }
 
 /// Reads every `stride`-th record of a Parquet file, in the columns whose names `wanted` accepts.
@@ -49,7 +49,7 @@ pub fn columns_parquet(
     stride: u64,
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
-    select::<ParquetReader>(input, wanted, (stride, &Hold::default()), job)
+    select::<ParquetReader>(input, wanted, (stride, &Filter::default()), job)
 }
 
 /// At most `limit` distinct values of each column of a CSV file whose name `wanted` accepts.

@@ -13,7 +13,7 @@ pub type Test<'a> = Box<dyn Fn(&str) -> bool + 'a>;
 
 /// The records that are held in memory. By default they all are.
 #[derive(Default)]
-pub struct Hold<'a> {
+pub struct Filter<'a> {
     /// Tests for wanted columns, by their names. A record is held if it passes all.
     pub tests: Vec<(String, Test<'a>)>,
     /// A column without a test that gets the labels of the held records only. The other columns get
@@ -28,7 +28,7 @@ pub struct Hold<'a> {
 pub(super) fn select<R: Reader>(
     input: R::Input,
     wanted: &dyn Fn(&str) -> bool,
-    (stride, filter): (u64, &Hold<'_>),
+    (stride, filter): (u64, &Filter<'_>),
     job: &Job<'_>,
 ) -> Result<Vec<(String, Column)>, TableError> {
     let mut table = R::open(input, job)?;
@@ -54,7 +54,7 @@ fn sampled(rows: &impl Rows, first: u64, columns: &[usize], stride: u64) -> Vec<
 /// Columns that grow with each block.
 struct GrowingColumns<'a> {
     columns: Vec<Growing>,
-    hold: &'a Hold<'a>,
+    filter: &'a Filter<'a>,
 }
 
 struct Growing {
@@ -71,23 +71,23 @@ impl<'a> GrowingColumns<'a> {
     fn new(
         names: &[String],
         wanted: &dyn Fn(&str) -> bool,
-        hold: &'a Hold<'a>,
+        filter: &'a Filter<'a>,
     ) -> (GrowingColumns<'a>, Vec<usize>) {
         let numbers: Vec<usize> = (0..names.len()).filter(|at| wanted(&names[*at])).collect();
         let column = |at: &usize| {
             let name = names[*at].clone();
             // Of two columns with one name, the first is meant.
             let is_tested =
-                hold.tests.iter().any(|(of, _)| *of == name) && !names[..*at].contains(&name);
+                filter.tests.iter().any(|(of, _)| *of == name) && !names[..*at].contains(&name);
             Growing {
                 dictionary: Dictionary::default(),
                 codes: Vec::new(),
                 passes: is_tested.then(Vec::new),
-                is_narrow: !is_tested && hold.narrow.as_ref() == Some(&name),
+                is_narrow: !is_tested && filter.narrow.as_ref() == Some(&name),
                 name,
             }
         };
-        (GrowingColumns { columns: numbers.iter().map(column).collect(), hold }, numbers)
+        (GrowingColumns { columns: numbers.iter().map(column).collect(), filter }, numbers)
     }
 
     fn absorb(&mut self, part: &[Values]) -> Result<(), TableError> {
@@ -98,7 +98,7 @@ impl<'a> GrowingColumns<'a> {
             let Growing { name, dictionary, codes, passes, .. } = column;
             codes.extend((0..rows).map(|row| dictionary.code(values, row)));
             let Some(passes) = passes else { continue };
-            let tests = self.hold.tests.iter().filter(|(of, _)| of == name);
+            let tests = self.filter.tests.iter().filter(|(of, _)| of == name);
             let new = &dictionary.labels()[passes.len()..];
             passes.extend(new.iter().map(|label| tests.clone().all(|(_, test)| test(label))));
             held.retain(|row| passes[codes[before + row] as usize]);
@@ -115,7 +115,7 @@ impl<'a> GrowingColumns<'a> {
             }
         }
         let size = |column: &Growing| 4 * column.codes.len() + column.dictionary.size();
-        match self.hold.most {
+        match self.filter.most {
             Some(limit) if self.columns.iter().map(size).sum::<usize>() > limit => {
                 Err(TableError::new(Trouble::TooMuchToHold { limit }))
             }

@@ -10,7 +10,7 @@ use std::io::Write;
 use std::path::Path;
 
 use super::alike::{Alike, Look, Terms, Wanted};
-use super::columns::Hold;
+use super::columns::Filter;
 use super::csv::dialect::Hints;
 use super::distinct::Distinct;
 use super::error::TableError;
@@ -86,12 +86,12 @@ pub trait TableFormat: Debug + Sync {
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError>;
 
-    /// The records that `hold` selects, in the columns that `wanted` names.
+    /// The records that `filter` selects, in the columns that `wanted` names.
     fn select(
         &self,
         input: File,
         wanted: &dyn Fn(&str) -> bool,
-        hold: &Hold<'_>,
+        filter: &Filter<'_>,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError>;
 

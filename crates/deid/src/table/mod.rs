@@ -49,7 +49,7 @@ pub use alike::{Alike, Beside, Grain, Look, Terms, Wanted};
 pub(crate) use bind::SUBJECT_KINDS;
 pub use bind::{Binding, BoundColumn, Fate, subject_of};
 pub use by_name::*;
-pub use columns::{Hold, Test};
+pub use columns::{Filter, Test};
 pub(crate) use csv::dialect::said_delimiter;
 pub use csv::dialect::{Around, Dialect, Hints};
 pub(crate) use csv::encoding::in_own_encoding;

@@ -291,7 +291,7 @@ const COUNTED: [(&str, &str, Text); 8] = [
     ),
 ];
 
-/// How a description names line ends that are carriage returns alone.
+/// The words of a description for line ends that are carriage returns alone.
 const RETURNS: &str = "carriage returns as line ends";
 
 impl Around {

@@ -11,7 +11,7 @@ use crate::detect::{self, ColumnFinding};
 use crate::search::Recoding;
 use crate::study::{Prf, Suite};
 use crate::table::alike::{self, Alike, Look, Terms, Wanted};
-use crate::table::columns::Hold;
+use crate::table::columns::Filter;
 use crate::table::csv::dialect::Hints;
 use crate::table::distinct::Distinct;
 use crate::table::error::TableError;
@@ -78,17 +78,17 @@ impl TableFormat for Parquet {
         stride: u64,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::select::<ParquetReader>(input, wanted, (stride, &Hold::default()), job)
+        columns::select::<ParquetReader>(input, wanted, (stride, &Filter::default()), job)
     }
 
     fn select(
         &self,
         input: File,
         wanted: &dyn Fn(&str) -> bool,
-        hold: &Hold<'_>,
+        filter: &Filter<'_>,
         job: &Job<'_>,
     ) -> Result<Vec<(String, Column)>, TableError> {
-        columns::select::<ParquetReader>(input, wanted, (1, hold), job)
+        columns::select::<ParquetReader>(input, wanted, (1, filter), job)
     }
 
     fn measure(

@@ -39,7 +39,7 @@ use crate::plan::Knows;
 use crate::search::Recoding;
 use crate::study::{Prf, Suite};
 use crate::table::alike::{Alike, Look, Terms, Wanted};
-use crate::table::columns::Hold;
+use crate::table::columns::Filter;
 use crate::table::contributions::Contributions;
 use crate::table::csv::dialect::Hints;
 use crate::table::distinct::Distinct;
@@ -357,7 +357,7 @@ impl TableFormat for Spread {
         &self,
         _: File,
         _: &dyn Fn(&str) -> bool,
-        _: &Hold<'_>,
+        _: &Filter<'_>,
         _: &Job<'_>,
     ) -> Result<Vec<(String, utility::Column)>, TableError> {
         Err(not_here())
