@@ -28,7 +28,8 @@ fn an_element_is_removed_with_its_comma() {
 
 #[test]
 fn what_no_rule_touches_leaves_byte_for_byte() {
-    let odd = " {\"resourceType\" :\"Observation\", \"valueQuantity\":{\"value\":1.50e+2 , \"unit\":\"\\u006dg\"}}\n";
+    let odd = " {\"resourceType\" :\"Observation\", \"valueQuantity\":{\"value\":1.50e+2 , \
+        \"unit\":\"\\u006dg\"}}\n";
     let (outcome, out, _) = run(KEEP, &[("Patient.name", REDACT)], odd).unwrap();
     assert_eq!((outcome, out.as_str()), (RecordOutcome::Written, odd));
 }

@@ -173,7 +173,8 @@ fn what_replaces_an_identifier_satisfies_the_pattern_of_its_place() {
         "\"encrypt\"",
     ] {
         let rules = [(
-            "Resource.id | nodesByType('Identifier').value | nodesByType('Reference').reference | Bundle.entry.fullUrl",
+            "Resource.id | nodesByType('Identifier').value | nodesByType('Reference').reference | \
+             Bundle.entry.fullUrl",
             action,
         )];
         let bundle = output(&rules, input);

@@ -16,7 +16,8 @@ const CLEAN: &str = "\"clean-text\"";
 /// Releases one file under a plan that keeps what no rule is for.
 fn release(name: &str, content: &str, rules: &str) -> String {
     let plan = format!(
-        "[plan]\nname = \"notes\"\nversion = 1\nrelease-model = \"controlled\"\nunmatched = \"keep\"\n{rules}"
+        "[plan]\nname = \"notes\"\nversion = 1\nrelease-model = \"controlled\"\nunmatched = \
+         \"keep\"\n{rules}"
     );
     let home = tempfile::tempdir().unwrap();
     let (input, out) = (home.path().join(name), home.path().join("out"));

@@ -22,10 +22,10 @@ fn came(patient: u32) -> (u32, String) {
 /// attack, and as stated in the report.
 fn found(shift: &str) -> (f64, f64) {
     let plan = format!(
-        "[plan]\nname = \"times\"\nversion = 1\nrelease-model = \"controlled\"\norder = \"random\"\n\
-         [privacy]\nknows = \"one-visit\"\n\
-         [[rule]]\nmatch = {{ column = \"patient_id\" }}\naction = \"pseudonymize\"\n\
-         [[rule]]\nmatch = {{ column = \"admit_date\" }}\naction = {shift}\n"
+        "[plan]\nname = \"times\"\nversion = 1\nrelease-model = \"controlled\"\norder = \
+         \"random\"\n[privacy]\nknows = \"one-visit\"\n[[rule]]\nmatch = {{ column = \
+         \"patient_id\" }}\naction = \"pseudonymize\"\n[[rule]]\nmatch = {{ column = \
+         \"admit_date\" }}\naction = {shift}\n"
     );
     let mut text = "patient_id,admit_date\n".to_owned();
     for patient in 0..PATIENTS {

@@ -36,7 +36,8 @@ const PLAN: &str = r#"
     action = "keep"
 "#;
 
-const CSV: &str = "patient_id,visit_date,glucose,note\nP1,2024-01-25,5.1,=ok\nP2,2024-02-05,7,-\nP1,2024-03-09,6.25,\"a, b\"\n";
+const CSV: &str = "patient_id,visit_date,glucose,note\nP1,2024-01-25,5.1,=ok\nP2,2024-02-05,7,-\n\
+    P1,2024-03-09,6.25,\"a, b\"\n";
 
 struct Home(TempDir);
 

@@ -188,8 +188,8 @@ impl Store {
 }
 
 /// The earnings of the patient with a handle, by settlement; `None` if the handle is tied to no
-/// patient here. It only reads the private file in the custodian's folder, so it may be called while
-/// the custodian works.
+/// patient here. It only reads the private file in the custodian's folder, so it may be called
+/// while the custodian works.
 ///
 /// # Errors
 /// [`StoreError`].

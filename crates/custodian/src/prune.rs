@@ -97,7 +97,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.store.remove_version(settings.label, copy)?;
             self.interrupt.at(Point::Pruned)?;
             remove(&self.copy(settings, copy))?;
-            tracing::info!(label = %settings.label, version = copy, "the copy of an old version is removed");
+            tracing::info!(label = %settings.label, version = copy, "the copy of an old version is \
+                removed");
         }
         Ok(())
     }

@@ -80,7 +80,8 @@ pub enum Reason {
     },
     /// A comparison with an earlier release would reveal a few patients.
     #[error(
-        "{difference} patients differ from an earlier release to the recipient, 0 or at least {least} are asked for"
+        "{difference} patients differ from an earlier release to the recipient, 0 or at least \
+         {least} are asked for"
     )]
     Differencing {
         /// The smallest difference.

@@ -129,7 +129,8 @@ pub struct DatabaseSource {
 #[serde(
     untagged,
     deny_unknown_fields,
-    expecting = "a place is a path, `s3://BUCKET/PREFIX`, `{ database = .., queries = .., hours = .. }` or `{ pacs = .., hours = .. }`"
+    expecting = "a place is a path, `s3://BUCKET/PREFIX`, `{ database = .., queries = .., hours = \
+        .. }` or `{ pacs = .., hours = .. }`"
 )]
 enum PlaceText {
     Text(String),

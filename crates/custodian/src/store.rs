@@ -256,7 +256,8 @@ impl Store {
         self.unclean = busy != 0;
         if self.unclean {
             tracing::warn!(
-                "another program reads the custodian's private file: what was erased is gone when it has ended"
+                "another program reads the custodian's private file: what was erased is gone when \
+                 it has ended"
             );
         }
         Ok(())
@@ -306,7 +307,8 @@ impl Store {
 
     fn jobs(&self, which: &str) -> Result<Vec<Job>, StoreError> {
         let sql = format!(
-            "SELECT kind, id, version, data, ended, waits FROM job {which} ORDER BY kind, id, version"
+            "SELECT kind, id, version, data, ended, waits FROM job {which} ORDER BY kind, id, \
+             version"
         );
         let mut statement = self.db.prepare(&sql)?;
         let rows = statement.query_map([], |row| {
@@ -327,7 +329,8 @@ impl Store {
     /// [`StoreError`].
     pub fn save(&self, job: &Job) -> Result<(), StoreError> {
         self.db.execute(
-            "UPDATE job SET data = ?4, ended = ?5, waits = ?6 WHERE kind = ?1 AND id = ?2 AND version = ?3",
+            "UPDATE job SET data = ?4, ended = ?5, waits = ?6 WHERE kind = ?1 AND id = ?2 AND \
+             version = ?3",
             params![job.kind.name(), job.id, integer(job.version), job.data, job.ended, job.waits],
         )?;
         Ok(())
@@ -533,7 +536,8 @@ impl Store {
         except: ReleaseId,
     ) -> Result<Vec<Given>, StoreError> {
         let mut statement = self.db.prepare(
-            "SELECT release, version FROM given WHERE dataset = ?1 AND recipient = ?2 AND release <> ?3 AND posted = 1 ORDER BY release, version",
+            "SELECT release, version FROM given WHERE dataset = ?1 AND recipient = ?2 AND release \
+             <> ?3 AND posted = 1 ORDER BY release, version",
         )?;
         let rows = statement.query_map(params![dataset, recipient.as_str(), except.0], |row| {
             Ok((ReleaseId(row.get(0)?), number(row, 1)?))
@@ -553,7 +557,8 @@ impl Store {
     /// [`StoreError`].
     pub fn posted(&self) -> Result<Vec<(ReleaseId, u64)>, StoreError> {
         let mut statement = self.db.prepare(
-            "SELECT release, max(version) FROM given WHERE posted = 1 GROUP BY release ORDER BY release",
+            "SELECT release, max(version) FROM given WHERE posted = 1 GROUP BY release ORDER BY \
+             release",
         )?;
         let rows = statement.query_map([], |row| Ok((ReleaseId(row.get(0)?), number(row, 1)?)))?;
         Ok(rows.collect::<Result<_, _>>()?)

@@ -32,10 +32,10 @@ pub trait Vault {
     /// [`VaultError`].
     fn destroy(&self, object: CustodyId) -> Result<(), VaultError>;
 
-    /// Asks holders of a study's key to evaluate a batch that the ledger has granted. The request is
-    /// the number of the key's ceremony in 8 bytes, big-endian, and then the elements. Returns an
-    /// answer for each holder, which the caller checks. For the sum of a job, a `SumRequest` stands
-    /// in place of the elements.
+    /// Asks holders of a study's key to evaluate a batch that the ledger has granted. The request
+    /// is the number of the key's ceremony in 8 bytes, big-endian, and then the elements. Returns
+    /// an answer for each holder, which the caller checks. For the sum of a job, a `SumRequest`
+    /// stands in place of the elements.
     fn evaluate(
         &self,
         holders: &[OrganisationId],

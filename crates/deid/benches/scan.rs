@@ -105,8 +105,9 @@ fn table_in_full(bencher: divan::Bencher<'_, '_>) {
 
 #[divan::bench(sample_count = 20)]
 fn spans_in_notes(bencher: divan::Bencher<'_, '_>) {
-    let text = "患者张建国，男，56岁，因反复胸闷气短3天入院。2023年5月1日于门诊查血压150/95mmHg，血糖8.6mmol/L，联系电话13812345678。\
-                The patient was seen on 2023-05-02 by Dr. Smith and discharged with metformin 500 mg twice a day. "
+    let text = "患者张建国，男，56岁，因反复胸闷气短3天入院。2023年5月1日于门诊查血压150/95mmHg，\
+        血糖8.6mmol/L，联系电话13812345678。The patient was seen on 2023-05-02 by Dr. Smith and \
+        discharged with metformin 500 mg twice a day. "
         .repeat(100);
     bencher.counter(BytesCount::of_str(&text)).bench_local(|| find_spans(&text).count());
 }

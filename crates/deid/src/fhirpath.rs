@@ -1,4 +1,5 @@
-//! The syntax of FHIRPath. Rules name elements by it, and `recode` has conditions and results in it.
+//! The syntax of FHIRPath. Rules name elements by it, and `recode` has conditions and results in
+//! it.
 //!
 //! [`parse`] makes a tree of a text. The readers of the tree decide which of its forms they accept:
 //! a rule must lead to elements of FHIR, and an expression of `recode` sees a single value.

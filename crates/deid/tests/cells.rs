@@ -49,7 +49,8 @@ fn deid(csv: &str, plan: &Plan) -> (String, TableOutcome) {
 /// A plan with these rules of the form `(column, action)`. It keeps all other columns.
 fn plan(head: &str, rules: &[(&str, &str)]) -> Plan {
     let mut text = format!(
-        "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"enclave\"\nunmatched = \"keep\"\n{head}\n"
+        "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"enclave\"\nunmatched = \"keep\"\n\
+         {head}\n"
     );
     for (column, action) in rules {
         text += &format!("[[rule]]\nmatch = {{ column = \"{column}\" }}\naction = {action}\n");
@@ -81,7 +82,8 @@ fn kind(name: &str, cells: &[&str]) -> Option<Kind> {
 #[test]
 fn one_patient_has_one_pseudonym_and_one_date_shift_however_the_number_was_saved() {
     let plan = plan("subject = \"id\"", &[("id", "\"pseudonymize\""), ("seen", "\"shift-date\"")]);
-    let csv = "id,seen\n2045,2024-03-01\n2045.0,2024-03-01\n'2045,2024-03-01\n２０４５,2024-03-01\n2045\u{200b},2024-03-01\n2046,2024-03-01\n";
+    let csv = "id,seen\n2045,2024-03-01\n2045.0,2024-03-01\n'2045,2024-03-01\n２０４５,2024-03-01\n\
+        2045\u{200b},2024-03-01\n2046,2024-03-01\n";
     let (out, _) = deid(csv, &plan);
     let records: Vec<&str> = out.lines().skip(1).collect();
     assert!(records[..5].iter().all(|record| *record == records[0]), "{out}");
@@ -106,7 +108,8 @@ fn what_is_kept_leaves_byte_for_byte() {
 fn one_diagnosis_in_many_spellings_is_one_value() {
     let privacy = |model: &str| {
         format!(
-            "[privacy]\nmodels = [\"k=2\", \"{model}\"]\nquasi-identifiers = [\"sex\"]\nsensitive = [\"dx\"]\nsearch = false\n"
+            "[privacy]\nmodels = [\"k=2\", \"{model}\"]\nquasi-identifiers = [\"sex\"]\nsensitive \
+             = [\"dx\"]\nsearch = false\n"
         )
     };
     let smallest = |cells: [&str; 4]| {
@@ -259,8 +262,9 @@ fn a_value_leaves_only_if_its_row_names_no_identifier() {
 fn a_plan_that_hides_days_hides_them_in_all_cells() {
     let text = |action: &str| {
         format!(
-            "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"enclave\"\nunmatched = \"keep\"\nsubject = \"id\"\n\
-             [[rule]]\nmatch = {{ kind = \"event-date\" }}\naction = \"{action}\"\n"
+            "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"enclave\"\nunmatched = \"keep\"\n\
+             subject = \"id\"\n[[rule]]\nmatch = {{ kind = \"event-date\" }}\naction = \
+             \"{action}\"\n"
         )
     };
     let csv = "id,admitted,outcome\n1,2024-04-01,died 2024-04-12\n2,2024-04-02,well\n";

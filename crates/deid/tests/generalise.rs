@@ -97,7 +97,8 @@ const ASKED: &str = "quasi-identifiers = [\"age\", \"sex\"]\nsensitive = [\"diag
 #[test]
 fn what_the_rules_release_is_generalised_until_it_satisfies_the_models() {
     let plan = plan(&format!(
-        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5, 10, 20] }} }}\n"
+        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5, \
+         10, 20] }} }}\n"
     ));
     let (out, outcome) = deid(&ages(), &plan);
     assert!(
@@ -186,7 +187,8 @@ fn missing_values_stay_missing_below_the_root() {
     let mut csv = ages();
     csv += &",F,J01\n".repeat(6);
     let plan = plan(&format!(
-        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5, 10] }} }}\n"
+        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5, \
+         10] }} }}\n"
     ));
     let (out, _) = deid(&csv, &plan);
     assert_eq!(out.lines().filter(|line| line.starts_with(",F,")).count(), 6);
@@ -206,7 +208,8 @@ fn models_of_the_distribution_are_shown_by_the_search() {
         "diagnosis:t=0.2",
     ] {
         let plan = plan(&format!(
-            "{ASKED}models = [\"{model}\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [2, 4] }} }}\n"
+            "{ASKED}models = [\"{model}\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths \
+             = [2, 4] }} }}\n"
         ));
         let (out, outcome) = deid(&csv, &plan);
         assert_eq!(breaches(&outcome, &plan), [], "{model}");
@@ -231,7 +234,8 @@ fn models_of_the_distribution_are_shown_by_the_search() {
 #[test]
 fn a_model_of_an_attribute_that_is_not_released_has_nothing_to_hide() {
     let plan = Plan::from_toml(&format!(
-        "{HEAD}[[rule]]\nmatch = {{ column = \"diagnosis\" }}\naction = \"redact\"\n[privacy]\n{ASKED}models = [\"t=0.0\", \"k=2\"]\n"
+        "{HEAD}[[rule]]\nmatch = {{ column = \"diagnosis\" }}\naction = \"redact\"\n[privacy]\n\
+         {ASKED}models = [\"t=0.0\", \"k=2\"]\n"
     ))
     .unwrap();
     let (_, outcome) = deid(&ages(), &plan);
@@ -293,7 +297,8 @@ fn the_outcome_does_not_depend_on_threads() {
 #[test]
 fn a_value_without_a_place_in_the_plans_hierarchy_is_named_by_its_cell_and_never_shown() {
     let plan = plan(&format!(
-        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5] }} }}\n"
+        "{ASKED}models = [\"k=5\"]\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5] }} \
+         }}\n"
     ));
     let csv = ages() + "secret,F,J01\n";
     let error = deid_in(&csv, &plan, 2).unwrap_err();
@@ -344,7 +349,8 @@ fn parquet_is_generalised_to_the_same_levels_and_becomes_text_only_where_it_must
     writer.close().unwrap();
 
     let plan = plan(&format!(
-        "{ASKED}models = [\"k=5\"]\nsuppression = 0.02\n[privacy.hierarchies]\nage = {{ intervals = {{ widths = [5, 10] }} }}\n"
+        "{ASKED}models = [\"k=5\"]\nsuppression = 0.02\n[privacy.hierarchies]\nage = {{ intervals \
+         = {{ widths = [5, 10] }} }}\n"
     ));
     let (from_csv, expected) = deid(&csv, &plan);
     let (study, mut out) = (study(), Vec::new());
@@ -384,7 +390,8 @@ proptest! {
     ) {
         let lines = rows.iter().map(|(age, sex, diagnosis)| format!("{age},{sex},{diagnosis}\n"));
         let csv = "age,sex,diagnosis\n".to_owned() + &lines.collect::<String>();
-        let plan = plan(&format!("{ASKED}models = [\"k={k}\", \"distinct-l={l}\"]\nsuppression = {suppression}\n"));
+        let plan = plan(&format!("{ASKED}models = [\"k={k}\", \"distinct-l={l}\"]\nsuppression = \
+            {suppression}\n"));
         let (out, outcome) = deid(&csv, &plan);
         let found = matches!(outcome.search, Some(SearchResult::Found(_)));
         prop_assert_eq!(found, breaches(&outcome, &plan).is_empty());

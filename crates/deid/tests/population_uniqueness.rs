@@ -86,7 +86,8 @@ fn samples_of_adult_tell_what_is_unique_in_all_of_adult() {
                 matches += risk.matches.marketer.value / (right / n as f64) / f64::from(repeats);
             }
             println!(
-                "{} columns, {:5.2} % unique, fraction {fraction}: uniques {rule:.2}, right matches {matches:.2} of the truth",
+                "{} columns, {:5.2} % unique, fraction {fraction}: uniques {rule:.2}, right \
+                 matches {matches:.2} of the truth",
                 names.len(),
                 unique * 100.0
             );

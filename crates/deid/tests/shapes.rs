@@ -11,7 +11,8 @@ use medveil_deid::plan::Plan;
 use medveil_deid::study::{MasterKey, Study, Suite};
 use medveil_deid::table::{FileKeys, Hints, Job, Protection, TableOutcome, deidentify_csv};
 
-const HEAD: &str = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\nsubject = \"patient_id\"\ninvalid = \"redact\"\n";
+const HEAD: &str = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\nsubject = \
+    \"patient_id\"\ninvalid = \"redact\"\n";
 
 fn rule(column: &str, action: &str) -> String {
     format!("[[rule]]\nmatch = {{ column = \"{column}\" }}\naction = {action}\n")
@@ -253,7 +254,8 @@ fn an_untidy_table_is_released_as_the_tidy_one() {
     let (expected, outcome) = release(tidy, &rules, Order::Undeclared).unwrap();
     assert_eq!(outcome.format, "csv (utf-8, comma, header)");
     for text in [
-        "Glucose study,,\n\npatient_id,glucose,seen\nP1,5,2024-01-05\n,,\nP2,7,2024-02-05\n\nP1,6,2024-01-09\nTotal,18,\n",
+        "Glucose study,,\n\npatient_id,glucose,seen\nP1,5,2024-01-05\n,,\nP2,7,2024-02-05\n\n\
+         P1,6,2024-01-09\nTotal,18,\n",
         "patient_id,glucose,seen,\nP1,5,2024-01-05,\nP2,7,2024-02-05,\nP1,6,2024-01-09,\n",
     ] {
         let (out, untidy) = release(text, &rules, Order::Undeclared).unwrap();

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use medveil_clinical::dataset::{self, DatasetError, Released, Request, Stage};
+use medveil_clinical::dataset::{self, DatasetError, Format, Released, Request, Stage};
 use medveil_clinical::key_file;
 use medveil_deid::assess::Joined;
 use medveil_deid::decisions::Decisions;
@@ -343,7 +343,8 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
             }
         });
     }
-    if released.receipt.files.iter().any(|file| file.format == "fhir r4 (json)") {
+    let formats = released.receipt.files.iter().map(|file| Format::described(&file.format));
+    if formats.flatten().any(|format| format.facts().is_named_after_patients) {
         console.note(console.text(
             "file names are kept: if they name patients, rename the inputs and run again",
             "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",

@@ -111,7 +111,8 @@ impl Assessed {
                     risk.persons
                 ),
                 None => say(
-                    "no column tells the patients: each record is taken for a person (--subject COLUMN names one)",
+                    "no column tells the patients: each record is taken for a person (--subject \
+                     COLUMN names one)",
                     "没有可识别患者的列：每条记录视为一人（可用 --subject COLUMN 指定）",
                 ),
             },
@@ -273,7 +274,8 @@ fn estimated_lines(population: &PopulationRisk, say: &Say<'_>) -> Vec<String> {
         lines.push(format!("  {}: {figure}", outcome.method.title()));
     }
     lines.push(say(
-        "the intervals cover chance in the sample, not whether the model fits; the records are taken for a simple random sample",
+        "the intervals cover chance in the sample, not whether the model fits; the records are \
+         taken for a simple random sample",
         "区间只反映抽样的偶然性，不反映模型是否合适；并假定记录是简单随机样本",
     ));
     lines
@@ -308,7 +310,8 @@ fn census_lines(census: &Census, say: &Say<'_>) -> Vec<String> {
         lines.push(format!(
             "{}: {}",
             say(
-                "records of classes of which the population has too few: no part of it, or written otherwise",
+                "records of classes of which the population has too few: no part of it, or written \
+                 otherwise",
                 "所在等价类在总体中人数不足的记录：不属于该总体，或取值写法不同",
             ),
             with_interval(&census.beyond)

@@ -40,7 +40,8 @@ type Wish<'a> = (Vec<String>, Filter<'a>);
 /// Like [`columns`], for only some of the records.
 ///
 /// # Errors
-/// An input that cannot be read, with the place of the fault, and columns that take too much memory.
+/// An input that cannot be read, with the place of the fault, and columns that take too much
+/// memory.
 pub fn select<'a>(
     inputs: &[PathBuf],
     wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,

@@ -133,7 +133,8 @@ mod tests {
         std::fs::write(raw.join("b.csv"), "city;age\nx;1\ny;2\nz;3").unwrap();
         std::fs::write(
             raw.join("p.ndjson"),
-            "{\"resourceType\":\"Patient\",\"id\":\"1\"}\n{\"resourceType\":\"Patient\",\"id\":\"2\"}\n",
+            "{\"resourceType\":\"Patient\",\"id\":\"1\"}\n\
+             {\"resourceType\":\"Patient\",\"id\":\"2\"}\n",
         )
         .unwrap();
         std::fs::write(raw.join("v.hl7"), "MSH|^~\\&|A\rPID|1||1\rMSH|^~\\&|A\rPID|1||2").unwrap();

@@ -14,7 +14,8 @@ pub(super) fn of_table(file: &str, outcome: &TableOutcome, alike: &Alike) -> Vec
     if records > 0 {
         notes.push(Words {
             en: format!(
-                "{records} records were left out because another table leaves out their patient or visit"
+                "{records} records were left out because another table leaves out their patient or \
+                 visit"
             ),
             zh: format!("有 {records} 条记录因其患者或就诊已从其他表中剔除而一并剔除"),
         });
@@ -44,10 +45,14 @@ pub(super) fn of_table(file: &str, outcome: &TableOutcome, alike: &Alike) -> Vec
         let (reason, advice) = in_chinese(*refusal);
         notes.push(Words {
             en: format!(
-                "column {name}: {gone} of {all} values were removed ({share:.1} %), the first in row {row}: {refusal}; {}",
+                "column {name}: {gone} of {all} values were removed ({share:.1} %), the first in \
+                 row {row}: {refusal}; {}",
                 advice_on(*refusal)
             ),
-            zh: format!("列 {name}：{all} 个值中有 {gone} 个被删除（{share:.1} %），首见于第 {row} 行：{reason}；{advice}"),
+            zh: format!(
+                "列 {name}：{all} 个值中有 {gone} 个被删除（{share:.1} %），首见于第 {row} \
+                行：{reason}；{advice}"
+            ),
         });
     }
     let unnamed = outcome

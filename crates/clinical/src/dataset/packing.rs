@@ -29,7 +29,8 @@ pub enum UnpackError {
     Damaged,
     /// A small file unpacks to a very large one.
     #[error(
-        "the compressed file unpacks to more than {RATIO} times its size, as no data of patients do; if it is right, decompress it first"
+        "the compressed file unpacks to more than {RATIO} times its size, as no data of patients \
+         do; if it is right, decompress it first"
     )]
     Swollen,
     /// An error of the file system, such as a full disk.

@@ -115,7 +115,8 @@ pub enum SourceError {
     },
     /// Two inputs would be written to the same place.
     #[error(
-        "two inputs would both be written as `{name}`; give their common folder instead, or run them apart"
+        "two inputs would both be written as `{name}`; give their common folder instead, or run \
+         them apart"
     )]
     Twice {
         /// The place.
@@ -169,7 +170,8 @@ pub enum SourceError {
     },
     /// A workbook cannot be registered as a dataset.
     #[error(
-        "{path}: a workbook; datasets are registered as plain files, so save the sheet as CSV (in Excel: \"CSV UTF-8\")"
+        "{path}: a workbook; datasets are registered as plain files, so save the sheet as CSV (in \
+         Excel: \"CSV UTF-8\")"
     )]
     NotPlain {
         /// The file.
@@ -177,7 +179,8 @@ pub enum SourceError {
     },
     /// Resources in an array.
     #[error(
-        "{path}: a JSON array; give its resources one a line (NDJSON, such as by `jq -c '.[]'`) or as the entries of a Bundle"
+        "{path}: a JSON array; give its resources one a line (NDJSON, such as by `jq -c '.[]'`) or \
+         as the entries of a Bundle"
     )]
     Array {
         /// The file.
@@ -191,7 +194,8 @@ pub enum SourceError {
     },
     /// JSON that is not FHIR.
     #[error(
-        "{path}: JSON, but neither a FHIR resource nor FHIR NDJSON (an object with `resourceType` is expected)"
+        "{path}: JSON, but neither a FHIR resource nor FHIR NDJSON (an object with `resourceType` \
+         is expected)"
     )]
     NotFhir {
         /// The file.

@@ -68,8 +68,9 @@ pub fn stand_in(input: PathBuf, content: File) {
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, Spool::new(content));
 }
 
-/// Like [`stand_in`], for a table on a cluster. `head` holds its first records as Parquet. A release
-/// gets an empty file in the table's place, which the caller replaces by the cluster's files.
+/// Like [`stand_in`], for a table on a cluster. `head` holds its first records as Parquet. A
+/// release gets an empty file in the table's place, which the caller replaces by the cluster's
+/// files.
 pub fn stand_in_spread(input: PathBuf, head: File, table: Spread) {
     let spool = Spool { spread: Some(Arc::new(table)), ..Spool::new(head) };
     GIVEN.lock().unwrap_or_else(PoisonError::into_inner).insert(input, spool);

@@ -29,7 +29,8 @@ pub enum StageError {
     },
     /// The output would be read as input the next time, or overwrite it.
     #[error(
-        "the output folder {output} and the input {input} lie inside one another; choose a folder outside"
+        "the output folder {output} and the input {input} lie inside one another; choose a folder \
+         outside"
     )]
     Overlap {
         /// The destination.

@@ -177,7 +177,8 @@ mod tests {
             ("coding.where(system = 'a').code = '1'", true),
             ("coding.where(system = 'a').code = '2'", false),
             (
-                "coding.where(system = 'a' and code = '1').exists() and coding.where(system = 'b').code != '1'",
+                "coding.where(system = 'a' and code = '1').exists() and coding.where(system = \
+                 'b').code != '1'",
                 true,
             ),
             ("extension('u').value = 'x'", false),

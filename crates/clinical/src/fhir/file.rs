@@ -42,7 +42,8 @@ pub enum FhirFileError {
     },
     /// A resource or Bundle that is larger than the memory it may use.
     #[error(
-        "larger than the {limit} bytes of memory that may be used; raise `--memory`, or give the data as NDJSON, which is streamed"
+        "larger than the {limit} bytes of memory that may be used; raise `--memory`, or give the \
+         data as NDJSON, which is streamed"
     )]
     TooLarge {
         /// The limit in bytes.

@@ -65,7 +65,11 @@ pub(crate) fn patient(record: &[u8]) -> Result<Option<String>, String> {
     let mut patients = patients.into_iter();
     match (patients.next(), patients.next()) {
         (patient, None) => Ok(patient.filter(|id| !id.is_empty())),
-        _ => Err("a Bundle of several patients is one record, which goes as a whole or not at all: write a Bundle for each patient, or NDJSON".into()),
+        _ => {
+            Err("a Bundle of several patients is one record, which goes as a whole or not at all: \
+            write a Bundle for each patient, or NDJSON"
+                .into())
+        }
     }
 }
 

@@ -711,7 +711,8 @@ mod tests {
     #[test]
     fn criteria_parse() {
         let home = steps(
-            "nodesByType('ContactPoint').where(use='home' and (system != 'phone' or rank.exists()))",
+            "nodesByType('ContactPoint').where(use='home' and (system != 'phone' or \
+             rank.exists()))",
         );
         let Step::Where(Criteria::And(parts)) = &home[0][1] else { panic!("{home:?}") };
         assert!(matches!(&parts[1], Criteria::Or(either) if either.len() == 2));
@@ -735,7 +736,8 @@ mod tests {
         );
         assert_eq!(
             error("HumanName.use"),
-            "column 1: a path starts at a resource; for elements of this type write `nodesByType('HumanName')`"
+            "column 1: a path starts at a resource; for elements of this type write \
+             `nodesByType('HumanName')`"
         );
         assert_eq!(
             error("Patient.name[0]"),
@@ -768,7 +770,8 @@ mod tests {
 
     #[test]
     fn no_input_panics() {
-        let sample = "(nodesByType('Observation').ofType(Quantity).value as FHIR.Quantity).where($this='x' or a.not()) | é[";
+        let sample = "(nodesByType('Observation').ofType(Quantity).value as \
+            FHIR.Quantity).where($this='x' or a.not()) | é[";
         for (end, _) in sample.char_indices() {
             let _ = Path::parse(&sample[..end]);
             let _ = Path::parse(&sample[end..]);

@@ -298,8 +298,8 @@ impl Splicer<'_> {
         self.rules[rule as usize].transform.as_ref().is_some_and(|by_kind| by_kind.plain.asks_who())
     }
 
-    /// Applies an action to the text of an attachment. Other attachments are removed, because nobody
-    /// looks into them.
+    /// Applies an action to the text of an attachment. Other attachments are removed, because
+    /// nobody looks into them.
     fn clean_document(&mut self, at: &Place<'_>, encoded: &str) -> Result<Effect, Refused> {
         let Some(document) = Document::read(encoded) else { return Ok(Effect::Removed) };
         let effect = self.transform(at, document.text())?;

@@ -693,7 +693,8 @@ mod tests {
         let schema = SchemaFile::parse(schema).unwrap();
         let fits = |knows: &str, column: &str| {
             let plan = format!(
-                "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n[privacy]\nmodels = [\"k=5\"]\nknows = \"{knows}\"\n"
+                "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n[privacy]\n\
+                 models = [\"k=5\"]\nknows = \"{knows}\"\n"
             );
             are_coarser(
                 &Plan::from_toml(&plan).unwrap(),

@@ -23,7 +23,8 @@
 //!   all. A person left out of one table is left out of the others. Numbers beyond a plan's
 //!   `contributions` are left out. Such treatment of a row is accepted, within the limit of
 //!   suppressed records.
-//! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no record
+//! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no
+//! record
 //!   says who a patient is can only be refuted by a drawn row.
 //!
 //! `context.rs` checks the proofs, `links.rs` those of linkage, `rerun.rs` applies the plan,
@@ -63,7 +64,8 @@ pub enum AuditError {
     },
     /// The file does not contain the owner's answer.
     #[error(
-        "these are not the openings that the owner answered with: their digest is not the one on the ledger"
+        "these are not the openings that the owner answered with: their digest is not the one on \
+         the ledger"
     )]
     NotTheAnswer,
     /// The secret belongs to another challenge.

@@ -177,7 +177,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
-    /// The proofs of the codes of some patients, for an auditor. `record` opens a row of the source.
+    /// The proofs of the codes of some patients, for an auditor. `record` opens a row of the
+    /// source.
     pub(crate) fn open_links(
         &self,
         (dataset, study): (DatasetId, Digest),

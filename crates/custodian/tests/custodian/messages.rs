@@ -29,7 +29,8 @@ action = { laplace = { epsilon = 1.0, lower = 0.0, upper = 40.0, decimals = 1 } 
 
 fn message(number: u8) -> String {
     format!(
-        "MSH|^~\\&|LAB|H|||20240105||ORU^R01|{number}|P|2.5\rPID|1||{}^^^H^PI||王某|||F\rOBX|1|NM|1554-5^^LN||7.{number}\r",
+        "MSH|^~\\&|LAB|H|||20240105||ORU^R01|{number}|P|2.5\rPID|1||{}^^^H^PI||王某\
+         |||F\rOBX|1|NM|1554-5^^LN||7.{number}\r",
         patient(number)
     )
 }

@@ -55,7 +55,8 @@ fn a_plan_that_fails_or_is_too_risky_or_costs_too_much_releases_nothing() {
     assert_eq!(refused(&world, request), "custodian.risk");
     let (world, request) = with_plan(|plan| plan.replace("epsilon = 1.0", "epsilon = 1.5"));
     assert_eq!(refused(&world, request), "custodian.epsilon");
-    let models = "\n[privacy]\nquasi-identifiers = [\"sex\", \"age\"]\nmodels = [\"k=30\"]\nsearch = false\n";
+    let models = "\n[privacy]\nquasi-identifiers = [\"sex\", \"age\"]\nmodels = [\"k=30\"]\nsearch \
+        = false\n";
     let (world, request) = with_plan(|plan| plan.to_owned() + models);
     assert_eq!(refused(&world, request), "custodian.plan_refused");
 }

@@ -41,13 +41,18 @@ pub(super) const METHOD: Method = Method {
         shape: Shape::Choice(&["token", "preserve"]),
         default: Some("\"token\""),
         doc: Text {
-            en: "token: AES-SIV, which `medveil reidentify` finds and restores; preserve: FF1 over digits and letters, which keeps length, case and punctuation",
-            zh: "token：AES-SIV，可由 `medveil reidentify` 还原；preserve：FF1，保持长度、大小写与标点",
+            en: "token: AES-SIV, which `medveil reidentify` finds and restores; preserve: FF1 over \
+                digits and letters, which keeps length, case and punctuation",
+            zh: "token：AES-SIV，可由 `medveil reidentify` 还原；preserve：FF1，保持长度、\
+                大小写与标点",
         },
     }],
     guarantee: Text {
-        en: "without the key only equality shows and, of texts over 21 bytes, the power of two that they fit into; with `preserve` the format too; a format-preserved number need not have a valid check digit",
-        zh: "无密钥者只能看出是否相等，以及超过 21 字节的文本所在的长度档（preserve 还显示格式）；保持格式的号码校验位未必有效",
+        en: "without the key only equality shows and, of texts over 21 bytes, the power of two \
+            that they fit into; with `preserve` the format too; a format-preserved number need not \
+            have a valid check digit",
+        zh: "无密钥者只能看出是否相等，以及超过 21 字节的文本所在的长度档（preserve 还显示格式）；\
+            保持格式的号码校验位未必有效",
     },
     citation: "RFC 5297 (AES-SIV); NIST SP 800-38G, 5 (FF1)",
     output: Output::Text,

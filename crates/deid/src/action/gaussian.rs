@@ -43,7 +43,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(1e-12, 0.1),
             default: None,
             doc: Text {
-                en: "probability with which the promise of epsilon may fail; well below 1 / records",
+                en: "probability with which the promise of epsilon may fail; well below 1 / \
+                    records",
                 zh: "epsilon 保证可能失效的概率；应远小于 1/记录数",
             },
         },
@@ -67,10 +68,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "(epsilon, delta)-differential privacy of each released value, against everyone who lacks the key",
+        en: "(epsilon, delta)-differential privacy of each released value, against everyone who \
+            lacks the key",
         zh: "对无密钥者，每个发布值满足 (epsilon, delta)-差分隐私",
     },
-    citation: "Canonne, Kamath, Steinke, NeurIPS 2020, Algorithm 3; Bun and Steinke, TCC 2016, Proposition 1.3",
+    citation: "Canonne, Kamath, Steinke, NeurIPS 2020, Algorithm 3; Bun and Steinke, TCC 2016, \
+        Proposition 1.3",
     output: Output::Same,
     change: Change::Noised,
     takes: Takes::Numbers,

@@ -96,8 +96,13 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "day, month, quarter, year or decade (dates); street, district, prefecture or province (addresses, division codes, postcodes); zip3; category, block or chapter (ICD-10); or the width of an interval, such as 5 (numbers); year, decade also for ages",
-                zh: "日期：day、month、quarter、year、decade；地址、行政区划代码、邮编：street、district、prefecture、province；美国邮编：zip3；ICD-10：category、block、chapter；数值：区间宽度，如 5；year、decade 亦用于年龄",
+                en: "day, month, quarter, year or decade (dates); street, district, prefecture or \
+                    province (addresses, division codes, postcodes); zip3; category, block or \
+                    chapter (ICD-10); or the width of an interval, such as 5 (numbers); year, \
+                    decade also for ages",
+                zh: "日期：day、month、quarter、year、decade；地址、行政区划代码、邮编：street、\
+                    district、prefecture、province；美国邮编：zip3；ICD-10：category、block、\
+                    chapter；数值：区间宽度，如 5；year、decade 亦用于年龄",
             },
         },
         Parameter {
@@ -132,7 +137,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(-1e9, 1e9),
             default: None,
             doc: Text {
-                en: "numbers from it on become one class, such as `90+`; for dates, an age in years at `as-of`",
+                en: "numbers from it on become one class, such as `90+`; for dates, an age in \
+                    years at `as-of`",
                 zh: "达到此值者归为一类，如 `90+`；对日期则指 `as-of` 时的年龄",
             },
         },
@@ -141,7 +147,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the day at which ages are reckoned, if not that of the run; a later day pools more",
+                en: "the day at which ages are reckoned, if not that of the run; a later day pools \
+                    more",
                 zh: "计算年龄的基准日（默认为运行之日）；越晚则归并越多",
             },
         },
@@ -164,10 +171,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "values of one class cannot be told apart; how many records share it is measured, not promised",
+        en: "values of one class cannot be told apart; how many records share it is measured, not \
+            promised",
         zh: "同类各值不可区分；每类记录数以评估为准，不作保证",
     },
-    citation: "ISO/IEC 20889:2018, 9.3 (generalization); 45 CFR 164.514(b)(2)(i)(B), (C); GB/T 37964-2019, A.5; GB/T 2260; ICD-10 (WHO)",
+    citation: "ISO/IEC 20889:2018, 9.3 (generalization); 45 CFR 164.514(b)(2)(i)(B), (C); GB/T \
+        37964-2019, A.5; GB/T 2260; ICD-10 (WHO)",
     output: Output::Text,
     change: Change::Coarser,
     takes: Takes::Figures,

@@ -34,7 +34,8 @@ pub(super) const METHOD: Method = Method {
         doc: Text { en: "hexadecimal digits that are written", zh: "写出的十六进制位数" },
     }],
     guarantee: Text {
-        en: "as `pseudonymize`: without the key only equality shows. Digests without a key are not offered: the space of identity numbers can be searched",
+        en: "as `pseudonymize`: without the key only equality shows. Digests without a key are not \
+            offered: the space of identity numbers can be searched",
         zh: "同 `pseudonymize`：无密钥者只能看出是否相等。不提供无密钥摘要，因为证件号空间可被穷举",
     },
     citation: "RFC 2104 (HMAC); NIST FIPS 198-1",

@@ -57,10 +57,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "epsilon-differential privacy of each released value, against everyone who lacks the key",
+        en: "epsilon-differential privacy of each released value, against everyone who lacks the \
+            key",
         zh: "对无密钥者，每个发布值满足 epsilon-差分隐私",
     },
-    citation: "Canonne, Kamath, Steinke, The Discrete Gaussian for Differential Privacy, NeurIPS 2020, Algorithm 2; Dwork et al., TCC 2006",
+    citation: "Canonne, Kamath, Steinke, The Discrete Gaussian for Differential Privacy, NeurIPS \
+        2020, Algorithm 2; Dwork et al., TCC 2006",
     output: Output::Same,
     change: Change::Noised,
     takes: Takes::Numbers,

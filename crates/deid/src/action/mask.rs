@@ -52,7 +52,8 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "at least half of the letters are covered; what stays, and the length, are released: masked values often remain identifying",
+        en: "at least half of the letters are covered; what stays, and the length, are released: \
+            masked values often remain identifying",
         zh: "至少一半字符被遮盖；保留的字符与长度会公开，遮盖后的值仍可能识别个人",
     },
     citation: "ISO/IEC 20889:2018, 9.2 (masking); GB/T 37964-2019, A.3.1",

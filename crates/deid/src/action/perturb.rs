@@ -75,10 +75,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "the value is known to within the span; no differential privacy: use `laplace` where a promise is needed",
+        en: "the value is known to within the span; no differential privacy: use `laplace` where a \
+            promise is needed",
         zh: "只知该值在跨度之内；不是差分隐私，需要保证时用 `laplace`",
     },
-    citation: "Microsoft, Tools for Health Data Anonymization (FHIR), method perturb; ISO/IEC 20889:2018, 9.4 (noise addition)",
+    citation: "Microsoft, Tools for Health Data Anonymization (FHIR), method perturb; ISO/IEC \
+        20889:2018, 9.4 (noise addition)",
     output: Output::Same,
     change: Change::Noised,
     takes: Takes::Numbers,

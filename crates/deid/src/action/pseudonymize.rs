@@ -118,7 +118,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["study", "file"]),
             default: Some("\"study\""),
             doc: Text {
-                en: "where the same value has the same pseudonym: in the whole study, or in one column or path only",
+                en: "where the same value has the same pseudonym: in the whole study, or in one \
+                    column or path only",
                 zh: "同一值在何范围内得到同一假名：整个研究，或仅一列/一路径",
             },
         },
@@ -136,8 +137,10 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["auto", "base32", "hex", "digits", "preserve"]),
             default: Some("\"auto\""),
             doc: Text {
-                en: "auto: a UUID for a UUID, else base32 (Crockford: no I, L, O, U); preserve: digits stay digits and letters letters (FF1)",
-                zh: "auto：UUID 仍为 UUID，其余为 base32（Crockford，无 I、L、O、U）；preserve：数字仍为数字、字母仍为字母（FF1）",
+                en: "auto: a UUID for a UUID, else base32 (Crockford: no I, L, O, U); preserve: \
+                    digits stay digits and letters letters (FF1)",
+                zh: "auto：UUID 仍为 UUID，其余为 base32（Crockford，无 I、L、O、U）；preserve：\
+                    数字仍为数字、字母仍为字母（FF1）",
             },
         },
         Parameter {
@@ -159,7 +162,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the identity space; values of one space are the same identity (default: that of the kind)",
+                en: "the identity space; values of one space are the same identity (default: that \
+                    of the kind)",
                 zh: "身份空间；同一空间内同值即同一身份（默认取自标识种类）",
             },
         },
@@ -168,8 +172,10 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["keyed", "random"]),
             default: Some("\"keyed\""),
             doc: Text {
-                en: "keyed: computed from the value under the key; random: drawn, and kept in a table beside the key file, for who reads 45 CFR 164.514(c)(1) strictly",
-                zh: "keyed：由密钥对值计算；random：随机抽取并存入密钥文件旁的对照表，适用于严格解读 45 CFR 164.514(c)(1) 者",
+                en: "keyed: computed from the value under the key; random: drawn, and kept in a \
+                    table beside the key file, for who reads 45 CFR 164.514(c)(1) strictly",
+                zh: "keyed：由密钥对值计算；random：随机抽取并存入密钥文件旁的对照表，\
+                    适用于严格解读 45 CFR 164.514(c)(1) 者",
             },
         },
         Parameter {
@@ -177,16 +183,20 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["local", "consortium"]),
             default: Some("\"local\""),
             doc: Text {
-                en: "consortium: for the patient's number; the members compute a pseudonym that is the same in all hospitals of a study, and a patient without one stops the run",
-                zh: "consortium：用于患者编号；由联盟成员算出在同一研究各医院都相同的假名，遇到尚无此假名的患者则终止运行",
+                en: "consortium: for the patient's number; the members compute a pseudonym that is \
+                    the same in all hospitals of a study, and a patient without one stops the run",
+                zh: "consortium：用于患者编号；由联盟成员算出在同一研究各医院都相同的假名，\
+                    遇到尚无此假名的患者则终止运行",
             },
         },
     ],
     guarantee: Text {
-        en: "without the key a pseudonym reveals only which records share a value; with it, who a guessed value is (and reversible ones, the value itself)",
+        en: "without the key a pseudonym reveals only which records share a value; with it, who a \
+            guessed value is (and reversible ones, the value itself)",
         zh: "无密钥时假名只显示哪些记录同值；持有密钥者可验证猜测的值（可逆假名则可还原）",
     },
-    citation: "ENISA Pseudonymisation techniques (2019), 5.1.4 (HMAC); RFC 2104; RFC 5297 (AES-SIV); NIST SP 800-38G (FF1); ISO 25237:2017; 45 CFR 164.514(c)(1) for `codes`",
+    citation: "ENISA Pseudonymisation techniques (2019), 5.1.4 (HMAC); RFC 2104; RFC 5297 \
+        (AES-SIV); NIST SP 800-38G (FF1); ISO 25237:2017; 45 CFR 164.514(c)(1) for `codes`",
     output: Output::Text,
     change: Change::Pseudonym,
     takes: Takes::Any,
@@ -207,7 +217,9 @@ pub(super) const METHOD: Method = Method {
         let computed = action.reversible || action.alphabet == Alphabet::Preserve;
         if action.codes == Codes::Random && computed {
             return Err(ParameterError(
-                "`codes = \"random\"` excludes `reversible` and `alphabet = \"preserve\"`, which are computed from the value".into(),
+                "`codes = \"random\"` excludes `reversible` and `alphabet = \"preserve\"`, which \
+                 are computed from the value"
+                    .into(),
             ));
         }
         let is_local = computed
@@ -216,7 +228,9 @@ pub(super) const METHOD: Method = Method {
             || action.namespace.is_some();
         if action.linkage == Linkage::Consortium && is_local {
             return Err(ParameterError(
-                "`linkage = \"consortium\"` excludes `reversible`, `codes`, `namespace`, `scope` and `alphabet = \"preserve\"`, whose results differ between hospitals".into(),
+                "`linkage = \"consortium\"` excludes `reversible`, `codes`, `namespace`, `scope` \
+                 and `alphabet = \"preserve\"`, whose results differ between hospitals"
+                    .into(),
             ));
         }
         Ok(Box::new(action))

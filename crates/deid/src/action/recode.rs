@@ -53,8 +53,10 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Any,
             default: Some("[]"),
             doc: Text {
-                en: "a list of `{ when = CONDITION, value = RESULT }` in FHIRPath over `$this`; the first condition that holds decides",
-                zh: "`{ when = 条件, value = 结果 }` 列表，用 FHIRPath 书写，`$this` 为原值；首个成立的条件生效",
+                en: "a list of `{ when = CONDITION, value = RESULT }` in FHIRPath over `$this`; \
+                    the first condition that holds decides",
+                zh: "`{ when = 条件, value = 结果 }` 列表，用 FHIRPath 书写，`$this` 为原值；\
+                    首个成立的条件生效",
             },
         },
         Parameter {
@@ -68,10 +70,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "of a value only the case that it falls in is released, as far as the results do not quote it",
+        en: "of a value only the case that it falls in is released, as far as the results do not \
+            quote it",
         zh: "只要结果表达式不引用原值，则只泄露该值落入哪一情形",
     },
-    citation: "ISO/IEC 20889:2018, 9.4 (generalization); FHIRPath Normative Release (ANSI/HL7 NMN R1-2020) for the expressions",
+    citation: "ISO/IEC 20889:2018, 9.4 (generalization); FHIRPath Normative Release (ANSI/HL7 NMN \
+        R1-2020) for the expressions",
     output: Output::Text,
     change: Change::Coarser,
     takes: Takes::Figures,

@@ -75,8 +75,10 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Any,
             default: Some("[]"),
             doc: Text {
-                en: "a list of `date` (keep the year, if it shows no age over 89), `age` (keep it up to 89), `zip` (keep three digits)",
-                zh: "列表，可含 `date`（保留不显示 89 岁以上的年份）、`age`（保留 89 岁及以下）、`zip`（保留前三位）",
+                en: "a list of `date` (keep the year, if it shows no age over 89), `age` (keep it \
+                    up to 89), `zip` (keep three digits)",
+                zh: "列表，可含 `date`（保留不显示 89 岁以上的年份）、`age`（保留 89 岁及以下）、\
+                    `zip`（保留前三位）",
             },
         },
         Parameter {
@@ -99,10 +101,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "nothing of the value is released but that there was one, if a text takes its place, and what `partial` keeps",
+        en: "nothing of the value is released but that there was one, if a text takes its place, \
+            and what `partial` keeps",
         zh: "除“曾有一个值”（若以固定文字代替）及 `partial` 所保留部分外不泄露任何内容",
     },
-    citation: "ISO/IEC 20889:2018, 9.2 (suppression); GB/T 37964-2019, A.3 (suppression techniques); 45 CFR 164.514(b)(2)(i)(B) and (C) for `partial`",
+    citation: "ISO/IEC 20889:2018, 9.2 (suppression); GB/T 37964-2019, A.3 (suppression \
+        techniques); 45 CFR 164.514(b)(2)(i)(B) and (C) for `partial`",
     output: Output::Same,
     change: Change::Removed,
     takes: Takes::Any,

@@ -71,10 +71,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "intervals within a patient are exact; without the key a date is known to within max-days either way",
+        en: "intervals within a patient are exact; without the key a date is known to within \
+            max-days either way",
         zh: "同一患者内的时间间隔不变；无密钥者只知日期在前后 max-days 之内",
     },
-    citation: "Hripcsak et al., JAMIA 23(6), 2016 (shift and truncate); MIMIC-IV date shifting; GB/T 39725-2020, 10.2",
+    citation: "Hripcsak et al., JAMIA 23(6), 2016 (shift and truncate); MIMIC-IV date shifting; \
+        GB/T 39725-2020, 10.2",
     output: Output::Same,
     change: Change::Shifted,
     takes: Takes::Dates,

@@ -57,7 +57,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(0.0, 1e9),
             default: None,
             doc: Text {
-                en: "the width of what counts as near: numbers there are e^epsilon times as likely as others",
+                en: "the width of what counts as near: numbers there are e^epsilon times as likely \
+                    as others",
                 zh: "“邻近”区间的宽度：其中数值的概率为其余数值的 e^epsilon 倍",
             },
         },
@@ -69,10 +70,12 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "epsilon-differential privacy of each released value, against everyone who lacks the key",
+        en: "epsilon-differential privacy of each released value, against everyone who lacks the \
+            key",
         zh: "对无密钥者，每个发布值满足 epsilon-差分隐私",
     },
-    citation: "Li, Wang, Lopuhaä-Zwakenberg, Škorić, Li, Estimating Numerical Distributions under Local Differential Privacy, SIGMOD 2020",
+    citation: "Li, Wang, Lopuhaä-Zwakenberg, Škorić, Li, Estimating Numerical Distributions under \
+        Local Differential Privacy, SIGMOD 2020",
     output: Output::Same,
     change: Change::Noised,
     takes: Takes::Numbers,

@@ -40,13 +40,15 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Any,
             default: Some("[]"),
             doc: Text {
-                en: "a list to choose from: the same value always becomes the same word within a study",
+                en: "a list to choose from: the same value always becomes the same word within a \
+                    study",
                 zh: "可选列表：同一研究内同值总得同词",
             },
         },
     ],
     guarantee: Text {
-        en: "with `with`, nothing of the value is released; with `values`, only a hint which values are equal",
+        en: "with `with`, nothing of the value is released; with `values`, only a hint which \
+            values are equal",
         zh: "`with`：不泄露该值；`values`：仅提示哪些值相等",
     },
     citation: "ISO/IEC 20889:2018, 9.2",

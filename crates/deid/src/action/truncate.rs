@@ -39,7 +39,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(0, 18),
             default: None,
             doc: Text {
-                en: "instead of `length`: decimals of a number that stay; the others are cut, not rounded",
+                en: "instead of `length`: decimals of a number that stay; the others are cut, not \
+                    rounded",
                 zh: "代替 `length`：数值保留的小数位数，其余截去而不舍入",
             },
         },

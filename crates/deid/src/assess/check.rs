@@ -328,7 +328,8 @@ impl Breach {
             }
             Breach::MaxRisk { measured, limit } => {
                 format!(
-                    "a person has a re-identification risk of {measured:.3}; the plan allows {limit}"
+                    "a person has a re-identification risk of {measured:.3}; the plan allows \
+                     {limit}"
                 )
             }
             Breach::KAnonymity { measured, required } => {
@@ -338,7 +339,8 @@ impl Breach {
             }
             Breach::DistinctL { column, measured, required } => {
                 format!(
-                    "a class has {measured} distinct values of `{column}`; the plan asks for l = {required}"
+                    "a class has {measured} distinct values of `{column}`; the plan asks for l = \
+                     {required}"
                 )
             }
             Breach::Suppression { measured, limit } => {
@@ -350,7 +352,8 @@ impl Breach {
             }
             Breach::Uncertain { model, classes } => {
                 format!(
-                    "`{model}` holds for the {classes} classes that were followed, but there are more: it is not shown for all"
+                    "`{model}` holds for the {classes} classes that were followed, but there are \
+                     more: it is not shown for all"
                 )
             }
             Breach::Unmeasured { model } => {
@@ -361,11 +364,14 @@ impl Breach {
             }
             Breach::AverageRisk { measured, limit } => {
                 format!(
-                    "the persons have an average re-identification risk of {measured:.4}; the plan allows {limit}"
+                    "the persons have an average re-identification risk of {measured:.4}; the plan \
+                     allows {limit}"
                 )
             }
             Breach::Found { measured, limit } => format!(
-                "a recipient who knows what the plan says would find {:.1} % of the persons; the plan allows {:.1} %; if dates have times of day, `shift-date = {{ keep-time = false }}` leaves them out",
+                "a recipient who knows what the plan says would find {:.1} % of the persons; the \
+                 plan allows {:.1} %; if dates have times of day, `shift-date = {{ keep-time = \
+                 false }}` leaves them out",
                 measured * 100.0,
                 limit * 100.0
             ),
@@ -378,7 +384,8 @@ impl Breach {
                     None => "nor does any that drops more".to_owned(),
                 };
                 format!(
-                    "no generalisation of the quasi-identifiers satisfies all that is asked and drops at most {allowed} of the {records} records; {best}"
+                    "no generalisation of the quasi-identifiers satisfies all that is asked and \
+                     drops at most {allowed} of the {records} records; {best}"
                 )
             }
             Breach::NotSearched { reason } => {
@@ -419,7 +426,8 @@ impl Breach {
                 format!("平均重标识风险为 {measured:.4}，方案允许的上限为 {limit}")
             }
             Breach::Found { measured, limit } => format!(
-                "掌握方案所述信息的接收方可找到 {:.1}% 的人，方案允许的上限为 {:.1}%；若日期含时刻，可用 `shift-date = {{ keep-time = false }}` 去掉",
+                "掌握方案所述信息的接收方可找到 {:.1}% 的人，方案允许的上限为 {:.1}%；\
+                 若日期含时刻，可用 `shift-date = {{ keep-time = false }}` 去掉",
                 measured * 100.0,
                 limit * 100.0
             ),
@@ -434,7 +442,8 @@ impl Breach {
                     None => "丢弃更多记录也无法满足".to_owned(),
                 };
                 format!(
-                    "在最多丢弃 {allowed} 条（共 {records} 条）的前提下，没有任何泛化满足全部要求；{best}"
+                    "在最多丢弃 {allowed} 条（共 {records} 条）的前提下，没有任何泛化满足全部要求；\
+                     {best}"
                 )
             }
             Breach::NotSearched { reason } => format!("未能搜索泛化方案：{reason}"),

@@ -155,22 +155,28 @@ impl Joined {
         let (required, min, below) = (self.required.unwrap_or(1), self.min_class, self.below);
         match (language, over_releases) {
             (Language::En, false) => format!(
-                "linked: joined over {}, the smallest class has {min} patients and {below} of {} are in classes of fewer than {required}; drop what joins the tables, release fewer of them, or say linked = \"report\" under [privacy]",
+                "linked: joined over {}, the smallest class has {min} patients and {below} of {} \
+                 are in classes of fewer than {required}; drop what joins the tables, release \
+                 fewer of them, or say linked = \"report\" under [privacy]",
                 self.parts.join(", "),
                 self.patients
             ),
             (Language::Zh, false) => format!(
-                "联表（linked）：{} 联合后，最小等价类为 {min} 名患者，共 {} 名患者中有 {below} 名所在等价类小于 {required}；请删除可用于联表的列、减少发布的表，或在 [privacy] 中设 linked = \"report\"",
+                "联表（linked）：{} 联合后，最小等价类为 {min} 名患者，共 {} 名患者中有 {below} \
+                 名所在等价类小于 {required}；请删除可用于联表的列、减少发布的表，或在 [privacy] \
+                 中设 linked = \"report\"",
                 self.parts.join("、"),
                 self.patients
             ),
             (Language::En, true) => format!(
-                "earlier: together with {} earlier releases, the smallest class has {min} patients and {below} of {} are in classes of fewer than {required}",
+                "earlier: together with {} earlier releases, the smallest class has {min} patients \
+                 and {below} of {} are in classes of fewer than {required}",
                 self.parts.len().saturating_sub(1),
                 self.patients
             ),
             (Language::Zh, true) => format!(
-                "历次发布（earlier）：与此前 {} 次发布联合后，最小等价类为 {min} 名患者，共 {} 名患者中有 {below} 名所在等价类小于 {required}",
+                "历次发布（earlier）：与此前 {} 次发布联合后，最小等价类为 {min} 名患者，共 {} \
+                 名患者中有 {below} 名所在等价类小于 {required}",
                 self.parts.len().saturating_sub(1),
                 self.patients
             ),

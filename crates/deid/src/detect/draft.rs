@@ -91,7 +91,8 @@ pub fn draft_plan(
         let _ = write!(out, "models = [\"k={k}\"]\nsuppression = 0.05\nmetric = \"loss\"\n");
         let _ = write!(
             out,
-            "\n# How what the rules release may be generalised further. 规则处理后的值可如何进一步泛化。\n[privacy.hierarchies]\n{hierarchies}"
+            "\n# How what the rules release may be generalised further. \
+             规则处理后的值可如何进一步泛化。\n[privacy.hierarchies]\n{hierarchies}"
         );
     }
     out
@@ -202,7 +203,8 @@ fn released(action: &str, kind: Kind, values: &[String]) -> Vec<String> {
 /// A plan with a single rule.
 fn plan_of(action: &str) -> String {
     format!(
-        "[plan]\nname = \"x\"\nversion = 1\nrelease-model = \"public\"\n[[rule]]\nmatch = {{ column = \"x\" }}\naction = {action}\n"
+        "[plan]\nname = \"x\"\nversion = 1\nrelease-model = \"public\"\n[[rule]]\nmatch = {{ \
+         column = \"x\" }}\naction = {action}\n"
     )
 }
 

@@ -56,7 +56,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::List(&Shape::Number(0.0, f64::MAX)),
             default: Some("[5, 10, 20]"),
             doc: Text {
-                en: "the width of the intervals at each level, in years; each a multiple of the one before",
+                en: "the width of the intervals at each level, in years; each a multiple of the \
+                    one before",
                 zh: "各级区间的宽度（岁）；后一级须为前一级的整数倍",
             },
         },

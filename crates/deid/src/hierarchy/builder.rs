@@ -29,8 +29,8 @@ pub(super) trait LabelBuilder {
 pub enum BuildError {
     /// The builder cannot read a value.
     #[error(
-        "value {number} (in the order given): {reason} (hierarchy `{hierarchy}`); to collect such values under one label, say \
-         `other` in the hierarchy"
+        "value {number} (in the order given): {reason} (hierarchy `{hierarchy}`); to collect such \
+         values under one label, say `other` in the hierarchy"
     )]
     Value {
         /// The number of the value, from 1.

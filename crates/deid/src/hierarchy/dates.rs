@@ -98,7 +98,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(1, 150),
             default: None,
             doc: Text {
-                en: "an age: the years of birth of all who have reached it in the year of `as-of` become one class, such as `<=1936`",
+                en: "an age: the years of birth of all who have reached it in the year of `as-of` \
+                    become one class, such as `<=1936`",
                 zh: "年龄：在 `as-of` 当年已达此年龄者的出生年归为一类，如 `<=1936`",
             },
         },

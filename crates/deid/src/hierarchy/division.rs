@@ -51,7 +51,8 @@ pub enum Area {
 pub(super) const METHOD: Method = Method {
     name: "division",
     summary: Text {
-        en: "Chinese addresses, divisions and division codes to district, prefecture, province and region, then `*`",
+        en: "Chinese addresses, divisions and division codes to district, prefecture, province and \
+            region, then `*`",
         zh: "中国地址、行政区划名称或代码逐级归入区县、地市、省、大区，最后为 `*`",
     },
     parameters: &[

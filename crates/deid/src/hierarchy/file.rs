@@ -47,7 +47,8 @@ pub enum FileTrouble {
     },
     /// A column has no file.
     #[error(
-        "no hierarchy for column `{}`: no file is called `<anything>hierarchy_{column}.csv` or `{column}.csv`",
+        "no hierarchy for column `{}`: no file is called `<anything>hierarchy_{column}.csv` or \
+         `{column}.csv`",
         column.escape_debug()
     )]
     Missing {

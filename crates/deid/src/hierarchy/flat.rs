@@ -16,7 +16,8 @@ pub(super) const METHOD: Method = Method {
     name: "flat",
     summary: Text { en: "a value, or `*`", zh: "保留原值，或为 `*`" },
     parameters: &[],
-    citation: "L. Sweeney, IJUFKS 10(5), 2002, section 3 (suppression as the root of a value generalization hierarchy)",
+    citation: "L. Sweeney, IJUFKS 10(5), 2002, section 3 (suppression as the root of a value \
+        generalization hierarchy)",
     short: None,
     parse: |value| Ok(HierarchySpec::Flat(parameters(value)?)),
 };

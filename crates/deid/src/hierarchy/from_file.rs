@@ -45,7 +45,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the SHA-256 of the file; without it the plan's digest does not cover what the file says",
+                en: "the SHA-256 of the file; without it the plan's digest does not cover what the \
+                    file says",
                 zh: "文件的 SHA-256；未写则方案摘要不涵盖文件内容",
             },
         },
@@ -69,7 +70,8 @@ impl FromFile {
             || !Path::new(&self.path).components().all(inside)
         {
             return fault(
-                "`path` must be a file in the plan's folder or below it, with `/` between its parts",
+                "`path` must be a file in the plan's folder or below it, with `/` between its \
+                 parts",
             );
         }
         match &self.sha256 {

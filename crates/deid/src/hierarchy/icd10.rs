@@ -43,7 +43,8 @@ pub enum Class {
 pub(super) const METHOD: Method = Method {
     name: "icd-10",
     summary: Text {
-        en: "diagnosis codes (ICD-10 and its national versions) to category, block and chapter, then `*`",
+        en: "diagnosis codes (ICD-10 and its national versions) to category, block and chapter, \
+            then `*`",
         zh: "诊断编码（ICD-10 及各国版本）逐级归入类目、节、章，最后为 `*`",
     },
     parameters: &[

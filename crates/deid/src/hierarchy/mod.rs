@@ -10,8 +10,8 @@
 //!
 //! Each builder has its own module: [`age`], [`dates`], [`division`], [`flat`], [`from_file`],
 //! [`icd10`], [`intervals`], [`ordering`] and [`prefix`]. `spec` reads them from a plan, `builder`
-//! and `assembly` make the table, and `draft` proposes a hierarchy. [`file`](mod@file) reads and writes
-//! hierarchy files.
+//! and `assembly` make the table, and `draft` proposes a hierarchy. [`file`](mod@file) reads and
+//! writes hierarchy files.
 
 pub mod age;
 mod builder;

@@ -53,7 +53,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::List(&Shape::Integer(2, 1_000_000)),
             default: Some("[2]"),
             doc: Text {
-                en: "how many neighbours a group of each level has, such as [2, 4]; each a multiple of the one before",
+                en: "how many neighbours a group of each level has, such as [2, 4]; each a \
+                    multiple of the one before",
                 zh: "各级每组的相邻取值个数，如 [2, 4]；后一级须为前一级的整数倍",
             },
         },

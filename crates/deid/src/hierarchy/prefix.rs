@@ -54,7 +54,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::List(&Shape::Integer(0, 64)),
             default: None,
             doc: Text {
-                en: "how many characters each level keeps, such as [4, 3, 2]; 0 is the last level, which is there anyway",
+                en: "how many characters each level keeps, such as [4, 3, 2]; 0 is the last level, \
+                    which is there anyway",
                 zh: "各级保留的字符数，如 [4, 3, 2]；0 即最后一级，可省略",
             },
         },
@@ -81,7 +82,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Boolean,
             default: Some("false"),
             doc: Text {
-                en: "values are ZIP codes of the United States: from the first level, `000` takes the place of prefixes with at most 20,000 people",
+                en: "values are ZIP codes of the United States: from the first level, `000` takes \
+                    the place of prefixes with at most 20,000 people",
                 zh: "值为美国邮编：自第一级起，人口不超过 20,000 的前缀以 `000` 代替",
             },
         },

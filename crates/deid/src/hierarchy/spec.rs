@@ -81,7 +81,8 @@ pub(super) const OTHER: Parameter = Parameter {
     shape: Shape::Text,
     default: None,
     doc: Text {
-        en: "the label of values that cannot be read, from the first level; without it they are refused",
+        en: "the label of values that cannot be read, from the first level; without it they are \
+            refused",
         zh: "无法解读的值自第一级起所归的类别；未设则拒绝",
     },
 };
@@ -97,7 +98,8 @@ impl HierarchySpec {
             Value::Object(map) if map.len() == 1 => map.into_iter().next().expect("one entry"),
             _ => {
                 return Err(ParameterError(
-                    "a hierarchy is a name or one table, for example { intervals = { widths = [5, 10] } }"
+                    "a hierarchy is a name or one table, for example { intervals = { widths = [5, \
+                     10] } }"
                         .into(),
                 ));
             }
@@ -256,8 +258,9 @@ mod tests {
     #[test]
     fn a_plan_says_hierarchies_in_toml_and_json_alike() {
         let toml = plan(
-            "age = { intervals = { widths = [5, 10, 20], lower = 0, upper = 120 } }\ndiagnosis = \"icd-10\"\n\
-             postcode = { prefix = { levels = [4, 3, 0] } }\nsex = { file = \"sex.csv\" }\n",
+            "age = { intervals = { widths = [5, 10, 20], lower = 0, upper = 120 } }\ndiagnosis = \
+             \"icd-10\"\npostcode = { prefix = { levels = [4, 3, 0] } }\nsex = { file = \
+             \"sex.csv\" }\n",
         )
         .unwrap();
         let json = toml.to_json();
@@ -299,7 +302,8 @@ mod tests {
     fn a_hierarchy_for_a_column_that_nothing_measures_is_refused() {
         let privacy = |names: &str, of: &str| {
             let text = format!(
-                "{HEAD}[privacy]\nquasi-identifiers = [{names}]\nsensitive = [\"diagnosis\"]\n[privacy.hierarchies]\n{of} = \"flat\"\n"
+                "{HEAD}[privacy]\nquasi-identifiers = [{names}]\nsensitive = [\"diagnosis\"]\n\
+                 [privacy.hierarchies]\n{of} = \"flat\"\n"
             );
             Plan::from_toml(&text).map_err(|error| error.to_string())
         };

@@ -151,7 +151,11 @@ impl Privacy {
     /// Refuses a strength that cannot work, and a case that the requirements do not follow.
     pub(super) fn check_strength(&self) -> Result<(), String> {
         if !self.strength.is_fixed() && !self.clone().agreed().asks() {
-            return Err("`strength = \"case\"` needs `models` or `max-risk`: the least protection, which also holds without a contract".into());
+            return Err(
+                "`strength = \"case\"` needs `models` or `max-risk`: the least protection, \
+                which also holds without a contract"
+                    .into(),
+            );
         }
         let Some(case) = self.case.clone() else { return Ok(()) };
         if self.clone().for_case(case.max_risk_ppm, case.circumstances) != *self {

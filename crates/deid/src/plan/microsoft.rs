@@ -155,7 +155,9 @@ impl Configuration {
     fn read(root: JsonNode<'_>) -> Result<Self, JsonError> {
         let root_object = root.object("a configuration")?;
         let mut notes = vec![
-            "release-model, name and version are not part of that configuration: set them before the plan is used".to_owned(),
+            "release-model, name and version are not part of that configuration: set them before \
+             the plan is used"
+                .to_owned(),
         ];
         if let Some(version) = root_object.get("fhirVersion").filter(|node| !node.is_null()) {
             let name = version.text("`fhirVersion`")?;
@@ -171,7 +173,9 @@ impl Configuration {
         };
         if skip_errors {
             notes.push(
-                "processingErrors: a value that cannot be processed is removed; that tool empties its whole resource".to_owned(),
+                "processingErrors: a value that cannot be processed is removed; that tool empties \
+                 its whole resource"
+                    .to_owned(),
             );
         }
         let parameters = match root_object.get("parameters").filter(|node| !node.is_null()) {
@@ -225,7 +229,8 @@ impl Configuration {
         }
         for (i, rule) in self.rules.iter().enumerate() {
             text.push_str(&format!(
-                "\n[[rule]]\nmatch = {{ fhir = {} }}\naction = {}\nsource = \"configuration, rule {}\"\n",
+                "\n[[rule]]\nmatch = {{ fhir = {} }}\naction = {}\nsource = \"configuration, rule \
+                 {}\"\n",
                 inline(&json!(rule.path)),
                 inline(&rule.action),
                 i + 1
@@ -278,7 +283,8 @@ impl Parameters {
         }
         if !keys.is_empty() {
             notes.push(format!(
-                "{} stay behind: keys do not belong in a plan; pseudonyms, ciphertexts and shifts come from the key file and differ from that tool's",
+                "{} stay behind: keys do not belong in a plan; pseudonyms, ciphertexts and shifts \
+                 come from the key file and differ from that tool's",
                 keys.join(", ")
             ));
         }
@@ -386,26 +392,35 @@ impl ImportedRule {
 fn explain(rules: &[ImportedRule], parameters: &Parameters, notes: &mut Vec<String>) {
     if uses(rules, "shift-date") {
         notes.push(
-            "dateShift: the time of day stays, which that tool writes as zeros; a date without a day cannot be shifted and is removed, its year too; a date that shows an age over 89 is shifted like any other".to_owned(),
+            "dateShift: the time of day stays, which that tool writes as zeros; a date without a \
+             day cannot be shifted and is removed, its year too; a date that shows an age over 89 \
+             is shifted like any other"
+                .to_owned(),
         );
         notes.push(
-            "dateShift: the shift belongs to the patient, in all files of a study, whatever `dateShiftScope` says; it is never 0".to_owned(),
+            "dateShift: the shift belongs to the patient, in all files of a study, whatever \
+             `dateShiftScope` says; it is never 0"
+                .to_owned(),
         );
         if parameters.fixed_days.is_some() {
             notes.push(
-                "dateShiftFixedOffsetInDays is passed over: a shift that the plan tells protects nothing"
+                "dateShiftFixedOffsetInDays is passed over: a shift that the plan tells protects \
+                 nothing"
                     .to_owned(),
             );
         }
     }
     if uses(rules, "encrypt") {
         notes.push(
-            "encrypt: AES-SIV under the key file in place of AES-CBC, so that equal values of a study stay equal".to_owned(),
+            "encrypt: AES-SIV under the key file in place of AES-CBC, so that equal values of a \
+             study stay equal"
+                .to_owned(),
         );
     }
     if uses(rules, "substitute") {
         notes.push(
-            "substitute: an object takes the place of the whole element, with what earlier rules keep inside"
+            "substitute: an object takes the place of the whole element, with what earlier rules \
+             keep inside"
                 .to_owned(),
         );
     }
@@ -415,7 +430,9 @@ fn explain(rules: &[ImportedRule], parameters: &Parameters, notes: &mut Vec<Stri
     }
     if uses(rules, "redact") && parameters.partial.contains(&"date") {
         notes.push(
-            "enablePartialDatesForRedact: ages are reckoned at the day `as-of` of the action, not at today's date, so that a run can be repeated".to_owned(),
+            "enablePartialDatesForRedact: ages are reckoned at the day `as-of` of the action, not \
+             at today's date, so that a run can be repeated"
+                .to_owned(),
         );
     }
 }
@@ -592,9 +609,15 @@ mod tests {
 
     #[test]
     fn settings_of_fhir_pseudonymizer_are_read_from_yaml() {
-        let text = "---\n# a comment\nfhirVersion: R4\nfhirPathRules:\n  - path: nodesByType('Identifier').where(type.coding.where(code='MR').exists()).value\n    method: pseudonymize\n    domain: patients\n\
-             \x20 - {path: Resource.id, method: cryptoHash, truncateToMaxLength: 32}\n  - path: Patient.birthDate\n    method: generalize\n    cases:\n      \"$this < @1931-01-01\": \"@1930-01-01\"\n      \"$this\": \"$this.toString().substring(0, 4)\"\n\
-             \x20 - path: Patient.address\n    method: substitute\n    replaceWith: |\n      {\"city\": \"x\"}\n  - path: Bundle.entry.where(resource is Encounter)\n    method: remove\nparameters:\n  cryptoHashKey: hunter2\n";
+        let text = "---\n# a comment\nfhirVersion: R4\nfhirPathRules:\n  - path: \
+            nodesByType('Identifier').where(type.coding.where(code='MR').exists()).value\n    \
+            method: pseudonymize\n    domain: patients\n\x20 - {path: Resource.id, method: \
+            cryptoHash, truncateToMaxLength: 32}\n  - path: Patient.birthDate\n    method: \
+            generalize\n    cases:\n      \"$this < @1931-01-01\": \"@1930-01-01\"\n      \
+            \"$this\": \"$this.toString().substring(0, 4)\"\n\x20 - path: Patient.address\n    \
+            method: substitute\n    replaceWith: |\n      {\"city\": \"x\"}\n  - path: \
+            Bundle.entry.where(resource is Encounter)\n    method: remove\nparameters:\n  \
+            cryptoHashKey: hunter2\n";
         let imported = import(text).unwrap();
         let actions: Vec<Value> =
             imported.plan.rules.iter().map(|rule| action::to_json(&*rule.action)).collect();
@@ -695,15 +718,19 @@ mod tests {
             ("{}", "line 1, column 1: `fhirPathRules` is missing"),
             (
                 "{\"fhirVersion\": \"Stu3\", \"fhirPathRules\": []}",
-                "line 1, column 17: `fhirVersion` `Stu3` is not supported; resources are read as FHIR R4",
+                "line 1, column 17: `fhirVersion` `Stu3` is not supported; resources are read as \
+                 FHIR R4",
             ),
             (
                 "{\"processingErrors\": \"raze\", \"fhirPathRules\": []}",
-                "line 1, column 22: `processingErrors` must be one of raise, skip, not `raze`; did you mean `raise`?",
+                "line 1, column 22: `processingErrors` must be one of raise, skip, not `raze`; did \
+                 you mean `raise`?",
             ),
             (
                 "{\"fhirPathRules\": [\n  {\"path\": \"Patient.id\", \"method\": \"redcat\"}\n]}",
-                "line 2, column 36: rule 1: `method` must be one of keep, redact, dateShift, cryptoHash, encrypt, substitute, perturb, generalize, pseudonymize, remove, not `redcat`; did you mean `redact`?",
+                "line 2, column 36: rule 1: `method` must be one of keep, redact, dateShift, \
+                 cryptoHash, encrypt, substitute, perturb, generalize, pseudonymize, remove, not \
+                 `redcat`; did you mean `redact`?",
             ),
             (
                 "{\"fhirPathRules\": [{\"path\": \"a\"}]}",
@@ -718,12 +745,15 @@ mod tests {
                 "line 1, column 63: rule 1: `span` must not be negative",
             ),
             (
-                "{\"fhirPathRules\": [{\"path\": \"a\", \"method\": \"generalize\", \"cases\": {\"true\": \"1\", \"$this >\": \"1\"}}]}",
-                "line 1, column 92: rule 1: case 2, `when`: column 8: expected a name or a value, found the end; conditions and results are FHIRPath over `$this`",
+                "{\"fhirPathRules\": [{\"path\": \"a\", \"method\": \"generalize\", \"cases\": \
+                 {\"true\": \"1\", \"$this >\": \"1\"}}]}",
+                "line 1, column 92: rule 1: case 2, `when`: column 8: expected a name or a value, \
+                 found the end; conditions and results are FHIRPath over `$this`",
             ),
             (
                 "{\"fhirPathRules\": [], \"parameters\": {\"dateShiftScope\": \"patient\"}}",
-                "line 1, column 56: `dateShiftScope` must be one of resource, file, folder, not `patient`",
+                "line 1, column 56: `dateShiftScope` must be one of resource, file, folder, not \
+                 `patient`",
             ),
             (
                 "{\"fhirPathRules\": [], \"parameters\": {\"enablePartialAgesForRedact\": 1}}",

@@ -30,11 +30,13 @@ fn why(found: &Searched) -> Vec<Words> {
     let nodes = found.comparison.lattice_size;
     say(
         format!(
-            "of {nodes} combinations of levels this one has the least {} of those that satisfy every model and drop at most {} records: {:.4}; it drops {}",
+            "of {nodes} combinations of levels this one has the least {} of those that satisfy \
+             every model and drop at most {} records: {:.4}; it drops {}",
             found.metric, found.allowed, found.score, found.suppressed
         ),
         format!(
-            "在 {nodes} 种层级组合中，满足全部模型且最多丢弃 {} 条记录者以此组合的 {} 最小：{:.4}；丢弃 {} 条",
+            "在 {nodes} 种层级组合中，满足全部模型且最多丢弃 {} 条记录者以此组合的 {} 最小：{:.4}；\
+             丢弃 {} 条",
             found.allowed, found.metric, found.score, found.suppressed
         ),
     );
@@ -76,7 +78,8 @@ fn finer(step: &Step, found: &Searched) -> Words {
     match step.score {
         Some(score) => Words {
             en: format!(
-                "column `{column}` at level {level} would satisfy the models too, drops {dropped} records and scores {score:.4}"
+                "column `{column}` at level {level} would satisfy the models too, drops {dropped} \
+                 records and scores {score:.4}"
             ),
             zh: format!(
                 "“{column}”列取第 {level} 级亦满足模型，但丢弃 {dropped} 条，得分 {score:.4}"

@@ -39,7 +39,8 @@ fn plan(privacy: &str) -> Plan {
     .unwrap()
 }
 
-const ASKED: &str = "[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]\nsensitive = [\"k2\"]\nmodels = [\"k=5\"]\nmax-risk = 0.2";
+const ASKED: &str = "[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]\nsensitive = [\"k2\"]\nmodels \
+    = [\"k=5\"]\nmax-risk = 0.2";
 
 fn run(plan: &Plan, csv: &str) -> Report {
     let study = Study::new(&MasterKey::from_bytes([1; 32]), "s", Suite::International, None);

@@ -94,10 +94,14 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
         found.push(Warning::new(
             "free-text-cleaned",
             format!(
-                "identifiers in free text are found by heuristics; read a sample before release: {}",
+                "identifiers in free text are found by heuristics; read a sample before release: \
+                 {}",
                 cleaned.join(", ")
             ),
-            format!("自由文本中的标识符由启发式方法识别，发布前请抽样人工复核：{}", cleaned.join("、")),
+            format!(
+                "自由文本中的标识符由启发式方法识别，发布前请抽样人工复核：{}",
+                cleaned.join("、")
+            ),
         ));
     }
     let unknown = names(&|column| kept(column) && column.finding.kind.is_none());
@@ -157,8 +161,14 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
         if merged > 0 {
             found.push(Warning::new(
                 "identities-merged",
-                format!("`{name}`: {merged} identities have the pseudonym of another one, and cannot be told from it; raise `length`"),
-                format!("“{name}”列有 {merged} 个标识与其他标识得到同一假名，无法区分；请增大 `length`"),
+                format!(
+                    "`{name}`: {merged} identities have the pseudonym of another one, and \
+                    cannot be told from it; raise `length`"
+                ),
+                format!(
+                    "“{name}”列有 {merged} 个标识与其他标识得到同一假名，无法区分；请增大 \
+                    `length`"
+                ),
             ));
         }
     }
@@ -175,7 +185,8 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
         found.push(Warning::new(
             LOST,
             format!(
-                "nearly nothing but noise is left of them: {}; narrow the bounds, or allow more epsilon",
+                "nearly nothing but noise is left of them: {}; narrow the bounds, or allow more \
+                 epsilon",
                 lost.join(", ")
             ),
             format!("加噪后几乎只剩噪声：{}；请收窄取值范围，或增大 epsilon", lost.join("、")),
@@ -192,7 +203,8 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if assessment.subject.is_none() && !assessment.quasi_identifiers.is_empty() {
         found.push(Warning::new(
             RECORDS_FOR_PERSONS,
-            "no column tells the patients: each record was taken for a person, so that one who came several times may hide behind himself"
+            "no column tells the patients: each record was taken for a person, so that one who \
+             came several times may hide behind himself"
                 .into(),
             "没有可识别患者的列：每条记录视为一人，多次就诊者可能仅以自己的记录作掩护".into(),
         ));
@@ -211,7 +223,8 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if assessment.after.as_ref().is_some_and(|risk| !risk.exact) {
         found.push(Warning::new(
             "estimated",
-            "there are more classes than are counted: figures of risk are estimates with 95 % intervals"
+            "there are more classes than are counted: figures of risk are estimates with 95 % \
+             intervals"
                 .into(),
             "等价类数量超过精确计数上限，风险指标为估计值并附 95% 置信区间".into(),
         ));
@@ -235,11 +248,13 @@ fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
     Some(Warning::new(
         "several-numbers",
         format!(
-            "patients are counted by `{subject}`, which is new in each record, but `{0}` is not: if one person has several numbers, run again with --subject \"{0}\"",
+            "patients are counted by `{subject}`, which is new in each record, but `{0}` is not: \
+             if one person has several numbers, run again with --subject \"{0}\"",
             repeated.name
         ),
         format!(
-            "按“{subject}”计算患者人数，该列每条记录都不同，而“{0}”有重复：若一人有多个编号，请加上 --subject \"{0}\" 重新运行",
+            "按“{subject}”计算患者人数，该列每条记录都不同，而“{0}”有重复：若一人有多个编号，\
+             请加上 --subject \"{0}\" 重新运行",
             repeated.name
         ),
     ))
@@ -250,8 +265,13 @@ fn of_order(plan: &Plan, records: u64) -> Option<Warning> {
     (plan.head.order.is_none() && records > 1).then(|| {
         Warning::new(
             "source-order",
-            "records leave in the order in which they came: if they are sorted by admission or number, their places tell it; say order = \"random\" under [plan], or \"source\" if that is meant".into(),
-            "记录按原顺序发布：若按入院时间或编号排序，记录的位置会泄露该信息；请在 [plan] 中设 order = \"random\"，或以 \"source\" 表明有意保留".into(),
+            "records leave in the order in which they came: if they are sorted by admission or \
+             number, their places tell it; say order = \"random\" under [plan], or \"source\" if \
+             that is meant"
+                .into(),
+            "记录按原顺序发布：若按入院时间或编号排序，记录的位置会泄露该信息；请在 [plan] 中设 \
+             order = \"random\"，或以 \"source\" 表明有意保留"
+                .into(),
         )
     })
 }
@@ -260,7 +280,9 @@ fn of_order(plan: &Plan, records: u64) -> Option<Warning> {
 pub(super) fn of_rules(plan: &Plan, records: u64, items: &[Item]) -> Vec<Warning> {
     let mut found = vec![Warning::new(
         "risk-not-measured",
-        "risk is measured on tables and on the demographic elements of patients only: for everything else in this file judge by the rules".into(),
+        "risk is measured on tables and on the demographic elements of patients only: for \
+         everything else in this file judge by the rules"
+            .into(),
         "风险仅对表格以及患者的人口学元素度量；此文件的其余内容请依据所用规则判断".into(),
     )];
     found.extend(of_order(plan, records));

@@ -56,7 +56,8 @@ pub enum Trouble {
     },
     /// No encoding fits, or several do.
     #[error(
-        "neither UTF-8 nor GB 18030 (byte {offset}), and too little text to tell another encoding: name it with `--encoding`, such as windows-1252, big5, shift_jis, euc-kr"
+        "neither UTF-8 nor GB 18030 (byte {offset}), and too little text to tell another encoding: \
+         name it with `--encoding`, such as windows-1252, big5, shift_jis, euc-kr"
     )]
     UnknownEncoding {
         /// The offset of the first byte that is not UTF-8, from 0.
@@ -64,7 +65,8 @@ pub enum Trouble {
     },
     /// The encoding doesn't have this byte.
     #[error(
-        "not valid {encoding}: byte {offset} of the file; if the file mixes encodings, convert it first, or say `--encoding`"
+        "not valid {encoding}: byte {offset} of the file; if the file mixes encodings, convert it \
+         first, or say `--encoding`"
     )]
     BadEncoding {
         /// The encoding in use.
@@ -106,12 +108,14 @@ pub enum Trouble {
     },
     /// The header looks like data.
     #[error(
-        "the first row looks like data, not like column names; say `--no-header` if it is data, or `--skip-rows N` if the names stand N rows down"
+        "the first row looks like data, not like column names; say `--no-header` if it is data, or \
+         `--skip-rows N` if the names stand N rows down"
     )]
     NoHeader,
     /// The first row is a title, but no row below it can be the header.
     #[error(
-        "no row is found that names the columns; say how many rows stand above it with `--skip-rows N`, or `--no-header`"
+        "no row is found that names the columns; say how many rows stand above it with \
+         `--skip-rows N`, or `--no-header`"
     )]
     NoHeading,
     /// A Parquet file that the library refuses.
@@ -133,7 +137,8 @@ pub enum Trouble {
     },
     /// An action needs the patient, but no column names one.
     #[error(
-        "action `{action}` needs to know the patient; name the patient's column in the plan: subject = \"...\""
+        "action `{action}` needs to know the patient; name the patient's column in the plan: \
+         subject = \"...\""
     )]
     NoSubject {
         /// The action.
@@ -149,7 +154,9 @@ pub enum Trouble {
     },
     /// A program has rounded identifiers, so that different patients share one.
     #[error(
-        "a spreadsheet has rounded the numbers of this column, or another program that took them for amounts, and their last digits are lost: different patients have become one; export the table again with the column as text"
+        "a spreadsheet has rounded the numbers of this column, or another program that took them \
+         for amounts, and their last digits are lost: different patients have become one; export \
+         the table again with the column as text"
     )]
     Rounded,
     /// A value that can be read in two ways. The user must say which one is right.
@@ -157,7 +164,8 @@ pub enum Trouble {
     Undecided(Refusal),
     /// A value that the action cannot read.
     #[error(
-        "{refusal} (action `{action}`); to remove such values instead, set invalid = \"redact\" in the plan"
+        "{refusal} (action `{action}`); to remove such values instead, set invalid = \"redact\" in \
+         the plan"
     )]
     Value {
         /// The action.
@@ -187,7 +195,8 @@ pub enum Trouble {
     },
     /// A direct identifier that the user did not decide about.
     #[error(
-        "`{name}` looks like a direct identifier ({kind}) and is not named; leave it out with `--drop`, or release it as it is with `--keep`"
+        "`{name}` looks like a direct identifier ({kind}) and is not named; leave it out with \
+         `--drop`, or release it as it is with `--keep`"
     )]
     UnnamedIdentifier {
         /// The column.
@@ -196,14 +205,16 @@ pub enum Trouble {
         kind: Box<str>,
     },
     /// Direct identifiers that the user did not decide about.
-    #[error("{}; none of them is named: leave them out with `--drop`, or release them as they are with `--keep`", listed(.columns))]
+    #[error("{}; none of them is named: leave them out with `--drop`, or release them as they are \
+        with `--keep`", listed(.columns))]
     UnnamedIdentifiers {
         /// The columns, with the kinds of identifiers that they look like.
         columns: Vec<(String, Kind)>,
     },
     /// A kept column that has identifiers in some cells.
     #[error(
-        "`{name}` holds identifiers in {cells} cells ({kind}); remove them first, or leave the column out with `--drop`"
+        "`{name}` holds identifiers in {cells} cells ({kind}); remove them first, or leave the \
+         column out with `--drop`"
     )]
     HiddenIdentifier {
         /// The column.
@@ -215,7 +226,8 @@ pub enum Trouble {
     },
     /// A column with too many values to draft a hierarchy for.
     #[error(
-        "more than {limit} distinct values; give the column a hierarchy file, or generalise it first"
+        "more than {limit} distinct values; give the column a hierarchy file, or generalise it \
+         first"
     )]
     TooManyValues {
         /// The limit.
@@ -229,7 +241,8 @@ pub enum Trouble {
     Hierarchy(Box<BuildError>),
     /// A column with too many values to be generalised.
     #[error(
-        "the column has more than {limit} different values and is a quasi-identifier or sensitive: coarsen it by a rule, leave it out, or say search = false under [privacy]"
+        "the column has more than {limit} different values and is a quasi-identifier or sensitive: \
+         coarsen it by a rule, leave it out, or say search = false under [privacy]"
     )]
     TooFine {
         /// The highest possible number of values.
@@ -237,7 +250,8 @@ pub enum Trouble {
     },
     /// More patients than can be followed.
     #[error(
-        "more than {limit} patients are not followed over tables or releases; release the table in parts, or leave its quasi-identifiers out"
+        "more than {limit} patients are not followed over tables or releases; release the table in \
+         parts, or leave its quasi-identifiers out"
     )]
     TooManyPatients {
         /// The highest possible number of patients.

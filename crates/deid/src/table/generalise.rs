@@ -371,7 +371,8 @@ impl<'a> Table<'a> {
         let nodes = sizes.fold(1_u64, u64::saturating_mul);
         if nodes > MOST_NODES {
             let reason = format!(
-                "{nodes} transformations are more than are searched ({MOST_NODES}); give the columns hierarchies of fewer levels, or name fewer quasi-identifiers"
+                "{nodes} transformations are more than are searched ({MOST_NODES}); give the \
+                 columns hierarchies of fewer levels, or name fewer quasi-identifiers"
             );
             return Ok(Err(SearchResult::Impossible { reason }));
         }

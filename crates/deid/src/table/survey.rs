@@ -1,4 +1,5 @@
-//! Counts a table for a search: the distinct values and tuples of the columns that the search needs.
+//! Counts a table for a search: the distinct values and tuples of the columns that the search
+//! needs.
 //!
 //! This is the first of two passes of a run that searches. A plan's run surveys what its rules
 //! release, and `anonymize` surveys the table as it stands. A survey holds only distinct values and
@@ -57,8 +58,8 @@ impl Sought<'_> {
 pub(super) struct Focus {
     pub(super) quasi_identifiers: Vec<usize>,
     pub(super) sensitive: Vec<usize>,
-    /// The sensitive columns in which each spelling is a value of its own, because a hierarchy names
-    /// it.
+    /// The sensitive columns in which each spelling is a value of its own, because a hierarchy
+    /// names it.
     pub(super) spelt: Vec<usize>,
 }
 
@@ -173,8 +174,8 @@ impl SurveyPart {
         SurveyPart::of(focus, subject, rows, &somebody, |r, c| rows.text(r, c), row)
     }
 
-    /// Counts the records that belong to `somebody`. `text` returns the released text of a cell, and
-    /// `row` the row of a record in the file.
+    /// Counts the records that belong to `somebody`. `text` returns the released text of a cell,
+    /// and `row` the row of a record in the file.
     fn of<'a>(
         focus: &Focus,
         subject: Option<usize>,
@@ -374,7 +375,8 @@ impl Survey {
         Survey::of(columns, dictionary, binding.patient.is_some())
     }
 
-    /// Surveys a table as it stands. `columns` has the number and the name of each column in `focus`.
+    /// Surveys a table as it stands. `columns` has the number and the name of each column in
+    /// `focus`.
     pub(super) fn as_it_stands(
         focus: &Focus,
         sought: &Sought<'_>,

@@ -32,17 +32,16 @@ pub(super) struct ImageFiles;
 
 impl FileFormat for ImageFiles {
     fn facts(&self) -> &'static Facts {
-        &const {
-            Facts {
-                name: "DICOM",
-                endings: &["dcm", "dicom"],
-                extent: Extent::Folder,
-                structure: Structure::Places,
-                counts_for_suppression: false,
-                as_table: "DICOM as a single table",
-                ..Facts::USUAL
-            }
-        }
+        const FACTS: Facts = Facts {
+            name: "DICOM",
+            endings: &["dcm", "dicom"],
+            extent: Extent::Folder,
+            structure: Structure::Places,
+            counts_for_suppression: false,
+            as_table: "DICOM as a single table",
+            ..Facts::USUAL
+        };
+        &FACTS
     }
 
     fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
@@ -199,7 +198,7 @@ impl RecordFormat for Images {
     fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
         let Task { request, source, keys, place } = task;
         let folder = place.0.join(&source.name);
-        std::fs::create_dir_all(&folder)
+        fs::create_dir_all(&folder)
             .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
         let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
         let terms = Terms { executor: &self.executor, suite, keys, invalid };
@@ -236,7 +235,8 @@ impl RecordFormat for Images {
 fn warning(withheld: usize) -> Option<Warning> {
     let words = Words {
         en: format!(
-            "{withheld} images were withheld: their pixels may name somebody, or they cannot be read"
+            "{withheld} images were withheld: their pixels may name somebody, or they cannot be \
+             read"
         ),
         zh: format!("{withheld} 幅图像未发布：像素中可能含有身份信息，或文件无法读取"),
     };

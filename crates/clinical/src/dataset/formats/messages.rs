@@ -32,18 +32,17 @@ pub(super) struct MessageFiles;
 
 impl FileFormat for MessageFiles {
     fn facts(&self) -> &'static Facts {
-        &const {
-            Facts {
-                name: "HL7 v2",
-                endings: &["hl7"],
-                structure: Structure::Places,
-                may_mix_patients: true,
-                counts_for_suppression: false,
-                may_run_together: true,
-                as_table: "HL7 v2 as a single table",
-                ..Facts::USUAL
-            }
-        }
+        const FACTS: Facts = Facts {
+            name: "HL7 v2",
+            endings: &["hl7"],
+            structure: Structure::Places,
+            may_mix_patients: true,
+            counts_for_suppression: false,
+            may_run_together: true,
+            as_table: "HL7 v2 as a single table",
+            ..Facts::USUAL
+        };
+        &FACTS
     }
 
     fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
@@ -197,11 +196,13 @@ fn misplaced(tally: &Tally) -> Option<Warning> {
     }
     let words = Words {
         en: format!(
-            "values were removed from kept fields, since they hold an identifier or are too long for a code: {}; a rule for the place, such as hl7 = \"PV2-3\", keeps them",
+            "values were removed from kept fields, since they hold an identifier or are too long \
+             for a code: {}; a rule for the place, such as hl7 = \"PV2-3\", keeps them",
             fields.join(", ")
         ),
         zh: format!(
-            "保留的字段中有取值含标识符，或过长而不像代码，已删除：{}；按位置写规则（如 hl7 = \"PV2-3\"）可予保留",
+            "保留的字段中有取值含标识符，或过长而不像代码，已删除：{}；按位置写规则（如 hl7 = \
+             \"PV2-3\"）可予保留",
             fields.join("、")
         ),
     };
@@ -222,7 +223,9 @@ fn patient(message: &[u8]) -> Result<Option<String>, String> {
     let mut patients = patients.into_iter();
     match (patients.next(), patients.next()) {
         (patient, None) => Ok(patient.filter(|id| !id.is_empty())),
-        _ => Err("a message of several patients is one record, which goes as a whole or not at all: leave it out of the source".into()),
+        _ => Err("a message of several patients is one record, which goes as a whole or not at \
+            all: leave it out of the source"
+            .into()),
     }
 }
 

@@ -15,12 +15,15 @@ pub(super) fn section(report: &Report) -> Markup {
         h2 { (say("Strength for this case", "按情形确定的保护强度")) }
         p { @if k > before {
             (say(
-                &format!("The smallest class was raised from {before} to {k} for this release. The rest of the plan is as the contract names it."),
-                &format!("本次发布的最小等价类由 {before} 提高到 {k}。方案的其余内容与合同约定一致。"),
+                &format!("The smallest class was raised from {before} to {k} for this release. The \
+                    rest of the plan is as the contract names it."),
+                &format!("本次发布的最小等价类由 {before} 提高到 {k}。方案的其余内容与合同约定一\
+                    致。"),
             ))
         } @else {
             (say(
-                &format!("Nothing was changed: the plan's smallest class of {k} is enough for this case."),
+                &format!("Nothing was changed: the plan's smallest class of {k} is enough for this \
+                    case."),
                 &format!("未作改动：方案规定的最小等价类 {k} 已满足本次情形。"),
             ))
         } }
@@ -42,7 +45,8 @@ pub(super) fn section(report: &Report) -> Markup {
             }
         }
         p .note { (say(
-            "Each circumstance adds half of the class that the contract's risk gives. This is a convention and no measurement.",
+            "Each circumstance adds half of the class that the contract's risk gives. This is a \
+             convention and no measurement.",
             "每种情形在合同风险对应的等价类大小上再加一半。这是约定，而非测量结果。",
         )) }
     } }

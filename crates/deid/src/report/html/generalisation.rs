@@ -15,8 +15,11 @@ pub(super) fn section(report: &Report) -> Markup {
             section {
                 h2 { (say("What was generalised further, and why", "进一步的泛化及其理由")) }
                 p { (say(
-                    "After the rules, the quasi-identifiers of each table were generalised to the levels that lose least among all that satisfy the models. Level 0 is what the rules release; at the highest level all values are one.",
-                    "在规则处理之后，各表的准标识符被泛化到满足全部模型且信息损失最小的层级。第 0 级为规则的输出；最高级中所有取值合并为一。",
+                    "After the rules, the quasi-identifiers of each table were generalised to the \
+                     levels that lose least among all that satisfy the models. Level 0 is what the \
+                     rules release; at the highest level all values are one.",
+                    "在规则处理之后，各表的准标识符被泛化到满足全部模型且信息损失最小的层级。第 0 \
+                     级为规则的输出；最高级中所有取值合并为一。",
                 )) }
                 @for (file, search) in searched {
                     h3 { (name(&file.path)) }

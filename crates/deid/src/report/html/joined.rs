@@ -14,8 +14,13 @@ pub(super) fn section(report: &Report) -> Markup {
             section {
                 h2 { (say("Patients over tables and releases", "跨表与历次发布的患者")) }
                 p { (say(
-                    "Who holds several tables, or releases, that tell the same patients apart joins them. A joined class are the patients whose released records agree in all of them: the same quasi-identifiers, with as many records. It is the worst case: the attacker knows every visit of his target.",
-                    "持有可区分同一患者的多个表或多次发布者可将其联合。联合等价类由在所有表（或发布）中记录均一致的患者组成：准标识符相同，记录数也相同。此为最坏情形：攻击者知道目标的每一次就诊。",
+                    "Who holds several tables, or releases, that tell the same patients apart \
+                     joins them. A joined class are the patients whose released records agree in \
+                     all of them: the same quasi-identifiers, with as many records. It is the \
+                     worst case: the attacker knows every visit of his target.",
+                    "持有可区分同一患者的多个表或多次发布者可将其联合。\
+                     联合等价类由在所有表（或发布）中记录均一致的患者组成：准标识符相同，\
+                     记录数也相同。此为最坏情形：攻击者知道目标的每一次就诊。",
                 )) }
                 @for joined in &report.linked {
                     h3 { (name(&joined.parts.join(" + "))) }

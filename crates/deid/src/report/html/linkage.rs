@@ -21,8 +21,11 @@ pub(super) fn section(report: &Report) -> Markup {
     html! { section {
         h2 { (say("Pseudonyms of the consortium", "联盟假名")) }
         p { (say(
-            "A patient who is recognised in the same way has the same pseudonym in every hospital of the study. Joined records say more than each release; the risk figures here are those of this release alone.",
-            "以同一方式识别的患者，在该研究的各家医院假名相同。关联后的记录比单次发布透露更多信息；本报告的风险指标仅针对本次发布。",
+            "A patient who is recognised in the same way has the same pseudonym in every hospital \
+             of the study. Joined records say more than each release; the risk figures here are \
+             those of this release alone.",
+            "以同一方式识别的患者，在该研究的各家医院假名相同。关联后的记录比单次发布透露更多信息；\
+             本报告的风险指标仅针对本次发布。",
         )) }
         table {
             caption { (say("Patients that the plan was applied to, and how they are recognised", "方案处理的患者及其识别方式")) }

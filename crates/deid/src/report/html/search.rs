@@ -42,12 +42,14 @@ fn head(report: &SearchReport<'_>) -> Markup {
                 p .say { (say("Every class of the released table satisfies every model.", "发布表中的每个等价类都满足全部隐私模型。")) }
                 p .note { @if report.local.is_some() {
                     (say(
-                        "Each record is generalised only as far as its class needs; that is no proven optimum.",
+                        "Each record is generalised only as far as its class needs; that is no \
+                         proven optimum.",
                         "每条记录只泛化到其等价类所需的程度；不保证最优。",
                     ))
                 } @else if proven {
                     (say(
-                        "No other combination of levels that satisfies them loses less: proven for the whole lattice.",
+                        "No other combination of levels that satisfies them loses less: proven for \
+                         the whole lattice.",
                         "在全部级别组合中，没有其他满足要求的方案损失更小（已证明）。",
                     ))
                 } @else {
@@ -117,7 +119,8 @@ fn columns(report: &SearchReport<'_>) -> Markup {
             }
         }
         p .note { (say(
-            "Level 0 are the values themselves. Loss: the share of the column's domain that a cell stands for, 0 for the value itself, 1 for nothing.",
+            "Level 0 are the values themselves. Loss: the share of the column's domain that a cell \
+             stands for, 0 for the value itself, 1 for nothing.",
             "0 级为原值。损失：单元格所代表的取值占该列取值范围的比例，0 为原值，1 为完全不可知。",
         )) }
     }
@@ -144,7 +147,8 @@ fn models(report: &SearchReport<'_>) -> Markup {
             } }
         }
         p .note { (say(
-            "A record may violate several models at once, so the counts do not add up to the suppressed records.",
+            "A record may violate several models at once, so the counts do not add up to the \
+             suppressed records.",
             "同一条记录可能同时不满足多个模型，因此各行之和不等于被抑制的记录数。",
         )) }
     }
@@ -178,8 +182,10 @@ fn explanation(report: &SearchReport<'_>) -> Markup {
         h2 { (say("Why these levels", "为何选择这些级别")) }
         table {
             caption { (say(
-                "The score one level away, or what forbids it; and the mean loss of the other columns as it is, and if this column were not released.",
-                "相邻级别的得分，或其不可行的原因；以及其他列的平均损失：发布此列时，与不发布此列时。",
+                "The score one level away, or what forbids it; and the mean loss of the other \
+                 columns as it is, and if this column were not released.",
+                "相邻级别的得分，或其不可行的原因；以及其他列的平均损失：发布此列时，\
+                 与不发布此列时。",
             )) }
             thead { tr {
                 th { (say("Column", "列")) }
@@ -222,8 +228,10 @@ fn frontier(report: &SearchReport<'_>) -> Markup {
         figure {
             (chart::frontier(&ks, &lines, "frontier-caption"))
             figcaption #frontier-caption { (say(
-                "The least loss for each k, a line for each limit on suppressed records, all other models as asked. Lower is more useful; further right is safer.",
-                "各 k 值下的最小信息损失，每条线对应一个抑制上限，其他模型不变。越低越有用，越靠右越安全。",
+                "The least loss for each k, a line for each limit on suppressed records, all other \
+                 models as asked. Lower is more useful; further right is safer.",
+                "各 k 值下的最小信息损失，每条线对应一个抑制上限，其他模型不变。越低越有用，\
+                 越靠右越安全。",
             )) }
         }
         table {

@@ -31,7 +31,8 @@ pub(super) fn head(report: &Report) -> Markup {
         }
         @if report.exact {
             p .note { (say(
-                "For the steward of the data: this page has exact figures about the raw data. It is no part of the release and is not handed over with it.",
+                "For the steward of the data: this page has exact figures about the raw data. It \
+                 is no part of the release and is not handed over with it.",
                 "仅供数据管理员：本页含有关原始数据的精确指标，不属于发布包，不得随发布交付。",
             )) }
         }
@@ -80,7 +81,8 @@ fn verdict(report: &Report) -> Markup {
             "verdict",
             "M6 13 H20",
             say(
-                "The release satisfies every requirement of the plan, but nothing except noise is left of some columns: it is of little use.",
+                "The release satisfies every requirement of the plan, but nothing except noise is \
+                 left of some columns: it is of little use.",
                 "发布数据满足方案的隐私要求，但部分列仅剩噪声，已无使用价值。",
             ),
         ),
@@ -216,7 +218,8 @@ pub(super) fn column_effects(report: &Report) -> Markup {
             p .note {
                 @match report.plan.unmatched {
                     Unmatched::Drop => (say("What no rule of the plan names is not released.", "方案未涉及的内容一律不发布。")),
-                    Unmatched::Keep => (say("What no rule of the plan names is released as it is.", "方案未涉及的内容原样发布。")),
+                    Unmatched::Keep => (say("What no rule of the plan names is released as it \
+                        is.", "方案未涉及的内容原样发布。")),
                 }
             }
             @for file in report.files.iter().filter(|file| !file.items.is_empty()) {
@@ -226,7 +229,8 @@ pub(super) fn column_effects(report: &Report) -> Markup {
                     " · " (bytes(file.bytes_in)) " → " (bytes(file.bytes_out))
                 }
                 div .scroll { table {
-                    caption { (say("Each column or path: the action, its source, and the number of values", "各列（或路径）所用操作、依据及值的数量")) }
+                    caption { (say("Each column or path: the action, its source, and the number of \
+                        values", "各列（或路径）所用操作、依据及值的数量")) }
                     thead { tr {
                         th scope="col" { (say("Column or path", "列或路径")) }
                         th scope="col" { (say("Action", "操作")) }
@@ -295,8 +299,11 @@ pub(super) fn risk(report: &Report) -> Markup {
             h2 { (say("Risk of re-identification", "重标识风险")) }
             p {
                 (say(
-                    "An attacker who knows the quasi-identifiers of a person can narrow the release down to a class of records that agree on them. The risk of a record is one over the size of its class.",
-                    "攻击者若知道某人的准标识符，就能把发布数据缩小到这些准标识符取值相同的一组记录（等价类）。一条记录的风险等于其等价类大小的倒数。",
+                    "An attacker who knows the quasi-identifiers of a person can narrow the \
+                     release down to a class of records that agree on them. The risk of a record \
+                     is one over the size of its class.",
+                    "攻击者若知道某人的准标识符，就能把发布数据缩小到这些准标识符取值相同的一组记录\
+                     （等价类）。一条记录的风险等于其等价类大小的倒数。",
                 ))
             }
             @for (i, file, assessment, evaluation) in tables.clone() { (table_risk(i, file, assessment, evaluation)) }
@@ -317,7 +324,8 @@ fn table_risk(
     let (before, Some(after)) = (assessment.before.as_ref(), assessment.after.as_ref()) else {
         return html! {
             h3 { (name(&file.path)) }
-            p { (say("Not measured: no quasi-identifier is named or was recognised, or no record is released.", "未度量：没有指定或识别出准标识符，或没有发布任何记录。")) }
+            p { (say("Not measured: no quasi-identifier is named or was recognised, or no record \
+                is released.", "未度量：没有指定或识别出准标识符，或没有发布任何记录。")) }
         };
     };
     let gauge = format!("gauge-{i}");
@@ -332,7 +340,8 @@ fn table_risk(
         figure {
             (chart::gauge(before, after, evaluation.threshold, &gauge))
             figcaption #(gauge) {
-                (say("Highest risk of a record: before (ring) ", "单条记录最高风险：处理前（圆环）"))
+                (say("Highest risk of a record: before (ring) ", "单条记录最高风险：\
+                    处理前（圆环）"))
                 (before.map_or_else(|| "–".to_owned(), |risk| write_risk(risk.prosecutor.maximum)))
                 (say(", after (arrow) ", "，处理后（箭头）")) (write_risk(after.prosecutor.maximum))
                 (say("; threshold (bar) ", "；阈值（竖线）")) (evaluation.threshold)
@@ -353,7 +362,8 @@ fn table_risk(
         figure {
             (chart::histogram(before.map(|risk| risk.histogram.as_slice()), &after.histogram, &histogram))
             figcaption #(histogram) {
-                (say("Share of records by the size of their class: ", "按等价类大小统计的记录占比："))
+                (say("Share of records by the size of their class: ", "按等价类大小统计的记录占\
+                    比："))
                 span .key {} (say("before ", "处理前 ")) span .key.after {} (say("after", "处理后"))
             }
         }
@@ -413,8 +423,12 @@ fn benchmarks(model: ReleaseModel) -> Markup {
         h3 { (say("Which risk is acceptable", "可接受风险的参照")) }
         p {
             (say(
-                "GB/T 42460-2023 (6.3; Annex D, informative) and ISO/IEC 27559:2022 (8.2.2) measure the risk and hold it against a threshold that is chosen for the purpose. The sizes below are conventions of practice with their precedents, not requirements of a standard.",
-                "GB/T 42460-2023（6.3 及资料性附录 D）与 ISO/IEC 27559:2022（8.2.2）度量风险，并与按用途选定的阈值比较。下表为实践惯例及其先例，并非标准的规范性要求。",
+                "GB/T 42460-2023 (6.3; Annex D, informative) and ISO/IEC 27559:2022 (8.2.2) \
+                 measure the risk and hold it against a threshold that is chosen for the purpose. \
+                 The sizes below are conventions of practice with their precedents, not \
+                 requirements of a standard.",
+                "GB/T 42460-2023（6.3 及资料性附录 D）与 ISO/IEC 27559:2022（8.2.2）度量风险，\
+                 并与按用途选定的阈值比较。下表为实践惯例及其先例，并非标准的规范性要求。",
             ))
         }
         table {
@@ -464,8 +478,12 @@ pub(super) fn utility(report: &Report) -> Markup {
                     } }
                     p .note {
                         (say(
-                            "Distances: KS = Kolmogorov-Smirnov; W = 1-Wasserstein in standard deviations; mean = shift of the mean in standard deviations; TV = total variation. 0 is no difference.",
-                            "距离：KS 为 Kolmogorov-Smirnov 距离；W 为以标准差为单位的 1-Wasserstein 距离；mean 为以标准差为单位的均值偏移；TV 为总变差距离。0 表示无差异。",
+                            "Distances: KS = Kolmogorov-Smirnov; W = 1-Wasserstein in standard \
+                             deviations; mean = shift of the mean in standard deviations; TV = \
+                             total variation. 0 is no difference.",
+                            "距离：KS 为 Kolmogorov-Smirnov 距离；W 为以标准差为单位的 \
+                             1-Wasserstein 距离；mean 为以标准差为单位的均值偏移；TV 为总变差距离。\
+                             0 表示无差异。",
                         ))
                     }
                     @if let Some(correlation) = &utility.correlation { (heat(i, correlation)) }
@@ -523,8 +541,11 @@ pub(super) fn evidence(report: &Report) -> Markup {
             h2 { (say("Evidence", "证据")) }
             p {
                 (say(
-                    "The receipt beside this report binds plan, key, inputs and outputs. Anyone who holds the release can check it; whoever holds the raw data and the key can show that the release is exactly the plan applied to them.",
-                    "随附的回执绑定了方案、密钥、输入与输出。持有发布数据者均可核验；持有原始数据与密钥者可证明发布数据恰为该方案的处理结果。",
+                    "The receipt beside this report binds plan, key, inputs and outputs. Anyone \
+                     who holds the release can check it; whoever holds the raw data and the key \
+                     can show that the release is exactly the plan applied to them.",
+                    "随附的回执绑定了方案、密钥、输入与输出。持有发布数据者均可核验；\
+                     持有原始数据与密钥者可证明发布数据恰为该方案的处理结果。",
                 ))
             }
             dl .evidence {
@@ -549,12 +570,16 @@ pub(super) fn sign(report: &Report) -> Markup {
             p {
                 @match report.verdict {
                     Verdict::Breached => (say(
-                        "The release does not satisfy the plan. Signing records that this was seen; it does not permit sharing.",
+                        "The release does not satisfy the plan. Signing records that this was \
+                         seen; it does not permit sharing.",
                         "发布数据未满足方案要求。签署仅表示已知悉，不构成共享许可。",
                     )),
                     _ => (say(
-                        "I have read this report, find the remaining risk acceptable for the stated release model and purpose, and approve the release that is bound by the digests above.",
-                        "本人已阅读本报告，认为剩余风险对所述共享类型与用途而言可以接受，并批准上述摘要所绑定的数据发布。",
+                        "I have read this report, find the remaining risk acceptable for the \
+                         stated release model and purpose, and approve the release that is bound \
+                         by the digests above.",
+                        "本人已阅读本报告，认为剩余风险对所述共享类型与用途而言可以接受，\
+                         并批准上述摘要所绑定的数据发布。",
                     )),
                 }
             }
@@ -592,29 +617,42 @@ pub(super) fn sources(report: &Report) -> Markup {
             h2 { (say("Limits and sources", "局限与出处")) }
             ul .sources {
                 li { (say(
-                    "Risk is measured against the quasi-identifiers named above. Knowledge of other attributes is not in the figures, nor are releases that are not named above.",
-                    "风险仅针对上述准标识符度量；攻击者对其他属性的了解，以及未在上文列出的其他发布，不在指标之内。",
+                    "Risk is measured against the quasi-identifiers named above. Knowledge of \
+                     other attributes is not in the figures, nor are releases that are not named \
+                     above.",
+                    "风险仅针对上述准标识符度量；攻击者对其他属性的了解，\
+                     以及未在上文列出的其他发布，不在指标之内。",
                 )) }
                 li { (say(
-                    "Classes are made of records. Where a person has several records, the persons in a class may be fewer.",
+                    "Classes are made of records. Where a person has several records, the persons \
+                     in a class may be fewer.",
                     "等价类按记录计。若一人有多条记录，等价类中的实际人数可能更少。",
                 )) }
                 @if report.loss != Loss::default() {
                     li {
                         @if report.per_person { (say(
-                            "Epsilon is that of the person who has most records, by basic composition over these and their noised columns. What is not noised is not in it.",
-                            "ε 取记录最多者，按基本组合定理对其全部记录和加噪列累加；未加噪的内容不在其内。",
+                            "Epsilon is that of the person who has most records, by basic \
+                             composition over these and their noised columns. What is not noised \
+                             is not in it.",
+                            "ε 取记录最多者，按基本组合定理对其全部记录和加噪列累加；\
+                             未加噪的内容不在其内。",
                         )) }
                         @else { (say(
-                            "Epsilon is that of one record, by basic composition; nothing tells whose records are, and a person with m of them loses up to m times as much. It covers the noised columns only.",
-                            "ε 为单条记录按基本组合定理的累加值；记录归属未知，拥有 m 条记录者的损失最多为其 m 倍。该值仅涵盖加噪列。",
+                            "Epsilon is that of one record, by basic composition; nothing tells \
+                             whose records are, and a person with m of them loses up to m times as \
+                             much. It covers the noised columns only.",
+                            "ε 为单条记录按基本组合定理的累加值；记录归属未知，拥有 m \
+                             条记录者的损失最多为其 m 倍。该值仅涵盖加噪列。",
                         )) }
                     }
                 }
                 @if !report.exact {
                     li { (say(
-                        "What compares the release with the raw data is given in steps, so that the figures of two releases do not tell what was removed between them. The steward of the data has them exactly.",
-                        "与原始数据比较的指标按档给出，以免由两次发布的指标推知其间删除的数据；数据管理员持有精确值。",
+                        "What compares the release with the raw data is given in steps, so that \
+                         the figures of two releases do not tell what was removed between them. \
+                         The steward of the data has them exactly.",
+                        "与原始数据比较的指标按档给出，以免由两次发布的指标推知其间删除的数据；\
+                         数据管理员持有精确值。",
                     )) }
                 }
                 li { (say(

@@ -285,7 +285,8 @@ const COUNTED: [(&str, &str, Text); 8] = [
         "rounded column",
         "rounded columns",
         Text {
-            en: "columns of identifiers that a spreadsheet has rounded, so that different patients have become one; export them again as text",
+            en: "columns of identifiers that a spreadsheet has rounded, so that different patients \
+                have become one; export them again as text",
             zh: "标识号被电子表格取整的列：不同患者已混为一人，请设为文本后重新导出",
         },
     ),

@@ -540,28 +540,38 @@ mod tests {
     #[test]
     fn sums_of_groups_are_no_records() {
         for text in [
-            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科小计,,,300\n外科,丙某,男,50\n外科,丁某,男,70\n外科小计,,,120\n",
-            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n小计,2,,300\n外科,丙某,男,50\n外科,丁某,男,70\n小计,2,,120\n",
-            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科,小计,,300\n外科,丙某,男,50\n外科,丁某,男,70\n外科,小计,,120\n",
+            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科小计,,,300\n\
+             外科,丙某,男,50\n外科,丁某,男,70\n外科小计,,,120\n",
+            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n小计,2,,300\n\
+             外科,丙某,男,50\n外科,丁某,男,70\n小计,2,,120\n",
+            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科,小计,,300\n\
+             外科,丙某,男,50\n外科,丁某,男,70\n外科,小计,,120\n",
             // The name of the department alone.
-            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科,,,300\n外科,丙某,男,50\n外科,丁某,男,70\n外科,,,120\n",
-            "ward,patient_id,seen,cost\nSurgery,P1,2024-01-05,100\nSurgery,P2,2024-01-06,200\nSurgery Total,,,300\nICU,P3,2024-01-05,50\nICU,P4,2024-01-05,70\nICU Total,,,120\n",
-            "ward,patient_id,seen,cost\nA,P1,x,100.5\nA,P2,y,200\nSubtotal,,,300.5\nB,P3,x,50\nB,P4,y,70\nSubtotal B,2,,120\n",
-            "Station,Patient,Name,Kosten\nA,17,Wolf,1\nA,18,Lang,2\nZwischensumme,,,3\nB,19,Roth,4\nB,21,Beck,4\nZwischensumme,,,8\n",
+            "科室,姓名,性别,费用\n内科,甲某,男,100\n内科,乙某,女,200\n内科,,,300\n外科,丙某,男,50\n\
+             外科,丁某,男,70\n外科,,,120\n",
+            "ward,patient_id,seen,cost\nSurgery,P1,2024-01-05,100\nSurgery,P2,2024-01-06,200\n\
+             Surgery Total,,,300\nICU,P3,2024-01-05,50\nICU,P4,2024-01-05,70\nICU Total,,,120\n",
+            "ward,patient_id,seen,cost\nA,P1,x,100.5\nA,P2,y,200\nSubtotal,,,300.5\nB,P3,x,50\n\
+             B,P4,y,70\nSubtotal B,2,,120\n",
+            "Station,Patient,Name,Kosten\nA,17,Wolf,1\nA,18,Lang,2\nZwischensumme,,,3\n\
+             B,19,Roth,4\nB,21,Beck,4\nZwischensumme,,,8\n",
         ] {
             assert_eq!(asides(text), [(2, Aside::Sum), (5, Aside::Sum)], "{text}");
         }
-        let above = "ward,patient_id,seen,cost\nA,,,300\nA,P1,x,100\nA,P2,y,200\nB,,,120\nB,P3,x,50\nB,P4,y,70\n";
+        let above = "ward,patient_id,seen,cost\nA,,,300\nA,P1,x,100\nA,P2,y,200\nB,,,120\n\
+            B,P3,x,50\nB,P4,y,70\n";
         assert_eq!(asides(above), [(0, Aside::Sum), (3, Aside::Sum)]);
         let titles = "姓名,床号,诊断,费用\n甲某,1,肺炎,2\n乙某,2,骨折,3\n";
         assert_eq!(asides(titles), []);
-        let titles = "科室,姓名,诊断,费用\n内科,,,\n内科,甲某,肺炎,2\n内科,乙某,肺炎,3\n外科,,,\n外科,丙某,骨折,4\n";
+        let titles = "科室,姓名,诊断,费用\n内科,,,\n内科,甲某,肺炎,2\n内科,乙某,肺炎,3\n外科,,,\n\
+            外科,丙某,骨折,4\n";
         assert_eq!(asides(titles), [(0, Aside::Title), (3, Aside::Title)]);
     }
 
     #[test]
     fn a_row_that_begins_with_a_code_is_a_record_and_its_sum_is_none() {
-        let text = "visit_id,ward,cost\nV00000001,A,1\nV00000002,A,2\nV00000002 小计,,3\n合计,,3\nV00000003,B,4\n";
+        let text = "visit_id,ward,cost\nV00000001,A,1\nV00000002,A,2\nV00000002 小计,,3\n合计,,3\n\
+            V00000003,B,4\n";
         assert_eq!(asides(text), [(2, Aside::Sum), (3, Aside::Sum)]);
     }
 
@@ -569,10 +579,13 @@ mod tests {
     fn no_patients_row_is_taken_for_a_sum() {
         for text in [
             // Values that were not recorded for a patient.
-            "ward,patient_id,sex,cost\nA,P1,F,100\nA,P2,M,200\nA,,,35\nB,P3,F,50\nB,P4,M,70\nB,P5,,80\nB,,M,90\n",
+            "ward,patient_id,sex,cost\nA,P1,F,100\nA,P2,M,200\nA,,,35\nB,P3,F,50\nB,P4,M,70\n\
+             B,P5,,80\nB,,M,90\n",
             // A patient is named only in the first of several rows.
-            "patient_id,name,sex,test,value\nP1,Wolf,F,Total protein,72\n,,,Albumin,40\n,,,Total bilirubin,9\nP2,Lang,M,Total protein,70\n,,,Total,5\n",
-            "住院号,姓名,项目,结果\n1001,甲某,白蛋白,41\n,,总胆红素,9\n,,白细胞总数,6.1\n1002,乙某,白蛋白,40\n,,总数,5\n",
+            "patient_id,name,sex,test,value\nP1,Wolf,F,Total protein,72\n,,,Albumin,40\n,,,Total \
+             bilirubin,9\nP2,Lang,M,Total protein,70\n,,,Total,5\n",
+            "住院号,姓名,项目,结果\n1001,甲某,白蛋白,41\n,,总胆红素,9\n,,白细胞总数,6.1\n\
+             1002,乙某,白蛋白,40\n,,总数,5\n",
             // Sums for a single patient.
             "patient_id,item,amount\nP1,drugs,10\nP1,total,10\nP2,drugs,30\nP2,Subtotal,30\n",
             "姓名,项目,金额\n甲某,药费,10\n甲某,合计,10\n乙某,药费,30\n乙某,合计,30\n",

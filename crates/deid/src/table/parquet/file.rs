@@ -134,8 +134,8 @@ impl Source {
         }
     }
 
-    /// The columns of floating-point numbers that are too large to be exact. Programs give this type
-    /// to a column of whole numbers if one is missing.
+    /// The columns of floating-point numbers that are too large to be exact. Programs give this
+    /// type to a column of whole numbers if one is missing.
     pub(super) fn rounded(&self) -> Result<Vec<usize>, TableError> {
         let fields = self.schema().fields().iter().enumerate();
         let mut floats: Vec<usize> =
@@ -192,7 +192,8 @@ impl Source {
                 }
                 builder.with_batch_size(batch).build()
             },
-            "its columns cannot be read; the file is damaged or uses a feature that is not supported",
+            "its columns cannot be read; the file is damaged or uses a feature that is not \
+             supported",
         )?;
         let expected = limit.map_or(self.rows, |limit| self.rows.min(limit as u64));
         let again = self.read_again(batch, limit, columns)?;

@@ -1,4 +1,5 @@
-//! Writes the records of a Parquet file, in their own order or by their [ranks](crate::table::order).
+//! Writes the records of a Parquet file, in their own order or by their
+//! [ranks](crate::table::order).
 //!
 //! Shuffled records have one more column in memory, with rank and leaf. When there are too many for
 //! memory, they are sorted and written to a temporary file. At the end, all of these files are read

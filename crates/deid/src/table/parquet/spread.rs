@@ -1,8 +1,8 @@
 //! A table whose records lie in partitions on several machines.
 //!
 //! A pass over a file gives each block of records to a thread, and adds up the results in order.
-//! [`Spread`] does the same with [partitions](crate::table::Partition). Whatever concerns the whole table
-//! is decided once, by the code that decides it for a file:
+//! [`Spread`] does the same with [partitions](crate::table::Partition). Whatever concerns the whole
+//! table is decided once, by the code that decides it for a file:
 //!
 //! | decision | made from |
 //! |---|---|
@@ -60,8 +60,8 @@ pub trait Cluster: Debug + Send + Sync {
     /// The number of records of the table.
     fn records(&self) -> u64;
 
-    /// Has every partition [serve](crate::table::Partition::serve) an errand, and passes each answer to
-    /// `each` once, in the order of the table.
+    /// Has every partition [serve](crate::table::Partition::serve) an errand, and passes each
+    /// answer to `each` once, in the order of the table.
     ///
     /// # Errors
     /// A partition gave no answer, or `each` failed.

@@ -44,7 +44,8 @@ pub(super) fn is_readable(of: &DataType) -> bool {
     }
 }
 
-/// Whether a column of floating-point numbers has one from which on neighbours are more than 1 apart.
+/// Whether a column of floating-point numbers has one from which on neighbours are more than 1
+/// apart.
 pub(super) fn is_rounded(array: &ArrayRef) -> bool {
     const EXACT_UP_TO: f64 = (1_u64 << f64::MANTISSA_DIGITS) as f64;
     match array.data_type() {
