@@ -24,7 +24,8 @@ fn laboratory(loinc: &str, value: f64) -> Value {
         "resourceType": "Observation", "id": "o", "status": "final",
         "code": {"coding": [{"system": "http://loinc.org", "code": loinc}]},
         "subject": {"reference": "Patient/p"},
-        "valueQuantity": {"value": value, "unit": "mmol/L", "system": "http://unitsofmeasure.org", "code": "mmol/L"}
+        "valueQuantity": {"value": value, "unit": "mmol/L", "system": "http://unitsofmeasure.org",
+            "code": "mmol/L"}
     })
 }
 
@@ -43,7 +44,8 @@ fn diabetes_research_adds_noise_to_glucose_and_says_what_it_costs() {
 fn safe_harbor_releases_no_date_and_no_age_that_shows_ninety_years() {
     let (condition, _) = release(
         "hipaa-safe-harbor",
-        &json!({"resourceType": "Condition", "subject": {"reference": "Patient/p"}, "onsetDateTime": "1928-04-02", "recordedDate": "2011-04-02"}),
+        &json!({"resourceType": "Condition", "subject": {"reference": "Patient/p"}, "onsetDateTime":
+            "1928-04-02", "recordedDate": "2011-04-02"}),
     );
     assert!(
         condition.get("onsetDateTime").is_none() && condition["recordedDate"] == "2011",
@@ -68,14 +70,18 @@ fn safe_harbor_releases_no_date_and_no_age_that_shows_ninety_years() {
 fn texts_beside_codes_go_whatever_the_element_around_them_is() {
     let concept = json!({
         "coding": [
-            {"system": "http://terminology.hl7.org/CodeSystem/v3-MaritalStatus", "code": "W", "display": "Widowed"},
-            {"system": "http://clinic.example/family", "code": "W2", "display": "lost Ove Lindgren 2019"}
+            {"system": "http://terminology.hl7.org/CodeSystem/v3-MaritalStatus", "code": "W",
+                "display": "Widowed"},
+            {"system": "http://clinic.example/family", "code": "W2", "display":
+                "lost Ove Lindgren 2019"}
         ],
         "text": "ask her brother Ove"
     });
     let patient = json!({
-        "resourceType": "Patient", "id": "p", "maritalStatus": concept, "communication": [{"language": concept}],
-        "generalPractitioner": [{"type": "Practitioner", "reference": "https://clinic.example/fhir/Practitioner/9"}]
+        "resourceType": "Patient", "id": "p", "maritalStatus": concept, "communication":
+            [{"language": concept}],
+        "generalPractitioner": [{"type": "Practitioner", "reference":
+            "https://clinic.example/fhir/Practitioner/9"}]
     });
     for plan in builtin::list() {
         let (released, _) = release(plan.name, &patient);

@@ -316,11 +316,14 @@ proptest! {
         keep_unmatched in any::<bool>(),
         pretty in any::<bool>(),
     ) {
-        let parsed: Vec<(Path, bool)> = rules.iter().map(|(path, keep)| (Path::parse(path).unwrap(), *keep)).collect();
+        let parsed: Vec<(Path, bool)> = rules.iter().map(|(path, keep)|
+            (Path::parse(path).unwrap(), *keep)).collect();
         let actions: Vec<(&str, &str)> =
-            rules.iter().map(|(path, keep)| (*path, if *keep { "\"keep\"" } else { "\"redact\"" })).collect();
+            rules.iter().map(|(path, keep)| (*path, if *keep { "\"keep\"" }
+                else { "\"redact\"" })).collect();
         let executor = executor(if keep_unmatched { KEEP } else { DROP }, &actions);
-        let text = if pretty { serde_json::to_string_pretty(&record) } else { serde_json::to_string(&record) }.unwrap();
+        let text = if pretty { serde_json::to_string_pretty(&record) }
+            else { serde_json::to_string(&record) }.unwrap();
         let out = apply(&executor, text.as_bytes()).unwrap();
         let mut output: Value = serde_json::from_slice(&out).unwrap();
         let mut expected = reference::apply(&parsed, keep_unmatched, &record);
@@ -332,8 +335,10 @@ proptest! {
     /// Remembered keys, values and replacements save time, but change no result.
     #[test]
     fn what_was_met_before_changes_nothing(
-        records in prop::collection::vec((resource(), 0usize..4, any::<prop::sample::Index>(), any::<u8>()), 1..8),
-        rules in prop::collection::vec((prop::sample::select(PATHS), prop::sample::select(ACTIONS)), 0..5),
+        records in prop::collection::vec((resource(), 0usize..4, any::<prop::sample::Index>(),
+            any::<u8>()), 1..8),
+        rules in prop::collection::vec((prop::sample::select(PATHS), prop::sample::select(ACTIONS)),
+            0..5),
         head in prop::sample::select(&[KEEP, DROP]),
     ) {
         let executor = executor(head, &rules);

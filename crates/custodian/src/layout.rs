@@ -70,9 +70,10 @@ mod tests {
     #[test]
     fn a_schema_names_files_of_the_source_and_no_others() {
         let schema = |paths: &[&str]| {
-            let files = paths
-                .iter()
-                .map(|path| serde_json::json!({ "path": path, "format": "fhir r4 (ndjson)", "columns": [] }));
+            let files = paths.iter().map(|path| {
+                serde_json::json!({ "path": path, "format": "fhir r4 (ndjson)",
+                    "columns": [] })
+            });
             SchemaFile::parse(&serde_json::to_string(&files.collect::<Vec<_>>()).unwrap())
                 .map(|files| files.len())
         };

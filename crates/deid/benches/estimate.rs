@@ -36,7 +36,8 @@ fn all(bencher: Bencher<'_, '_>, records: u64) {
 }
 
 /// One task on 30,000 records of eight columns.
-#[divan::bench(name = "utility::workload", args = ["target=c0", "associations", "regression=c0~c1+c2"])]
+#[divan::bench(name = "utility::workload", args = ["target=c0", "associations",
+    "regression=c0~c1+c2"])]
 fn task(bencher: Bencher<'_, '_>, task: &str) {
     let columns = (0..8_u64)
         .map(|c| {

@@ -21,7 +21,8 @@ fn read(bencher: Bencher<'_, '_>, values: u32) {
 }
 
 /// The hierarchy of 10,000 distinct values by each builder.
-#[divan::bench(name = "hierarchy::build", args = ["age", "dates", "division", "icd-10", "intervals", "prefix"])]
+#[divan::bench(name = "hierarchy::build", args = ["age", "dates", "division", "icd-10", "intervals",
+    "prefix"])]
 fn build(bencher: Bencher<'_, '_>, name: &str) {
     const VALUES: u32 = 10_000;
     let (spec, value): (serde_json::Value, fn(u32) -> String) = match name {

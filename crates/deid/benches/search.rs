@@ -135,12 +135,14 @@ fn solve_k(bencher: divan::Bencher<'_, '_>, suppression: f64) {
     search(bencher, &problem(&["k=5"], suppression, Metric::Loss, true));
 }
 
-#[divan::bench(name = "search::solve/models", args = ["distinct-l=3", "entropy-l=3", "t=0.2"], sample_count = 3)]
+#[divan::bench(name = "search::solve/models", args = ["distinct-l=3", "entropy-l=3", "t=0.2"],
+    sample_count = 3)]
 fn solve_sensitive(bencher: divan::Bencher<'_, '_>, model: &str) {
     search(bencher, &problem(&["k=5", model], 0.02, Metric::Loss, true));
 }
 
-#[divan::bench(name = "search::solve/metric", args = [Metric::LossGeometric, Metric::Precision, Metric::Discernibility], sample_count = 3)]
+#[divan::bench(name = "search::solve/metric", args = [Metric::LossGeometric, Metric::Precision,
+    Metric::Discernibility], sample_count = 3)]
 fn solve_metric(bencher: divan::Bencher<'_, '_>, metric: Metric) {
     search(bencher, &problem(&["k=5"], 0.02, metric, true));
 }

@@ -5,11 +5,13 @@
 //!
 //! The modules, in the order of the work:
 //!
-//! - [`detect`] finds the [`kind`] of each column. [`code`] and [`codes`] read identifiers and
-//!   codes.
+//! - [`detect`] finds the [`kind`] of each column. [`code`] reads identifiers and codes.
 //! - [`plan`] reads the rules, and [`action`] has one module for each action. [`fhirpath`] is the
-//!   syntax of their paths and conditions. [`study`] has the keys, and [`linked_codes`] the
-//!   pseudonyms that hospitals share.
+//!   syntax of their paths and conditions.
+//! - [`study`] has the keys, [`codes`] the pseudonyms that were drawn at random, and
+//!   [`linked_codes`] those that hospitals share.
+//! - [`known_list`] has people whom `clean-text` must find in any text.
+//! - [`decisions`] explains what `clean-text` did to a text.
 //! - [`table`] reads and writes CSV and Parquet. [`pipeline`] spreads the work over threads.
 //! - [`search`] chooses among the levels of each [`hierarchy`], by a privacy [`model`] and a
 //!   [`metric`].

@@ -451,13 +451,18 @@ mod tests {
         /// A leaf is proved only at its own place. The tree in memory has the same root as the
         /// streamed one.
         #[test]
-        fn a_path_proves_a_leaf_at_its_place(n in 1usize..90, at in any::<proptest::sample::Index>()) {
-            let leaves: Vec<Hash> = (0..n).map(|i| Sha256::digest(i.to_be_bytes()).into()).collect();
+        fn a_path_proves_a_leaf_at_its_place(
+            n in 1usize..90,
+            at in any::<proptest::sample::Index>(),
+        ) {
+            let leaves: Vec<Hash> = (0..n).map(|i|
+                Sha256::digest(i.to_be_bytes()).into()).collect();
             let (at, count) = (at.index(n) as u64, n as u64);
             let tree = Tree::new(Suite::International, leaves.clone());
             prop_assert_eq!(tree.root(), build(&leaves).root());
             let (path, leaf) = (tree.path(at).unwrap(), leaves[at as usize]);
-            let head = |leaf, at, path: &[Hash]| head_of_path(Suite::International, leaf, at, count, path);
+            let head = |leaf, at, path: &[Hash]|
+                head_of_path(Suite::International, leaf, at, count, path);
             prop_assert_eq!(head(leaf, at, &path), Some(tree.root()));
             for other in (0..count).filter(|other| *other != at) {
                 prop_assert_ne!(head(leaf, other, &path), Some(tree.root()));
@@ -470,7 +475,8 @@ mod tests {
 
         #[test]
         fn streaming_gives_the_tree_head_of_the_rfc(n in 0usize..700) {
-            let leaves: Vec<Hash> = (0..n).map(|i| Sha256::digest(i.to_be_bytes()).into()).collect();
+            let leaves: Vec<Hash> = (0..n).map(|i|
+                Sha256::digest(i.to_be_bytes()).into()).collect();
             prop_assert_eq!(build(&leaves).root(), tree_head(&leaves));
         }
     }

@@ -231,12 +231,14 @@ pub enum Contradiction {
     Plan,
     /// The input root does not follow from the roots of the files.
     #[error(
-        "the input root does not follow from the roots of the files: a file was left out, added or exchanged"
+        "the input root does not follow from the roots of the files: a file was left out, added or \
+         exchanged"
     )]
     InputRoot,
     /// The output root does not follow from the roots of the files.
     #[error(
-        "the output root does not follow from the roots of the files: a file was left out, added or exchanged"
+        "the output root does not follow from the roots of the files: a file was left out, added \
+         or exchanged"
     )]
     OutputRoot,
     /// The receipt was made with another key.

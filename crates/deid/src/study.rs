@@ -53,7 +53,8 @@ pub struct MasterKey {
 pub enum KeyError {
     /// The first line is not [`KEY_HEADER`].
     #[error(
-        "not a key file: the first line must be `{KEY_HEADER}`; make one with `medveil key new --out FILE`"
+        "not a key file: the first line must be `{KEY_HEADER}`; make one with `medveil key new \
+         --out FILE`"
     )]
     Header,
     /// The second line is not 64 hexadecimal digits.

@@ -89,7 +89,8 @@ fn least_suppressed(records: &[Record], k: usize) -> usize {
 
 proptest! {
     #[test]
-    fn a_released_class_has_enough_patients(records in records(12), k in 2_usize..6, limit in 0_usize..20) {
+    fn a_released_class_has_enough_patients(records in records(12), k in 2_usize..6, limit
+        in 0_usize..20) {
         let (model, limit) = (format!("k={k}"), limit.min(records.len()));
         let share = ((limit as f64 + 0.5) / records.len() as f64).min(1.0);
         let problem = problem(&records, &[&model], share);
@@ -111,7 +112,8 @@ proptest! {
             let classes = released(&records, &local.recoding);
             prop_assert!(classes.values().all(|class| patients(class) >= k));
             let sizes: u64 = local.class_sizes.iter().map(|(size, classes)| size * classes).sum();
-            prop_assert_eq!(sizes, classes.values().map(|class| patients(class) as u64).sum::<u64>());
+            prop_assert_eq!(sizes, classes.values().map(|class| patients(class) as
+                u64).sum::<u64>());
         }
     }
 
@@ -121,7 +123,8 @@ proptest! {
         let problem = problem(&records, &["distinct-l=2"], 1.0);
         let covered = |classes: BTreeMap<Vec<String>, BTreeSet<(u64, u32)>>| {
             classes.values().all(|class| {
-                class.iter().any(|(who, said)| class.iter().any(|(other, heard)| who != other && said != heard))
+                class.iter().any(|(who, said)|
+                    class.iter().any(|(other, heard)| who != other && said != heard))
             })
         };
         let global = effort(|effort| solve(&problem, effort)).unwrap().solution.unwrap();

@@ -84,9 +84,12 @@ impl Assessed {
     /// The figures, judged by the requirements of the release model.
     pub fn figures(&self, model: ReleaseModel) -> Value {
         let evaluation = evaluate(&self.assessment, None, model, None);
-        json!({ "figures": self.assessment.risk_json()["before"], "records": self.assessment.records, "subject": self.assessment.subject,
-                "empty_records": self.assessment.empty, "suppressed_records": self.assessment.suppressed_records,
-                "quasi_identifiers": self.assessment.quasi_identifiers, "sensitive": self.assessment.sensitive, "evaluation": evaluation })
+        json!({ "figures": self.assessment.risk_json()["before"], "records":
+            self.assessment.records, "subject": self.assessment.subject,
+                "empty_records": self.assessment.empty, "suppressed_records":
+                    self.assessment.suppressed_records,
+                "quasi_identifiers": self.assessment.quasi_identifiers, "sensitive":
+                    self.assessment.sensitive, "evaluation": evaluation })
     }
 
     /// The figures in words.

@@ -37,7 +37,8 @@ pub enum DatasetError {
     Dicom(#[from] medveil_dicom::FilesError),
     /// The plan computes ages for a day in an earlier year.
     #[error(
-        "plan, {place}: `as-of` lies in a year before this run ({run}), so people who have become very old since would not be pooled; name a later day"
+        "plan, {place}: `as-of` lies in a year before this run ({run}), so people who have become \
+         very old since would not be pooled; name a later day"
     )]
     Stale {
         /// The rule or hierarchy.
@@ -134,7 +135,8 @@ pub enum DatasetError {
     },
     /// A column repeats numbers that the plan changes in another table, and the records are
     /// released in parts. Each part must be right by itself.
-    #[error("{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the column a rule", of.join(" and "))]
+    #[error("{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the \
+        column a rule", of.join(" and "))]
     Repeated {
         /// The file.
         file: String,

@@ -297,7 +297,8 @@ fn is_inside(path: &str) -> bool {
 fn with_size(mut differences: Vec<String>, expected: u64, found: u64) -> Vec<String> {
     if differences.is_empty() && expected != found {
         differences.push(format!(
-            "the file has {found} bytes, the receipt says {expected}: bytes outside of the records were changed"
+            "the file has {found} bytes, the receipt says {expected}: bytes outside of the records \
+             were changed"
         ));
     }
     differences

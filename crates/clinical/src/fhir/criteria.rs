@@ -138,7 +138,10 @@ mod tests {
     #[test]
     fn criteria_follow_fhirpath() {
         use serde_json::json;
-        let phone = || json!({"system": "phone", "use": "home", "rank": 2, "given": ["A", "B"], "valueCode": "c"});
+        let phone = || {
+            json!({"system": "phone", "use": "home", "rank": 2, "given": ["A", "B"],
+            "valueCode": "c"})
+        };
         for (criteria, expected) in [
             ("use = 'home'", true),
             ("use = 'work'", false),

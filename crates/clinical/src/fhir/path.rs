@@ -387,7 +387,8 @@ impl Reader {
     }
 
     fn never_has_type(&self, alternative: &Alternative, ty: TypeId) -> bool {
-        matches!(&alternative.reach, Reach::Types(types) if !types.iter().any(|t| self.model.is_a(*t, ty)))
+        matches!(&alternative.reach, Reach::Types(types) if
+            !types.iter().any(|t| self.model.is_a(*t, ty)))
     }
 
     /// Reads the condition of a `where(..)`.

@@ -25,7 +25,8 @@ macro_rules! labels {
         &[$(Label {
             code: $code,
             coded: !concat!("", $($system)?).is_empty(),
-            text: concat!("{", $("\"system\":\"", $system, "\",",)? "\"code\":\"", $code, "\",\"display\":\"", $display, "\"}"),
+            text: concat!("{", $("\"system\":\"", $system, "\",",)? "\"code\":\"", $code,
+                "\",\"display\":\"", $display, "\"}"),
         },)*]
     };
 }
@@ -35,7 +36,8 @@ const ALL: &[Label] = labels! {
     "REDACTED" "redacted" in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
     "ABSTRED" "abstracted" in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
     "PSEUDED" "pseudonymized" in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
-    "CRYTOHASH" "cryptographic hash function" in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
+    "CRYTOHASH" "cryptographic hash function"
+        in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
     "MASKED" "masked" in "http://terminology.hl7.org/CodeSystem/v3-ObservationValue";
     "PERTURBED" "exact value is replaced with another exact value";
     "SUBSTITUTED" "exact value is replaced with a predefined value";

@@ -205,10 +205,12 @@ impl Consortium {
         let settings = json!({
             "folder": "custodian",
             "dataset": [{
-                "label": LABEL, "path": "visits.csv", "key": "hospital.key", "patient": "patient_id",
+                "label": LABEL, "path": "visits.csv", "key": "hospital.key", "patient":
+                    "patient_id",
             }],
             "genotypes": [{
-                "dataset": LABEL, "path": "genes", "samples": (member == 2).then_some("samples.csv"),
+                "dataset": LABEL, "path": "genes", "samples":
+                    (member == 2).then_some("samples.csv"),
             }],
         });
         let settings = serde_json::from_value::<Settings>(settings).unwrap();

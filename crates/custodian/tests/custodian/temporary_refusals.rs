@@ -158,9 +158,10 @@ fn what_the_contract_s_policies_refuse_is_decided_and_not_waited_for() {
     let turn = world.keeper().turn().unwrap();
     assert!(turn.waiting.is_empty());
     assert_eq!(said(turn), "custodian.ledger");
-    let refused = world.book.acts.borrow().iter().any(
-        |(_, outcome)| matches!(outcome, Outcome::Refused(refusal) if refusal.name == "decision.policy"),
-    );
+    let refused = world.book.acts.borrow().iter().any(|(_, outcome)| {
+        matches!(outcome, Outcome::Refused(refusal) if
+            refusal.name == "decision.policy")
+    });
     assert!(refused && world.posted(request).is_none());
     assert!(!world.release_folder(request, 1).parent().unwrap().exists());
     world.keeper().turn().unwrap();

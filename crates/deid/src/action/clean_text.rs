@@ -58,7 +58,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["tags", "surrogates"]),
             default: Some("\"tags\""),
             doc: Text {
-                en: "what is written instead: `[person-name]`, or other names, numbers and dates that read like the original",
+                en: "what is written instead: `[person-name]`, or other names, numbers and dates \
+                    that read like the original",
                 zh: "替换为标签（如 `[姓名]`），或读来如原文的其他姓名、号码与日期",
             },
         },
@@ -67,7 +68,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(0, 100),
             default: Some("10"),
             doc: Text {
-                en: "how readily doubtful words are taken out: more finds more, and removes more that is harmless",
+                en: "how readily doubtful words are taken out: more finds more, and removes more \
+                    that is harmless",
                 zh: "对存疑词语的谨慎程度：越高则查出越多，误删也越多",
             },
         },
@@ -82,7 +84,8 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "a heuristic: it finds most of what identifies people, not all; read a sample before a release",
+        en: "a heuristic: it finds most of what identifies people, not all; read a sample before a \
+            release",
         zh: "启发式方法：能找出大部分而非全部识别信息，发布前请抽样复核",
     },
     citation: "45 CFR 164.514(b)(2)(i); ISO/IEC 20889:2018, 9.2 (suppression)",

@@ -638,15 +638,18 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn no_text_and_no_value_makes_it_panic(text in "[$@'()|.,0-9a-z<>=+*/ -]{0,40}", this in ".{0,12}") {
+        fn no_text_and_no_value_makes_it_panic(text in "[$@'()|.,0-9a-z<>=+*/ -]{0,40}", this
+            in ".{0,12}") {
             if let Ok(expression) = Expression::parse(&text) {
                 let _ = expression.holds(&this);
             }
         }
 
         #[test]
-        fn arithmetic_on_whole_numbers_is_that_of_integers(a in -1_000_000i64..1_000_000, b in -1000i64..1000) {
-            let pair = |operator: &str| value(&format!("$this {operator} ({b})"), &a.to_string()).unwrap();
+        fn arithmetic_on_whole_numbers_is_that_of_integers(a in -1_000_000i64..1_000_000, b
+            in -1000i64..1000) {
+            let pair = |operator: &str| value(&format!("$this {operator} ({b})"),
+                &a.to_string()).unwrap();
             proptest::prop_assert_eq!(pair("+"), Some((a + b).to_string()));
             proptest::prop_assert_eq!(pair("*"), Some((a * b).to_string()));
             proptest::prop_assert_eq!(pair("div"), a.checked_div(b).map(|n| n.to_string()));

@@ -474,12 +474,14 @@ pub enum Refusal {
     NotADate,
     /// The value may be several dates, and its column doesn't show which one.
     #[error(
-        "the date can be read day first or month first, and the column does not tell which; say it with `--date-order`"
+        "the date can be read day first or month first, and the column does not tell which; say it \
+         with `--date-order`"
     )]
     DateOrder,
     /// A spreadsheet has rounded the number.
     #[error(
-        "a spreadsheet has rounded this number, and its last digits are lost; export the table again with the column as text"
+        "a spreadsheet has rounded this number, and its last digits are lost; export the table \
+         again with the column as text"
     )]
     Rounded,
     /// Shifting would leave the years 1 to 9999.
@@ -518,7 +520,9 @@ pub enum Refusal {
     },
     /// The plan asks for the consortium's pseudonym, and the members have not computed this one.
     #[error(
-        "this patient has no pseudonym of the consortium in this study; check `--study`, and add a table with the patient's identity number to the inputs, or run `medveil linkage make` on it"
+        "this patient has no pseudonym of the consortium in this study; check `--study`, and add a \
+         table with the patient's identity number to the inputs, or run `medveil linkage make` on \
+         it"
     )]
     Unlinked,
 }
@@ -810,7 +814,8 @@ pub(crate) mod tests {
     proptest::proptest! {
         #[test]
         fn no_value_makes_an_action_panic(
-            value in "\\PC{1,40}|[-+]?[0-9.]{1,40}|[0-9]{4}[-/年][0-9]{1,2}[-/月][0-9]{1,2}|[0-9A-Zx.]{5,20}",
+            value in "\\PC{1,40}|[-+]?[0-9.]{1,40}|[0-9]{4}[-/年][0-9]{1,2}[-/月\
+                ][0-9]{1,2}|[0-9A-Zx.]{5,20}",
             occurrence in 0..3u32,
         ) {
             for method in METHODS {

@@ -186,7 +186,8 @@ mod tests {
     #[test]
     fn faults_name_the_case_and_the_column() {
         let error = (method("recode").unwrap().parse)(
-            json!({ "cases": [{ "when": "true", "value": "1" }, { "when": "$this >", "value": "1" }] }),
+            json!({ "cases": [{ "when": "true", "value": "1" }, { "when": "$this >", "value":
+                "1" }] }),
         )
         .unwrap_err();
         assert_eq!(

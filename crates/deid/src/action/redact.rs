@@ -280,7 +280,8 @@ mod tests {
 
     #[test]
     fn partial_redaction_keeps_what_safe_harbor_allows_and_only_where_the_kind_is_known() {
-        let all = json!({ "partial": ["date", "age", "zip"], "restricted-zips": ["036"], "as-of": "2026-11-24" });
+        let all = json!({ "partial": ["date", "age", "zip"], "restricted-zips": ["036"], "as-of":
+            "2026-11-24" });
         let kept = |kind, value: &str| {
             run("redact", all.clone(), kind, value).expect("redaction refuses nothing")
         };

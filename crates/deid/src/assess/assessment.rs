@@ -49,7 +49,8 @@ impl Assessment {
         serde_json::json!({
             "records": self.records, "released": self.released, "subject": self.subject,
             "quasi_identifiers": self.quasi_identifiers,
-            "sensitive": self.sensitive, "identified": self.identified, "before": self.before, "after": self.after, "found": self.found,
+            "sensitive": self.sensitive, "identified": self.identified, "before": self.before,
+                "after": self.after, "found": self.found,
         })
     }
 

@@ -270,7 +270,8 @@ mod tests {
             let found = min(&held, true);
             held.reverse();
             prop_assert_eq!(min(&held, true), found);
-            let alone: Vec<(u32, u32)> = held.iter().zip(0..).map(|((_, value), patient)| (patient, *value)).collect();
+            let alone: Vec<(u32, u32)> = held.iter().zip(0..).map(|((_, value), patient)|
+                (patient, *value)).collect();
             prop_assert_eq!(min(&alone, true), min(&alone, false));
         }
     }

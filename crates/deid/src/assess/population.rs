@@ -246,10 +246,12 @@ mod tests {
         ) {
             let text = |values: &[u32]| values.iter().map(u32::to_string).collect::<Vec<_>>();
             let (own_text, all_text) = (text(&own), text(&[own.clone(), more].concat()));
-            let rows = |text: &[String]| text.iter().map(|value| ("f".to_owned(), value.clone())).collect::<Vec<_>>();
+            let rows = |text: &[String]| text.iter().map(|value|
+                ("f".to_owned(), value.clone())).collect::<Vec<_>>();
             let (own_rows, all_rows) = (rows(&own_text), rows(&all_text));
             let view = |rows: &[(String, String)], cap: usize, of: Option<&Assessment>| {
-                let rows: Vec<(&str, &str)> = rows.iter().map(|(a, b)| (a.as_str(), b.as_str())).collect();
+                let rows: Vec<(&str, &str)> = rows.iter().map(|(a, b)|
+                    (a.as_str(), b.as_str())).collect();
                 tally(&rows, cap, of)
             };
             let count = |value: &str| all_text.iter().filter(|other| *other == value).count();

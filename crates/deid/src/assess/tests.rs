@@ -80,8 +80,10 @@ proptest! {
         prop_assert_eq!(risk.classes.value, classes.len() as f64);
         prop_assert_eq!(Some(risk.min_class), classes.values().map(|class| class.0).min());
         prop_assert_eq!(Some(risk.max_class), classes.values().map(|class| class.0).max());
-        prop_assert_eq!(Some(risk.distinct_l[0].min), classes.values().map(|class| class.1.len() as u64).min());
-        let unique = classes.values().filter(|class| class.0 == 1).count() as f64 / risk.records as f64;
+        prop_assert_eq!(Some(risk.distinct_l[0].min),
+            classes.values().map(|class| class.1.len() as u64).min());
+        let unique = classes.values().filter(|class| class.0 == 1).count() as f64 / risk.records as
+            f64;
         prop_assert_eq!(risk.uniques.value, unique);
         let in_buckets: f64 = risk.histogram.iter().map(|bucket| bucket.classes.value).sum();
         prop_assert_eq!(in_buckets, classes.len() as f64);
@@ -90,7 +92,8 @@ proptest! {
     }
 
     #[test]
-    fn nothing_depends_on_how_the_input_was_cut(raw in table(), block in 1_usize..400, cap in 2_usize..40) {
+    fn nothing_depends_on_how_the_input_was_cut(raw in table(), block in 1_usize..400, cap
+        in 2_usize..40) {
         let released: Vec<_> = raw.iter().map(release).collect();
         let spec = spec(cap);
         prop_assert_eq!(assess(&spec, &raw, &released, block), assess(&spec, &raw, &released, 1));
@@ -98,7 +101,8 @@ proptest! {
 
     #[test]
     fn no_value_is_in_an_assessment(tokens in prop::collection::vec("[qxz]{6,9}", 60)) {
-        let raw: Cells = tokens.iter().enumerate().map(|(i, t)| [t.clone(), format!("{}.7319", i * 7919), tokens[i % 7].clone()]).collect();
+        let raw: Cells = tokens.iter().enumerate().map(|(i, t)|
+            [t.clone(), format!("{}.7319", i * 7919), tokens[i % 7].clone()]).collect();
         let released: Vec<_> = raw.iter().cloned().map(Some).collect();
         let found = assess(&spec(1000), &raw, &released, 16);
         let text = serde_json::to_string(&found).unwrap() + &format!("{found:?}");

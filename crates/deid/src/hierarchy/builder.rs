@@ -229,24 +229,24 @@ pub(super) mod tests {
         prop_oneof![
             (multiples.clone(), -50..50i32, proptest::option::of(10..60i32)).prop_map(
                 |(widths, origin, top)| {
-                    json!({ "intervals": { "widths": widths, "origin": origin, "top": top, "other": "?" } })
+                    json!({ "intervals": { "widths": widths, "origin": origin, "top": top, "other":
+                        "?" } })
                 }
             ),
             multiples.prop_map(|widths| json!({ "age": { "widths": widths, "other": "?" } })),
             Just(json!({ "intervals": { "widths": [0.25, 0.5, 2], "bottom": -3, "other": "?" } })),
-            Just(
-                json!({ "dates": { "levels": ["day", "month", "quarter", "year", "5-years", "decade"], "other": "?" } })
-            ),
+            Just(json!({ "dates": { "levels": ["day", "month", "quarter", "year", "5-years",
+                    "decade"], "other": "?" } })),
             Just(json!({ "dates": { "top": 90, "other": "?" } })),
             proptest::sample::subsequence(vec![5u32, 4, 3, 2, 1, 0], 1..6)
                 .prop_map(|levels| json!({ "prefix": { "levels": levels, "other": "?" } })),
             Just(json!({ "prefix": { "levels": [4, 3, 2], "zip": true, "other": "?" } })),
-            Just(
-                json!({ "division": { "levels": ["street", "district", "prefecture", "province", "region"], "other": "?" } })
-            ),
+            Just(json!({ "division": { "levels":
+                    ["street", "district", "prefecture", "province", "region"], "other": "?" } })),
             Just(json!({ "icd-10": { "other": "?" } })),
             Just(
-                json!({ "ordering": { "values": ["1", "2", "3", "4", "5", "E11"], "groups": [2, 4], "other": "?" } })
+                json!({ "ordering": { "values": ["1", "2", "3", "4", "5", "E11"], "groups": [2, 4],
+                    "other": "?" } })
             ),
             Just(json!("flat")),
         ]
@@ -267,12 +267,14 @@ pub(super) mod tests {
 
     proptest! {
         #[test]
-        fn whatever_is_built_is_monotone_total_and_deterministic(given in specs(), values in values()) {
+        fn whatever_is_built_is_monotone_total_and_deterministic(given in specs(), values
+            in values()) {
             let values: Vec<&str> = values.iter().map(String::as_str).collect();
             let spec = spec(given);
             // The assembly already checks that hierarchies are monotone. This test shows that no
             // builder ever fails that check.
-            let hierarchy = spec.build(&values, None).map_err(|error| TestCaseError::fail(error.to_string()))?;
+            let hierarchy = spec.build(&values, None).map_err(|error|
+                TestCaseError::fail(error.to_string()))?;
             prop_assert_eq!(hierarchy.values(), values.len());
             prop_assert!(hierarchy.has_root());
             for (at, value) in values.iter().enumerate() {
@@ -295,7 +297,8 @@ pub(super) mod tests {
             // A written hierarchy is read back as the same one.
             let mut file = Vec::new();
             super::super::file::write(&hierarchy, &mut file).unwrap();
-            prop_assert_eq!(&super::super::file::read(&file).map_err(|error| TestCaseError::fail(error.to_string()))?, &hierarchy);
+            prop_assert_eq!(&super::super::file::read(&file).map_err(|error|
+                TestCaseError::fail(error.to_string()))?, &hierarchy);
         }
     }
 }

@@ -362,7 +362,8 @@ mod tests {
     fn levels_of_education_have_their_order() {
         assert_eq!(
             drafted(Kind::Education, &["本科", "小学", "初中", "博士", "高中"]),
-            json!({ "ordering": { "values": ["小学", "初中", "高中", "本科", "博士"], "groups": [2, 4] } })
+            json!({ "ordering": { "values": ["小学", "初中", "高中", "本科", "博士"], "groups":
+                [2, 4] } })
         );
         assert_eq!(
             drafted(Kind::Education, &["HS-grad", "Bachelors", "9th"]),
@@ -400,15 +401,18 @@ mod tests {
         fn a_draft_is_a_hierarchy_of_its_values(
             kind in proptest::option::of(proptest::sample::select(Kind::ALL)),
             values in proptest::collection::btree_set(
-                prop_oneof!["[0-9]{1,3}(\\.[0-9]{1,2})?", "[12][0-9]{3}-[01][0-9]-[0-3][0-9]", "[1-9][0-9]{5}", "[A-Z][0-9]{2}", "\\PC{0,5}", "[0-9]{1,18}"],
+                prop_oneof!["[0-9]{1,3}(\\.[0-9]{1,2})?", "[12][0-9]{3}-[01][0-9]-[0-3][0-9]",
+                    "[1-9][0-9]{5}", "[A-Z][0-9]{2}", "\\PC{0,5}", "[0-9]{1,18}"],
                 0..60,
             ),
         ) {
             let values: Vec<&str> = values.iter().map(String::as_str).collect();
             let spec = draft(kind, &values);
-            prop_assert_eq!(&HierarchySpec::from_json(spec.to_json()).map_err(|error| TestCaseError::fail(error.to_string()))?, &spec);
+            prop_assert_eq!(&HierarchySpec::from_json(spec.to_json()).map_err(|error|
+                TestCaseError::fail(error.to_string()))?, &spec);
             if !values.is_empty() {
-                let hierarchy = spec.build(&values, None).map_err(|error| TestCaseError::fail(error.to_string()))?;
+                let hierarchy = spec.build(&values, None).map_err(|error|
+                    TestCaseError::fail(error.to_string()))?;
                 prop_assert!(hierarchy.has_root());
             }
         }

@@ -64,7 +64,8 @@ pub enum FileTrouble {
         files: Vec<String>,
     },
     /// Two columns have the same file.
-    #[error("the file `{}` is for columns `{}` and `{}`", file.escape_debug(), columns.0.escape_debug(), columns.1.escape_debug())]
+    #[error("the file `{}` is for columns `{}` and `{}`", file.escape_debug(),
+        columns.0.escape_debug(), columns.1.escape_debug())]
     Shared {
         /// The name of the file.
         file: String,

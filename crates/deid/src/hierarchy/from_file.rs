@@ -141,9 +141,8 @@ mod tests {
         let of = |sha256: &str| spec(json!({ "file": { "path": "a.csv", "sha256": sha256 } }));
         assert!(of(&digest.to_uppercase()).build(&["1"], Some(folder.path())).is_ok());
         let other = of(&"0".repeat(64)).build(&["1"], Some(folder.path())).unwrap_err();
-        assert!(
-            matches!(other, BuildError::File(error) if matches!(error.trouble, FileTrouble::Digest { .. }))
-        );
+        assert!(matches!(other, BuildError::File(error) if
+                matches!(error.trouble, FileTrouble::Digest { .. })));
     }
 
     #[test]

@@ -53,7 +53,8 @@ macro_rules! earlier {
     ($($name:literal)*) => {
         /// Built-in plans of earlier versions. A released plan is never edited. Whoever changes a
         /// built-in plan adds the old file here.
-        const EARLIER: &[&str] = &[$(include_str!(concat!("../../../../plans/earlier/", $name, ".toml")),)*];
+        const EARLIER:
+            &[&str] = &[$(include_str!(concat!("../../../../plans/earlier/", $name, ".toml")),)*];
     };
 }
 
@@ -80,19 +81,28 @@ macro_rules! builtins {
 
 builtins! {
     BUILTINS:
-    "hipaa-safe-harbor", "De-identified data under the Safe Harbor method of HIPAA", "按 HIPAA 安全港方法去标识化的数据";
-    "hipaa-limited-data-set", "A limited data set under HIPAA, for recipients with a data use agreement", "HIPAA 有限数据集，供签有数据使用协议的接收方使用";
-    "gbt-37964-public", "De-identified data for anybody, under GB/T 37964-2019", "按 GB/T 37964-2019 去标识化，完全公开共享";
-    "gbt-37964-controlled", "De-identified data for named recipients under contract, under GB/T 37964-2019", "按 GB/T 37964-2019 去标识化，受控公开共享";
-    "gbt-37964-enclave", "De-identified data that stays in a protected environment, under GB/T 37964-2019", "按 GB/T 37964-2019 去标识化，领地公开共享";
-    "tele-consultation", "A de-identified history for a doctor of another hospital, for the time of a consultation", "远程会诊期间供外院医生查看的去标识化病史";
-    "public-health-report", "Case reports for trends and outbreak signals", "用于趋势分析与暴发预警的病例报告";
-    "diabetes-research", "Diabetes research: noise on glucose and medication figures, names and numbers masked", "糖尿病研究：血糖与用药数值加噪，姓名与证件号屏蔽";
+    "hipaa-safe-harbor", "De-identified data under the Safe Harbor method of HIPAA",
+        "按 HIPAA 安全港方法去标识化的数据";
+    "hipaa-limited-data-set", "A limited data set under HIPAA, for recipients with a data use \
+        agreement", "HIPAA 有限数据集，供签有数据使用协议的接收方使用";
+    "gbt-37964-public", "De-identified data for anybody, under GB/T 37964-2019",
+        "按 GB/T 37964-2019 去标识化，完全公开共享";
+    "gbt-37964-controlled", "De-identified data for named recipients under contract, under GB/T \
+        37964-2019", "按 GB/T 37964-2019 去标识化，受控公开共享";
+    "gbt-37964-enclave", "De-identified data that stays in a protected environment, under GB/T \
+        37964-2019", "按 GB/T 37964-2019 去标识化，领地公开共享";
+    "tele-consultation", "A de-identified history for a doctor of another hospital, for the time \
+        of a consultation", "远程会诊期间供外院医生查看的去标识化病史";
+    "public-health-report", "Case reports for trends and outbreak signals",
+        "用于趋势分析与暴发预警的病例报告";
+    "diabetes-research", "Diabetes research: noise on glucose and medication figures, names and \
+        numbers masked", "糖尿病研究：血糖与用药数值加噪，姓名与证件号屏蔽";
 }
 
 builtins! {
     FOR_IMAGES:
-    "dicom-basic", "Images alone, by the Basic Profile of DICOM PS3.15", "仅用于图像，按 DICOM PS3.15 基本保密配置去标识化";
+    "dicom-basic", "Images alone, by the Basic Profile of DICOM PS3.15",
+        "仅用于图像，按 DICOM PS3.15 基本保密配置去标识化";
 }
 
 #[cfg(test)]

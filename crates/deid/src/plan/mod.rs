@@ -390,7 +390,8 @@ impl Plan {
             .rules
             .iter()
             .map(|rule| {
-                let mut json = serde_json::json!({ "match": rule.matcher, "action": action::to_json(rule.action.as_ref()) });
+                let mut json = serde_json::json!({ "match": rule.matcher, "action":
+                    action::to_json(rule.action.as_ref()) });
                 if let Some(source) = &rule.source {
                     json["source"] = Value::from(source.as_str());
                 }
@@ -598,7 +599,8 @@ mod tests {
 
     #[test]
     fn plan_files_are_read_as_editors_save_them() {
-        let toml = "[plan]\r\nname = \"t\"\r\nversion = 1\r\nrelease-model = \"public\"\r\ntitle-zh = \"测试\"\r\n";
+        let toml = "[plan]\r\nname = \"t\"\r\nversion = 1\r\nrelease-model = \"public\"\r\n\
+            title-zh = \"测试\"\r\n";
         let plan = Plan::read(toml.as_bytes()).unwrap();
         let json = plan.to_json().to_string();
         let wide = |text: &str| -> Vec<u8> {

@@ -271,7 +271,8 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
             let help = suggest(name, known().map(String::as_str));
             let help = help.map_or_else(String::new, |help| format!("; {help}"));
             Err(format!(
-                "`hierarchies` names `{name}`, which is neither quasi-identifier nor sensitive{help}"
+                "`hierarchies` names `{name}`, which is neither quasi-identifier nor \
+                 sensitive{help}"
             ))
         }
         None => Ok(()),
@@ -323,7 +324,8 @@ mod tests {
     #[test]
     fn toml_and_json_are_the_same_plan() {
         let toml = format!(
-            "{HEAD}[[rule]]\nmatch = {{ kind = \"phone\" }}\naction = {{ pseudonymize = {{ length = 16 }} }}\n"
+            "{HEAD}[[rule]]\nmatch = {{ kind = \"phone\" }}\naction = {{ pseudonymize = {{ length \
+             = 16 }} }}\n"
         );
         let plan = Plan::from_toml(&toml).unwrap();
         let again = Plan::from_json(&plan.to_json().to_string()).unwrap();

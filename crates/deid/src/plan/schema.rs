@@ -17,7 +17,8 @@ pub fn schema() -> Value {
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "$id": "urn:medveil:schema:plan:1",
         "title": "Medveil plan",
-        "description": "What happens to what, for which purpose. The first rule that matches decides. · 脱敏方案：按用途规定如何处理各项数据，首条匹配的规则生效。",
+        "description": "What happens to what, for which purpose. The first rule that matches \
+            decides. · 脱敏方案：按用途规定如何处理各项数据，首条匹配的规则生效。",
         "type": "object",
         "required": ["plan"],
         "additionalProperties": false,
@@ -41,7 +42,8 @@ pub fn schema() -> Value {
                 "properties": {
                     "match": { "$ref": "#/$defs/match" },
                     "action": { "$ref": "#/$defs/action" },
-                    "source": { "type": "string", "description": "The clause that asks for it. · 依据的条款。" },
+                    "source": { "type": "string", "description": "The clause that asks for it. · \
+                        依据的条款。" },
                 },
             },
             "match": matcher(),
@@ -119,9 +121,10 @@ fn parameter_table(parameters: &[Parameter], required: &[&str], text: &mut Strin
 
 fn hierarchies_markdown(text: &mut String) {
     text.push_str(
-        "\n## Hierarchies · 泛化层次\n\nFor `[privacy.hierarchies]`: how the values of a column are generalised, level by level. Level 0 are the values \
-         themselves, the last level is `*`. An empty value stays empty.  \n用于 `[privacy.hierarchies]`：各列取值如何逐级泛化。第 0 级为原值，最后一级为 `*`；\
-         空值保持为空。\n",
+        "\n## Hierarchies · 泛化层次\n\nFor `[privacy.hierarchies]`: how the values of a column \
+         are generalised, level by level. Level 0 are the values themselves, the last level is \
+         `*`. An empty value stays empty.  \n用于 `[privacy.hierarchies]`：各列取值如何逐级泛化。\
+         第 0 级为原值，最后一级为 `*`；空值保持为空。\n",
     );
     for method in hierarchy::METHODS {
         text.push_str(&format!(
@@ -185,10 +188,12 @@ fn head() -> Value {
         "additionalProperties": false,
         "properties": {
             "name": text("The plan's name. · 方案名称。"),
-            "version": { "type": "integer", "minimum": 0, "maximum": u32::MAX, "description": "Counts up with every change. · 每次修改递增。" },
+            "version": { "type": "integer", "minimum": 0, "maximum": u32::MAX, "description":
+                "Counts up with every change. · 每次修改递增。" },
             "release-model": {
                 "enum": ["public", "controlled", "enclave"],
-                "description": "Who will see the release: anybody, named recipients under contract, or nobody outside a protected environment. · 公开、受控或领地共享。",
+                "description": "Who will see the release: anybody, named recipients under \
+                    contract, or nobody outside a protected environment. · 公开、受控或领地共享。",
             },
             "title": text("One sentence on what the plan is for, in English. · 英文用途说明。"),
             "title-zh": text("The same in Chinese. · 中文用途说明。"),
@@ -200,14 +205,17 @@ fn head() -> Value {
             "unmatched": {
                 "enum": ["drop", "keep"],
                 "default": "drop",
-                "description": "What happens to what no rule matches. · 未匹配任何规则的数据如何处理。",
+                "description": "What happens to what no rule matches. · \
+                    未匹配任何规则的数据如何处理。",
             },
             "invalid": {
                 "enum": ["fail", "redact"],
                 "default": "fail",
-                "description": "What happens to a value that its action cannot read. · 无法解读的值如何处理。",
+                "description": "What happens to a value that its action cannot read. · \
+                    无法解读的值如何处理。",
             },
-            "subject": text("The column that tells whose record a row is; found by kind where left out. · 标明记录所属患者的列。"),
+            "subject": text("The column that tells whose record a row is; found by kind where left \
+                out. · 标明记录所属患者的列。"),
             "suite": {
                 "enum": ["international", "national"],
                 "default": "international",
@@ -215,12 +223,16 @@ fn head() -> Value {
             },
             "date-order": {
                 "enum": ["undeclared", "day-first", "month-first", "year-first"],
-                "description": "How dates such as 03/04/2024 are read, unless `--date-order` says it; as the other dates of their column where left out. · 03/04/2024 这类日期的读法；命令行的 --date-order 优先，不写则依同列其他日期判断。",
+                "description": "How dates such as 03/04/2024 are read, unless `--date-order` says \
+                    it; as the other dates of their column where left out. · 03/04/2024 \
+                    这类日期的读法；命令行的 --date-order 优先，不写则依同列其他日期判断。",
             },
             "order": {
                 "enum": ["random", "source"],
                 "default": "source",
-                "description": "In which order records leave: at random, by the key, or as they came, which tells who was admitted when. · 记录的发布顺序：由密钥决定的随机顺序，或原顺序（会泄露入院先后）。",
+                "description": "In which order records leave: at random, by the key, or as they \
+                    came, which tells who was admitted when. · 记录的发布顺序：\
+                    由密钥决定的随机顺序，或原顺序（会泄露入院先后）。",
             },
         },
     })
@@ -231,19 +243,23 @@ fn matcher() -> Value {
         ("kind", json!({ "$ref": "#/$defs/kind" })),
         (
             "column",
-            json!({ "type": "string", "description": "A column's name; `*` stands for any letters. · 列名，`*` 代表任意字符。" }),
+            json!({ "type": "string", "description": "A column's name; `*` stands for any letters. \
+                · 列名，`*` 代表任意字符。" }),
         ),
         (
             "fhir",
-            json!({ "type": "string", "description": "A path in the supported FHIRPath. · FHIRPath 路径。" }),
+            json!({ "type": "string", "description": "A path in the supported FHIRPath. · FHIRPath \
+                路径。" }),
         ),
         (
             "dicom",
-            json!({ "type": "string", "description": "A keyword or tag, with sequences before it; `*` stands for all. · DICOM 关键字或标签。" }),
+            json!({ "type": "string", "description": "A keyword or tag, with sequences before it; \
+                `*` stands for all. · DICOM 关键字或标签。" }),
         ),
         (
             "hl7",
-            json!({ "type": "string", "description": "A field, such as PID-5. · HL7 字段，如 PID-5。" }),
+            json!({ "type": "string", "description": "A field, such as PID-5. · HL7 字段，如 \
+                PID-5。" }),
         ),
     ];
     let properties: Map<String, Value> =
@@ -403,23 +419,27 @@ fn images() -> Value {
     json!({
         "type": "object",
         "additionalProperties": false,
-        "description": "Options of the Basic Profile of DICOM PS3.15, Annex E. · DICOM 基本脱敏配置的选项。",
+        "description": "Options of the Basic Profile of DICOM PS3.15, Annex E. · DICOM \
+            基本脱敏配置的选项。",
         "properties": {
             "retain": list(
                 &[
-                    "uids", "device-identity", "institution-identity", "patient-characteristics", "full-dates",
+                    "uids", "device-identity", "institution-identity", "patient-characteristics",
+                        "full-dates",
                     "modified-dates", "safe-private",
                 ],
                 "What stays that the profile would remove. · 保留的内容。",
             ),
             "clean": list(
-                &["descriptors", "graphics", "structured-content", "pixel-data", "recognizable-visual-features"],
+                &["descriptors", "graphics", "structured-content", "pixel-data",
+                    "recognizable-visual-features"],
                 "What is cleaned instead of removed. · 清理后保留的内容。",
             ),
             "burned-in": {
                 "enum": ["withhold", "release"],
                 "default": "withhold",
-                "description": "What happens to images that may have text in their pixels. · 像素中可能含文字的图像如何处理。",
+                "description": "What happens to images that may have text in their pixels. · \
+                    像素中可能含文字的图像如何处理。",
             },
         },
     })
@@ -430,11 +450,13 @@ fn notes() -> Value {
         "type": "object",
         "required": ["patient"],
         "additionalProperties": false,
-        "description": "Tells the patients of text files, which then get new names. · 指明文本文件所属的患者；这些文件将重新命名。",
+        "description": "Tells the patients of text files, which then get new names. · \
+            指明文本文件所属的患者；这些文件将重新命名。",
         "properties": {
             "patient": {
                 "enum": ["file-name", "folder"],
-                "description": "The part of the path that is the patient's number. · 路径中哪一部分是患者编号。",
+                "description": "The part of the path that is the patient's number. · \
+                    路径中哪一部分是患者编号。",
             },
             "kind": { "$ref": "#/$defs/kind" },
         },
@@ -442,70 +464,98 @@ fn notes() -> Value {
 }
 
 fn privacy() -> Value {
-    let names = |description: &str| json!({ "type": "array", "items": { "type": "string" }, "description": description });
+    let names = |description: &str| {
+        json!({ "type": "array", "items": { "type": "string" },
+        "description": description })
+    };
     // Missing settings are null in the JSON from which a plan's digest is computed.
-    let share = |description: &str| json!({ "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": description });
+    let share = |description: &str| {
+        json!({ "type": ["number", "null"], "minimum": 0, "maximum": 1,
+        "description": description })
+    };
     json!({
         "type": "object",
         "additionalProperties": false,
         "properties": {
             "knows": {
                 "enum": ["demographics", "one-visit", "every-visit"],
-                "description": "What a recipient may know of a person: his demographics (where left out); that and one visit (date, department, diagnosis, procedure, bill); or every visit. · 接收方可能了解的内容：人口学信息（默认）；另加一次就诊（日期、科室、诊断、手术、费用）；或全部就诊。",
+                "description": "What a recipient may know of a person: his demographics (where \
+                    left out); that and one visit (date, department, diagnosis, procedure, bill); \
+                    or every visit. · 接收方可能了解的内容：人口学信息（默认）；\
+                    另加一次就诊（日期、科室、诊断、手术、费用）；或全部就诊。",
             },
             "source": { "type": "string", "description": "Who says that he may. · 依据。" },
-            "quasi-identifiers": names("Attributes that an attacker may know; found by kind, and by what he knows, where left out. · 准标识符。"),
+            "quasi-identifiers": names("Attributes that an attacker may know; found by kind, and \
+                by what he knows, where left out. · 准标识符。"),
             "sensitive": names("Attributes that an attacker wants to learn. · 敏感属性。"),
             "models": names("Privacy models, such as k=5. · 隐私模型，如 k=5。"),
-            "suppression": share("The largest share of records that may be suppressed. · 允许抑制的最大记录比例。"),
+            "suppression": share("The largest share of records that may be suppressed. · \
+                允许抑制的最大记录比例。"),
             "metric": {
-                "enum": Metric::ALL.map(|metric| Some(metric.name())).into_iter().chain([None]).collect::<Vec<_>>(),
-                "description": "What the search makes small; loss where left out. · 信息损失度量，默认为 loss。",
+                "enum": Metric::ALL.map(|metric|
+                    Some(metric.name())).into_iter().chain([None]).collect::<Vec<_>>(),
+                "description": "What the search makes small; loss where left out. · 信息损失度量，\
+                    默认为 loss。",
             },
             "search": {
                 "type": "boolean",
-                "description": "Whether what the rules release is generalised until it satisfies the models; otherwise it is checked only. · 是否自动搜索最优泛化；设为 false 则仅检查。",
+                "description": "Whether what the rules release is generalised until it satisfies \
+                    the models; otherwise it is checked only. · 是否自动搜索最优泛化；设为 false \
+                    则仅检查。",
                 "default": true,
             },
             "linked": {
                 "enum": ["refuse", "report"],
-                "description": "What happens where a patient stands out by several tables of a run together. · 同次运行的多个表联合后患者可被区分出来时的处理：拒绝或仅报告。",
+                "description": "What happens where a patient stands out by several tables of a run \
+                    together. · 同次运行的多个表联合后患者可被区分出来时的处理：拒绝或仅报告。",
                 "default": "refuse",
             },
             "strength": {
                 "enum": ["fixed", "case"],
-                "description": "With case, these requirements are the least: each release under a contract gets the classes that its risk threshold and the circumstances of the request demand. · 设为 case 时，以上要求为下限：合同项下的每次发布按风险阈值与申请情形加大等价类。",
+                "description": "With case, these requirements are the least: each release under a \
+                    contract gets the classes that its risk threshold and the circumstances of the \
+                    request demand. · 设为 case 时，以上要求为下限：合同项下的每次发布按风险阈值与\
+                    申请情形加大等价类。",
                 "default": "fixed",
             },
             "case": {
                 "type": "object",
-                "description": "Written by a custodian into the plan of a receipt: the case for which k was raised. · 由托管程序写入回执中的方案：据以提高 k 的情形。",
+                "description": "Written by a custodian into the plan of a receipt: the case for \
+                    which k was raised. · 由托管程序写入回执中的方案：据以提高 k 的情形。",
                 "additionalProperties": false,
                 "required": ["max-risk-ppm", "circumstances", "k-before", "k"],
                 "properties": {
                     "max-risk-ppm": { "type": "integer" },
-                    "circumstances": { "type": "array", "items": { "enum": super::Circumstance::ALL } },
+                    "circumstances": { "type": "array",
+                        "items": { "enum": super::Circumstance::ALL } },
                     "k-before": { "type": "integer" },
                     "k": { "type": "integer" },
                 },
             },
             "hierarchies": {
                 "type": "object",
-                "description": "How the values of a column are generalised, by column. · 各列取值的泛化层次，以列名为键。",
+                "description": "How the values of a column are generalised, by column. · \
+                    各列取值的泛化层次，以列名为键。",
                 "additionalProperties": { "$ref": "#/$defs/hierarchy" },
             },
             "weights": {
                 "type": "object",
-                "description": "What columns are worth, by name or by kind, where the search has to choose which of them to generalise; 1 where left out. · 各列（以列名或类型为键）的权重：搜索需取舍时优先保留权重大的列，默认为 1。",
-                "additionalProperties": { "type": "number", "minimum": super::parse::MIN_WEIGHT, "maximum": super::parse::MAX_WEIGHT },
+                "description": "What columns are worth, by name or by kind, where the search has \
+                    to choose which of them to generalise; 1 where left out. · \
+                    各列（以列名或类型为键）的权重：搜索需取舍时优先保留权重大的列，默认为 1。",
+                "additionalProperties": { "type": "number", "minimum": super::parse::MIN_WEIGHT,
+                    "maximum": super::parse::MAX_WEIGHT },
             },
             "contributions": {
                 "type": "integer",
                 "minimum": 1,
                 "maximum": super::parse::MOST_CONTRIBUTIONS,
-                "description": "Records of a person, over all tables, that keep numbers with noise; in others they are left out. · 每人在所有表中保留加噪数值的记录数上限，超出部分删除。",
+                "description": "Records of a person, over all tables, that keep numbers with \
+                    noise; in others they are left out. · 每人在所有表中保留加噪数值的记录数上限，\
+                    超出部分删除。",
             },
-            "max-risk": share("The largest re-identification risk of a record that may be released. · 允许的最大重标识风险。"),
+            "max-risk": share("The largest re-identification risk of a record that may be \
+                released. · 允许的最大重标识风险。"),
         },
     })
 }
@@ -530,7 +580,8 @@ mod tests {
         let found = std::fs::read_to_string(&file).unwrap_or_default();
         assert!(
             found == expected,
-            "docs/{name} is out of date: MEDVEIL_WRITE_DOCS=1 cargo test -p medveil-deid plan::schema writes it"
+            "docs/{name} is out of date: MEDVEIL_WRITE_DOCS=1 cargo test -p medveil-deid \
+             plan::schema writes it"
         );
     }
 
@@ -554,7 +605,10 @@ mod tests {
             let plan = Plan::from_toml(builtin.text).unwrap().to_json();
             assert_eq!(check(&plan, &schema, &schema), Ok(()), "{}", builtin.name);
         }
-        let plan = |rule: Value| json!({ "plan": { "name": "x", "version": 1, "release-model": "public" }, "rule": [rule] });
+        let plan = |rule: Value| {
+            json!({ "plan": { "name": "x", "version": 1, "release-model":
+            "public" }, "rule": [rule] })
+        };
         for stray in [
             json!({ "match": { "kind": "nobody" }, "action": "keep" }),
             json!({ "match": { "column": "a", "kind": "age" }, "action": "keep" }),
@@ -569,7 +623,10 @@ mod tests {
     #[test]
     fn hierarchies_that_are_read_satisfy_the_schema_and_strays_do_not() {
         let schema = schema();
-        let plan = |hierarchy: Value| json!({ "plan": { "name": "x", "version": 1, "release-model": "public" }, "privacy": { "hierarchies": { "a": hierarchy } } });
+        let plan = |hierarchy: Value| {
+            json!({ "plan": { "name": "x", "version": 1, "release-model":
+            "public" }, "privacy": { "hierarchies": { "a": hierarchy } } })
+        };
         for (given, fits) in [
             (json!("icd-10"), true),
             (json!("age"), true),

@@ -274,9 +274,11 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
-    fn no_value_is_in_a_report(tokens in prop::collection::vec(("[qxz]{7,9}", "[1-9][0-9]{5}\\.[1-9]{5}"), 30..60)) {
+    fn no_value_is_in_a_report(tokens in prop::collection::vec(("[qxz]{7,9}",
+        "[1-9][0-9]{5}\\.[1-9]{5}"), 30..60)) {
         let rows = tokens.iter().enumerate().map(|(i, (word, number))| {
-            [word.clone(), format!("{word}{i}"), tokens[i % 3].0.clone(), word.clone(), number.clone()]
+            [word.clone(), format!("{word}{i}"), tokens[i % 3].0.clone(), word.clone(),
+                number.clone()]
         });
         let report = run(&plan(ASKED), &table(rows));
         let (json, html) = (report.to_json_text(), report.to_html(Language::En));

@@ -140,7 +140,8 @@ mod tests {
             let twice = || texts.iter().chain(&texts).map(String::as_str);
             let (values, mut dictionary) = (Values::of(twice()), Dictionary::default());
             let codes = (0..values.len()).map(|row| dictionary.code(&values, row)).collect();
-            prop_assert_eq!(Column { codes, labels: dictionary.into_labels() }, Column::of(twice()));
+            prop_assert_eq!(Column { codes, labels: dictionary.into_labels() },
+                Column::of(twice()));
         }
     }
 }

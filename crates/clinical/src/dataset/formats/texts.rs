@@ -334,8 +334,10 @@ mod tests {
         for text in [
             "患者张建国，电话13812345678。\n主诉：咳嗽三天。\n",
             "患者张建国，电话13812345678。",
-            "Mrs. Novak was seen today, with fever, cough and pain.\n\nNo surgery planned, see her again.\n",
-            "DISCHARGE SUMMARY\n\nName: Jane Doe\nDOB: 1/2/1950\n\nThe patient, a nurse, came with pain.\n",
+            "Mrs. Novak was seen today, with fever, cough and pain.\n\nNo surgery planned, see her \
+             again.\n",
+            "DISCHARGE SUMMARY\n\nName: Jane Doe\nDOB: 1/2/1950\n\nThe patient, a nurse, came with \
+             pain.\n",
             "现病史\n患者三天前受凉后咳嗽。\n查体\n双肺呼吸音清。\n",
         ] {
             assert!(is_prose(text.as_bytes()), "{text}");

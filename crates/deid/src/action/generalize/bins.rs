@@ -240,7 +240,8 @@ mod tests {
             origin in -5_000..5_000i64,
         ) {
             let value = mantissa as f64 / 1000.0;
-            let label = bin(json!({ "bin": width, "origin": origin }), &format!("{value:.3}")).unwrap().unwrap();
+            let label = bin(json!({ "bin": width, "origin": origin }),
+                &format!("{value:.3}")).unwrap().unwrap();
             let (low, high) = label.trim_matches(['[', ')']).split_once(',').unwrap();
             let (low, high): (i64, i64) = (low.parse().unwrap(), high.parse().unwrap());
             prop_assert!(low * 1000 <= mantissa && mantissa < high * 1000);

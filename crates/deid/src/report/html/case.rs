@@ -41,7 +41,8 @@ pub(super) fn section(report: &Report) -> Markup {
                     th scope="row" { (text(circumstance.title())) }
                     td .n { "+" (count(case.step())) }
                 } }
-                tr { th scope="row" { (say("Together", "合计")) } td .n { (count(case.demanded())) } }
+                tr { th scope="row" { (say("Together", "合计")) } td
+                    .n { (count(case.demanded())) } }
             }
         }
         p .note { (say(

@@ -21,16 +21,22 @@ pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption
     let number = |x: f64| format!("{x:.1}");
     html! {
         svg viewBox="0 28 800 74" role="img" aria-labelledby=(caption) {
-            rect x=(number(LEFT)) y="46" width=(number(at(threshold) - LEFT)) height="14" fill="#dbe9e2" {}
-            rect x=(number(at(threshold))) y="46" width=(number(at(1.0) - at(threshold))) height="14" fill="#f3dfdb" {}
+            rect x=(number(LEFT)) y="46" width=(number(at(threshold) - LEFT)) height="14"
+                fill="#dbe9e2" {}
+            rect x=(number(at(threshold))) y="46" width=(number(at(1.0) - at(threshold)))
+                height="14" fill="#f3dfdb" {}
             @for tick in ticks {
-                line x1=(number(at(tick))) x2=(number(at(tick))) y1="60" y2="67" stroke=(INK) stroke-width="1" {}
+                line x1=(number(at(tick))) x2=(number(at(tick))) y1="60" y2="67" stroke=(INK)
+                    stroke-width="1" {}
                 text x=(number(at(tick))) y="82" text-anchor="middle" { (tick) }
-                text x=(number(at(tick))) y="97" text-anchor="middle" { "1/" (format!("{:.0}", 1.0 / tick)) }
+                text x=(number(at(tick))) y="97"
+                    text-anchor="middle" { "1/" (format!("{:.0}", 1.0 / tick)) }
             }
-            line x1=(number(at(threshold))) x2=(number(at(threshold))) y1="38" y2="67" stroke=(INK) stroke-width="2" {}
+            line x1=(number(at(threshold))) x2=(number(at(threshold))) y1="38" y2="67" stroke=(INK)
+                stroke-width="2" {}
             @if let Some(before) = before {
-                circle cx=(number(at(before.prosecutor.maximum))) cy="53" r="7" fill="#fff" stroke=(BEFORE) stroke-width="3" {}
+                circle cx=(number(at(before.prosecutor.maximum))) cy="53" r="7" fill="#fff"
+                    stroke=(BEFORE) stroke-width="3" {}
             }
             @let x = at(after.prosecutor.maximum);
             path d=(format!("M{x:.1} 53 m-7 -17 h14 l-7 12 z")) fill=(AFTER) {}
@@ -38,7 +44,8 @@ pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption
             @if let Some(before) = before {
                 circle cx=(number(at(before.marketer.value))) cy="53" r="2.5" fill=(BEFORE) {}
             }
-            circle cx=(number(at(after.marketer.value))) cy="53" r="2.5" fill="#fff" stroke=(AFTER) {}
+            circle cx=(number(at(after.marketer.value))) cy="53" r="2.5" fill="#fff"
+                stroke=(AFTER) {}
         }
     }
 }
@@ -53,8 +60,10 @@ pub(super) fn histogram(before: Option<&[Bucket]>, after: &[Bucket], caption: &s
     let bar = |x: f64, share: f64, fill: &str| {
         let height = (share * HEIGHT).max(if share > 0.0 { 1.0 } else { 0.0 });
         html! {
-            rect x=(number(x)) y=(number(BOTTOM - height)) width=(number(width)) height=(number(height)) fill=(fill) {}
-            text x=(number(x + width / 2.0)) y=(number(BOTTOM - height - 5.0)) text-anchor="middle" font-size="11" { (percent(share)) }
+            rect x=(number(x)) y=(number(BOTTOM - height)) width=(number(width))
+                height=(number(height)) fill=(fill) {}
+            text x=(number(x + width / 2.0)) y=(number(BOTTOM - height - 5.0)) text-anchor="middle"
+                font-size="11" { (percent(share)) }
         }
     };
     html! {
@@ -69,7 +78,8 @@ pub(super) fn histogram(before: Option<&[Bucket]>, after: &[Bucket], caption: &s
                 }
                 text x=(number(middle)) y="191" text-anchor="middle" { (range(bucket)) }
             }
-            line x1="0" x2="800" y1=(number(BOTTOM)) y2=(number(BOTTOM)) stroke=(INK) stroke-width="1" {}
+            line x1="0" x2="800" y1=(number(BOTTOM)) y2=(number(BOTTOM)) stroke=(INK)
+                stroke-width="1" {}
         }
     }
 }
@@ -130,20 +140,26 @@ pub(super) fn frontier(ks: &[u64], lines: &[(String, Vec<Option<f64>>)], caption
         svg viewBox="0 0 800 262" role="img" aria-labelledby=(caption) {
             @for quarter in 0..=4 {
                 @let score = most * f64::from(quarter) / 4.0;
-                line x1=(number(LEFT)) x2=(number(RIGHT)) y1=(number(y(score))) y2=(number(y(score))) stroke=(LINE) stroke-width="1" {}
-                text x=(number(LEFT - 8.0)) y=(number(y(score) + 4.0)) text-anchor="end" { (format!("{score:.2}")) }
+                line x1=(number(LEFT)) x2=(number(RIGHT)) y1=(number(y(score)))
+                    y2=(number(y(score))) stroke=(LINE) stroke-width="1" {}
+                text x=(number(LEFT - 8.0)) y=(number(y(score) + 4.0))
+                    text-anchor="end" { (format!("{score:.2}")) }
             }
             @for (i, k) in ks.iter().enumerate() {
                 text x=(number(x(i))) y="254" text-anchor="middle" { "k = " (k) }
             }
             @for (i, (_, scores)) in lines.iter().enumerate() {
-                @let points = scores.iter().enumerate().filter_map(|(k, score)| Some(format!("{:.1},{:.1}", x(k), y((*score)?))));
-                polyline points=(points.collect::<Vec<_>>().join(" ")) fill="none" stroke=(shade(i)) stroke-width="2.5" {}
+                @let points = scores.iter().enumerate().filter_map(|(k, score)|
+                    Some(format!("{:.1},{:.1}", x(k), y((*score)?))));
+                polyline points=(points.collect::<Vec<_>>().join(" ")) fill="none" stroke=(shade(i))
+                    stroke-width="2.5" {}
                 @for (k, score) in scores.iter().enumerate() {
-                    @if let Some(score) = score { circle cx=(number(x(k))) cy=(number(y(*score))) r="3.5" fill=(shade(i)) {} }
+                    @if let Some(score) = score { circle cx=(number(x(k))) cy=(number(y(*score)))
+                        r="3.5" fill=(shade(i)) {} }
                 }
             }
-            @for (i, end) in ends { text x=(number(RIGHT + 12.0)) y=(number(end + 4.0)) { (lines[i].0) } }
+            @for (i, end) in ends { text x=(number(RIGHT + 12.0))
+                y=(number(end + 4.0)) { (lines[i].0) } }
         }
     }
 }
@@ -159,14 +175,18 @@ pub(super) fn heat_map(correlation: &Correlation, after: bool, caption: &str) ->
             @for (i, row) in matrix.iter().enumerate() {
                 @let y = 28.0 + cell * i as f64;
                 text x="12" y=(number(y + cell / 2.0 + 4.0)) text-anchor="middle" { (i + 1) }
-                text x=(number(28.0 + cell * (i as f64 + 0.5))) y="18" text-anchor="middle" { (i + 1) }
+                text x=(number(28.0 + cell * (i as f64 + 0.5))) y="18"
+                    text-anchor="middle" { (i + 1) }
                 @for (j, r) in row.iter().enumerate() {
                     @let x = 28.0 + cell * j as f64;
-                    rect x=(number(x)) y=(number(y)) width=(number(cell - 1.5)) height=(number(cell - 1.5)) fill=(heat(*r)) {}
+                    rect x=(number(x)) y=(number(y)) width=(number(cell - 1.5))
+                        height=(number(cell - 1.5)) fill=(heat(*r)) {}
                     @if let (Some(r), true) = (r, cell >= 28.0) {
                         @let dark = r.abs() > 0.6;
-                        text x=(number(x + cell / 2.0)) y=(number(y + cell / 2.0 + 3.5)) text-anchor="middle"
-                            class=(if dark { "light" } else { "dark" }) fill=(if dark { "#ffffff" } else { INK }) { (coefficient(*r)) }
+                        text x=(number(x + cell / 2.0)) y=(number(y + cell / 2.0 + 3.5))
+                            text-anchor="middle"
+                            class=(if dark { "light" } else { "dark" })
+                                fill=(if dark { "#ffffff" } else { INK }) { (coefficient(*r)) }
                     }
                 }
             }

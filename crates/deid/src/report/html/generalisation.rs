@@ -61,7 +61,8 @@ fn models(search: &Generalised) -> Markup {
     html! {
         @if !search.found.models.is_empty() {
             div .scroll { table {
-                caption { (say("Models: what was asked and what is achieved", "隐私模型：要求与达成")) }
+                caption { (say("Models: what was asked and what is achieved",
+                    "隐私模型：要求与达成")) }
                 thead { tr {
                     th scope="col" { (say("Asked", "要求")) }
                     th .n scope="col" { (say("Achieved", "达成")) }
@@ -69,13 +70,15 @@ fn models(search: &Generalised) -> Markup {
                 } }
                 tbody { @for model in &search.found.models { tr {
                     th scope="row" { (name(&model.model)) }
-                    td .n { @match model.achieved { Some(figure) => (written(figure)), None => "–" } }
+                    td .n { @match model.achieved { Some(figure) => (written(figure)), None =>
+                        "–" } }
                     td .n { (count(model.violating)) }
                 } } }
             } }
         }
         @if !without.is_empty() {
-            p .note { (say("Without a sensitive attribute in the release: ", "发布数据中无相应敏感属性：")) (name(&without.join(", "))) }
+            p .note { (say("Without a sensitive attribute in the release: ",
+                "发布数据中无相应敏感属性：")) (name(&without.join(", "))) }
         }
     }
 }

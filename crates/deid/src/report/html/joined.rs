@@ -37,11 +37,14 @@ fn figures(joined: &Joined) -> Markup {
         caption { (say("Figures of the joined view", "联合视图的指标")) }
         tbody {
             tr { th scope="row" { (say("Patients", "患者数")) } td .n { (count(joined.patients)) } }
-            tr { th scope="row" { (say("Joined classes", "联合等价类数")) } td .n { (count(joined.classes)) } }
-            tr { th scope="row" { (say("Smallest joined class", "最小联合等价类")) } td .n { (count(joined.min_class)) } }
+            tr { th scope="row" { (say("Joined classes", "联合等价类数")) } td
+                .n { (count(joined.classes)) } }
+            tr { th scope="row" { (say("Smallest joined class", "最小联合等价类")) } td
+                .n { (count(joined.min_class)) } }
             @if let Some(required) = joined.required {
                 tr {
-                    th scope="row" { (say("Patients in classes of fewer than", "所在等价类小于该值的患者：")) " " (count(required)) }
+                    th scope="row" { (say("Patients in classes of fewer than",
+                        "所在等价类小于该值的患者：")) " " (count(required)) }
                     td .n { (count(joined.below)) }
                 }
             }
@@ -63,7 +66,8 @@ fn releases(earlier: &Earlier) -> Markup {
                 th .n scope="col" { "ε" }
             } }
             tbody { @for release in &earlier.releases { tr {
-                th scope="row" { span .hash.v translate="no" { (hex::encode(release.output_root)) } }
+                th scope="row" { span .hash.v translate="no" {
+                    (hex::encode(release.output_root)) } }
                 td { (name(&release.study)) }
                 td .n { (count(release.patients)) }
                 td .n { (count(release.tied)) }
@@ -71,7 +75,8 @@ fn releases(earlier: &Earlier) -> Markup {
             } } }
         } }
         p .note {
-            (say("Epsilon of all releases and this one, added up: ", "本次与历次发布的 ε 累计：")) (loss(earlier.epsilon))
+            (say("Epsilon of all releases and this one, added up: ", "本次与历次发布的 ε 累计："))
+                (loss(earlier.epsilon))
             @if earlier.delta > 0.0 { ", δ = " (loss(earlier.delta)) }
         }
     }

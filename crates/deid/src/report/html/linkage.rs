@@ -28,7 +28,8 @@ pub(super) fn section(report: &Report) -> Markup {
              本报告的风险指标仅针对本次发布。",
         )) }
         table {
-            caption { (say("Patients that the plan was applied to, and how they are recognised", "方案处理的患者及其识别方式")) }
+            caption { (say("Patients that the plan was applied to, and how they are recognised",
+                "方案处理的患者及其识别方式")) }
             tbody { @for (en, zh, number) in rows {
                 tr { th scope="row" { (say(en, zh)) } td .n { (count(number)) } }
             } }

@@ -79,8 +79,10 @@ pub fn document(title: &str, body: &Markup, first: Language) -> String {
                 style { (PreEscaped(STYLE)) }
             }
             body {
-                input .toggle #lang-zh type="radio" name="language" value="zh-Hans" aria-label="中文" checked[chinese];
-                input .toggle #lang-en type="radio" name="language" value="en" aria-label="English" checked[!chinese];
+                input .toggle #lang-zh type="radio" name="language" value="zh-Hans"
+                    aria-label="中文" checked[chinese];
+                input .toggle #lang-en type="radio" name="language" value="en" aria-label="English"
+                    checked[!chinese];
                 nav .languages {
                     label for="lang-zh" lang="zh-Hans" { "中文" }
                     label for="lang-en" lang="en" { "English" }

@@ -33,13 +33,16 @@ fn head(report: &SearchReport<'_>) -> Markup {
             dl .facts {
                 div { dt { (say("Time of the search", "搜索时间")) } dd { (name(report.time)) } }
                 div { dt { (say("Asked", "要求")) } dd { (name(&asked.join(" · "))) } }
-                div { dt { (say("Suppression at most", "抑制上限")) } dd { (percent(report.problem.suppression)) } }
+                div { dt { (say("Suppression at most", "抑制上限")) }
+                    dd { (percent(report.problem.suppression)) } }
             }
         }
         section .verdict .met {
-            svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor" stroke-width="2.6" aria-hidden="true" { path d="M5 13 l6 6 L21 7" {} }
+            svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor"
+                stroke-width="2.6" aria-hidden="true" { path d="M5 13 l6 6 L21 7" {} }
             div {
-                p .say { (say("Every class of the released table satisfies every model.", "发布表中的每个等价类都满足全部隐私模型。")) }
+                p .say { (say("Every class of the released table satisfies every model.",
+                    "发布表中的每个等价类都满足全部隐私模型。")) }
                 p .note { @if report.local.is_some() {
                     (say(
                         "Each record is generalised only as far as its class needs; that is no \
@@ -63,23 +66,29 @@ fn head(report: &SearchReport<'_>) -> Markup {
         dl .cards {
             div {
                 dt { (say("Loss of information", "信息损失")) }
-                dd { (report.score().map_or_else(|| "-".to_owned(), |score| format!("{score:.4}"))) small { (name(report.metric().name())) } }
+                dd { (report.score().map_or_else(|| "-".to_owned(), |score| format!("{score:.4}")))
+                    small { (name(report.metric().name())) } }
             }
             div {
                 dt { (say("Suppressed records", "被抑制的记录")) }
                 dd {
                     (count(report.recoded.suppressed_rows))
-                    small { (percent(report.recoded.suppressed_rows as f64 / report.recoded.rows.max(1) as f64)) (say(" of ", "，共 ")) (count(report.recoded.rows)) (say("", " 条")) }
+                    small { (percent(report.recoded.suppressed_rows as f64
+                        / report.recoded.rows.max(1) as f64)) (say(" of ", "，共 "))
+                        (count(report.recoded.rows)) (say("", " 条")) }
                 }
             }
-            div { dt { (say("Equivalence classes", "等价类")) } dd { (count(classes)) small { (count(smallest)) "–" (count(largest)) (say(" records", " 条记录")) } } }
+            div { dt { (say("Equivalence classes", "等价类")) } dd { (count(classes))
+                small { (count(smallest)) "–" (count(largest)) (say(" records", " 条记录")) } } }
             @if let Some(outcome) = report.outcome {
                 div {
                     dt { (say("Combinations of levels", "级别组合")) }
-                    dd { (count(outcome.lattice_size)) small { (count(outcome.nodes_checked)) (say(" checked", " 个被检查")) } }
+                    dd { (count(outcome.lattice_size))
+                        small { (count(outcome.nodes_checked)) (say(" checked", " 个被检查")) } }
                 }
             } @else if let Some(global) = report.local.and_then(|local| local.global_score) {
-                div { dt { (say("Best with one level a column", "每列一个级别时的最优值")) } dd { (format!("{global:.4}")) } }
+                div { dt { (say("Best with one level a column", "每列一个级别时的最优值")) }
+                    dd { (format!("{global:.4}")) } }
             }
         }
     }
@@ -107,7 +116,9 @@ fn columns(report: &SearchReport<'_>) -> Markup {
                         td {
                             @if let Some(levels) = levels { (levels[a]) " / " (top) }
                             @if let Some(local) = report.local {
-                                @for (level, share) in local.level_shares[a].iter().enumerate().filter(|(_, share)| **share > 0.0) {
+                                @for (level, share)
+                                    in local.level_shares[a].iter().enumerate().filter(|(_, share)|
+                                    **share > 0.0) {
                                     span .tag { (level) ": " (percent(*share)) } " "
                                 }
                             }
@@ -133,16 +144,19 @@ fn models(report: &SearchReport<'_>) -> Markup {
             thead { tr {
                 th { (say("Model", "模型")) }
                 th .n { (say("Achieved", "实际达到")) }
-                th .n { (say("Records of violating classes, suppressed", "因不满足而被抑制的记录")) }
+                th .n { (say("Records of violating classes, suppressed",
+                    "因不满足而被抑制的记录")) }
                 th { (say("Meaning", "含义")) }
             } }
             tbody { @for model in report.models() {
-                @let entry = MODELS.iter().find(|entry| model.name.rsplit(':').next() == Some(entry.name));
+                @let entry = MODELS.iter().find(|entry|
+                    model.name.rsplit(':').next() == Some(entry.name));
                 tr {
                     th { (name(&format!("{}={}", model.name, model.parameter))) }
                     td .n { (figure(model)) }
                     td .n { (count(model.violating_rows)) }
-                    td { @if let Some(entry) = entry { (say(entry.guarantee, entry.guarantee_zh)) small { (name(entry.source)) } } }
+                    td { @if let Some(entry) = entry { (say(entry.guarantee, entry.guarantee_zh))
+                        small { (name(entry.source)) } } }
                 }
             } }
         }
@@ -201,7 +215,8 @@ fn explanation(report: &SearchReport<'_>) -> Markup {
                     td { (neighbour(&explanation.finer[a])) }
                     td { (neighbour(&explanation.coarser[a])) }
                     td .n { (format!("{:.4}", price.others_with)) }
-                    td .n { (price.others_without.map_or_else(|| "–".to_owned(), |loss| format!("{loss:.4}"))) }
+                    td .n { (price.others_without.map_or_else(|| "–".to_owned(), |loss|
+                        format!("{loss:.4}"))) }
                 }
             } }
         }
@@ -237,13 +252,15 @@ fn frontier(report: &SearchReport<'_>) -> Markup {
         table {
             thead { tr {
                 th { "k" }
-                @for limit in &limits { th .n { (say("suppressed ≤ ", "抑制 ≤ ")) (percent(*limit)) } }
+                @for limit in &limits { th .n { (say("suppressed ≤ ", "抑制 ≤ "))
+                    (percent(*limit)) } }
             } }
             tbody { @for k in &ks { tr {
                 th { (k) }
                 @for limit in &limits { td .n {
                     @match point(*k, *limit).and_then(|point| point.best.as_ref()) {
-                        Some(best) => { (format!("{:.4}", best.score)) small { (count(best.suppressed_rows)) (say(" suppressed", " 条被抑制")) } }
+                        Some(best) => { (format!("{:.4}", best.score)) small {
+                            (count(best.suppressed_rows)) (say(" suppressed", " 条被抑制")) } }
                         None => "–"
                     }
                 } }

@@ -21,12 +21,15 @@ pub(super) fn head(report: &Report) -> Markup {
             p .kicker { (say("Report on de-identification", "去标识化报告")) }
             h1 { (words(&plan.title)) }
             dl .facts {
-                (fact("Plan", "方案", html! { (name(&plan.name)) " " (say("version", "第")) " " (plan.version) (say("", " 版")) }))
+                (fact("Plan", "方案", html! { (name(&plan.name)) " " (say("version", "第")) " "
+                    (plan.version) (say("", " 版")) }))
                 (fact("Release model", "共享类型", text(release_model(plan.release_model))))
                 (fact("Study", "研究", name(&report.study)))
-                @if let Some(time) = &report.time { (fact("Time of the run", "运行时间", name(time))) }
+                @if let Some(time) = &report.time {
+                    (fact("Time of the run", "运行时间", name(time))) }
                 (fact("Made with", "生成软件", name(report.engine)))
-                @if !plan.basis.is_empty() { (fact("Legal and technical basis", "依据", name(&plan.basis.join("; ")))) }
+                @if !plan.basis.is_empty() { (fact("Legal and technical basis", "依据",
+                    name(&plan.basis.join("; ")))) }
             }
         }
         @if report.exact {
@@ -115,16 +118,19 @@ fn verdict(report: &Report) -> Markup {
         report.files.iter().flat_map(|file| file.reasons.iter().map(move |reason| (file, reason)));
     html! {
         section class=(class) {
-            svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor" stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
+            svg width="26" height="26" viewBox="0 0 26 26" fill="none" stroke="currentColor"
+                stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
             div {
                 p .say { (said) }
                 @if !report.plan.requirements.is_empty() {
-                    p .note { (say("Asked: ", "要求：")) (name(&report.plan.requirements.join(" · "))) }
+                    p .note { (say("Asked: ", "要求："))
+                        (name(&report.plan.requirements.join(" · "))) }
                 }
                 @if report.verdict == Verdict::Breached {
                     ul {
                         @for (file, reason) in reasons {
-                            li { @if report.files.len() > 1 { (name(&file.path)) ": " } (words(reason)) }
+                            li { @if report.files.len() > 1 { (name(&file.path)) ": " }
+                                (words(reason)) }
                         }
                         @for reason in &report.reasons { li { (words(reason)) } }
                     }
@@ -158,7 +164,8 @@ fn cards(report: &Report) -> Markup {
         dl .cards {
             div {
                 dt { (say("Records released", "发布记录数")) }
-                dd { (count(records_out)) small { (say("of", "共读入")) " " (count(records_in)) " " (say("read", "条")) } }
+                dd { (count(records_out)) small { (say("of", "共读入")) " " (count(records_in)) " "
+                    (say("read", "条")) } }
             }
             div {
                 dt { (say("Highest risk of a record", "单条记录最高重标识风险")) }
@@ -167,7 +174,8 @@ fn cards(report: &Report) -> Markup {
                         Some((risk, evaluation)) => {
                             (write_risk(risk.prosecutor.maximum))
                             small {
-                                (say("smallest class", "最小等价类")) " " (count(risk.min_class)) " · "
+                                (say("smallest class", "最小等价类")) " " (count(risk.min_class))
+                                    " · "
                                 (say("threshold", "阈值")) " " (evaluation.threshold)
                             }
                         }
@@ -199,7 +207,9 @@ fn cards(report: &Report) -> Markup {
                         "ε = " (loss(report.loss.epsilon))
                         @if report.loss.delta > 0.0 { small { "δ = " (loss(report.loss.delta)) } }
                         @if report.per_person {
-                            small { (say("at most, over all records of a person; of a record: ", "单人全部记录累加的最大值；单条记录：")) (loss(report.record_loss.epsilon)) }
+                            small { (say("at most, over all records of a person; of a record: ",
+                                "单人全部记录累加的最大值；单条记录："))
+                                (loss(report.record_loss.epsilon)) }
                         } @else {
                             small { (say("over the noised columns, added up", "各加噪列累加")) }
                         }
@@ -217,7 +227,8 @@ pub(super) fn column_effects(report: &Report) -> Markup {
             h2 { (say("What was done, and why", "处理内容与依据")) }
             p .note {
                 @match report.plan.unmatched {
-                    Unmatched::Drop => (say("What no rule of the plan names is not released.", "方案未涉及的内容一律不发布。")),
+                    Unmatched::Drop => (say("What no rule of the plan names is not released.",
+                        "方案未涉及的内容一律不发布。")),
                     Unmatched::Keep => (say("What no rule of the plan names is released as it \
                         is.", "方案未涉及的内容原样发布。")),
                 }
@@ -225,7 +236,8 @@ pub(super) fn column_effects(report: &Report) -> Markup {
             @for file in report.files.iter().filter(|file| !file.items.is_empty()) {
                 h3 { (name(&file.path)) }
                 p .note {
-                    (name(&file.format)) " · " (count(file.records_in)) " → " (count(file.records_out)) " " (say("records", "条记录"))
+                    (name(&file.format)) " · " (count(file.records_in)) " → "
+                        (count(file.records_out)) " " (say("records", "条记录"))
                     " · " (bytes(file.bytes_in)) " → " (bytes(file.bytes_out))
                 }
                 div .scroll { table {
@@ -255,7 +267,8 @@ fn row(item: &Item) -> Markup {
             th scope="row" {
                 (name(&item.place))
                 @if let Some(kind) = item.kind {
-                    small { (text(kind.title())) @if let Some(confidence) = item.confidence { " · " (confidence) "/100" } }
+                    small { (text(kind.title())) @if let
+                        Some(confidence) = item.confidence { " · " (confidence) "/100" } }
                 }
                 @if !item.recognised.is_empty() {
                     small { @for (i, reason) in item.recognised.iter().enumerate() {
@@ -266,23 +279,28 @@ fn row(item: &Item) -> Markup {
             }
             td {
                 code .v { (item.action) }
-                @if let Some(rule) = item.rule { " " span .note { (say("rule", "规则")) " " (rule) } }
+                @if let Some(rule) = item.rule { " " span
+                    .note { (say("rule", "规则")) " " (rule) } }
                 @if let Some(parameters) = parameters {
                     small { code .v { @for (i, (key, value)) in parameters.iter().enumerate() {
                         @if i > 0 { ", " } (key) " = " (value.to_string())
                     } } }
                 }
-                @if let Some(summary) = summary { small { (text(summary)) } } @else if item.rule.is_none() && item.action == "drop" { small { (text(dropped)) } }
+                @if let Some(summary) = summary { small { (text(summary)) } } @else if
+                    item.rule.is_none() && item.action == "drop" { small { (text(dropped)) } }
                 @if let Some(spent) = item.loss {
-                    small { "ε = " (loss(spent.epsilon)) @if spent.delta > 0.0 { ", δ = " (loss(spent.delta)) } " " (say("a value", "每值")) }
+                    small { "ε = " (loss(spent.epsilon)) @if spent.delta >
+                        0.0 { ", δ = " (loss(spent.delta)) } " " (say("a value", "每值")) }
                 }
             }
             td .n { (count(item.counts.kept)) }
             td .n { (count(item.counts.changed)) }
             td .n {
                 (count(item.counts.removed + item.counts.invalid))
-                @if item.counts.invalid > 0 { small { (count(item.counts.invalid)) " " (say("unreadable", "无法解析")) } }
-                @if item.counts.empty > 0 { small { (count(item.counts.empty)) " " (say("were empty", "原为空")) } }
+                @if item.counts.invalid > 0 { small { (count(item.counts.invalid)) " "
+                    (say("unreadable", "无法解析")) } }
+                @if item.counts.empty > 0 { small { (count(item.counts.empty)) " "
+                    (say("were empty", "原为空")) } }
             }
             td { @match &item.source { Some(source) => (name(source)), None => "–" } }
         }
@@ -306,7 +324,8 @@ pub(super) fn risk(report: &Report) -> Markup {
                      （等价类）。一条记录的风险等于其等价类大小的倒数。",
                 ))
             }
-            @for (i, file, assessment, evaluation) in tables.clone() { (table_risk(i, file, assessment, evaluation)) }
+            @for (i, file, assessment, evaluation)
+                in tables.clone() { (table_risk(i, file, assessment, evaluation)) }
             @if tables.clone().next().is_none() {
                 p { (say("Nothing in this run could be measured.", "本次运行没有可度量的内容。")) }
             }
@@ -333,9 +352,12 @@ fn table_risk(
     html! {
         h3 { (name(&file.path)) }
         p .note {
-            (say("Quasi-identifiers: ", "准标识符：")) (name(&assessment.quasi_identifiers.join(", ")))
-            @if !assessment.sensitive.is_empty() { " · " (say("sensitive: ", "敏感属性：")) (name(&assessment.sensitive.join(", "))) }
-            " · " @if after.exact { (say("counted exactly", "精确计数")) } @else { (say("estimated from a sample of classes", "基于等价类抽样估计")) }
+            (say("Quasi-identifiers: ", "准标识符："))
+                (name(&assessment.quasi_identifiers.join(", ")))
+            @if !assessment.sensitive.is_empty() { " · " (say("sensitive: ", "敏感属性："))
+                (name(&assessment.sensitive.join(", "))) }
+            " · " @if after.exact { (say("counted exactly", "精确计数")) }
+                @else { (say("estimated from a sample of classes", "基于等价类抽样估计")) }
         }
         figure {
             (chart::gauge(before, after, evaluation.threshold, &gauge))
@@ -346,21 +368,26 @@ fn table_risk(
                 (say(", after (arrow) ", "，处理后（箭头）")) (write_risk(after.prosecutor.maximum))
                 (say("; threshold (bar) ", "；阈值（竖线）")) (evaluation.threshold)
                 @if evaluation.threshold_from_plan { (say(", set by the plan.", "，由方案设定。")) }
-                @else { (say(", customary for the release model; the plan sets none.", "，为该共享类型的惯例值；方案未设定。")) }
+                @else { (say(", customary for the release model; the plan sets none.",
+                    "，为该共享类型的惯例值；方案未设定。")) }
                 (say(" Small dots: average risk.", "小点为平均风险。"))
             }
         }
         (risk_table(before, after, evaluation))
         @if let Some(found) = &assessment.found {
             p {
-                (say("A recipient who knows of a person what the plan says would find ", "掌握方案所述个人信息的接收方，可确定找到 "))
+                (say("A recipient who knows of a person what the plan says would find ",
+                    "掌握方案所述个人信息的接收方，可确定找到 "))
                 b { (share(Estimate::exact(found.certain))) }
-                (say(" of the persons for certain, and ", " 的人；按最佳猜测可找到 ")) b { (share(Estimate::exact(found.guess))) }
-                (say(" by picking one of those who may be meant (tried on ", " 的人（试验人数：")) (count(found.sought)) (say(" persons).", "）。"))
+                (say(" of the persons for certain, and ", " 的人；按最佳猜测可找到 "))
+                    b { (share(Estimate::exact(found.guess))) }
+                (say(" by picking one of those who may be meant (tried on ", " 的人（试验人数："))
+                    (count(found.sought)) (say(" persons).", "）。"))
             }
         }
         figure {
-            (chart::histogram(before.map(|risk| risk.histogram.as_slice()), &after.histogram, &histogram))
+            (chart::histogram(before.map(|risk| risk.histogram.as_slice()), &after.histogram,
+                &histogram))
             figcaption #(histogram) {
                 (say("Share of records by the size of their class: ", "按等价类大小统计的记录占\
                     比："))
@@ -394,16 +421,29 @@ fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> M
             th .n scope="col" { (say("After", "处理后")) }
         } }
         tbody {
-            (line(html! { (say("Prosecutor risk, highest", "检察官风险，最高")) small { (say("the attacker knows that the person is in the data", "攻击者知道目标在数据中")) } }, &|risk| write_risk(risk.prosecutor.maximum)))
-            (line(html! { (say("Prosecutor risk, average", "检察官风险，平均")) }, &|risk| average(risk.prosecutor.average)))
-            (line(html! { (say("Records above the threshold", "超过阈值的记录占比")) small { (say("in classes of fewer than", "等价类小于")) " " (count(evaluation.cell_size)) } }, &|risk| share(risk.share_above(evaluation.threshold))))
-            (line(html! { (say("Journalist risk, highest", "记者风险，最高")) small { (say("no population is given: the table is taken as its own, which cannot understate the risk", "未提供总体数据：以本表为总体，不会低估风险")) } }, &|risk| write_risk(risk.journalist.maximum)))
-            (line(html! { (say("Marketer risk", "营销者风险")) small { (say("expected share of correct matches", "正确匹配的期望占比")) } }, &|risk| share(risk.marketer)))
+            (line(html! { (say("Prosecutor risk, highest", "检察官风险，最高"))
+                small { (say("the attacker knows that the person is in the data",
+                "攻击者知道目标在数据中")) } }, &|risk| write_risk(risk.prosecutor.maximum)))
+            (line(html! { (say("Prosecutor risk, average", "检察官风险，平均")) }, &|risk|
+                average(risk.prosecutor.average)))
+            (line(html! { (say("Records above the threshold", "超过阈值的记录占比"))
+                small { (say("in classes of fewer than", "等价类小于")) " "
+                (count(evaluation.cell_size)) } }, &|risk|
+                share(risk.share_above(evaluation.threshold))))
+            (line(html! { (say("Journalist risk, highest", "记者风险，最高"))
+                small { (say("no population is given: the table is taken as its own, which cannot \
+                    understate the risk", "未提供总体数据：以本表为总体，不会低估风险")) } }, &|risk| write_risk(risk.journalist.maximum)))
+            (line(html! { (say("Marketer risk", "营销者风险"))
+                small { (say("expected share of correct matches", "正确匹配的期望占比")) } },
+                &|risk| share(risk.marketer)))
             (line(html! { (say("Unique records", "唯一记录占比")) }, &|risk| share(risk.uniques)))
             (line(html! { (say("Classes", "等价类数")) }, &|risk| about(risk.classes)))
-            (line(html! { (say("Smallest and largest class", "最小与最大等价类")) }, &|risk| format!("{} – {}", count(risk.min_class), count(risk.max_class))))
+            (line(html! { (say("Smallest and largest class", "最小与最大等价类")) }, &|risk|
+                format!("{} – {}", count(risk.min_class), count(risk.max_class))))
             @for column in columns {
-                (line(html! { (say("Distinct values in the least diverse class: ", "多样性最低等价类的不同取值数：")) (name(column)) }, &|risk| diverse(risk.distinct_l.iter().find(|found| found.column == column))))
+                (line(html! { (say("Distinct values in the least diverse class: ",
+                    "多样性最低等价类的不同取值数：")) (name(column)) }, &|risk|
+                    diverse(risk.distinct_l.iter().find(|found| found.column == column))))
             }
         }
     } }
@@ -442,7 +482,9 @@ fn benchmarks(model: ReleaseModel) -> Markup {
             tbody { @for benchmark in BENCHMARKS { tr {
                 td .n { (benchmark.cell_size) }
                 td .n { (benchmark.threshold) }
-                td { (text(benchmark.used)) @if benchmark.cell_size == customary { small { (say("customary for this release model (convention, not norm)", "本共享类型的惯例（非规范性要求）")) } } }
+                td { (text(benchmark.used)) @if benchmark.cell_size == customary {
+                    small { (say("customary for this release model (convention, not norm)",
+                    "本共享类型的惯例（非规范性要求）")) } } }
                 td { (name(benchmark.source)) }
             } } }
         }
@@ -464,7 +506,8 @@ pub(super) fn utility(report: &Report) -> Markup {
                     div .scroll { table {
                         caption {
                             @if utility.complete { (say("All records", "全部记录")) }
-                            @else { (say("A uniform sample of", "均匀抽样")) " " (count(utility.sampled)) " " (say("records", "条记录")) }
+                            @else { (say("A uniform sample of", "均匀抽样")) " "
+                                (count(utility.sampled)) " " (say("records", "条记录")) }
                         }
                         thead { tr {
                             th scope="col" { (say("Column", "列")) }
@@ -497,13 +540,16 @@ fn utility_row(column: &ColumnUtility) -> Markup {
     html! { tr {
         th scope="row" { (name(&column.column)) }
         td .tag { (text(column.treatment.title())) }
-        td .n { (percent(column.changed)) @if column.removed > 0.0 { small { (say("removed", "删除")) " " (percent(column.removed)) } } }
+        td .n { (percent(column.changed)) @if column.removed >
+            0.0 { small { (say("removed", "删除")) " " (percent(column.removed)) } } }
         td .n { (count(column.distinct_before)) " → " (count(column.distinct_after)) }
-        td .tag { @match column.entropy_kept { Some(kept) => { (chart::bar(kept)) " " (percent(kept.min(9.99))) }, None => "–" } }
+        td .tag { @match column.entropy_kept {
+            Some(kept) => { (chart::bar(kept)) " " (percent(kept.min(9.99))) }, None => "–" } }
         td {
             @match (&column.numeric, column.total_variation) {
                 (Some(numeric), _) => {
-                    span .v { "KS " (fixed(numeric.kolmogorov_smirnov)) " · W " (fixed(numeric.wasserstein)) " · mean " (signed(numeric.mean_shift)) }
+                    span .v { "KS " (fixed(numeric.kolmogorov_smirnov)) " · W "
+                        (fixed(numeric.wasserstein)) " · mean " (signed(numeric.mean_shift)) }
                 }
                 (None, Some(variation)) => { span .v { "TV " (fixed(variation)) } }
                 (None, None) => "–",
@@ -525,11 +571,14 @@ fn heat(i: usize, correlation: &Correlation) -> Markup {
     let (before, after) = (format!("correlation-before-{i}"), format!("correlation-after-{i}"));
     html! {
         div .pair {
-            figure { (chart::heat_map(correlation, false, &before)) figcaption #(before) { (say("Correlation before", "处理前的相关系数")) } }
-            figure { (chart::heat_map(correlation, true, &after)) figcaption #(after) { (say("Correlation after", "处理后的相关系数")) } }
+            figure { (chart::heat_map(correlation, false, &before)) figcaption
+                #(before) { (say("Correlation before", "处理前的相关系数")) } }
+            figure { (chart::heat_map(correlation, true, &after)) figcaption
+                #(after) { (say("Correlation after", "处理后的相关系数")) } }
         }
         ol .legend { @for column in &correlation.columns { li { (name(column)) } } }
-        p .note { (say("Largest change of a coefficient: ", "相关系数的最大变化：")) (fixed(correlation.max_difference)) }
+        p .note { (say("Largest change of a coefficient: ", "相关系数的最大变化："))
+            (fixed(correlation.max_difference)) }
     }
 }
 
@@ -549,12 +598,16 @@ pub(super) fn evidence(report: &Report) -> Markup {
                 ))
             }
             dl .evidence {
-                dt { (say("Plan, SHA-256", "方案摘要（SHA-256）")) } dd { (hash(&report.plan.sha256)) }
+                dt { (say("Plan, SHA-256", "方案摘要（SHA-256）")) }
+                    dd { (hash(&report.plan.sha256)) }
                 @if let Some(roots) = &report.receipt {
-                    dt { (say("Merkle root of the inputs", "输入数据 Merkle 根")) } dd { (hash(&roots.input)) }
-                    dt { (say("Merkle root of the outputs", "输出数据 Merkle 根")) } dd { (hash(&roots.output)) }
+                    dt { (say("Merkle root of the inputs", "输入数据 Merkle 根")) }
+                        dd { (hash(&roots.input)) }
+                    dt { (say("Merkle root of the outputs", "输出数据 Merkle 根")) }
+                        dd { (hash(&roots.output)) }
                 }
-                dt { (say("To check", "核验命令")) } dd { code .v { "medveil verify receipt.json" } }
+                dt { (say("To check", "核验命令")) }
+                    dd { code .v { "medveil verify receipt.json" } }
             }
         }
     }
@@ -661,7 +714,8 @@ pub(super) fn sources(report: &Report) -> Markup {
                 )) }
                 @for source in SOURCES { li { (name(source)) } }
             }
-            footer { (say("This report contains no value of the data.", "本报告不含任何数据取值。")) " " (name(report.format)) }
+            footer { (say("This report contains no value of the data.", "本报告不含任何数据取值。"))
+                " " (name(report.format)) }
         }
     }
 }

@@ -138,24 +138,29 @@ mod tests {
     proptest! {
         #[test]
         fn marks_are_those_that_one_finds_by_looking(
-            bytes in prop::collection::vec(prop_oneof![3 => any::<u8>(), 1 => prop::sample::select(b",\n\"\0".to_vec())], 0..300),
+            bytes in prop::collection::vec(prop_oneof![3 => any::<u8>(), 1 =>
+                prop::sample::select(b",\n\"\0".to_vec())], 0..300),
             delimiter in prop::sample::select(b",;\t|\0".to_vec()),
         ) {
             let naive: Vec<usize> =
-                (0..bytes.len()).filter(|at| [delimiter, b'\n', b'"'].contains(&bytes[*at])).collect();
+                (0..bytes.len()).filter(|at| [delimiter, b'\n',
+                    b'"'].contains(&bytes[*at])).collect();
             prop_assert_eq!(Marks::new(&bytes, delimiter).collect::<Vec<_>>(), naive);
         }
 
         #[test]
         fn the_front_of_a_row_ends_where_one_finds_it_by_looking(
-            bytes in prop::collection::vec(prop_oneof![6 => any::<u8>(), 1 => prop::sample::select(b",,,\n\"\0".to_vec())], 0..200),
+            bytes in prop::collection::vec(prop_oneof![6 => any::<u8>(), 1 =>
+                prop::sample::select(b",,,\n\"\0".to_vec())], 0..200),
             delimiter in prop::sample::select(b",\0".to_vec()),
             from in 0..80_usize,
             fields in 1..6_usize,
         ) {
             let from = from.min(bytes.len());
-            let marks = (from..bytes.len()).filter(|at| [delimiter, b'\n', b'"'].contains(&bytes[*at]));
-            let naive: Vec<usize> = marks.take(fields).take_while(|at| bytes[*at] == delimiter).collect();
+            let marks = (from..bytes.len()).filter(|at|
+                [delimiter, b'\n', b'"'].contains(&bytes[*at]));
+            let naive: Vec<usize> = marks.take(fields).take_while(|at|
+                bytes[*at] == delimiter).collect();
             let mut found = Vec::new();
             let behind = front_ends(&bytes, from, delimiter, fields, |at| found.push(at));
             prop_assert_eq!(&found, &naive);
@@ -164,7 +169,8 @@ mod tests {
 
         #[test]
         fn a_field_ends_where_one_finds_it_by_looking(
-            bytes in prop::collection::vec(prop_oneof![6 => any::<u8>(), 1 => prop::sample::select(b",\n+\x0b\xac".to_vec())], 0..40),
+            bytes in prop::collection::vec(prop_oneof![6 => any::<u8>(), 1 =>
+                prop::sample::select(b",\n+\x0b\xac".to_vec())], 0..40),
             from in 0..40_usize,
         ) {
             let from = from.min(bytes.len());

@@ -184,7 +184,9 @@ mod tests {
         }
 
         #[test]
-        fn no_bytes_panic(bytes in prop::collection::vec(prop::sample::select(b"a\",\n\r\x00\xff\xe5".to_vec()), 0..40), size in 1usize..20) {
+        fn no_bytes_panic(bytes
+            in prop::collection::vec(prop::sample::select(b"a\",\n\r\x00\xff\xe5".to_vec()), 0..40),
+            size in 1usize..20) {
             let _ = parse(&bytes, size);
         }
     }

@@ -303,22 +303,26 @@ mod tests {
 
         #[test]
         fn a_part_has_the_chosen_records_in_their_order_with_their_types(
-            rows in prop::collection::vec(row(), 1..60), group in 1usize..20, keep in prop::collection::vec(any::<bool>(), 60),
+            rows in prop::collection::vec(row(), 1..60), group in 1usize..20, keep
+                in prop::collection::vec(any::<bool>(), 60),
         ) {
             let whole = opened(&file(&table(&rows), group));
-            let chosen: Vec<u64> = (0..whole.count()).filter(|record| keep[*record as usize]).collect();
+            let chosen: Vec<u64> = (0..whole.count()).filter(|record|
+                keep[*record as usize]).collect();
             let (mut part, mut again) = (Vec::new(), Vec::new());
             whole.write_part(&chosen, &mut part).unwrap();
             whole.write_part(&chosen, &mut again).unwrap();
             prop_assert_eq!(&part, &again);
             let (part, all) = (opened(&part), records(&whole));
             prop_assert_eq!(part.source.schema(), whole.source.schema());
-            let expected: Vec<Vec<u8>> = chosen.iter().map(|record| all[*record as usize].clone()).collect();
+            let expected: Vec<Vec<u8>> = chosen.iter().map(|record|
+                all[*record as usize].clone()).collect();
             prop_assert_eq!(records(&part), expected);
         }
 
         #[test]
-        fn records_that_were_opened_make_a_file_with_their_leaves(rows in prop::collection::vec(row(), 1..40)) {
+        fn records_that_were_opened_make_a_file_with_their_leaves(rows
+            in prop::collection::vec(row(), 1..40)) {
             let whole = opened(&file(&table(&rows), 7));
             let all = records(&whole);
             let chosen: Vec<&[u8]> = all.iter().step_by(2).map(Vec::as_slice).collect();
@@ -326,8 +330,10 @@ mod tests {
             write_records(&whole.header(), &chosen, &mut bytes).unwrap();
             let restored = opened(&bytes);
             prop_assert_eq!(records(&restored), chosen);
-            for (before, now) in whole.source.schema().fields().iter().zip(restored.source.schema().fields()) {
-                prop_assert!(before.data_type() == now.data_type() || !text::is_readable(before.data_type()));
+            for (before, now)
+                in whole.source.schema().fields().iter().zip(restored.source.schema().fields()) {
+                prop_assert!(before.data_type() == now.data_type() ||
+                    !text::is_readable(before.data_type()));
             }
         }
     }

@@ -571,7 +571,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_value_reads_back_as_itself(bits in any::<u64>(), integer in any::<i64>(), seconds in -60_000_000_000i64..250_000_000_000) {
+        fn every_value_reads_back_as_itself(bits in any::<u64>(), integer in any::<i64>(), seconds
+            in -60_000_000_000i64..250_000_000_000) {
             let float = f64::from_bits(bits);
             prop_assume!(float.is_finite());
             for array in [
