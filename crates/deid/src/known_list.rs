@@ -21,7 +21,7 @@ impl KnownList {
     /// # Errors
     /// Bytes that are no text.
     pub fn read(file: &[u8]) -> Result<KnownList, TableError> {
-        let text = text_of(file)?;
+        let text = text_of(file).or_else(|error| chinese(file).ok_or(error))?;
         let lines = text.trim_start_matches('\u{feff}').split(['\r', '\n']).map(str::trim);
         let lines: BTreeSet<&str> = lines.filter(|line| !line.is_empty()).collect();
         let add = |hash: Sha256, line: &&str| hash.chain_update(line).chain_update("\n");
@@ -40,6 +40,14 @@ impl KnownList {
     pub(crate) fn digest(&self) -> &[u8; 32] {
         &self.digest
     }
+}
+
+/// The text of a list in GB18030. Names have too many rare ideographs to tell it by them. Read this
+/// way, a Western encoding would mix ideographs with Latin letters, and is refused.
+fn chinese(file: &[u8]) -> Option<String> {
+    let text = encoding_rs::GB18030.decode_without_bom_handling_and_without_replacement(file)?;
+    let is_mixed = |line: &str| !line.is_ascii() && line.contains(|c: char| c.is_ascii_lowercase());
+    (!text.contains('\0') && !text.split(['\r', '\n']).any(is_mixed)).then(|| text.into_owned())
 }
 
 /// A line is a name, a number or an address.
@@ -64,6 +72,7 @@ mod tests {
         for file in [encoding_rs::GB18030.encode(other).0.into_owned(), wide.collect()] {
             assert_eq!(digest(&file), plain);
         }
+        assert_eq!(chinese(b"M\xfcller\n"), None);
         assert_ne!(digest("冷清秋\n".as_bytes()), plain);
     }
 }
