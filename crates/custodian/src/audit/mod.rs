@@ -24,8 +24,7 @@
 //!   `contributions` are left out. Such treatment of a row is accepted, within the limit of
 //!   suppressed records.
 //! - *Linked pseudonyms.* They are checked against the members' proofs. The statement that no
-//! record
-//!   says who a patient is can only be refuted by a drawn row.
+//!   record says who a patient is can only be refuted by a drawn row.
 //!
 //! `context.rs` checks the proofs, `links.rs` those of linkage, `rerun.rs` applies the plan,
 //! `compare.rs` compares the values, and `judge.rs` reaches the verdict.
