@@ -22,7 +22,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    access::{Reader, Role},
+    access::{level::Role, visitor::Reader},
     app::App,
     body, event_queries,
     problem::Problem,

@@ -6,7 +6,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use crate::{app::App, problem::Problem};
+use crate::{node_reads::NodeReads, problem::Problem};
 
 /// The greatest number of blocks whose times are kept: about 2 MB.
 const MOST: usize = 65_536;
@@ -17,11 +17,11 @@ pub(crate) struct BlockTimes(Mutex<HashMap<u64, u64>>);
 
 impl BlockTimes {
     /// The time of a block in milliseconds since 1970; `None` if it is not indexed.
-    pub(crate) async fn of(&self, app: &App, height: u64) -> Result<Option<u64>, Problem> {
+    pub(crate) async fn of(&self, reads: &NodeReads, height: u64) -> Result<Option<u64>, Problem> {
         if let Some(time_ms) = self.lock().get(&height) {
             return Ok(Some(*time_ms));
         }
-        let found = app.index(move |index| index.time_of(height)).await?;
+        let found = reads.index(move |index| index.time_of(height)).await?;
         if let Some(time_ms) = found {
             let mut known = self.lock();
             if known.len() >= MOST {

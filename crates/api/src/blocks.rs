@@ -11,7 +11,7 @@ use medveil_node::index::BlockRow;
 use serde_json::{Value, json};
 
 use crate::{
-    access::Reader,
+    access::visitor::Reader,
     app::App,
     problem::Problem,
     proof::{self, Wanted},

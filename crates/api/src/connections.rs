@@ -42,8 +42,7 @@ use tokio::{
 use tokio_rustls::server::TlsStream;
 
 use crate::{
-    access::{FromHere, Peer},
-    router::WithoutTls,
+    access::origin::{FromHere, Peer, WithoutTls},
     tls::Tls,
 };
 

@@ -14,7 +14,7 @@ use std::{
 use medveil_ledger::{Key, state::key::Domain};
 
 /// The time for which a number is kept.
-pub(crate) const KEPT: Duration = Duration::from_secs(24 * 3600);
+pub(crate) const LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
 /// A value of the state, and the time at which it was read.
 type Reading = (Instant, Option<Vec<u8>>);
@@ -37,7 +37,7 @@ impl ConsentCounts {
         }
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (since, value) = known.entry(key).or_insert_with(|| (now, present.clone()));
-        if now.duration_since(*since) >= KEPT {
+        if now.duration_since(*since) >= LIFETIME {
             (*since, *value) = (now, present);
         }
         value.clone()

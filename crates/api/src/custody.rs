@@ -39,7 +39,7 @@ use crate::{
     endpoints::{self, ENDPOINTS},
     jobs,
     problem::Problem,
-    query::{Params, bad, bad_path},
+    query::{Params, bad, bad_path, hex_id},
     reply,
 };
 
@@ -174,7 +174,7 @@ pub(crate) async fn job_message(
             return Err(not_allowed(asked.caller));
         }
         let message = message.parse().map_err(|_| bad_path("the message", "its digest"))?;
-        let found = asked.custody.own_job_message(jobs::job_id(&id)?, message).await;
+        let found = asked.custody.own_job_message(hex_id(&id)?, message).await;
         found.map(UnsignedAnswer::bytes).map_err(|error| jobs::refused(&error))
     };
     let answer = answer.await;
@@ -340,7 +340,7 @@ pub(crate) fn signed(asked: SignedRequest, answer: Result<UnsignedAnswer, Proble
 }
 
 fn place(id: &str, version: &str, rest: &str) -> Result<(Subject, Ask), Problem> {
-    let object: CustodyId = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let object: CustodyId = hex_id(id)?;
     let version = version.parse().map_err(|_| bad_path("the version", "a number"))?;
     let ask = Ask::parse(rest).ok_or_else(|| Problem::of("request.no_such_path"))?;
     Ok((subject(object, version), ask))

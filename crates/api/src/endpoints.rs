@@ -2,7 +2,7 @@
 
 use medveil_ledger::Text;
 
-use crate::access::Level;
+use crate::access::level::Level;
 
 /// An endpoint.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use medveil_node::index::{EventFilter, EventRow, Page, Place};
 use serde_json::{Value, json};
 
 use crate::{
-    app::App,
+    node_reads::NodeReads,
     problem::Problem,
     query::{Params, bad},
 };
@@ -15,22 +15,23 @@ pub(crate) const FILTERS: [&str; 4] = ["kind", "organisation", "object", "accoun
 
 /// Reads events of several kinds, newest first.
 pub(crate) async fn of_kinds(
-    app: &App,
+    reads: &NodeReads,
     filter: EventFilter,
     kinds: &'static [&'static str],
     page: Page<Place>,
 ) -> Result<Vec<EventRow>, Problem> {
-    app.index(move |index| {
-        let mut rows = Vec::new();
-        for kind in kinds {
-            let filter = EventFilter { kind: Some((*kind).to_owned()), ..filter.clone() };
-            rows.extend(index.event_list(&filter, page)?);
-        }
-        rows.sort_unstable_by_key(|row| std::cmp::Reverse(row.place));
-        rows.truncate(page.limit as usize);
-        Ok(rows)
-    })
-    .await
+    reads
+        .index(move |index| {
+            let mut rows = Vec::new();
+            for kind in kinds {
+                let filter = EventFilter { kind: Some((*kind).to_owned()), ..filter.clone() };
+                rows.extend(index.event_list(&filter, page)?);
+            }
+            rows.sort_unstable_by_key(|row| std::cmp::Reverse(row.place));
+            rows.truncate(page.limit as usize);
+            Ok(rows)
+        })
+        .await
 }
 
 /// Reads the filter from the parameters of a request.

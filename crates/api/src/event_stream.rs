@@ -24,7 +24,7 @@ use tokio::{
 use tokio_stream::wrappers::ReceiverStream;
 
 use crate::{
-    access::{Origin, sessions},
+    access::{origin::Origin, sessions},
     app::App,
     event_queries::{FILTERS, filter},
     live_events::message,

@@ -11,7 +11,7 @@ use medveil_ledger::ObjectRef;
 use medveil_node::index::{EventFilter, Place};
 
 use crate::{
-    access::Origin,
+    access::origin::Origin,
     app::App,
     event_queries::{FILTERS, filter, value},
     event_stream,

@@ -11,13 +11,7 @@ use medveil_ledger::{
 };
 use serde_json::json;
 
-use crate::{
-    app::App,
-    lookup,
-    payments::{digest, named},
-    problem::Problem,
-    query::bad_path,
-};
+use crate::{app::App, lookup, payments::named, problem::Problem, query::bad_path};
 
 /// Returns the rule of export.
 pub(crate) async fn rule(
@@ -34,17 +28,6 @@ pub(crate) async fn filings(State(app): State<App>, uri: Uri) -> Result<Response
         named(event, "filing").filter(|_| event.fact("version") == Some(&FactValue::Number(1)))
     };
     lookup::list_by_events::<Filing>(&app, &uri, &["export.filed"], first).await
-}
-
-/// Returns the papers of one exporter and recipient.
-pub(crate) async fn filing(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let id = digest(&id)?;
-    lookup::get::<Filing>(&app, id, id.to_string(), &uri, &headers, |_, _, _| {}).await
 }
 
 /// Returns a member's count. `this_year` is zero if the count is that of an earlier year.

@@ -21,7 +21,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
-    access::{self, Visitor},
+    access::{self, visitor::Visitor},
     app::App,
     body,
     problem::Problem,
@@ -55,7 +55,7 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
             "expected `ask`, as requests have it; it breaks off at line {line}, column {column}"
         ))
     })?;
-    let account = match (access::visitor(&app, &parts).await?, question.account) {
+    let account = match (access::recognise(&app, &parts).await?, question.account) {
         (Visitor::Account(session), None) => session.account,
         (Visitor::Account(session), Some(account)) if account == session.account => account,
         (Visitor::Account(_), Some(_)) => {

@@ -7,8 +7,8 @@
 //! | with the same body, and the first request is still in progress | 409 |
 //! | with another body | 422 |
 //!
-//! Keys are those of one visitor and one path. Answers are in memory only, for [`KEPT`] and within
-//! [`MOST`] and [`MOST_BYTES`]. An answer that asks the client to come back is not kept.
+//! Keys are those of one visitor and one path. Answers are in memory only, for [`LIFETIME`] and
+//! within [`MOST`] and [`MOST_BYTES`]. An answer that asks the client to come back is not kept.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -23,7 +23,7 @@ use axum::{
 };
 use medveil_ledger::Digest;
 
-use crate::{access::Origin, app::App, problem::Problem};
+use crate::{access::origin::Origin, problem::Problem};
 
 /// The header with the key.
 const HEADER: &str = "idempotency-key";
@@ -32,7 +32,7 @@ const HEADER: &str = "idempotency-key";
 const MAX_KEY: usize = 255;
 
 /// The time for which an answer is kept.
-const KEPT: Duration = Duration::from_secs(3600);
+const LIFETIME: Duration = Duration::from_secs(3600);
 
 /// The greatest number of answers that are kept. The oldest ones give way.
 const MOST: usize = 10_000;
@@ -82,11 +82,11 @@ impl IntoResponse for Answer {
 }
 
 /// A request for which there is no answer yet.
-pub(crate) struct Attempt(Option<(App, Digest, Arc<()>)>);
+pub(crate) struct Attempt(Option<(Arc<Answers>, Digest, Arc<()>)>);
 
 /// Begins a request, or returns the answer that it got before.
 pub(crate) fn begin(
-    app: &App,
+    answers: &Arc<Answers>,
     request: &Parts,
     body: &Bytes,
 ) -> Result<Result<Attempt, Response>, Problem> {
@@ -99,9 +99,9 @@ pub(crate) fn begin(
     let parts = [origin.as_str(), "\n", request.uri.path(), "\n", key].map(str::as_bytes);
     let key = Digest::of("medveil/idempotency-key/1", &parts);
     let body = Digest::of("medveil/idempotency-body/1", &[body]);
-    let begun = app.answers().begin(key, body, Instant::now())?;
+    let begun = answers.begin(key, body, Instant::now())?;
     Ok(match begun {
-        Ok(token) => Ok(Attempt(Some((app.clone(), key, token)))),
+        Ok(token) => Ok(Attempt(Some((answers.clone(), key, token)))),
         Err(answer) => Err(answer.into_response()),
     })
 }
@@ -125,10 +125,10 @@ impl Attempt {
         self,
         work: impl Future<Output = Result<Response, Problem>> + Send + 'static,
     ) -> Result<Response, Problem> {
-        let Some((app, key, token)) = self.0 else { return work.await };
+        let Some((answers, key, token)) = self.0 else { return work.await };
         let running = tokio::spawn(async move {
             let response = work.await.unwrap_or_else(Problem::into_response);
-            let response = app.answers().keep(key, response).await;
+            let response = answers.store(key, response).await;
             drop(token);
             response
         });
@@ -167,7 +167,7 @@ impl Answers {
     }
 
     /// Keeps an answer, unless the client should come back for another one.
-    async fn keep(&self, key: Digest, response: Response) -> Response {
+    async fn store(&self, key: Digest, response: Response) -> Response {
         let comes_back = response.status().is_server_error()
             || response.headers().contains_key(header::RETRY_AFTER);
         if comes_back {
@@ -194,7 +194,7 @@ impl Inner {
     /// Removes what is too old or too much.
     fn make_room(&mut self, now: Instant) {
         while let Some((key, since)) = self.order.front().copied() {
-            let is_old = now.duration_since(since) >= KEPT;
+            let is_old = now.duration_since(since) >= LIFETIME;
             if !is_old && self.order.len() < MOST && self.bytes <= MOST_BYTES {
                 break;
             }
@@ -227,7 +227,7 @@ mod tests {
             Err(problem) => problem.code,
         };
         assert_eq!(code("body"), "request.in_progress");
-        answers.keep(of("key"), (StatusCode::CREATED, "done").into_response()).await;
+        answers.store(of("key"), (StatusCode::CREATED, "done").into_response()).await;
         drop(token);
         assert_eq!(code("body"), "201 Created");
         assert_eq!(code("other"), "request.key_reused");
@@ -238,7 +238,7 @@ mod tests {
         let (answers, now) = (Answers::default(), Instant::now());
         let token = answers.begin(of("key"), of("body"), now).unwrap().ok().unwrap();
         let busy = Problem::of("node.busy").retry_after(1).into_response();
-        answers.keep(of("key"), busy).await;
+        answers.store(of("key"), busy).await;
         drop(token);
         assert!(answers.begin(of("key"), of("body"), now).unwrap().is_ok());
     }
@@ -250,19 +250,19 @@ mod tests {
         for number in 0..40 {
             let key = of(&number.to_string());
             let _token = answers.begin(key, key, now).unwrap().ok().unwrap();
-            answers.keep(key, large.clone().into_response()).await;
+            answers.store(key, large.clone().into_response()).await;
         }
-        let held = |answers: &Answers| {
+        let sizes = |answers: &Answers| {
             let inner = answers.0.lock().unwrap();
             (inner.entries.len(), inner.order.len(), inner.bytes)
         };
-        let (entries, _, bytes) = held(&answers);
+        let (entries, _, bytes) = sizes(&answers);
         assert!(entries <= 18 && bytes <= MOST_BYTES + (1 << 20), "{entries} {bytes}");
         for number in 0..MOST + 10 {
             let _ = answers.begin(of(&format!("n{number}")), of(""), now);
         }
-        assert_eq!(held(&answers), (MOST, MOST, 0));
-        let _ = answers.begin(of("later"), of(""), now + KEPT);
-        assert_eq!(held(&answers), (1, 1, 0));
+        assert_eq!(sizes(&answers), (MOST, MOST, 0));
+        let _ = answers.begin(of("later"), of(""), now + LIFETIME);
+        assert_eq!(sizes(&answers), (1, 1, 0));
     }
 }

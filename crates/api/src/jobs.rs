@@ -2,12 +2,12 @@
 
 use axum::{
     extract::{Path, State},
-    http::{HeaderMap, Uri, header::CONTENT_TYPE},
+    http::{Uri, header::CONTENT_TYPE},
     response::{IntoResponse as _, Response},
 };
 use medveil_ledger::{
     Event, RequestId,
-    state::job::{Job, JobEnd, JobQuestion},
+    state::job::{Job, JobEnd},
 };
 use medveil_node::custody::{MessageError, PeerError};
 
@@ -15,7 +15,7 @@ use crate::{
     app::App,
     lookup,
     problem::Problem,
-    query::{Params, bad_path},
+    query::{Params, bad_path, hex_id},
 };
 
 /// Lists jobs, the newest first. `organisation` selects those that this organisation asked for.
@@ -39,34 +39,12 @@ fn job_of(event: &Event) -> Option<(RequestId, String)> {
     Some((id, id.to_string()))
 }
 
-/// Returns one job. Its id is that of its request.
-pub(crate) async fn get(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let id = job_id(&id)?;
-    lookup::get::<Job>(&app, id, id.to_string(), &uri, &headers, |_, _, _| {}).await
-}
-
-/// Returns the question of a job.
-pub(crate) async fn question(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let id = job_id(&id)?;
-    lookup::get::<JobQuestion>(&app, id, id.to_string(), &uri, &headers, |_, _, _| {}).await
-}
-
 /// Returns the answer of a job from its combiner. Only the requester can open it.
 pub(crate) async fn answer(
     State(app): State<App>,
     Path(id): Path<String>,
 ) -> Result<Response, Problem> {
-    let id = job_id(&id)?;
+    let id: RequestId = hex_id(&id)?;
     let job = app.node().latest::<Job>(&id).await.map_err(|error| refused(&error.into()))?;
     let Some(JobEnd::Answered(answered)) = job.and_then(|job| job.value.end) else {
         return Err(Problem::of("object.not_found").detail("no such job has been answered"));
@@ -75,10 +53,6 @@ pub(crate) async fn answer(
     let _turn = app.limits().transfer(false).await?;
     let sealed = custody.job_message(id, answered.message).await.map_err(|it| refused(&it))?;
     Ok(([(CONTENT_TYPE, "application/octet-stream")], sealed).into_response())
-}
-
-pub(crate) fn job_id(text: &str) -> Result<RequestId, Problem> {
-    text.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
 }
 
 pub(crate) fn refused(error: &MessageError) -> Problem {

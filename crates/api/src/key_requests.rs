@@ -20,7 +20,7 @@ use crate::{
     lookup::{self, decode, item, key_of, read},
     problem::Problem,
     proof::{self, Wanted},
-    query::{Params, bad_path},
+    query::{Params, hex_id},
 };
 
 /// Lists requests for keys, the newest first. They come from owners or with accesses. A page may be
@@ -35,18 +35,6 @@ pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, P
     .await
 }
 
-/// Returns one request for a key. Its id is that of the transaction that made it.
-pub(crate) async fn get(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let request = digest(&id)?;
-    lookup::get::<KeyRequest>(&app, request, request.to_string(), &uri, &headers, |_, _, _| {})
-        .await
-}
-
 /// Returns the partials that members have given. `missing` lists the other members.
 pub(crate) async fn partials(
     State(app): State<App>,
@@ -56,7 +44,7 @@ pub(crate) async fn partials(
 ) -> Result<Response, Problem> {
     let params = Params::read(&uri, &["proof"])?;
     let wanted = Wanted::read(&params, &headers)?;
-    let request = digest(&id)?;
+    let request = hex_id::<Digest>(&id)?;
     let head_key = key_of(KeyRequest::head_key(&request));
     let (_, values, _) = read(&app, vec![head_key.clone()], Wanted::Nothing).await?;
     let Some(found) = decode::<KeyRequest>(values.into_iter().next().flatten())? else {
@@ -80,19 +68,4 @@ pub(crate) async fn partials(
     }
     let value = json!({ "request": request, "items": items, "missing": missing });
     Ok(proof::answer(value, evidence, wanted))
-}
-
-/// Returns one partial.
-pub(crate) async fn partial(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let partial = digest(&id)?;
-    lookup::get::<Partial>(&app, partial, partial.to_string(), &uri, &headers, |_, _, _| {}).await
-}
-
-fn digest(text: &str) -> Result<Digest, Problem> {
-    text.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
 }

@@ -16,9 +16,10 @@
 //! |---|---|
 //! | `connections`, `tls` | TCP connections: their number, time limits and encryption |
 //! | `router`, `endpoints` | the routes and their common middleware; the table of endpoints |
-//! | `access`, `committees` | sessions, roles, who may read what, and how often |
+//! | `access` | sessions, roles, who may read what, and how often |
 //! | `pages` | the pages of the console |
 //! | `app`, `limits`, `counters` | the state that all handlers share; limits; metrics |
+//! | `node_reads`, `recent` | reads from the node; answers that hold until the next block |
 //! | `monotonic_reads` | `?after=HEIGHT`: no answer is older than what the client has seen |
 //! | `query`, `body`, `frames` | parameters, bodies, and batches of transactions |
 //! | `reply`, `problem`, `proof` | answers in JSON, errors, and evidence |
@@ -28,6 +29,7 @@
 //! | `payments`, `sandboxes`, `exports` | tariffs, settlements, earnings; sandboxes; data abroad |
 //! | `blocks`, `transactions`, `events`, `decisions` | endpoints that read blocks |
 //! | `jobs` | questions that hospitals answer together, and their sealed answers |
+//! | `studies`, `offers` | studies and their pseudonyms; offers of proofs |
 //! | `event_queries` | filters of events |
 //! | `event_stream`, `live_events`, `live_places` | live events; their messages; their clients |
 //! | `submit`, `finality` | accepting transactions, and waiting until they are final |
@@ -48,7 +50,6 @@ mod block_times;
 mod blocks;
 mod body;
 mod budgets;
-mod committees;
 mod connections;
 mod consent_counts;
 mod counters;
@@ -75,6 +76,7 @@ mod live_places;
 mod lookup;
 mod metrics;
 mod monotonic_reads;
+mod node_reads;
 mod objects;
 mod offers;
 mod openapi;
@@ -105,7 +107,10 @@ use tokio::{net::TcpListener, time::timeout};
 use app::App;
 use connections::CONNECTIONS;
 
-pub use access::{Level, Role, sign_in::session_digest};
+pub use access::{
+    level::{Level, Role},
+    sign_in::session_digest,
+};
 pub use endpoints::{ENDPOINTS, Endpoint};
 pub use tls::{Tls, TlsError};
 
@@ -115,9 +120,9 @@ const GRACE: Duration = Duration::from_secs(10);
 /// How a node's API is served.
 #[derive(Default)]
 pub struct Service {
-    /// The certificate. With it, other machines must use TLS. Two kinds of requests are also answered
-    /// without it: those for the node's health, and those of members' nodes, which are signed and
-    /// carry only sealed shards.
+    /// The certificate. With it, other machines must use TLS. Two kinds of requests are also
+    /// answered without it: those for the node's health, and those of members' nodes, which are
+    /// signed and carry only sealed shards.
     pub tls: Option<Tls>,
     /// Whether everybody may read everything. Otherwise, only visitors from this machine do, and
     /// others must sign in.

@@ -13,7 +13,7 @@ use medveil_node::index::{BlockEvents, EventFilter, Place};
 use crate::event_queries::event_value;
 
 /// The number of blocks that are kept. Clients that are further behind write their own messages.
-const KEPT: usize = 4;
+const MAX_BLOCKS: usize = 4;
 
 /// The newest blocks with events.
 #[derive(Default)]
@@ -28,15 +28,15 @@ pub(crate) struct LiveBlock {
 impl LiveEvents {
     /// The messages of a block.
     pub(crate) fn of(&self, block: &Arc<BlockEvents>) -> Arc<LiveBlock> {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(found) = kept.iter().find(|kept| kept.block.height == block.height) {
+        let mut blocks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(found) = blocks.iter().find(|live| live.block.height == block.height) {
             return found.clone();
         }
         let messages = block.events.iter().map(|_| OnceLock::new()).collect();
         let new = Arc::new(LiveBlock { block: block.clone(), messages });
-        kept.push_back(new.clone());
-        if kept.len() > KEPT {
-            kept.pop_front();
+        blocks.push_back(new.clone());
+        if blocks.len() > MAX_BLOCKS {
+            blocks.pop_front();
         }
         new
     }

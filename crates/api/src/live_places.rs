@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use crate::{access::Origin, problem::Problem};
+use crate::{access::origin::Origin, problem::Problem};
 
 /// The greatest number of clients.
 const ALL: usize = 1_280;

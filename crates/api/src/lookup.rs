@@ -10,9 +10,10 @@
 //! | `?at=HEIGHT` | the version in force then and the next one; version 1 if it came later |
 //! | the record does not exist | the head |
 
-use std::cmp::Ordering;
+use std::{cmp::Ordering, fmt::Display, str::FromStr};
 
 use axum::{
+    extract::{Path, State},
     http::{HeaderMap, Uri},
     response::Response,
 };
@@ -30,7 +31,7 @@ use crate::{
     event_queries,
     problem::Problem,
     proof::{self, Wanted},
-    query::{Cursor, Params, bad},
+    query::{Cursor as _, Params, bad, hex_id},
     reply,
 };
 
@@ -275,6 +276,21 @@ pub(crate) async fn get<R: Record + Serialize>(
     let (query, wanted) = (VersionQuery::read(&params)?, Wanted::read(&params, headers)?);
     let found = look_up::<R>(app, &id, query, wanted).await?;
     answer(app, text, found, query, wanted, extra).await
+}
+
+/// The handler of `GET KIND/{id}` for records whose id is a digest, and whose answer adds nothing.
+pub(crate) async fn by_id<R>(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, Problem>
+where
+    R: Record<Id: FromStr + Display> + Serialize,
+{
+    let id: R::Id = hex_id(&id)?;
+    let text = id.to_string();
+    get::<R>(&app, id, text, &uri, &headers, |_, _, _| {}).await
 }
 
 /// Lists the records of one kind in the read model, newest first.

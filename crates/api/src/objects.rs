@@ -23,12 +23,12 @@ use medveil_ledger::{
 use serde_json::{Value, json};
 
 use crate::{
-    access::Reader,
+    access::visitor::Reader,
     app::App,
     lookup::{VersionQuery, answer, get, key_of, list, listed, look_up, read, versions},
     problem::Problem,
     proof::Wanted,
-    query::{Params, bad_path},
+    query::{Params, bad_path, hex_id},
     reply,
 };
 
@@ -57,7 +57,7 @@ pub(crate) async fn account(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let account: AccountId = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let account: AccountId = hex_id(&id)?;
     // The nonce is always that of the next transaction, whatever version was requested.
     let (_, values, _) = read(&app, vec![key_of(key::nonce(&account))], Wanted::Nothing).await?;
     let nonce = values.into_iter().next().flatten().map_or(Ok(0), |bytes| u64::decode(&bytes));
@@ -68,35 +68,25 @@ pub(crate) async fn account(
     .await
 }
 
-/// For each resource whose id is a digest, a list and a function that returns one.
-macro_rules! digests {
-    ($($list:ident $one:ident $record:ty, $id:path, $kind:ident;)*) => {$(
+/// Makes the handler that lists a kind of records whose ids are digests.
+macro_rules! lists {
+    ($($list:ident: $record:ident, $id:path;)*) => {$(
         pub(crate) async fn $list(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
-            list::<$record>(&app, &uri, ObjectKind::$kind, |object| Some($id(object.id))).await
-        }
-
-        pub(crate) async fn $one(
-            State(app): State<App>,
-            Path(id): Path<String>,
-            uri: Uri,
-            headers: HeaderMap,
-        ) -> Result<Response, Problem> {
-            let digest: Digest = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
-            get::<$record>(&app, $id(digest.0), digest.to_string(), &uri, &headers, |_, _, _| {}).await
+            list::<$record>(&app, &uri, ObjectKind::$record, |object| Some($id(object.id))).await
         }
     )*};
 }
 
-digests! {
-    datasets dataset Dataset, DatasetId, Dataset;
-    consents consent Consent, ConsentId, Consent;
-    contracts contract Contract, ContractId, Contract;
-    accesses access Access, AccessId, Access;
-    challenges challenge Challenge, ChallengeId, Challenge;
-    incidents incident Incident, IncidentId, Incident;
-    custody_objects custody_object Custody, CustodyId, Custody;
-    certificates certificate Certificate, CertificateId, Certificate;
-    issuers issuer Issuer, IssuerId, Issuer;
+lists! {
+    datasets: Dataset, DatasetId;
+    consents: Consent, ConsentId;
+    contracts: Contract, ContractId;
+    accesses: Access, AccessId;
+    challenges: Challenge, ChallengeId;
+    incidents: Incident, IncidentId;
+    custody_objects: Custody, CustodyId;
+    certificates: Certificate, CertificateId;
+    issuers: Issuer, IssuerId;
 }
 
 pub(crate) async fn requests(
@@ -116,7 +106,7 @@ pub(crate) async fn request(
     reader: Option<Extension<Reader>>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let digest: Digest = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let digest: Digest = hex_id(&id)?;
     let id = RequestId(digest.0);
     if let Some(Extension(reader)) = reader
         && !reader.sees(&app, id).await?
@@ -153,17 +143,6 @@ pub(crate) async fn releases(
     let id = |object: &ObjectRef| Some(ReleaseId(object.id));
     let (items, next) = listed::<Release>(&app, &uri, ObjectKind::Release, id).await?;
     Ok(reply::part(seen(&app, reader, items, "/value/request").await?, next))
-}
-
-pub(crate) async fn release(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let digest: Digest = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
-    let id = ReleaseId(digest.0);
-    get::<Release>(&app, id, digest.to_string(), &uri, &headers, |_, _, _| {}).await
 }
 
 pub(crate) async fn proposals(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {

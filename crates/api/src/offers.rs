@@ -21,17 +21,6 @@ pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, P
     .await
 }
 
-/// Returns one offer.
-pub(crate) async fn get(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let id: Digest = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
-    lookup::get::<Offer>(&app, id, id.to_string(), &uri, &headers, |_, _, _| {}).await
-}
-
 /// Returns a hospital's key, with its last revocations.
 pub(crate) async fn credential_key(
     State(app): State<App>,

@@ -13,9 +13,8 @@ use serde_json::Value;
 use tower_service::Service as _;
 
 use crate::{
-    access::{FromHere, Peer},
+    access::origin::{FromHere, Peer, WithoutTls},
     problem::Problem,
-    router::WithoutTls,
 };
 
 /// The greatest size of an answer that a page uses.

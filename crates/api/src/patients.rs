@@ -16,7 +16,7 @@ use crate::{
     lookup::{self, decode, item, key_of, read},
     problem::Problem,
     proof::{self, Wanted},
-    query::{Params, bad_path},
+    query::{Params, hex_id},
 };
 
 /// Lists handles, the newest first.
@@ -26,17 +26,6 @@ pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, P
         is_account.then_some(AccountId(event.object.id)).map(|id| (id, id.to_string()))
     })
     .await
-}
-
-/// Returns one handle.
-pub(crate) async fn get(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let patient = handle(&id)?;
-    lookup::get::<Patient>(&app, patient, patient.to_string(), &uri, &headers, |_, _, _| {}).await
 }
 
 /// Lists all consents of a patient, the newest first. The patient's record contains their number. A
@@ -49,7 +38,7 @@ pub(crate) async fn consents(
 ) -> Result<Response, Problem> {
     let params = Params::read(&uri, &["proof"])?;
     let wanted = Wanted::read(&params, &headers)?;
-    let patient = handle(&id)?;
+    let patient = hex_id::<AccountId>(&id)?;
     let chain = app.node().rules().chain();
     let keys = |count: u32| -> Vec<_> {
         let consents = (1..=count).map(|number| ConsentId::derive(chain, patient, number));
@@ -93,7 +82,3 @@ pub(crate) async fn consents(
 /// The greatest number of consents in one answer. At most 16 are in force. A patient with more than
 /// a thousand must request them one by one.
 const MOST: u32 = 1000;
-
-fn handle(text: &str) -> Result<AccountId, Problem> {
-    text.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
-}

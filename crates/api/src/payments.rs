@@ -13,12 +13,12 @@ use medveil_ledger::{
 use serde_json::json;
 
 use crate::{
-    access::Reader,
+    access::visitor::Reader,
     app::App,
     lookup::{self, key_of, read},
     problem::Problem,
     proof::Wanted,
-    query::{Params, bad_path},
+    query::{Params, hex_id},
     reply,
 };
 
@@ -34,7 +34,7 @@ pub(crate) async fn tariff(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let contract = ContractId(digest(&id)?.0);
+    let contract: ContractId = hex_id(&id)?;
     let (_, values, _) = read(&app, vec![key_of(Book::key(&contract))], Wanted::Nothing).await?;
     let book = values.into_iter().next().flatten().map(|bytes| Book::decode(&bytes)).transpose();
     let book = book.map_err(|_| Problem::of("state.unreadable"))?.unwrap_or_default();
@@ -51,17 +51,6 @@ pub(crate) async fn settlements(State(app): State<App>, uri: Uri) -> Result<Resp
     lookup::list_by_events::<Settlement>(&app, &uri, &["settlement.closed"], id).await
 }
 
-/// Returns one settlement.
-pub(crate) async fn settlement(
-    State(app): State<App>,
-    Path(id): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let id = digest(&id)?;
-    lookup::get::<Settlement>(&app, id, id.to_string(), &uri, &headers, |_, _, _| {}).await
-}
-
 /// Lists what a patient has earned, the newest first. This tells which releases the patient is in.
 /// So it is not on the ledger, and of all who supervise only the patient's hospital may read it.
 pub(crate) async fn earnings(
@@ -71,7 +60,7 @@ pub(crate) async fn earnings(
     reader: Option<Extension<Reader>>,
 ) -> Result<Response, Problem> {
     Params::read(&uri, &[])?;
-    let (handle, node) = (AccountId(digest(&id)?.0), app.node());
+    let (handle, node) = (hex_id::<AccountId>(&id)?, app.node());
     let patient = node.latest::<Patient>(&handle).await.map_err(not_ready)?;
     let hospital = patient.ok_or_else(|| Problem::of("object.not_found"))?.value.organisation;
     if let Some(Extension(reader)) = reader
@@ -112,9 +101,4 @@ pub(crate) fn contract_of(event: &Event) -> Option<(ContractId, String)> {
 pub(crate) fn named(event: &Event, fact: &str) -> Option<(Digest, String)> {
     let FactValue::Bytes(id) = event.fact(fact)? else { return None };
     Some((Digest(*id), hex::encode(id)))
-}
-
-/// The id in a path.
-pub(crate) fn digest(text: &str) -> Result<Digest, Problem> {
-    text.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
 }

@@ -126,6 +126,11 @@ pub(crate) fn bad_path(name: &str, expected: &str) -> Problem {
     Problem::of("request.malformed").detail(format!("{name}: expected {expected}"))
 }
 
+/// Reads the id in a path, which is a digest.
+pub(crate) fn hex_id<T: FromStr>(text: &str) -> Result<T, Problem> {
+    text.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
+}
+
 const TIME: &str = "a time such as 2026-01-31T08:00:00+08:00, or milliseconds since 1970";
 
 /// Parses a time in RFC 3339, or in milliseconds.

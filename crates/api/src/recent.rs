@@ -18,9 +18,9 @@ use axum::{
 };
 
 use crate::{
-    access::Reader,
-    app::App,
+    access::visitor::Reader,
     entity_tag,
+    node_reads::NodeReads,
     query::{EVIDENCE, accepts},
 };
 
@@ -84,11 +84,11 @@ impl Recent {
     /// The stored answer, or else that of `answer`, which is then stored.
     pub(crate) async fn answer(
         &self,
-        app: &App,
+        reads: &NodeReads,
         Question(question): Question,
         answer: impl Future<Output = Response>,
     ) -> Response {
-        let heights = heights(app);
+        let heights = heights(reads);
         if let Some((body, tag)) = self.find(heights, &question) {
             return json(body, tag);
         }
@@ -104,7 +104,7 @@ impl Recent {
         };
         let tag = entity_tag::of(&body);
         // A block that has come meanwhile may be in the answer or not.
-        if self::heights(app) == heights {
+        if self::heights(reads) == heights {
             self.store(heights, question, (body.clone(), tag.clone()));
         }
         json(body, tag)
@@ -132,8 +132,8 @@ impl Recent {
     }
 }
 
-fn heights(app: &App) -> Heights {
-    (app.node().index().height(), app.answer_height())
+fn heights(reads: &NodeReads) -> Heights {
+    (reads.node().index().height(), reads.answer_height())
 }
 
 fn json(body: Bytes, tag: HeaderValue) -> Response {

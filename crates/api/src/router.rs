@@ -10,22 +10,47 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::{get, post},
 };
+use medveil_ledger::state::{
+    access::Access,
+    certificate::Certificate,
+    challenge::Challenge,
+    consent::Consent,
+    contract::Contract,
+    custody::{Custody, KeyRequest, Partial},
+    dataset::Dataset,
+    export::Filing,
+    incident::Incident,
+    issuer::Issuer,
+    job::{Job, JobQuestion},
+    offer::Offer,
+    patient::Patient,
+    release::Release,
+    settlement::Settlement,
+};
 use tower_service::Service as _;
 
 use crate::{
-    access::{self, Level, Origin, Reader, Visitor, sign_in},
+    access::{
+        self,
+        level::Level,
+        origin::{Origin, WithoutTls},
+        sign_in,
+        visitor::{Reader, Visitor},
+    },
     alerts,
     app::App,
     audits, beacon, blocks, budgets, custody, decisions, destructions,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
-    events, exports, fhir, forecasts, health, key_requests, metrics,
+    events, exports, fhir, forecasts, health, jobs, key_requests,
+    lookup::by_id,
+    metrics,
     monotonic_reads::{self, HEIGHT_HEADER},
-    objects, openapi, pages, patients, payments,
+    objects, offers, openapi, pages, patients, payments,
     problem::Problem,
     query::EVIDENCE,
     recent::Question,
-    sandboxes, state, status, studies, submit, transactions,
+    sandboxes, sources, state, status, studies, submit, transactions,
 };
 
 /// The routes of a node.
@@ -47,38 +72,38 @@ pub(crate) fn router(app: App) -> Router {
         .route("/accounts", get(objects::accounts))
         .route("/accounts/{id}", get(objects::account))
         .route("/datasets", get(objects::datasets))
-        .route("/datasets/{id}", get(objects::dataset))
+        .route("/datasets/{id}", get(by_id::<Dataset>))
         .route("/consents", get(objects::consents))
-        .route("/consents/{id}", get(objects::consent))
+        .route("/consents/{id}", get(by_id::<Consent>))
         .route("/contracts", get(objects::contracts))
-        .route("/contracts/{id}", get(objects::contract))
+        .route("/contracts/{id}", get(by_id::<Contract>))
         .route("/requests", get(objects::requests))
         .route("/requests/{id}", get(objects::request))
         .route("/forecasts", post(forecasts::post))
         .route("/releases", get(objects::releases))
-        .route("/releases/{id}", get(objects::release))
-        .route("/sources", get(crate::sources::list))
-        .route("/members/{id}/jobs", get(crate::jobs::joined))
-        .route("/jobs", get(crate::jobs::list))
-        .route("/jobs/{id}", get(crate::jobs::get))
-        .route("/jobs/{id}/question", get(crate::jobs::question))
-        .route("/jobs/{id}/answer", get(crate::jobs::answer))
+        .route("/releases/{id}", get(by_id::<Release>))
+        .route("/sources", get(sources::list))
+        .route("/members/{id}/jobs", get(jobs::joined))
+        .route("/jobs", get(jobs::list))
+        .route("/jobs/{id}", get(by_id::<Job>))
+        .route("/jobs/{id}/question", get(by_id::<JobQuestion>))
+        .route("/jobs/{id}/answer", get(jobs::answer))
         .route("/accesses", get(objects::accesses))
-        .route("/accesses/{id}", get(objects::access))
+        .route("/accesses/{id}", get(by_id::<Access>))
         .route("/challenges", get(objects::challenges))
-        .route("/challenges/{id}", get(objects::challenge))
+        .route("/challenges/{id}", get(by_id::<Challenge>))
         .route("/incidents", get(objects::incidents))
-        .route("/incidents/{id}", get(objects::incident))
+        .route("/incidents/{id}", get(by_id::<Incident>))
         .route("/alerts", get(alerts::list))
         .route("/alerts/{id}", get(alerts::get))
         .route("/alerts/{id}/acknowledge", post(alerts::acknowledge))
         .route("/alerts/{id}/dismiss", post(alerts::dismiss))
         .route("/certificates", get(objects::certificates))
-        .route("/certificates/{id}", get(objects::certificate))
+        .route("/certificates/{id}", get(by_id::<Certificate>))
         .route("/issuers", get(objects::issuers))
-        .route("/issuers/{id}", get(objects::issuer))
+        .route("/issuers/{id}", get(by_id::<Issuer>))
         .route("/patients", get(patients::list))
-        .route("/patients/{id}", get(patients::get))
+        .route("/patients/{id}", get(by_id::<Patient>))
         .route("/patients/{id}/consents", get(patients::consents))
         .route("/decisions", get(decisions::list))
         .route("/decisions/{height}/{index}", get(decisions::get))
@@ -87,25 +112,25 @@ pub(crate) fn router(app: App) -> Router {
         .route("/tariffs", get(payments::tariffs))
         .route("/tariffs/{id}", get(payments::tariff))
         .route("/settlements", get(payments::settlements))
-        .route("/settlements/{id}", get(payments::settlement))
+        .route("/settlements/{id}", get(by_id::<Settlement>))
         .route("/patients/{id}/earnings", get(payments::earnings))
         .route("/sandboxes", get(sandboxes::list))
         .route("/sandboxes/{id}", get(sandboxes::get))
         .route("/export-rule", get(exports::rule))
         .route("/exports", get(exports::filings))
-        .route("/exports/{id}", get(exports::filing))
+        .route("/exports/{id}", get(by_id::<Filing>))
         .route("/members/{id}/outflow", get(exports::outflow))
         .route("/destructions", get(destructions::list))
         .route("/destructions/{kind}/{id}", get(destructions::get))
         .route("/custody", get(objects::custody_objects))
-        .route("/custody/{id}", get(objects::custody_object))
+        .route("/custody/{id}", get(by_id::<Custody>))
         .route("/key-requests", get(key_requests::list))
-        .route("/key-requests/{id}", get(key_requests::get))
+        .route("/key-requests/{id}", get(by_id::<KeyRequest>))
         .route("/key-requests/{id}/partials", get(key_requests::partials))
-        .route("/partials/{id}", get(key_requests::partial))
-        .route("/offers", get(crate::offers::list))
-        .route("/offers/{id}", get(crate::offers::get))
-        .route("/members/{id}/credential-key", get(crate::offers::credential_key))
+        .route("/partials/{id}", get(by_id::<Partial>))
+        .route("/offers", get(offers::list))
+        .route("/offers/{id}", get(by_id::<Offer>))
+        .route("/members/{id}/credential-key", get(offers::credential_key))
         .route("/state/{key}", get(state::get))
         .route("/committee", get(custody::committee))
         .route("/studies", get(studies::list))
@@ -164,10 +189,6 @@ pub(crate) fn router(app: App) -> Router {
         known.answer(response).await
     })
 }
-
-/// Marks a request from another machine without TLS, although the node has a certificate.
-#[derive(Clone, Copy)]
-pub(crate) struct WithoutTls;
 
 /// Refuses requests with that mark.
 pub(crate) async fn only_encrypted(request: Request, next: Next) -> Response {
@@ -257,7 +278,7 @@ async fn admit(
     after: Result<Option<u64>, Problem>,
     request: &mut Parts,
 ) -> Result<(), Problem> {
-    let visitor = access::visitor(app, request).await?;
+    let visitor = access::recognise(app, request).await?;
     // Requests that are signed have limits of their own.
     let is_signed = ENDPOINTS.get(route).is_some_and(|endpoint| endpoint.level == Level::Signed);
     if let Some(origin) = Origin::of(&visitor, request).filter(|_| !is_signed) {

@@ -14,9 +14,10 @@ use serde_json::json;
 use crate::{
     app::App,
     lookup::{self, VersionQuery, look_up},
-    payments::{contract_of, digest},
+    payments::contract_of,
     problem::Problem,
     proof::Wanted,
+    query::hex_id,
 };
 
 /// Lists sandboxes, the newest first.
@@ -31,7 +32,7 @@ pub(crate) async fn get(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let contract = ContractId(digest(&id)?.0);
+    let contract: ContractId = hex_id(&id)?;
     let object = ObjectRef::contract(contract);
     let budget = look_up::<Budget>(&app, &object, VersionQuery::Latest, Wanted::Nothing).await?;
     let records = budget.version.map_or(0, |budget| budget.value.records);

@@ -26,7 +26,7 @@ use crate::{
     app::App,
     custody::{SignedRequest, UnsignedAnswer, not_allowed, read, signed},
     problem::Problem,
-    query::{Params, bad, bad_path},
+    query::{Params, bad, hex_id},
     reply,
 };
 
@@ -50,7 +50,7 @@ pub(crate) async fn get(
     uri: Uri,
 ) -> Result<Response, Problem> {
     Params::read(&uri, &[])?;
-    Ok(reply::json(&describe(&app, study(&id)?).await?))
+    Ok(reply::json(&describe(&app, hex_id::<Digest>(&id)?).await?))
 }
 
 async fn describe(app: &App, id: Digest) -> Result<Value, Problem> {
@@ -119,7 +119,7 @@ async fn for_members(asked: &SignedRequest, id: &str) -> Result<UnsignedAnswer, 
     if asked.caller.capacity != Capacity::Custodian {
         return Err(not_allowed(asked.caller));
     }
-    let answer = asked.custody.evaluate(study(id)?, &asked.body.bytes).await;
+    let answer = asked.custody.evaluate(hex_id::<Digest>(id)?, &asked.body.bytes).await;
     answer.map(UnsignedAnswer::bytes).map_err(refused)
 }
 
@@ -144,12 +144,9 @@ async fn for_askers(asked: &SignedRequest, id: &str) -> Result<UnsignedAnswer, P
     let (name, expected) = ("organisation", "the member whose answer is wanted");
     let holder = Params::read(&asked.uri, &[name])?.parse::<OrganisationId>(name, expected)?;
     let (holder, asker) = (holder.ok_or_else(|| bad(name, expected))?, asked.caller.organisation);
-    let answer = asked.custody.evaluate_at(holder, asker, study(id)?, &asked.body.bytes).await;
+    let answer =
+        asked.custody.evaluate_at(holder, asker, hex_id::<Digest>(id)?, &asked.body.bytes).await;
     answer.map(UnsignedAnswer::bytes).map_err(refused)
-}
-
-fn study(id: &str) -> Result<Digest, Problem> {
-    id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))
 }
 
 fn names<'a>(members: impl IntoIterator<Item = &'a Member>) -> Vec<OrganisationId> {

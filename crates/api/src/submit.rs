@@ -45,7 +45,7 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
         }
     };
     let body = body::read(&app, false, &parts.headers, body, MAX_BODY).await?;
-    let attempt = match idempotency::begin(&app, &parts, &body.bytes)? {
+    let attempt = match idempotency::begin(app.answers(), &parts, &body.bytes)? {
         Ok(attempt) => attempt,
         Err(answer) => return Ok(answer),
     };

@@ -1,8 +1,8 @@
 //! `GET /api/v1/transactions` and `/api/v1/transactions/{id}`.
 //!
 //! Every account finds the ids of all transactions in blocks. But a transaction may be a patient's
-//! consent, so those who do not supervise see the content of their own ones only. Of others they see
-//! the kind of action and what became of it.
+//! consent, so those who do not supervise see the content of their own ones only. Of others they
+//! see the kind of action and what became of it.
 
 use axum::{
     Extension,
@@ -18,13 +18,13 @@ use medveil_node::index::{Place, TransactionFilter, TransactionRow};
 use serde_json::{Value, json};
 
 use crate::{
-    access::Reader,
+    access::visitor::Reader,
     app::App,
     event_queries,
     finality::{TransactionState, find, until_final},
     problem::{Problem, chinese, fact_json},
     proof::{self, Wanted},
-    query::{Params, bad, bad_path},
+    query::{Params, bad, hex_id},
     reply,
 };
 
@@ -70,7 +70,7 @@ pub(crate) async fn get(
 ) -> Result<Response, Problem> {
     let params = Params::read(&uri, &["wait", "proof"])?;
     let wanted = Wanted::read(&params, &headers)?;
-    let id: Digest = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let id: Digest = hex_id(&id)?;
     let found = match params.wait()? {
         Some(wait) => until_final(&app, id, wait, None).await?,
         None => find(&app, id).await?,

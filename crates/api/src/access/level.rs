@@ -4,7 +4,7 @@ use medveil_ledger::{Text, role};
 
 macro_rules! roles {
     ($($(#[doc = $doc:literal])+ $variant:ident = $bit:literal, $name:literal, $zh:literal;)*) => {
-        /// What somebody is on the ledger, as far as reading is concerned.
+        /// A role on the ledger that gives a right to read.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         #[repr(u8)]
         pub enum Role { $($(#[doc = $doc])+ $variant = $bit,)* }
@@ -86,7 +86,7 @@ impl Roles {
 
 macro_rules! levels {
     ($($(#[doc = $doc:literal])+ $variant:ident [$($role:ident)*] $en:literal $zh:literal;)*) => {
-        /// Who may call an endpoint.
+        /// The visitors who may call an endpoint.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Level { $($(#[doc = $doc])+ $variant,)* }
 
@@ -100,7 +100,7 @@ macro_rules! levels {
                 roles.iter().copied()
             }
 
-            /// Who that is, for people.
+            /// A description of these visitors.
             pub const fn doc(self) -> Text {
                 match self { $(Level::$variant => Text { en: $en, zh: $zh }),* }
             }

@@ -2,27 +2,30 @@
 //!
 //! | visitor | recognised by | may read |
 //! |---|---|---|
-//! | somebody at this machine | a connection from it, for one of its own names, through no proxy | everything |
-//! | an account of the ledger | a [session](sessions), which its key has signed for | what its roles may |
+//! | somebody at this machine | a direct connection, to a name of this machine | everything |
+//! | an account of the ledger | a [session](sessions) that its key began | what its roles may |
 //! | anybody else | - | what is public |
 //!
-//! With `[api] open = true`, everybody is treated like somebody at this machine. Transactions need no
-//! session, because their signatures authorise them.
+//! With `[api] open = true`, everybody is treated like somebody at this machine. Transactions need
+//! no session, because their signatures authorise them.
 //!
 //! `endpoints` says for each endpoint which of these levels it has. What a patient may read depends
 //! on the path, too: it must be about the patient or about somebody whose guardian the patient is.
 //! A consent is about its patient, and a request with its releases about who asks, about the one
-//! patient whose data it is for, and about the committee that decides on it. An event is one's own if a
-//! list that one may read has it. [`patients`] says which requests and releases a wallet sees.
+//! patient whose data it is for, and about the committee that decides on it. An event is one's own
+//! if a list that one may read has it. [`patients`] says which requests and releases a wallet sees.
 
-mod level;
+mod committees;
+pub(crate) mod level;
+pub(crate) mod origin;
 mod patients;
-mod rate;
+pub(crate) mod rate;
 mod same_origin;
 pub(crate) mod sessions;
 pub(crate) mod sign_in;
+pub(crate) mod visitor;
 
-use axum::http::{HeaderMap, Uri, header, request::Parts};
+use axum::http::{Uri, request::Parts};
 use medveil_ledger::{
     AccountId, ConsentId, Digest, FactValue, ObjectRef, OrganisationId, ReleaseId, RequestId,
     state::{
@@ -36,33 +39,11 @@ use medveil_ledger::{
 };
 use medveil_node::index::{EventFilter, Page, Place};
 
-pub(crate) use level::Roles;
-pub use level::{Level, Role};
-pub(crate) use rate::{Origin, Peer, Rates};
-
 use crate::{app::App, endpoints::ENDPOINTS, problem::Problem, query::Params};
+use level::{Level, Role};
+use origin::{FromHere, is_direct};
 use sessions::Session;
-
-/// Marks a request whose connection comes from this machine.
-#[derive(Clone, Copy)]
-pub(crate) struct FromHere;
-
-/// Somebody who asks for something.
-pub(crate) enum Visitor {
-    /// Treated like the operator of this machine.
-    Trusted,
-    /// Signed in.
-    Account(Session),
-    /// Signed in once, and the session is over.
-    Expired,
-    /// Unknown.
-    Public,
-}
-
-/// The account that makes a request, for answers that leave out what only some may read. A request
-/// without it may read everything that its endpoint gives.
-#[derive(Clone)]
-pub(crate) struct Reader(pub(crate) Session);
+use visitor::{Reader, Visitor};
 
 impl Reader {
     /// Whether the account may read everything on the ledger.
@@ -70,8 +51,8 @@ impl Reader {
         Level::Supervisor.admits(self.0.roles)
     }
 
-    /// Whether the account may read a request for data. One about a single patient has their handle,
-    /// so among the members it is for those who ask, decide or supervise.
+    /// Whether the account may read a request for data. One about a single patient has their
+    /// handle, so among the members it is for those who ask, decide or supervise.
     pub(crate) async fn sees(&self, app: &App, id: RequestId) -> Result<bool, Problem> {
         if self.supervises() {
             return Ok(true);
@@ -84,8 +65,8 @@ impl Reader {
             || is_about(app, &self.0, "request", &id.to_string()).await?)
     }
 
-    /// Whether something is the account's own: done by its organisation or by a patient for whom the
-    /// account acts, or about such a patient.
+    /// Whether something is the account's own: done by its organisation or by a patient for whom
+    /// the account acts, or about such a patient.
     pub(crate) async fn owns(
         &self,
         app: &App,
@@ -107,7 +88,7 @@ impl Reader {
 }
 
 /// Recognises a visitor.
-pub(crate) async fn visitor(app: &App, request: &Parts) -> Result<Visitor, Problem> {
+pub(crate) async fn recognise(app: &App, request: &Parts) -> Result<Visitor, Problem> {
     let Parts { uri, headers, extensions, .. } = request;
     // Somebody who has signed in is that account, also at this machine.
     let token = sessions::token(headers);
@@ -122,23 +103,6 @@ pub(crate) async fn visitor(app: &App, request: &Parts) -> Result<Visitor, Probl
         false if token.is_some() => Visitor::Expired,
         false => Visitor::Public,
     })
-}
-
-/// Whether a request was made for this machine itself. A proxy says for whom it asks. A page of
-/// another site can send a browser here under its own name (DNS rebinding), but not under ours.
-fn is_direct(uri: &Uri, headers: &HeaderMap) -> bool {
-    let proxied = ["forwarded", "x-forwarded-for", "x-real-ip", "via"];
-    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).or(uri.host());
-    let host = host.unwrap_or("localhost");
-    // The port follows the last colon, but an address of version 6 has colons of its own.
-    let name = match host.strip_prefix('[') {
-        Some(rest) => rest.split(']').next().unwrap_or_default(),
-        None => host.split(':').next().unwrap_or_default(),
-    };
-    let is_ours = name.parse::<std::net::IpAddr>().is_ok()
-        || name.eq_ignore_ascii_case("localhost")
-        || name.to_ascii_lowercase().ends_with(".localhost");
-    is_ours && !proxied.iter().any(|name| headers.contains_key(*name))
 }
 
 /// Checks that a visitor may make a request. `endpoint` is its place in [`ENDPOINTS`].
@@ -306,30 +270,4 @@ async fn acts_for(app: &App, session: &Session, id: AccountId) -> Result<bool, P
     }
     let patient = find::<Patient>(app, &id).await?;
     Ok(patient.is_some_and(|patient| patient.guardians.iter().any(|it| *it == session.account)))
-}
-
-#[cfg(test)]
-mod tests {
-    use axum::http::HeaderValue;
-
-    use super::*;
-
-    #[test]
-    fn only_requests_for_this_machine_are_from_it() {
-        let direct = |host: &'static str, more: Option<&'static str>| {
-            let mut headers = HeaderMap::new();
-            headers.insert(header::HOST, HeaderValue::from_static(host));
-            if let Some(name) = more {
-                headers.insert(name, HeaderValue::from_static("x"));
-            }
-            is_direct(&"/api/v1/events".parse().unwrap(), &headers)
-        };
-        for host in ["localhost", "LOCALHOST:8080", "127.0.0.1:8080", "[::1]:8080", "10.0.0.7"] {
-            assert!(direct(host, None), "{host}");
-        }
-        for host in ["example.org", "localhost.example.org:8080", "127.0.0.1.example.org", ""] {
-            assert!(!direct(host, None), "{host}");
-        }
-        assert!(!direct("localhost", Some("x-forwarded-for")));
-    }
 }

@@ -1,8 +1,8 @@
 //! Refuses writes that a page of another site makes with the visitor's browser.
 //!
 //! Browsers say where a request comes from (Fetch Metadata, `Sec-Fetch-Site`; the Fetch Standard,
-//! `Origin`). Other programs send neither and are not concerned, because nobody can make them send a
-//! visitor's cookie.
+//! `Origin`). Other programs send neither and are not concerned, because nobody can make them send
+//! a visitor's cookie.
 
 use axum::http::{HeaderMap, Method, header};
 

@@ -21,8 +21,8 @@ use medveil_ledger::{
     },
 };
 
-use super::Roles;
-use crate::{app::App, problem::Problem};
+use super::{committees::Committees, level::Roles};
+use crate::{node_reads::NodeReads, problem::Problem};
 
 /// The cookie with the token.
 pub(crate) const COOKIE: &str = "medveil-session";
@@ -53,7 +53,10 @@ pub(crate) struct Session {
 
 /// The sessions of a node.
 #[derive(Default)]
-pub(crate) struct Sessions(Mutex<Inner>);
+pub(crate) struct Sessions {
+    inner: Mutex<Inner>,
+    committees: Committees,
+}
 
 #[derive(Default)]
 struct Inner {
@@ -88,7 +91,7 @@ pub(super) fn make_room<K: Eq + Hash, T>(
 
 impl Sessions {
     fn lock(&self) -> std::sync::MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// A new challenge.
@@ -108,11 +111,11 @@ impl Sessions {
     /// Begins a session, and returns its token. The caller has checked the signature.
     pub(crate) async fn begin(
         &self,
-        app: &App,
+        reads: &NodeReads,
         account: AccountId,
         key: PublicKey,
     ) -> Result<(String, Session), Problem> {
-        let session = look_up(app, account, key).await?;
+        let session = look_up(reads, &self.committees, account, key).await?;
         let session = session.ok_or_else(|| Problem::of("access.account"))?;
         let token = hex::encode(random()?);
         let mut inner = self.lock();
@@ -122,14 +125,18 @@ impl Sessions {
     }
 
     /// The session of a token, if it still holds.
-    pub(crate) async fn get(&self, app: &App, token: &str) -> Result<Option<Session>, Problem> {
+    pub(crate) async fn get(
+        &self,
+        reads: &NodeReads,
+        token: &str,
+    ) -> Result<Option<Session>, Problem> {
         let (digest, now) = (digest(token), Instant::now());
         let Some(session) = self.lock().sessions.get(&digest).cloned() else { return Ok(None) };
         if session.until > now && now.duration_since(session.checked) < RECHECK {
             return Ok(Some(session));
         }
         let again = match session.until > now {
-            true => look_up(app, session.account, session.key).await?,
+            true => look_up(reads, &self.committees, session.account, session.key).await?,
             false => None,
         };
         let again = again.map(|found| Session { until: session.until, ..found });
@@ -149,10 +156,10 @@ impl Sessions {
     }
 
     /// Waits until the session of a token is over. It never returns if there was none.
-    pub(crate) async fn over(&self, app: &App, token: Option<String>) {
+    pub(crate) async fn over(&self, reads: &NodeReads, token: Option<String>) {
         let mut lasted = false;
         while let Some(token) = &token {
-            match self.get(app, token).await {
+            match self.get(reads, token).await {
                 Ok(None) if lasted => return,
                 Ok(None) => break,
                 Ok(Some(_)) => lasted = true,
@@ -177,19 +184,20 @@ fn digest(token: &str) -> Digest {
 
 /// An account's current rights, if the key belongs to it. The rules are those of transactions.
 async fn look_up(
-    app: &App,
+    reads: &NodeReads,
+    committees: &Committees,
     account: AccountId,
     key: PublicKey,
 ) -> Result<Option<Session>, Problem> {
     let not_ready = |_| Problem::of("node.not_ready");
-    let Some(found) = app.node().latest::<Account>(&account).await.map_err(not_ready)? else {
+    let Some(found) = reads.node().latest::<Account>(&account).await.map_err(not_ready)? else {
         return Ok(None);
     };
     let found = found.value;
     if found.closed.is_some() || found.frozen.is_some() || found.keys.used_for(&key).is_none() {
         return Ok(None);
     }
-    let organisation = app.node().latest::<Organisation>(&found.organisation).await;
+    let organisation = reads.node().latest::<Organisation>(&found.organisation).await;
     let Some(organisation) = organisation.map_err(not_ready)? else { return Ok(None) };
     let organisation = organisation.value;
     let is_patient = found.capacity == Capacity::Patient;
@@ -199,7 +207,7 @@ async fn look_up(
     }
     let roles = Roles::of(found.capacity, organisation.role);
     let votes = matches!(found.capacity, Capacity::Administrator | Capacity::Staff);
-    let roles = match votes && app.committees().have(app, found.organisation).await? {
+    let roles = match votes && committees.have(reads, found.organisation).await? {
         true => roles.with_committee(),
         false => roles,
     };

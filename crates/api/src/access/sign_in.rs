@@ -24,10 +24,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{
-    FromHere, Visitor,
+    origin::FromHere,
     sessions::{CHALLENGE_LASTS, COOKIE, LASTS, Session, token},
+    visitor::Visitor,
 };
-use crate::{app::App, body, problem::Problem, query::Params, reply, router::WithoutTls};
+use crate::{access::origin::WithoutTls, app::App, body, problem::Problem, query::Params, reply};
 
 /// The greatest size of a body: a passkey's assertion in JSON.
 const MAX_BODY: usize = 8 << 10;
@@ -170,7 +171,7 @@ fn holds(party: &RelyingParty, key: &PublicKey, digest: Digest, signature: &Sign
 pub(crate) async fn current(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     let (request, _) = request.into_parts();
     Params::read(&request.uri, &[])?;
-    let found = super::visitor(&app, &request).await?;
+    let found = super::recognise(&app, &request).await?;
     Ok(reply::json(&match found {
         Visitor::Account(session) => describe(&session),
         Visitor::Trusted => json!({ "account": null, "roles": ["operator"], "trusted": true }),

@@ -28,8 +28,8 @@ const LIMIT: (u32, u32) = (10, 500);
 /// The step to which sizes are rounded if no open contract asks for more.
 const LEAST_STEP: u64 = 10;
 
-/// Lists datasets. Without a filter these are all; with filters, those that an open contract permits
-/// to use for all given purposes.
+/// Lists datasets. Without a filter these are all; with filters, those that an open contract
+/// permits to use for all given purposes.
 pub(super) async fn get(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
     let params = Params::read(&uri, &["filters", "requestedGranularity", "skip", "limit"])?;
     let filters: Vec<&str> =

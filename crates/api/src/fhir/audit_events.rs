@@ -2,8 +2,8 @@
 //! decisions in IHE's [Basic Audit Log Patterns](https://profiles.ihe.net/ITI/BALP/).
 //!
 //! The pattern asks for one patient and the network address of a client. The ledger knows neither:
-//! most decisions are about cohorts, and accounts sign wherever they are. So the events do not claim
-//! to conform to it.
+//! most decisions are about cohorts, and accounts sign wherever they are. So the events do not
+//! claim to conform to it.
 
 use axum::{
     extract::{Path, State},

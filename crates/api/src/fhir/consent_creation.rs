@@ -53,7 +53,7 @@ pub(super) async fn post(State(app): State<App>, request: Request) -> Result<Res
         return Err(Problem::of("request.media_type").detail("expected `application/fhir+json`"));
     }
     let body = body::read(&app, false, &parts.headers, body, MAX_BODY).await?;
-    match idempotency::begin(&app, &parts, &body.bytes)? {
+    match idempotency::begin(app.answers(), &parts, &body.bytes)? {
         Ok(attempt) => attempt.run(create(app, parts, body)).await,
         Err(answer) => Ok(answer),
     }

@@ -24,7 +24,7 @@ use crate::{
     lookup::{VersionQuery, below, decode, key_of, look_up, read as read_state},
     problem::Problem,
     proof::Wanted,
-    query::{Cursor as _, bad_path},
+    query::{Cursor as _, hex_id},
 };
 
 /// The content of a consent, from a signed transaction or a record of the ledger.
@@ -118,7 +118,7 @@ pub(super) async fn read(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     Search::read(&uri, &headers, &[])?;
-    let id: ConsentId = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let id: ConsentId = hex_id(&id)?;
     let resource = latest(&app, id).await?.ok_or_else(|| Problem::of("object.not_found"))?;
     Ok(resource.answer(&headers, StatusCode::OK))
 }

@@ -28,9 +28,6 @@ use crate::app::App;
 
 pub(crate) use outcome::with_outcomes;
 
-/// The media type of resources.
-const FHIR_JSON: &str = "application/fhir+json";
-
 /// The routes of the facade.
 pub(crate) fn routes() -> Router<App> {
     Router::new()

@@ -9,7 +9,8 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::FHIR_JSON;
+/// The media type of resources.
+pub(super) const FHIR_JSON: &str = "application/fhir+json";
 
 /// The greatest size of a problem.
 const MAX_PROBLEM: usize = 1 << 20;

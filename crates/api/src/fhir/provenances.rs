@@ -22,7 +22,7 @@ use crate::{
     lookup::{VersionQuery, decode, key_of, look_up, read as read_state},
     problem::Problem,
     proof::Wanted,
-    query::{Cursor as _, bad_path},
+    query::{Cursor as _, hex_id},
 };
 
 /// Returns the provenance of one release. It has the release's id.
@@ -33,7 +33,7 @@ pub(super) async fn read(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     Search::read(&uri, &headers, &[])?;
-    let id: ReleaseId = id.parse().map_err(|_| bad_path("the id", "64 hexadecimal digits"))?;
+    let id: ReleaseId = hex_id(&id)?;
     let found = look_up::<Release>(&app, &id, VersionQuery::Latest, Wanted::Nothing).await?;
     let version = found.version.ok_or_else(|| Problem::of("object.not_found"))?;
     Ok(resource(&app, id, &version).await?.answer(&headers, StatusCode::OK))
@@ -71,9 +71,9 @@ async fn resource(
     version: &Versioned<Release>,
 ) -> Result<Resource, Problem> {
     let Versioned { version: number, height, value: release, .. } = version;
-    let (height, picked) = (*height, release.figures.cohort_at);
+    let (height, cohort_at) = (*height, release.figures.cohort_at);
     let (time_ms, picked_ms) =
-        app.index(move |index| Ok((index.time_of(height)?, index.time_of(picked)?))).await?;
+        app.index(move |index| Ok((index.time_of(height)?, index.time_of(cohort_at)?))).await?;
     let figures = &release.figures;
     let dataset = logical(None, "urn:medveil:dataset", &release.dataset.to_string());
     let mut period = json!({});

@@ -7,7 +7,7 @@ use axum::{
 use chrono::{DateTime, SecondsFormat};
 use serde_json::{Value, json};
 
-use super::{FHIR_JSON, search::Search};
+use super::{outcome::FHIR_JSON, search::Search};
 use crate::entity_tag::is_known;
 
 /// A resource with its place among those of its type.

@@ -25,18 +25,17 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
+use operations::{Operation, operations};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    access::Level,
+    access::level::Level,
     app::App,
     endpoints::{ENDPOINTS, Endpoint},
     problem::{Problem, capitalised},
     query::Params,
     reply,
 };
-
-use operations::{Operation, operations};
 
 /// The routes of the description.
 pub(crate) fn routes() -> Router<App> {

@@ -2,6 +2,20 @@
 
 use serde_json::{Map, Value, json};
 
+/// Schemas with their names.
+pub(super) type Named = Vec<(&'static str, Value)>;
+
+/// One of the words of a vocabulary of the ledger.
+macro_rules! names {
+    ($vocabulary:ty) => {
+        $crate::openapi::schema::one_of(
+            &<$vocabulary>::ALL.iter().map(|word| word.name()).collect::<Vec<_>>(),
+        )
+    };
+}
+
+pub(super) use names;
+
 /// A reference to a named schema.
 pub(super) fn named(name: &str) -> Value {
     json!({ "$ref": format!("#/components/schemas/{name}") })

@@ -12,7 +12,7 @@ use medveil_ledger::{
 use medveil_node::index::{EventFilter, Place};
 use tokio::sync::Mutex;
 
-use crate::{app::App, problem::Problem};
+use crate::{node_reads::NodeReads, problem::Problem};
 
 /// The number of contracts that are read at once.
 const PAGE: u32 = 256;
@@ -37,19 +37,19 @@ impl Committees {
     /// Whether an organisation sits on a committee.
     pub(crate) async fn have(
         &self,
-        app: &App,
+        reads: &NodeReads,
         organisation: OrganisationId,
     ) -> Result<bool, Problem> {
         let mut known = self.0.lock().await;
         loop {
             let (after, kind) = (known.after, Some("contract.published".to_owned()));
             let filter = EventFilter { kind, ..Default::default() };
-            let rows = app.index(move |index| index.events_after(&filter, after, PAGE)).await?;
+            let rows = reads.index(move |index| index.events_after(&filter, after, PAGE)).await?;
             let contracts = rows.iter().map(|row| row.event.object);
             let contracts = contracts.filter(|object| object.kind == ObjectKind::Contract);
             let ids: Vec<ContractId> = contracts.map(|object| ContractId(object.id)).collect();
             if !ids.is_empty() {
-                let found = app.node().latest_of::<Contract>(&ids).await;
+                let found = reads.node().latest_of::<Contract>(&ids).await;
                 let found = found.map_err(|_| Problem::of("node.not_ready"))?;
                 let found = ids.into_iter().zip(found).filter_map(|(id, found)| Some((id, found?)));
                 let committees =
