@@ -17,7 +17,7 @@ function follow(form) {
     for (const [name, value] of new FormData(form)) body.append(name, String(value));
     const answer = await fetch(form.action, { method: "POST", body, signal: mine.signal });
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
-    // What the visitor types meanwhile belongs to the next attempt.
+    // Text that the visitor types meanwhile belongs to the next attempt.
     if (mine.signal.aborted) return;
     const made = page.getElementById(form.id);
     if (!made) return form.submit();

@@ -158,7 +158,7 @@ async fn staff(
 }
 
 /// Adds the choice to an address, if the address before had it.
-pub(crate) fn kept(path: &str, before: &str) -> String {
+pub(crate) fn with_choice(path: &str, before: &str) -> String {
     let before = before.parse().map(|before| parameters(&before)).unwrap_or_default();
     match before.get(CHOSEN) {
         Some(chosen) => format!("{path}?{CHOSEN}={}", part(chosen)),
@@ -199,8 +199,11 @@ mod tests {
 
     #[test]
     fn the_choice_goes_along() {
-        assert_eq!(kept("/requests/1", "/contracts/2/apply?x=1&as=a%26b"), "/requests/1?as=a%26b");
-        assert_eq!(kept("/requests/1", "/contracts/2/apply?x=1"), "/requests/1");
+        assert_eq!(
+            with_choice("/requests/1", "/contracts/2/apply?x=1&as=a%26b"),
+            "/requests/1?as=a%26b"
+        );
+        assert_eq!(with_choice("/requests/1", "/contracts/2/apply?x=1"), "/requests/1");
     }
 
     #[test]

@@ -81,13 +81,13 @@ async fn send(Path((digest, name)): Path<(String, String)>) -> Response {
         return StatusCode::NOT_FOUND.into_response();
     };
     // An old page may ask for an old file. It gets the new one, and does not keep it.
-    let keep = match asset.digest == digest {
+    let caching = match asset.digest == digest {
         true => "public, max-age=31536000, immutable",
         false => "no-store",
     };
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(asset.media_type)),
-        (header::CACHE_CONTROL, HeaderValue::from_static(keep)),
+        (header::CACHE_CONTROL, HeaderValue::from_static(caching)),
         (header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")),
     ];
     (headers, asset.content).into_response()

@@ -53,8 +53,8 @@ impl Names {
     }
 }
 
-/// The part of a name in the language of the page. Many organisations have a name in both, one after
-/// the other: `第一医院 First Hospital`.
+/// The part of a name in the language of the page. Many organisations have a name in both, one
+/// after the other: `第一医院 First Hospital`.
 pub(crate) fn in_language<'a>(look: &Look, name: &'a str) -> &'a str {
     let is_chinese = |text: &str| text.chars().any(|c| matches!(c, '\u{3400}'..='\u{9fff}'));
     let halves = name.char_indices().filter(|(_, c)| *c == ' ').map(|(at, _)| name.split_at(at));

@@ -8,8 +8,8 @@ use serde_json::Value;
 
 /// A request of the API for a visitor of a page.
 pub struct Ask {
-    /// The request of the visitor, with the method and path of the API instead of those of the page.
-    /// Its headers and extensions say who the visitor is.
+    /// The request of the visitor, with the method and path of the API instead of those of the
+    /// page. Its headers and extensions say who the visitor is.
     pub parts: Parts,
     /// The body, if there is one.
     pub body: Option<Value>,

@@ -124,7 +124,7 @@ impl Rehearsal {
     }
 
     /// Lets later actions see what this one has changed.
-    pub(crate) fn keep(&mut self, said: &Said) {
+    pub(crate) fn apply(&mut self, said: &Said) {
         self.known.0.extend(said.writes.iter().map(|(key, value)| (*key, value.clone())));
     }
 

@@ -326,7 +326,7 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let tells = ["request.", "contract."].iter().any(|kind| action.starts_with(kind));
     let object = found["events"][0]["object"].as_str().and_then(parts::place);
     if let Some(place) = object.filter(|_| tells && found["outcome"] == "applied") {
-        return Ok(leave(look, &actor::kept(&place, back)));
+        return Ok(leave(look, &actor::with_choice(&place, back)));
     }
     let names = Names::ask(&visit).await?;
     let doc = medveil_ledger::action::action(action).map(|spec| spec.doc);

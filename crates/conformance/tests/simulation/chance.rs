@@ -33,7 +33,7 @@ impl Chance {
     }
 
     /// A random element of a list.
-    pub fn pick<T: Copy>(&mut self, of: &[T]) -> T {
+    pub fn one_of<T: Copy>(&mut self, of: &[T]) -> T {
         of[self.index(of.len())]
     }
 }

@@ -23,7 +23,7 @@ pub const GENESIS_MS: u64 = 1_767_225_600_000;
 pub struct Organisation {
     pub id: OrganisationId,
     pub account: AccountId,
-    pub desk: AccountId,
+    pub staff: AccountId,
     key: SigningKey,
 }
 
@@ -51,12 +51,12 @@ impl Consortium {
         );
         for member in 0..size {
             let (seat, key) = (node_key(member).public(), account_key(member).public());
-            let (desk, custodian) = (desk_key(member).public(), custodian_key(member).public());
+            let (staff, custodian) = (staff_key(member).public(), custodian_key(member).public());
             let role = if member == REGULATOR { "regulator" } else { "hospital" };
             write!(
                 text,
                 "[[member]]\norganisation = \"hospital-{member}\"\nname = \"成员 {member}\"\nrole = \"{role}\"\n\
-                 seat = {{ key = \"{seat}\", address = \"10.0.0.{}:7001\" }}\naccounts = {{ \"{key}\" = \"administrator\", \"{desk}\" = \"administrator\", \"{custodian}\" = \"administrator\" }}\n",
+                 seat = {{ key = \"{seat}\", address = \"10.0.0.{}:7001\" }}\naccounts = {{ \"{key}\" = \"administrator\", \"{staff}\" = \"administrator\", \"{custodian}\" = \"administrator\" }}\n",
                 member + 1,
             )
             .unwrap();
@@ -69,7 +69,7 @@ impl Consortium {
                 Organisation {
                     id: format!("hospital-{member}").parse().unwrap(),
                     account: AccountId::derive(chain, &key.public()),
-                    desk: AccountId::derive(chain, &desk_key(member).public()),
+                    staff: AccountId::derive(chain, &staff_key(member).public()),
                     key,
                 }
             })
@@ -142,7 +142,7 @@ pub fn node_key(machine: usize) -> NodeKey {
 }
 
 /// The key of an organisation's staff.
-pub fn desk_key(organisation: usize) -> SigningKey {
+pub fn staff_key(organisation: usize) -> SigningKey {
     SigningKey::ed25519(seed(151, organisation))
 }
 

@@ -10,6 +10,15 @@
 //! MEDVEIL_SEED=17 \
 //!     cargo test --release -p medveil-conformance --test simulation replay -- --nocapture
 //! ```
+//!
+//! | module | subject |
+//! |---|---|
+//! | `scenario`, `chance` | the faults of a run; seeded random choices |
+//! | `consortium`, `run` | the members and their genesis; the nodes during a run |
+//! | `people`, `staff`, `money` | the transactions of patients, of staff, and of payments |
+//! | `hospital`, `custodian` | a hospital's data, and its custodian |
+//! | `adversary` | members that cheat |
+//! | `watch`, `judge`, `claims` | the checks of a run |
 
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "these are tests")]
 
@@ -20,13 +29,13 @@ mod chance;
 mod claims;
 mod consortium;
 mod custodian;
-mod desk;
 mod hospital;
 mod judge;
 mod money;
 mod people;
 mod run;
 mod scenario;
+mod staff;
 mod watch;
 
 use std::{

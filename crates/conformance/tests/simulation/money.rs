@@ -154,12 +154,12 @@ impl Cluster {
         Some(match chance.index(3) {
             0 if organisation == CLEARER => {
                 let members = &self.consortium.organisations;
-                let payer = members[chance.pick(&[CLEARER, members.len() - 1])].id;
+                let payer = members[chance.one_of(&[CLEARER, members.len() - 1])].id;
                 let (direction, fen) = (Direction::In, chance.between(1, 2_000));
                 PaymentRecord { contract, payer, direction, fen, reference }.into()
             }
             1 if organisation == CLEARER => SettlementPay { contract, period, reference }.into(),
-            _ => SettlementClose { contract, period: chance.pick(&[period, open, open]) }.into(),
+            _ => SettlementClose { contract, period: chance.one_of(&[period, open, open]) }.into(),
         })
     }
 

@@ -1,5 +1,5 @@
 //! People who use contracts while machines fail: the facts that they know about the chain, and the
-//! patients. [`desk`](crate::desk) contains the staff.
+//! patients. The staff are in [`staff`](crate::staff).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,7 @@ use medveil_ledger::{
 use crate::{
     chance::Chance,
     claims::Claims,
-    consortium::{Consortium, GENESIS_MS, desk_key},
+    consortium::{Consortium, GENESIS_MS, staff_key},
     money::{Accounts, CLEARER},
     run::Cluster,
     watch::{Acknowledged, Failure},
@@ -204,7 +204,7 @@ impl Cluster {
         let Some(people) = self.scenario.people.clone() else { return };
         for organisation in 0..self.scenario.size {
             let (cluster, people) = (self.clone(), people.clone());
-            self.world.spawn(async move { cluster.desk(organisation, people).await });
+            self.world.spawn(async move { cluster.run_staff(organisation, people).await });
         }
         for hospital in 0..2 {
             let (cluster, people) = (self.clone(), people.clone());
@@ -369,7 +369,7 @@ impl Cluster {
             known.claims.requests[&known.claims.releases[&release].request].account
         };
         let organisations = &self.consortium.organisations;
-        let signer = desk_key(organisations.iter().position(|other| other.desk == account)?);
+        let signer = staff_key(organisations.iter().position(|other| other.staff == account)?);
         let engine = self.engine(member)?;
         let action =
             || -> Action { AccessRequest { release, version, keys: Default::default() }.into() };

@@ -46,7 +46,7 @@ impl People {
     fn from_seed(seed: u64, size: usize) -> Option<Self> {
         let mut chance = Chance::new(seed ^ 0x9e0_91e);
         let dishonest: BTreeSet<usize> = (0..size).filter(|_| chance.percent(30)).collect();
-        let pause = chance.pick(&[250, 400, 700]);
+        let pause = chance.one_of(&[250, 400, 700]);
         // An honest hospital has either a custodian, or staff who register, release and answer by
         // hand.
         let custodians =
@@ -85,14 +85,14 @@ impl Scenario {
         let mut chance = Chance::new(seed);
         let size = if chance.percent(55) { 4 } else { 7 };
         let tolerated = (size - 1) / 3;
-        let epoch_length = chance.pick(&[8, 12, 20, 1000]);
+        let epoch_length = chance.one_of(&[8, 12, 20, 1000]);
         let ends = chance.between(12_000, 32_000);
         let mut cheats = Vec::new();
         if chance.percent(60) {
             for _ in 0..chance.between(1, tolerated as u64 + 1) {
                 let member = chance.index(size);
                 if cheats.iter().all(|(other, _)| *other != member) {
-                    cheats.push((member, chance.pick(&Cheat::ALL)));
+                    cheats.push((member, chance.one_of(&Cheat::ALL)));
                 }
             }
         }
@@ -101,9 +101,9 @@ impl Scenario {
             size,
             epoch_length,
             retention: None,
-            latency: chance.pick(&[2, 10, 40, 90]),
+            latency: chance.one_of(&[2, 10, 40, 90]),
             cheats,
-            pause: chance.pick(&[100, 300, 800, 2_000]),
+            pause: chance.one_of(&[100, 300, 800, 2_000]),
             people: People::from_seed(seed, size),
             steps: Vec::new(),
             ends,
@@ -179,16 +179,16 @@ impl Scenario {
             0..8 => Step::Crash {
                 member,
                 after: chance.between(1, 300),
-                down: chance.pick(&[0, 300, 2_000, 6_000]),
+                down: chance.one_of(&[0, 300, 2_000, 6_000]),
             },
-            8..11 => Step::Kill { member, down: chance.pick(&[0, 300, 2_000, 6_000]) },
+            8..11 => Step::Kill { member, down: chance.one_of(&[0, 300, 2_000, 6_000]) },
             11..14 => Step::Partition { away: self.some(chance), lasts },
             14 => Step::Blackout { down: chance.between(0, 3_000) },
             15..17 => Step::Strain {
                 members: self.some(chance),
-                latency: chance.pick(&[5, 100, 300, 900]),
-                jitter: chance.pick(&[0, 20, 80]),
-                loss: chance.pick(&[0, 0, 5, 20, 50]) as u8,
+                latency: chance.one_of(&[5, 100, 300, 900]),
+                jitter: chance.one_of(&[0, 20, 80]),
+                loss: chance.one_of(&[0, 0, 5, 20, 50]) as u8,
                 lasts,
             },
             _ => {

@@ -33,7 +33,7 @@ use crate::{
     parts::{self, Tone, mark},
     plan::{
         Plan,
-        effect::{first, kept, named_people},
+        effect::{first, information_kept, named_people},
     },
     visit::Look,
 };
@@ -156,7 +156,7 @@ fn made(look: &Look, id: u64, release: &Release) -> Markup {
                 (look.say("Average risk to be found", "平均重标识风险"), average("after"), before(average("before"))),
                 (look.say("Found for certain", "可确定找到"), percent(&risk["found"]["certain"]), html! { (look.say("by who knows a visit", "知晓一次就诊者")) }),
                 (look.say("Rows released", "发布行数"), parts::count(&risk["released"]), html! { (look.say("of ", "共 ")) (parts::count(&risk["records"])) }),
-                (look.say("Information kept", "保留信息"), kept(first(&release.figures["utility"])), html! { (look.say("of all columns", "全部列")) }),
+                (look.say("Information kept", "保留信息"), information_kept(first(&release.figures["utility"])), html! { (look.say("of all columns", "全部列")) }),
             ]))
         }
         (named_people(look, &identified))

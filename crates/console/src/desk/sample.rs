@@ -31,8 +31,8 @@ use crate::{
     },
 };
 
-/// How many rows are tried. Of much fewer, most plans release nothing or only `*`, because they hide
-/// each person among others: what a page then shows would have little to do with the release.
+/// How many rows are tried. Of much fewer, most plans release nothing or only `*`, because they
+/// hide each person among others: what a page then shows would have little to do with the release.
 pub(super) const ROWS: usize = 5_000;
 /// Rows above the names of columns, and others that do not count, are read on top of these.
 const SPARE: usize = 50;
@@ -221,8 +221,8 @@ fn begin(source: &Source, target: &Path) -> Result<bool, Failed> {
     Ok(is_part)
 }
 
-/// Copies the first rows of a text, and returns whether it has more. A line break within quotes ends
-/// no row.
+/// Copies the first rows of a text, and returns whether it has more. A line break within quotes
+/// ends no row.
 fn cut(text: impl BufRead, target: &mut impl Write) -> io::Result<bool> {
     let (mut text, mut line) = (text.take(LONGEST), Vec::new());
     let (mut rows, mut is_quoted) = (0, false);

@@ -1,4 +1,5 @@
-//! The document behind a report or a freeze. It stays with its author, and the ledger has its digest.
+//! The document behind a report or a freeze. It stays with its author, and the ledger has its
+//! digest.
 
 use maud::{Markup, html};
 use medveil_ledger::{Digest, Text};

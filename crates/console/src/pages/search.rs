@@ -17,8 +17,8 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/search", get(search))
 }
 
-/// The kinds of objects with an id of 64 digits, the most frequent first. Each is also the folder of
-/// its pages.
+/// The kinds of objects with an id of 64 digits, the most frequent first. Each is also the folder
+/// of its pages.
 const KINDS: [&str; 12] = [
     "transactions",
     "datasets",

@@ -61,13 +61,13 @@ impl Effect<'_> {
         let average = |when: &str| percent(&risk[when]["prosecutor"]["average"]["value"]);
         let before = |figure: String| html! { (look.say("before: ", "之前：")) (figure) };
         let (all, left) = (parts::count(&risk["records"]), parts::count(&risk["released"]));
-        let kept = kept(first(&trial.figures["utility"]));
+        let share = information_kept(first(&trial.figures["utility"]));
         html! {
             (parts::figures([
                 (look.say("Average risk to be found", "平均重标识风险"), average("after"), before(average("before"))),
                 (look.say("Smallest group", "最小群体"), parts::count(&risk["after"]["min_class"]), before(parts::count(&risk["before"]["min_class"]))),
                 (look.say("Rows released", "发布行数"), left, html! { (look.say("of ", "共 ")) (all) }),
-                (look.say("Information kept", "保留信息"), kept, html! { (look.say("of all columns", "全部列")) }),
+                (look.say("Information kept", "保留信息"), share, html! { (look.say("of all columns", "全部列")) }),
             ]))
             (part(look, trial))
         }
@@ -190,7 +190,7 @@ fn share(column: &Value) -> f64 {
 }
 
 /// The share of information that all columns keep on average.
-pub(crate) fn kept(utility: &Value) -> String {
+pub(crate) fn information_kept(utility: &Value) -> String {
     let columns = parts::items(&utility["columns"]);
     match columns.len() {
         0 => "–".to_owned(),

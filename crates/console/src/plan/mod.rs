@@ -1,8 +1,8 @@
 //! A plan with the visitor's changes: which action each column gets, and the text that says so.
 //!
 //! The pages for files change a plan for the columns of one table. A node has no data of patients
-//! for its pages. There the changes are about kinds, such as all birth dates, and rows of a hospital
-//! that does not exist show what they do.
+//! for its pages. There the changes are about kinds, such as all birth dates, and rows of a
+//! hospital that does not exist show what they do.
 //!
 //! | file | subject |
 //! |---|---|

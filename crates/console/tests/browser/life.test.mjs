@@ -103,7 +103,8 @@ async function live(locale, hospital, applicant) {
   await desk.selectOption("select[name=consent]", "opt-out");
   await desk.fill("input[name=risk]", "20");
 
-  // They see what the plan does, leave out the sex of the patients, and give the plan to their node.
+  // They see what the plan does, leave out the sex of the patients, and give the plan to their
+  // node.
   await desk.click('button[formaction="/contracts/new/plan"]');
   await desk.waitForSelector("#outcome .figures");
   await isFine(desk);

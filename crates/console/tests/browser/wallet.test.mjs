@@ -1,5 +1,6 @@
 // @ts-check
-// A family's wallets, from other machines: a guardian decides for a child, who then loses the phone.
+// A family's wallets, from other machines: a guardian decides for a child, who then loses the
+// phone.
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";

@@ -123,7 +123,7 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
             terms.conditions = BoundedSet::new(others).expect("there are fewer than before");
         })
     };
-    let (held, free): (Vec<Condition>, Vec<Condition>) =
+    let (fixed_conditions, free): (Vec<Condition>, Vec<Condition>) =
         Condition::ALL.iter().copied().partition(is_fixed);
     let consent = match terms.consent {
         ConsentMode::Required => "required",
@@ -174,9 +174,9 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
         (checked.checks("class", look.say("Classes of data", "数据类别"), DataClass::ALL.iter().map(|it| {
             (it.name().to_owned(), words::class(look, it.name()), is_on("class", it.name(), terms.classes.contains(it)))
         })))
-        @if !held.is_empty() {
+        @if !fixed_conditions.is_empty() {
             p { (look.say("Fixed by the template: ", "模板固定条件："))
-                @for (at, condition) in held.iter().enumerate() {
+                @for (at, condition) in fixed_conditions.iter().enumerate() {
                     @if at > 0 { ", " } strong { (words::condition(look, condition.name())) }
                     input type="hidden" name="condition" value=(condition.name());
                 }

@@ -71,7 +71,7 @@ pub(super) async fn table(
         } };
         return Ok(Trial { shown, is_refused: true });
     }
-    rehearsal.keep(&said);
+    rehearsal.apply(&said);
     let contract = ContractId::derive(draft.chain, draft.publisher, draft.label);
     let settle = |contract: &mut Contract| {
         contract.awaiting.clear();

@@ -98,7 +98,8 @@ pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
 const SIZE: (u64, u64) = (300, 72);
 const STEP: u64 = SIZE.0 / MINUTES as u64;
 
-/// One bar for each minute. The highest one fills the picture, and its value stands beside the title.
+/// One bar for each minute. The highest one fills the picture, and its value stands beside the
+/// title.
 fn bars(
     look: &Look,
     title: &str,

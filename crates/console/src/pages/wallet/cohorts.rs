@@ -1,8 +1,8 @@
 //! Uses of many patients of the hospital together: releases and jobs.
 //!
 //! Which patients are in such a release is not on the ledger: a list of a diabetes study would say
-//! who has diabetes. But the ledger's own rule tells for each release whether the patient's consents
-//! allow it at all. If they do not, the patient is not in it.
+//! who has diabetes. But the ledger's own rule tells for each release whether the patient's
+//! consents allow it at all. If they do not, the patient is not in it.
 
 use std::collections::BTreeSet;
 
@@ -153,10 +153,11 @@ async fn table(
         let presence = match kind {
             Kind::Release => presence(visit, patient, item, request).await?,
             Kind::Job => {
-                // A hospital that has left the job took its patients when it joined, or just before.
+                // A hospital that has left the job took its patients when it joined, or just
+                // before.
                 let joined = &item["value"]["joined"][&patient.hospital]["cohort-at"];
-                let picked = joined.as_u64().or(item["created"]["height"].as_u64());
-                presence_at(visit, patient, picked, request).await?
+                let cohort_at = joined.as_u64().or(item["created"]["height"].as_u64());
+                presence_at(visit, patient, cohort_at, request).await?
             }
         };
         let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
@@ -225,16 +226,16 @@ pub(super) async fn presence(
 async fn presence_at(
     visit: &Visit,
     patient: &Patient,
-    picked: Option<u64>,
+    cohort_at: Option<u64>,
     request: &Value,
 ) -> Result<Presence, Fault> {
     let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-    let picked = picked.ok_or_else(|| unreadable(visit))?;
-    let block = visit.get(format!("blocks/{picked}")).await?;
+    let cohort_at = cohort_at.ok_or_else(|| unreadable(visit))?;
+    let block = visit.get(format!("blocks/{cohort_at}")).await?;
     let from_ms = block["time_ms"].as_u64().ok_or_else(|| unreadable(visit))?;
     let until_ms = request["status"]["granted"]["until-ms"].as_u64().unwrap_or(from_ms + 1);
     let contract = visit.get(format!("contracts/{}", part(&asked.contract))).await?;
-    let consents = in_force(visit, patient, picked).await?;
+    let consents = in_force(visit, patient, cohort_at).await?;
     let used = asked.used(from_ms, until_ms);
     let mode = &contract["value"]["terms"]["consent"];
     Ok(match answer(&consents, &used) {

@@ -104,7 +104,8 @@ async fn shared(
     Ok(Some(html! { (whose) (recipient) (look.say(": ", "：")) (classes) (look.say(".", "。")) }))
 }
 
-/// Whether the patient may be in some version of a release. Who withdrew later was in an earlier one.
+/// Whether the patient may be in some version of a release. Who withdrew later was in an earlier
+/// one.
 async fn may_be_in_any(
     visit: &Visit,
     patient: &Patient,

@@ -45,8 +45,8 @@ pub(super) fn note(
     }
 }
 
-/// The purposes of a permission that are wholly forbidden now, and the numbers of the decisions that
-/// forbid them.
+/// The purposes of a permission that are wholly forbidden now, and the numbers of the decisions
+/// that forbid them.
 fn overruled(permit: &Provision, consents: &[Given], now_ms: u64) -> (Vec<Purpose>, Vec<u32>) {
     let (mut purposes, mut denials) = (Vec::new(), Vec::new());
     for purpose in permit.purposes.iter().copied() {

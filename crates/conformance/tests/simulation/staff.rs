@@ -30,7 +30,7 @@ use medveil_ledger::{
 use crate::{
     chance::Chance,
     claims::{Asked, Cohort, POLICY, Posted},
-    consortium::{Consortium, GENESIS_MS, REGULATOR, desk_key},
+    consortium::{Consortium, GENESIS_MS, REGULATOR, staff_key},
     custodian::reader,
     hospital::plan,
     money,
@@ -45,7 +45,7 @@ const DAY_MS: u64 = 86_400_000;
 type Move = (Action, Option<Cohort>);
 
 /// The staff of an organisation.
-struct Desk {
+struct Staff {
     organisation: usize,
     id: OrganisationId,
     account: AccountId,
@@ -64,17 +64,17 @@ struct Desk {
 
 impl Cluster {
     /// Performs one action after the other, as long as people work.
-    pub async fn desk(self: Arc<Self>, organisation: usize, people: People) {
+    pub async fn run_staff(self: Arc<Self>, organisation: usize, people: People) {
         let mut chance = Chance::new(self.scenario.seed ^ ((organisation as u64 + 1) << 48));
-        let mut desk = Desk::new(&self.consortium, organisation, &people);
-        let (signer, mut nonce) = (desk_key(organisation), 0);
+        let mut staff = Staff::new(&self.consortium, organisation, &people);
+        let (signer, mut nonce) = (staff_key(organisation), 0);
         while self.goes_on() {
-            let next = desk.next(&self.consortium, &self.learn(), &mut chance);
-            let founding = !desk.founding.is_empty();
+            let next = staff.next(&self.consortium, &self.learn(), &mut chance);
+            let founding = !staff.founding.is_empty();
             if let Some((action, cohort)) = next {
-                let transaction = self.next_of(desk.account, &signer, nonce, action);
+                let transaction = self.next_of(staff.account, &signer, nonce, action);
                 if let Some(cohort) = cohort {
-                    desk.handed = Some(transaction.digest());
+                    staff.handed = Some(transaction.digest());
                     self.known.lock().unwrap().claims.picked(transaction.digest(), cohort);
                 }
                 self.hand_in(organisation, &transaction, &mut chance).await;
@@ -87,7 +87,7 @@ impl Cluster {
     }
 }
 
-impl Desk {
+impl Staff {
     fn new(consortium: &Consortium, organisation: usize, people: &People) -> Self {
         let known = &consortium.organisations[organisation];
         let dishonest = people.dishonest.contains(&organisation);
@@ -96,7 +96,7 @@ impl Desk {
             0 | 1 => founding(consortium, organisation, people),
             _ => VecDeque::new(),
         };
-        let (id, account) = (known.id, known.desk);
+        let (id, account) = (known.id, known.staff);
         Self {
             organisation,
             id,
@@ -247,7 +247,8 @@ impl Desk {
                     continue;
                 }
                 let posted = known.claims.releases.get(&ReleaseId::derive(*request, *dataset));
-                let Some(cohort) = self.pick(known, *request, asked, *dataset, posted) else {
+                let Some(cohort) = self.select_cohort(known, *request, asked, *dataset, posted)
+                else {
                     continue;
                 };
                 let tries = self.tried.entry((*request, *dataset)).or_default();
@@ -292,7 +293,7 @@ impl Desk {
 
     /// The patients that an honest custodian would release now; `None` if there is nothing new to
     /// release.
-    fn pick(
+    fn select_cohort(
         &self,
         known: &Known,
         request: RequestId,
@@ -381,7 +382,7 @@ impl Desk {
             contract: *contract,
             revision: 1,
             datasets: set(datasets),
-            purposes: set([chance.pick(&[Purpose::DiseaseResearch, Purpose::HealthResearch])]),
+            purposes: set([chance.one_of(&[Purpose::DiseaseResearch, Purpose::HealthResearch])]),
             classes: set([DataClass::Observations]),
             commercial: false,
             undertakings: set([]),
@@ -389,7 +390,7 @@ impl Desk {
             abroad: None,
             subject: Subject::Cohort,
             query: Digest([0x91; 32]),
-            epsilon: chance.pick(&[0, 300_000, 1_000_000]),
+            epsilon: chance.one_of(&[0, 300_000, 1_000_000]),
         })
     }
 
