@@ -22,7 +22,8 @@ pub struct RunArgs {
     /// The longest record that is read
     #[arg(long, value_name = "SIZE", default_value = "4MB", value_parser = parse_size)]
     pub max_record: usize,
-    /// Encoding of CSV files, such as gb18030, windows-1252, big5, shift_jis, utf-16 [default: detected]
+    /// Encoding of CSV files, such as gb18030, windows-1252, big5, shift_jis, utf-16 [default:
+    /// detected]
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<Encoding>,
     /// Delimiter of CSV files, such as ';' or '\t' [default: detected]
@@ -34,7 +35,8 @@ pub struct RunArgs {
     /// Rows above the header of CSV files, such as titles [default: detected]
     #[arg(long, value_name = "N")]
     pub skip_rows: Option<u32>,
-    /// The order of day and month in dates such as 03/04/2024 [default: as in the other dates of the column]
+    /// The order of day and month in dates such as 03/04/2024 [default: as in the other dates of
+    /// the column]
     #[arg(long, value_enum)]
     pub date_order: Option<DateOrderArg>,
 }
@@ -96,10 +98,12 @@ pub struct ScanArgs {
     /// Write a draft of a plan
     #[arg(long, value_name = "FILE")]
     pub write_plan: Option<PathBuf>,
-    /// Write a hierarchy of generalisation for each quasi-identifier, as ARX reads them; they hold values of the data
+    /// Write a hierarchy of generalisation for each quasi-identifier, as ARX reads them; they hold
+    /// values of the data
     #[arg(long, value_name = "DIR")]
     pub write_hierarchies: Option<PathBuf>,
-    /// The columns that hierarchies are written for [default: those that are found to be quasi-identifiers]
+    /// The columns that hierarchies are written for [default: those that are found to be
+    /// quasi-identifiers]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..", requires = "write_hierarchies")]
     pub quasi_identifiers: Vec<String>,
     /// Read every value with every pattern, not a sample
@@ -141,16 +145,19 @@ pub struct DeidArgs {
     /// The key file [default: a key that is used once and forgotten]
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// The study: pseudonyms and date shifts agree within it and nowhere else [default: the plan's name]
+    /// The study: pseudonyms and date shifts agree within it and nowhere else [default: the plan's
+    /// name]
     #[arg(long, value_name = "ID")]
     pub study: Option<String>,
-    /// The column that tells the patients, in every table [default: what the plan says, else found by what it holds]
+    /// The column that tells the patients, in every table [default: what the plan says, else found
+    /// by what it holds]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
     /// 64 hexadecimal digits that vary the noise [default: from key and study]
     #[arg(long, value_name = "HEX", value_parser = parse_seed)]
     pub seed: Option<Seed>,
-    /// Folders of earlier releases to the same recipient, made with the same key: checked together with this one
+    /// Folders of earlier releases to the same recipient, made with the same key: checked together
+    /// with this one
     #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
     pub earlier: Vec<PathBuf>,
     /// A file of names, numbers and addresses to look for in free text, one a line: staff
@@ -165,7 +172,8 @@ pub struct DeidArgs {
     /// The file for the report if the release is refused for its risk
     #[arg(long, value_name = "FILE")]
     pub refused_report: Option<PathBuf>,
-    /// The file for the report with exact figures about the raw data, for the steward alone [default: OUT.steward.html]
+    /// The file for the report with exact figures about the raw data, for the steward alone
+    /// [default: OUT.steward.html]
     #[arg(long, value_name = "FILE")]
     pub steward_report: Option<PathBuf>,
     /// Replace what exists
@@ -183,7 +191,7 @@ pub struct DeidArgs {
     /// The way to the members, for a plan that links.
     #[cfg(feature = "node")]
     #[command(flatten)]
-    pub linkage: crate::command::consortium::linkage::LinkArgs,
+    pub linkage: LinkArgs,
 }
 
 /// `medveil anonymize`.
@@ -191,7 +199,8 @@ pub struct DeidArgs {
 pub struct AnonymizeArgs {
     /// A table: CSV, a workbook or Parquet; `-` or --stdin for standard input
     pub input: PathBuf,
-    /// A folder of hierarchy files, NAME_hierarchy_COLUMN.csv or COLUMN.csv (see `medveil scan --write-hierarchies`)
+    /// A folder of hierarchy files, NAME_hierarchy_COLUMN.csv or COLUMN.csv (see `medveil scan
+    /// --write-hierarchies`)
     #[arg(long, value_name = "DIR")]
     pub hierarchies: Option<PathBuf>,
     /// Columns that an attacker may know
@@ -206,7 +215,8 @@ pub struct AnonymizeArgs {
     /// Columns that are released as they are although they look like direct identifiers
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub keep: Vec<String>,
-    /// The column that tells the patients, of whom each class must have enough [default: found by what it holds]
+    /// The column that tells the patients, of whom each class must have enough [default: found by
+    /// what it holds]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
     /// A condition for every class, such as k=5; several may be given
@@ -224,10 +234,12 @@ pub struct AnonymizeArgs {
     /// Generalise each record only as far as its class needs, instead of each column to one level
     #[arg(long, conflicts_with_all = ["explain", "frontier"])]
     pub local: bool,
-    /// A table of the population of which INPUT is a part, with the same quasi-identifiers, for k-map and delta-presence
+    /// A table of the population of which INPUT is a part, with the same quasi-identifiers, for
+    /// k-map and delta-presence
     #[arg(long, value_name = "FILE")]
     pub population_table: Option<PathBuf>,
-    /// Stop searching after so many seconds, with the best found and how far it may be from the optimum
+    /// Stop searching after so many seconds, with the best found and how far it may be from the
+    /// optimum
     #[arg(long, value_name = "SECONDS", value_parser = parse_seconds)]
     pub deadline: Option<f64>,
     /// Say why this generalisation won, and what each quasi-identifier costs
@@ -236,13 +248,15 @@ pub struct AnonymizeArgs {
     /// Say what other k and suppression limits would cost
     #[arg(long)]
     pub frontier: bool,
-    /// Measure what an analysis loses, such as target=COLUMN, associations, regression=OUTCOME~A+B or survival=TIME:EVENT=VALUE:GROUP; several may be given
+    /// Measure what an analysis loses, such as target=COLUMN, associations, regression=OUTCOME~A+B
+    /// or survival=TIME:EVENT=VALUE:GROUP; several may be given
     #[arg(long, value_name = "TASK")]
     pub workload: Vec<Task>,
     /// The file to write, in the input's format; `-` for standard output
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Write a report on it too: one HTML page in Chinese and English, with --explain and --frontier in it if they are asked for
+    /// Write a report on it too: one HTML page in Chinese and English, with --explain and
+    /// --frontier in it if they are asked for
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Replace what exists
@@ -276,13 +290,15 @@ pub struct AssessArgs {
     /// The people who will see the table
     #[arg(long, value_enum, default_value = "controlled")]
     pub release_model: ReleaseModelArg,
-    /// Persons of the population that the records are a random sample of: estimates who is unique in it
+    /// Persons of the population that the records are a random sample of: estimates who is unique
+    /// in it
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), group = "background")]
     pub population: Option<u64>,
     /// The same, as the share of the population that the records are
     #[arg(long, value_name = "SHARE", value_parser = parse_fraction, group = "background")]
     pub sampling_fraction: Option<f64>,
-    /// A table of the population with the same columns, written alike: counts in it instead of estimating
+    /// A table of the population with the same columns, written alike: counts in it instead of
+    /// estimating
     #[arg(long, value_name = "FILE", group = "background")]
     pub population_table: Option<PathBuf>,
     /// Print one JSON object
@@ -388,7 +404,8 @@ pub enum KeyCommand {
         /// The key file
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// Replace what exists: releases made with the old key can then no longer be extended, restored or proven
+        /// Replace what exists: releases made with the old key can then no longer be extended,
+        /// restored or proven
         #[arg(long)]
         overwrite: bool,
     },
@@ -517,6 +534,18 @@ pub struct SynthArgs {
     pub json: bool,
 }
 
+/// The arguments of `medveil deid` for a plan that links.
+#[cfg(feature = "node")]
+#[derive(Args, Debug)]
+pub struct LinkArgs {
+    /// The node that is asked, and the account that signs.
+    #[command(flatten)]
+    pub node: crate::node_args::NodeArgs,
+    /// For a plan that links: check the study's key against this genesis, whatever the node says
+    #[arg(long, value_name = "FILE")]
+    pub genesis: Option<PathBuf>,
+}
+
 /// The benchmarks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum BenchName {
@@ -534,11 +563,13 @@ pub enum BenchName {
     Synth,
     /// `anonymize` of synthetic visits by seven quasi-identifiers, with drafted hierarchies.
     Anonymize,
-    /// The share of people found in releases of a synthetic hospital, by built-in plan, and the use of these releases.
+    /// The share of people found in releases of a synthetic hospital, by built-in plan, and the use
+    /// of these releases.
     Privacy,
     /// Identifiers that are found in labelled notes: yours with `--corpus`, or generated ones.
     Text,
-    /// Questions: a cohort among `--size` / 100 rows, a regression on a tenth of them, and a round of learning at five hospitals.
+    /// Questions: a cohort among `--size` / 100 rows, a regression on a tenth of them, and a round
+    /// of learning at five hospitals.
     #[cfg(feature = "node")]
     Jobs,
     /// The time from a message to the chart of `syndromes`, at 200 messages a second.

@@ -1,5 +1,8 @@
 //! The command line: all commands with their arguments.
 
+#[cfg(feature = "node")]
+pub mod consortium;
+
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
@@ -100,7 +103,7 @@ A column without a hierarchy file gets a drafted one. Suppressed records keep th
     /// The commands that need a ledger.
     #[cfg(feature = "node")]
     #[command(flatten)]
-    Consortium(Box<crate::command::consortium::Command>),
+    Consortium(Box<consortium::Command>),
     /// Answer questions where the data are: tables, regressions, survival and trained models
     #[cfg(feature = "node")]
     #[command(subcommand)]
@@ -150,7 +153,7 @@ pub struct BenchArgs {
     /// A network of node processes under load or faults
     #[cfg(feature = "node")]
     #[command(subcommand)]
-    pub network: Option<crate::command::consortium::BenchNetwork>,
+    pub network: Option<consortium::BenchNetwork>,
     /// The benchmark
     #[arg(value_enum, required = true)]
     pub name: Option<BenchName>,

@@ -12,8 +12,6 @@ use medveil_deid::receipt::{FileReceipt, Receipt};
 use zeroize::Zeroizing;
 
 use crate::args::{DatabaseArgs, RunArgs};
-use crate::command;
-use crate::command_line::Command;
 use crate::console::{Console, interruptible};
 use crate::failure::Failure;
 
@@ -41,45 +39,12 @@ pub fn refuse_secrets(arguments: impl Iterator<Item = OsString>) -> Result<(), F
     Ok(())
 }
 
-/// Runs the queries of a command. Afterwards their results are among its inputs, and the database
-/// is not.
-///
-/// # Errors
-/// Faults of a database, and queries without a database.
-pub fn read_inputs(command: &mut Command, console: &Console) -> Result<(), Failure> {
-    match command {
-        Command::Scan(args) => read_each(&mut args.inputs, &args.database, &args.run, console),
-        Command::Deid(args) => {
-            if args.inputs.iter().any(|input| is_remote(input)) {
-                // Before a query runs for an hour.
-                command::deid::check(args)?;
-            }
-            read_each(&mut args.inputs, &args.database, &args.run, console)?;
-            if args.database.save_extract.is_none()
-                && queries(&args.database)?.iter().any(|query| !query.is_ordered())
-            {
-                console.note(console.text(
-                    "without ORDER BY the rows may come in another order next time: only --save-extract lets this run be repeated for certain",
-                    "查询没有 ORDER BY，下次各行的顺序可能不同：只有用 --save-extract 保存数据，才能确保日后可重做此次处理",
-                ));
-            }
-            Ok(())
-        }
-        Command::Verify(args) => read_each(&mut args.raw, &args.database, &args.run, console),
-        Command::Anonymize(args) => read_one(&mut args.input, &args.database, &args.run, console),
-        Command::Assess(args) => read_one(&mut args.input, &args.database, &args.run, console),
-        #[cfg(feature = "node")]
-        Command::Outbreaks(args) => read_each(&mut args.inputs, &args.database, &args.run, console),
-        _ => Ok(()),
-    }
-}
-
 fn is_database(input: &Path) -> bool {
     input.to_string_lossy().starts_with(Address::SCHEME)
 }
 
 /// Whether an input is a database or a PACS.
-fn is_remote(input: &Path) -> bool {
+pub fn is_remote(input: &Path) -> bool {
     #[cfg(feature = "node")]
     if crate::pacs::is_pacs(input) {
         return true;
@@ -88,7 +53,7 @@ fn is_remote(input: &Path) -> bool {
 }
 
 /// The only input of a command.
-fn read_one(
+pub fn read_one(
     input: &mut PathBuf,
     args: &DatabaseArgs,
     run: &RunArgs,
@@ -107,7 +72,7 @@ fn read_one(
 }
 
 /// Replaces a database among the inputs by the results of its queries, or a PACS by its images.
-fn read_each(
+pub fn read_each(
     inputs: &mut Vec<PathBuf>,
     args: &DatabaseArgs,
     run: &RunArgs,
@@ -169,7 +134,7 @@ fn read_each(
     if let Some(kept) = kept {
         for (name, file) in &mut extracts {
             let path = kept.path().join(format!("{name}.parquet"));
-            keep(file, &path)
+            save_extract(file, &path)
                 .map_err(|error| Failure::unusable(format!("{name}.parquet: {error}")))?;
         }
         kept.publish().map_err(Failure::unusable)?;
@@ -183,7 +148,7 @@ fn read_each(
 }
 
 /// The queries in the order in which they run.
-fn queries(args: &DatabaseArgs) -> Result<Vec<Query>, Failure> {
+pub fn queries(args: &DatabaseArgs) -> Result<Vec<Query>, Failure> {
     let written: Result<Vec<_>, _> = args.query.iter().map(|path| Query::read(path)).collect();
     let tables = args.table.iter().map(|name| Query::table(name));
     let queries = written.map_err(Failure::unusable)?.into_iter().flatten().chain(tables);
@@ -239,7 +204,7 @@ impl Target {
 }
 
 /// Copies patients' data into a file that only its owner can read.
-fn keep(extract: &mut File, path: &Path) -> io::Result<()> {
+fn save_extract(extract: &mut File, path: &Path) -> io::Result<()> {
     let folder = path.parent().unwrap_or(Path::new("."));
     let mut file = tempfile::NamedTempFile::new_in(folder)?;
     io::copy(extract, &mut file)?;

@@ -2,40 +2,38 @@
 //!
 //! | module | subject |
 //! |---|---|
-//! | `command_line`, `args` | the commands with their arguments |
+//! | `command_line`, `args`, `node_args` | the commands with their arguments |
+//! | `parser`, `help` | parsing them in the user's language; the Chinese help |
 //! | `command` | the commands, one file each |
-//! | `help`, `console`, `failure` | the Chinese help; output; failures and exit codes |
-//! | `database`, `pacs` | a database or a PACS among the inputs |
-//! | `client`, `signer` | a node's HTTP API; signing and submitting transactions |
-//! | `ledger`, `custody_client` | access to the ledger and to custody through a node |
-//! | `cluster`, `logging`, `node_refusal` | node processes of this machine; their log; refusals |
+//! | `demo` | the demo, its tour, drills and benchmarks, which are built on the commands |
+//! | `console`, `logging` | output; the log of a node |
+//! | `failure`, `node_failure` | failures and exit codes; errors of nodes as failures |
+//! | `inputs`, `database`, `pacs` | a database or a PACS among the inputs |
+//! | `signer`, `custody_client` | `medveil-client` with a command's options and messages |
 //! | `processor`, `resources` | a check of the processor; the resources that a run used |
 
 mod args;
-#[cfg(feature = "node")]
-mod client;
-#[cfg(feature = "node")]
-mod cluster;
 mod command;
 mod command_line;
 mod console;
 #[cfg(feature = "node")]
 mod custody_client;
 mod database;
+mod demo;
 mod failure;
 mod help;
-#[cfg(feature = "node")]
-mod ledger;
+mod inputs;
 #[cfg(feature = "node")]
 mod logging;
 #[cfg(feature = "node")]
-mod node_refusal;
+mod node_args;
+#[cfg(feature = "node")]
+mod node_failure;
 #[cfg(feature = "node")]
 mod pacs;
+mod parser;
 mod processor;
 mod resources;
-#[cfg(feature = "node")]
-mod session;
 #[cfg(feature = "node")]
 mod signer;
 
@@ -65,37 +63,36 @@ fn main() -> ExitCode {
         console::Console::new(None).error(&failure);
         return failure.exit_code();
     }
-    let mut cli = help::parse();
+    let mut cli = parser::parse();
     let console = console::Console::new(cli.lang);
     if hashes(&cli.command) {
         processor::check(&console);
     }
-    let result =
-        database::read_inputs(&mut cli.command, &console).and_then(|()| match cli.command {
-            Command::Scan(args) => command::scan::run(&args, &console),
-            Command::Deid(args) => command::deid::run(&args, &console),
-            Command::Anonymize(args) => command::anonymize::run(&args, &console),
-            Command::Assess(args) => command::assess::run(&args, &console),
-            Command::Plan(args) => command::plan::run(&args, &console),
-            Command::Key(args) => command::key::run(&args, &console),
-            Command::Reidentify(args) => command::reidentify::run(&args, &console),
-            Command::Verify(args) => command::verify::run(&args, &console),
-            #[cfg(feature = "node")]
-            Command::Consortium(command) => command.run(&console),
-            Command::CleanText(args) => command::clean_text::run(&args, &console),
-            #[cfg(feature = "desk")]
-            Command::Desk(args) => command::desk::run(&args, &console),
-            #[cfg(feature = "node")]
-            Command::Job(command) => command::job::run(&command, &console),
-            #[cfg(feature = "node")]
-            Command::Outbreaks(args) => command::outbreaks::run(&args, &console),
-            #[cfg(feature = "node")]
-            Command::Syndromes(args) => command::syndromes::run(&args, &console),
-            Command::Completions { shell } => command::manual::complete(shell, &console),
-            Command::Manual { out } => command::manual::write(&out, &console),
-            Command::Synth(args) => command::synth::run(&args, &console),
-            Command::Bench(args) => command::bench::run(&args, &console),
-        });
+    let result = inputs::read_inputs(&mut cli.command, &console).and_then(|()| match cli.command {
+        Command::Scan(args) => command::scan::run(&args, &console),
+        Command::Deid(args) => command::deid::run(&args, &console),
+        Command::Anonymize(args) => command::anonymize::run(&args, &console),
+        Command::Assess(args) => command::assess::run(&args, &console),
+        Command::Plan(args) => command::plan::run(&args, &console),
+        Command::Key(args) => command::key::run(&args, &console),
+        Command::Reidentify(args) => command::reidentify::run(&args, &console),
+        Command::Verify(args) => command::verify::run(&args, &console),
+        #[cfg(feature = "node")]
+        Command::Consortium(command) => command.run(&console),
+        Command::CleanText(args) => command::clean_text::run(&args, &console),
+        #[cfg(feature = "desk")]
+        Command::Desk(args) => command::desk::run(&args, &console),
+        #[cfg(feature = "node")]
+        Command::Job(command) => command::job::run(&command, &console),
+        #[cfg(feature = "node")]
+        Command::Outbreaks(args) => command::outbreaks::run(&args, &console),
+        #[cfg(feature = "node")]
+        Command::Syndromes(args) => command::syndromes::run(&args, &console),
+        Command::Completions { shell } => command::manual::complete(shell, &console),
+        Command::Manual { out } => command::manual::write(&out, &console),
+        Command::Synth(args) => command::synth::run(&args, &console),
+        Command::Bench(args) => demo::bench::run(&args, &console),
+    });
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {

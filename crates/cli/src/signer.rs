@@ -1,28 +1,19 @@
-//! Signs and submits transactions.
+//! The signer of a command: its options, and its messages in the user's language.
 
+use std::ops::Deref;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
 
 use clap::Args;
-use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, Genesis, PublicKey, Signature};
-use medveil_node::{AccountKey, Refusal};
+use medveil_client::{AccountState, Client, Delay, RuleRefusal, SignerError};
+use medveil_ledger::{AccountId, Action, ChainId, Genesis};
+use medveil_node::AccountKey;
 use serde_json::{Value, json};
 
-use crate::client::{AccountState, Client, ClientError, NodeArgs};
 use crate::command::consortium::evidence::genesis;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
-use crate::session::{Identity, Key};
-
-/// The number of heights after which a transaction expires.
-const EXPIRES: u64 = 100;
-
-/// The time that one request waits for a transaction to be final.
-const WAIT: Duration = Duration::from_secs(20);
-
-/// The number of attempts with a new nonce, when another transaction of the account came first.
-const ATTEMPTS: usize = 5;
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, unusable};
 
 /// The signer, and the chain.
 #[derive(Args, Debug, Clone)]
@@ -40,10 +31,8 @@ pub struct SignArgs {
 
 /// An account that signs transactions and submits them to a node.
 pub struct Signer {
-    client: Client,
-    key: AccountKey,
-    chain: ChainId,
-    account: AccountId,
+    signer: medveil_client::Signer,
+    /// Whether the command waits until a transaction is final.
     wait: bool,
     /// The genesis that the user has named.
     genesis: Option<Genesis>,
@@ -87,38 +76,13 @@ impl Signer {
         key: impl Into<AccountKey>,
         account: AccountId,
     ) -> Self {
-        let key = key.into();
-        let identity = Identity { key: Key::Open(key.clone()), account: Some(account) };
-        let client = client.signing_in(Some(identity));
-        Signer { client, key, chain, account, wait: true, genesis: None }
-    }
-
-    /// The account that signs.
-    pub fn account(&self) -> AccountId {
-        self.account
-    }
-
-    /// The client of the node.
-    pub fn client(&self) -> &Client {
-        &self.client
+        let signer = medveil_client::Signer::new(client, chain, key, account);
+        Signer { signer, wait: true, genesis: None }
     }
 
     /// The genesis that the user has named with `--genesis`.
     pub fn genesis(&self) -> Option<&Genesis> {
         self.genesis.as_ref()
-    }
-
-    /// The public key of the account.
-    pub fn public_key(&self) -> PublicKey {
-        self.key.public()
-    }
-
-    /// Signs a digest that does not belong to a transaction.
-    ///
-    /// # Errors
-    /// A token that refuses to sign.
-    pub fn sign_digest(&self, digest: Digest) -> Result<Signature, Refusal> {
-        self.key.sign_digest(digest)
     }
 
     /// Carries out an action, and says that it is done.
@@ -135,27 +99,12 @@ impl Signer {
         done(&self.act(action, console)?, Value::Null, said, as_json, console)
     }
 
-    /// The chain of the transactions.
-    pub fn chain(&self) -> ChainId {
-        self.chain
-    }
-
     /// The account in the state of the ledger.
     ///
     /// # Errors
     /// The ledger does not know it, or the node cannot be asked.
     pub fn state(&self, console: &Console) -> Result<AccountState, Failure> {
-        self.client.account(self.account).map_err(|error| {
-            if error.is_not_found() {
-                return Failure::Refused(match console.lang() {
-                    Lang::En => {
-                        format!("the ledger has no account/{}, whose key this is", self.account)
-                    }
-                    Lang::Zh => format!("账本上没有此密钥对应的账户 account/{}", self.account),
-                });
-            }
-            error.failure(console)
-        })
+        self.signer.account_state().map_err(|error| error.failure(console))
     }
 
     /// Signs and submits an action, and waits until it is final. Returns the outcome.
@@ -175,129 +124,34 @@ impl Signer {
     /// # Errors
     /// Not accepted, or not included in time.
     pub fn ask(&self, action: impl Into<Action>, console: &Console) -> Result<Value, Failure> {
-        let action = action.into();
-        for _ in 0..ATTEMPTS {
-            let nonce = self.state(console)?.nonce;
-            let height = self.client.status().map_err(|error| error.failure(console))?.height;
-            let body = Body {
-                chain: self.chain,
-                account: self.account,
-                signer: self.key.public(),
-                nonce,
-                expires: height + EXPIRES,
-                action: action.clone(),
-            };
-            let transaction = self.key.sign(body).map_err(|refusal| unusable(&refusal, console))?;
-            let (id, bytes) = (transaction.digest().to_string(), transaction.encode());
-            let wait = if self.wait { WAIT } else { Duration::ZERO };
-            match self.client.submit(&bytes, wait) {
-                Ok(answer) => return self.outcome(&id, answer, height + EXPIRES, console),
-                // Another transaction of the account came first. With the next nonce, this is a new
-                // transaction.
-                Err(error)
-                    if matches!(
-                        error.code(),
-                        Some("transaction.nonce_used" | "mempool.nonce_taken")
-                    ) =>
-                {
-                    std::thread::sleep(Duration::from_millis(300));
-                }
-                Err(ClientError::Problem(problem)) if problem.status == 429 => {
-                    std::thread::sleep(Duration::from_secs(1));
-                }
-                // The node may have accepted it before the connection broke. Signing is
-                // deterministic, so the transaction has only one id.
-                Err(ClientError::Unreachable(what)) => {
-                    return match self.client.transaction(&id, WAIT) {
-                        Ok(answer) => self.outcome(&id, answer, height + EXPIRES, console),
-                        Err(_) => Err(ClientError::Unreachable(what).failure(console)),
-                    };
-                }
-                Err(error) => return Err(error.failure(console)),
-            }
-        }
-        Err(Failure::Refused(
-            console
-                .text(
-                    "other transactions of the account were always faster; try again",
-                    "该账户的其他交易总是先行入链，请重试",
-                )
-                .to_owned(),
-        ))
+        let tell_delay = |Delay { id, expires, height }: Delay<'_>| {
+            console.note(match console.lang() {
+                Lang::En => format!(
+                    "{id} waits; it can be included until height {expires}, the chain is at {height}"
+                ),
+                Lang::Zh => format!("{id} 等待入链；有效至高度 {expires}，当前高度 {height}"),
+            });
+        };
+        let answer = match self.wait {
+            true => self.signer.submit_and_wait(action, tell_delay),
+            false => self.signer.submit(action).map(|id| json!({ "id": id, "status": "waiting" })),
+        };
+        answer.map_err(|error| error.failure(console))
     }
+}
 
-    /// Waits until an accepted transaction is final, and reads its outcome.
-    fn outcome(
-        &self,
-        id: &str,
-        mut answer: Value,
-        expires: u64,
-        console: &Console,
-    ) -> Result<Value, Failure> {
-        if !self.wait {
-            return Ok(json!({ "id": id, "status": "waiting" }));
-        }
-        let start = Instant::now();
-        while answer["outcome"].is_null() {
-            let height = self.client.status().map_err(|error| error.failure(console))?.indexed;
-            answer = match self.client.transaction(id, WAIT) {
-                Ok(answer) => answer,
-                Err(error) if error.is_not_found() && height <= expires => {
-                    std::thread::sleep(Duration::from_millis(300));
-                    continue;
-                }
-                Err(error) if error.is_not_found() => {
-                    return Err(Failure::Refused(match console.lang() {
-                        Lang::En => {
-                            format!("no block up to height {expires} included the transaction {id}")
-                        }
-                        Lang::Zh => format!("至高度 {expires} 仍没有区块收录交易 {id}"),
-                    }));
-                }
-                Err(error) => return Err(error.failure(console)),
-            };
-            if answer["outcome"].is_null() && start.elapsed() > WAIT {
-                console.note(match console.lang() {
-                    Lang::En => format!(
-                        "{id} waits; it can be included until height {expires}, the chain is at {height}"
-                    ),
-                    Lang::Zh => format!("{id} 等待入链；有效至高度 {expires}，当前高度 {height}"),
-                });
-            }
-        }
-        Ok(answer)
+impl Deref for Signer {
+    type Target = medveil_client::Signer;
+
+    fn deref(&self) -> &Self::Target {
+        &self.signer
     }
 }
 
 /// The reason why a rule refused a final transaction, with its name and the compared values; `None`
 /// if it was carried out.
 pub fn refusal(answer: &Value, console: &Console) -> Option<Failure> {
-    let refused = &answer["outcome"]["refused"];
-    if refused.is_null() {
-        return None;
-    }
-    let name = refused["name"].as_str().unwrap_or("?");
-    let facts = match refused["facts"].as_object() {
-        Some(facts) => {
-            let value =
-                |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-            facts
-                .iter()
-                .map(|(name, of)| format!("{name} {}", value(of)))
-                .collect::<Vec<_>>()
-                .join(", ")
-        }
-        None => String::new(),
-    };
-    let (height, id) = (&answer["height"], answer["id"].as_str().unwrap_or("?"));
-    Some(Failure::Refused(match (console.lang(), refused["title_zh"].as_str()) {
-        (Lang::Zh, Some(title)) => {
-            format!("被规则拒绝：{title}（{name}：{facts}）；已记录于高度 {height}，交易 {id}")
-        }
-        _ => format!(
-            "refused by a rule: {name} ({facts}); recorded at height {height}, transaction {id}"
-        ),
-    }))
+    RuleRefusal::of(answer).map(|refusal| SignerError::Refused(refusal).failure(console))
 }
 
 /// Prints the outcome of a transaction. `said` describes the action in the user's language.

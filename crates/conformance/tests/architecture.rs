@@ -1,6 +1,7 @@
 //! Checks that the crates depend on each other only downwards. `docs/architecture.md` shows the
 //! order, and `cargo metadata` lists the real dependencies.
 
+use std::path::Path;
 use std::process::Command;
 
 use serde_json::Value;
@@ -43,6 +44,7 @@ const ORDER: &[&str] = &[
     "medveil-engine",
     "medveil-simulation",
     "medveil-node",
+    "medveil-client",
     "medveil-console",
     "medveil-api",
     "medveil",
@@ -97,6 +99,20 @@ fn two_crates_have_one_unsafe_call_each() {
         let allowed = files
             .map(|file| std::fs::read_to_string(file).unwrap().matches("(unsafe_code").count());
         assert_eq!(allowed.sum::<usize>(), 1, "{name}");
+    }
+}
+
+#[test]
+fn commands_do_not_use_the_demo() {
+    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("../cli/src/command")];
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+            continue;
+        }
+        let text = std::fs::read_to_string(&path).unwrap();
+        let uses_demo = text.contains("::demo") || text.contains("demo::");
+        assert!(!uses_demo, "{} uses the demo, which is built on the commands", path.display());
     }
 }
 

@@ -19,7 +19,7 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
-PLAN = Path(__file__).parents[2] / "cli/src/command/bench_visits.toml"
+PLAN = Path(__file__).parents[2] / "cli/src/demo/bench/visits.toml"
 KEY = b"a key of the study"
 REMOVED = ["name", "phone"]
 PSEUDONYMS = ["visit_id", "patient_id"]

@@ -20,7 +20,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-PLAN = Path(__file__).parents[2] / "cli/src/command/bench_visits.toml"
+PLAN = Path(__file__).parents[2] / "cli/src/demo/bench/visits.toml"
 
 
 def as_parquet(visits: str, out: str) -> None:

@@ -12,13 +12,14 @@ use medveil_deid::decisions::Decisions;
 use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
 use medveil_deid::kind::Kind;
 use medveil_deid::linked_codes::LinkedPatients;
-use medveil_deid::plan::{Match, Plan, builtin};
+use medveil_deid::plan::{Match, Plan};
 use medveil_deid::receipt::{FileReceipt, Receipt};
 use medveil_deid::report::{IDENTIFIERS_REMOVED, Report, Warning};
 use medveil_deid::study::{MasterKey, Study};
 use serde_json::json;
 
 use super::explanation::Explanation;
+use super::plan_file::{load_plan, plan_folder};
 use super::{job, known, random, read_key, total_size, write_new};
 use crate::args::DeidArgs;
 use crate::console::{Console, Lang, interruptible};
@@ -440,28 +441,6 @@ fn ranges(rules: &[usize]) -> String {
 
 fn hex(hash: &[u8; 32]) -> String {
     hash.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// The folder of a plan's hierarchy files: the one that contains the plan.
-pub(super) fn plan_folder(name: &str) -> Option<&Path> {
-    let path = Path::new(name);
-    path.exists().then(|| path.parent().unwrap_or(Path::new("")))
-}
-
-/// Loads a plan file, or a built-in plan by its name.
-pub(super) fn load_plan(name: &str) -> Result<Plan, Failure> {
-    if let Some(plan) = builtin::find(name).filter(|_| !Path::new(name).exists()) {
-        return Plan::from_toml(plan.text)
-            .map_err(|error| Failure::unusable(format!("{name}: {error}")));
-    }
-    let file = std::fs::read(name).map_err(|error| {
-        let names: Vec<&str> = builtin::all().map(|plan| plan.name).collect();
-        Failure::unusable(format!(
-            "{name}: neither a plan file ({error}) nor a built-in plan ({})",
-            names.join(", ")
-        ))
-    })?;
-    Plan::read(&file).map_err(|error| Failure::unusable(format!("{name}: {error}")))
 }
 
 #[cfg(test)]

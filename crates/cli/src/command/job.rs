@@ -68,13 +68,15 @@ pub struct RunJobArgs {
     /// The rules of disclosure: cms, essnet, datashield or opensafely
     #[arg(long, default_value = "cms", value_parser = parse_rules)]
     pub rules: Rules,
-    /// The highest risk, such as 0.05: a figure needs 1 divided by it patients [default: that of the rules]
+    /// The highest risk, such as 0.05: a figure needs 1 divided by it patients [default: that of
+    /// the rules]
     #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
     pub max_risk: Option<u32>,
     /// Circumstances that ask for more patients: commercial, abroad, sensitive, has-records
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
     pub case: Vec<Circumstance>,
-    /// The folder with what this recipient has been told: two answers must not tell about one person
+    /// The folder with what this recipient has been told: two answers must not tell about one
+    /// person
     #[arg(long, value_name = "DIR", requires = "key")]
     pub told: Option<PathBuf>,
     /// The key file of the data's owner

@@ -1,5 +1,5 @@
-//! The commands, each in its own file. Those of the consortium are in
-//! `consortium/`, and benchmarks in `bench.rs` and `privacy_bench/`.
+//! The commands, each in its own file, and helpers that they share. Those of the consortium are in
+//! `consortium/`. Nothing here uses `demo`.
 
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,6 @@ use crate::failure::Failure;
 
 pub mod anonymize;
 pub mod assess;
-pub mod bench;
 pub mod clean_text;
 #[cfg(feature = "node")]
 pub mod consortium;
@@ -26,7 +25,7 @@ mod explanation;
 #[cfg(feature = "node")]
 pub mod job;
 #[cfg(feature = "node")]
-mod job_bench;
+pub mod job_bench;
 #[cfg(feature = "node")]
 mod job_joint;
 pub mod key;
@@ -34,19 +33,15 @@ mod known;
 pub mod manual;
 #[cfg(feature = "node")]
 pub mod outbreaks;
-mod own_process;
 pub mod plan;
-mod privacy_bench;
+pub mod plan_file;
 pub mod reidentify;
 pub mod scan;
-#[cfg(feature = "node")]
-mod stream_bench;
 #[cfg(feature = "node")]
 pub mod syndromes;
 #[cfg(feature = "node")]
 mod syndromes_contract;
 pub mod synth;
-mod text_bench;
 pub mod verify;
 
 /// The settings of a run from the command line.
@@ -66,7 +61,7 @@ fn job<'a>(
 }
 
 /// The number of cores of this machine.
-fn cores() -> NonZeroUsize {
+pub(super) fn cores() -> NonZeroUsize {
     std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
 }
 
@@ -85,12 +80,12 @@ fn total_size(inputs: &[PathBuf]) -> u64 {
 }
 
 /// Reads a key file.
-fn read_key(path: &Path) -> Result<MasterKey, Failure> {
+pub(super) fn read_key(path: &Path) -> Result<MasterKey, Failure> {
     key_file::read(path).map_err(Failure::unusable)
 }
 
 /// Random bytes from the operating system.
-fn random() -> Result<Zeroizing<[u8; 32]>, Failure> {
+pub(super) fn random() -> Result<Zeroizing<[u8; 32]>, Failure> {
     let mut bytes = Zeroizing::new([0; 32]);
     getrandom::fill(bytes.as_mut_slice()).map_err(|error| {
         Failure::unusable(format!("the system gives no random numbers: {error}"))
@@ -99,7 +94,12 @@ fn random() -> Result<Zeroizing<[u8; 32]>, Failure> {
 }
 
 /// Writes a new file, as a whole or not at all. An existing file is replaced only with `overwrite`.
-fn write_new(path: &Path, content: &[u8], overwrite: bool, secret: bool) -> Result<(), Failure> {
+pub(super) fn write_new(
+    path: &Path,
+    content: &[u8],
+    overwrite: bool,
+    secret: bool,
+) -> Result<(), Failure> {
     use std::io::Write as _;
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));

@@ -11,7 +11,7 @@ use medveil_deid::study::{MasterKey, Study};
 use medveil_deid::table::text_of;
 use serde_json::json;
 
-use super::deid::load_plan;
+use super::plan_file::load_plan;
 use crate::args::{ImportFrom, PlanArgs, PlanCommand};
 use crate::console::Console;
 use crate::failure::Failure;

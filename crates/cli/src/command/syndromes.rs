@@ -22,9 +22,9 @@ use super::consortium::references::IdOrLabel;
 use super::outbreaks::read_map;
 use super::{job, random, syndromes_contract};
 use crate::args::RunArgs;
-use crate::client::NodeArgs;
 use crate::console::{Console, interruptible};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 
 /// `medveil syndromes`.
 #[derive(Args, Debug)]
@@ -74,14 +74,14 @@ pub struct SyndromesArgs {
 /// Counts until the program is stopped.
 pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
     let stop = interruptible();
-    let held = Arc::default();
+    let paused = Arc::default();
     let noise = args.epsilon.map(|epsilon| Noise::new(epsilon, args.hours, &args.districts));
     let noise = noise.transpose().map_err(Failure::unusable)?;
     let fewest = match args.contract {
         Some(id) => {
-            let (epsilon, held) =
-                (noise.as_ref().map(|noise| noise.epsilon().micros()), Arc::clone(&held));
-            syndromes_contract::follow(id, &args.node, args.fewest, epsilon, held, *console)?
+            let (epsilon, paused) =
+                (noise.as_ref().map(|noise| noise.epsilon().micros()), Arc::clone(&paused));
+            syndromes_contract::follow(id, &args.node, args.fewest, epsilon, paused, *console)?
         }
         None => args.fewest,
     };
@@ -95,7 +95,7 @@ pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
         now: || Local::now().fixed_offset(),
         past: past(args, console)?,
         map: args.map.as_deref().map(read_map).transpose()?,
-        held,
+        held: paused,
     });
     let stream = stream.map_err(failed)?;
     let fail = |address: SocketAddr| move |error| Failure::unusable(format!("{address}: {error}"));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use medveil_client::{Client, HttpLedger};
 use medveil_custodian::ledger::latest;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::freeze::Freeze;
@@ -13,15 +14,15 @@ use medveil_ledger::{ContractId, ObjectRef, Text};
 use medveil_node::clock;
 
 use super::consortium::references::IdOrLabel;
-use crate::client::{Client, NodeArgs};
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::ledger::HttpLedger;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 
 /// How often the ledger is asked.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// Reads the contract, and keeps `held` set whenever it does not hold or the node cannot tell.
+/// Reads the contract, and keeps `paused` set whenever it does not hold or the node cannot tell.
 /// Returns the fewest patients that are told together: the contract's, or more. `epsilon` is that
 /// of the noise, in millionths, if counts are told with noise.
 pub(super) fn follow(
@@ -29,7 +30,7 @@ pub(super) fn follow(
     node: &NodeArgs,
     fewest: u64,
     epsilon: Option<u64>,
-    held: Arc<AtomicBool>,
+    paused: Arc<AtomicBool>,
     console: Console,
 ) -> Result<u64, Failure> {
     let client = node.client()?;
@@ -47,7 +48,7 @@ pub(super) fn follow(
         loop {
             std::thread::sleep(LOOK);
             let fault = in_force(&client, &ledger, id, &console).and_then(holds).err();
-            match (held.swap(fault.is_some(), Ordering::Relaxed), fault) {
+            match (paused.swap(fault.is_some(), Ordering::Relaxed), fault) {
                 (false, Some(fault)) => console.note(format_args!(
                     "{}: {fault}",
                     console.text("no new counts are told", "暂停公布新的计数")

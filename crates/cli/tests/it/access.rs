@@ -67,7 +67,7 @@ fn commands_on_other_machines_sign_in_with_their_key() {
     assert_eq!(stranger.code, Some(1));
     assert!(stranger.stderr.contains("access.account"), "{}", stranger.stderr);
 
-    // What is for anybody needs no key, and writing works as on the same machine.
+    // Public data need no key, and writing works as on the same machine.
     let members = run(&["dataset", "list", "--node", &url]);
     assert_eq!(members.code, Some(0), "{}", members.all());
     let opened = run(&[

@@ -150,7 +150,7 @@ fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash()
     assert!(vouchers.lines().count() == 7 && !vouchers.contains("P00"), "{vouchers}");
     ok(CLEARER, "settlement pay hospital-1/licence 1 --reference out-1");
 
-    // What a patient shows is in the insurer's file, once and with the same amount.
+    // A patient's reference is in the insurer's file, once and with the same amount.
     for (number, handle) in numbers.into_iter().zip(&handles) {
         let earned = ok(0, &format!("settlement earnings {handle} --account {number}.key"));
         if number == 14 {

@@ -15,10 +15,10 @@ use serde_json::json;
 use super::arguments::vocabulary;
 use super::certificate::CertificateArgs;
 use super::output;
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil account`.
@@ -70,8 +70,8 @@ pub struct NewArgs {
     /// The kind of its signatures
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// The place of the account in the organisation: administrator, staff, custodian or patient; opens
-    /// it on the ledger
+    /// The place of the account in the organisation: administrator, staff, custodian or patient;
+    /// opens it on the ledger
     #[arg(long, value_name = "CAPACITY", value_parser = vocabulary(Capacity::ALL, Capacity::name))]
     pub capacity: Option<Capacity>,
     /// The place of the key.

@@ -8,9 +8,10 @@ use serde_json::{Value, json};
 use super::arguments::vocabulary;
 use super::evidence::time;
 use super::output::{self, get};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 
 /// `medveil alert`.
 #[derive(Args, Debug)]

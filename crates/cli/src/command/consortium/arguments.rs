@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::client::NodeArgs;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::SignArgs;
 
 /// The arguments of every command that hands in a transaction.

@@ -11,9 +11,10 @@ use serde_json::{Value, json};
 
 use super::arguments::{DetailsArgs, vocabulary};
 use super::evidence;
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil audit`.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use medveil_client::{Client, HttpLedger};
 use medveil_custodian::audit::{AuditError, Fault, Finding, Judgement, judge};
 use medveil_custodian::ledger::latest;
 use medveil_custodian::{LedgerError, Reader as _};
@@ -16,10 +17,9 @@ use serde_json::{Value, json};
 use super::arguments::TransactionArgs;
 use super::audit_challenge::{erase, read_challenge_secret, secret_of};
 use super::output;
-use crate::client::{Client, ClientError};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::ledger::HttpLedger;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 
 /// `medveil audit check`.
@@ -224,7 +224,7 @@ fn fetch(plan: &Check, id: ChallengeId, console: &Console) -> Result<Vec<u8>, Fa
                         )
                         .to_owned(),
                 ),
-                error => ClientError::failure(error, console),
+                error => error.failure(console),
             })
         }
     }

@@ -14,7 +14,7 @@ use super::certificate::{named, read, read_der, sm2_key};
 use crate::command::{random, write_new};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_failure::unusable;
 
 /// `medveil network authority`.
 #[derive(Args, Debug)]

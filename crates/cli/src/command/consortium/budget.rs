@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use super::arguments::{ListArgs, TransactionArgs, parse_epsilon};
 use super::output::{self, get};
 use super::references::IdOrLabel;
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
 
 /// `medveil budget`.

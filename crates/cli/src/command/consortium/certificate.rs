@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use medveil_client::Client;
 use medveil_ledger::action::{CertificateRegister, CertificateRevoke};
 use medveil_ledger::measure::Cause;
 use medveil_ledger::x509::{CertificateDer, X509, pem, write};
@@ -13,11 +14,11 @@ use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::output::{self, get};
-use crate::client::{Client, NodeArgs};
 use crate::command::write_new;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{Signer, done};
 
 /// `medveil account certificate`.

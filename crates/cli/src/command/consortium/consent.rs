@@ -16,9 +16,10 @@ use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, parse_span
 use super::evidence;
 use super::output::{self, get};
 use super::references::{IdOrLabel, Recipient, recipients};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 
 /// `medveil consent`.

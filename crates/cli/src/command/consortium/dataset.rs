@@ -13,10 +13,11 @@ use serde_json::json;
 use super::arguments::ListArgs;
 use super::output;
 use crate::args::RunArgs;
-use crate::client::NodeArgs;
 use crate::command::{job, read_key, total_size};
 use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil dataset`.

@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::evidence;
 use super::output::{self, get};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
 
 /// `medveil destruction`.

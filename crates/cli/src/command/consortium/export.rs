@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use chrono::{FixedOffset, NaiveDate};
 use clap::{Args, Subcommand};
+use medveil_client::Client;
 use medveil_ledger::OrganisationId;
 use medveil_ledger::action::{ExportFile, ExportReview, ExportSetRule};
 use medveil_ledger::bounded::BoundedSet;
@@ -15,9 +16,10 @@ use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, vocabulary
 use super::evidence::time;
 use super::output::{self, get, text};
 use super::references::IdOrLabel;
-use crate::client::{Client, NodeArgs};
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 
 /// `medveil export`.

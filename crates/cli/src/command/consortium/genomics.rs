@@ -106,7 +106,7 @@ pub struct ContributeArgs {
     pub run: RunArgs,
 }
 
-/// What it means that no VCF has a variant.
+/// The meaning of a variant that no VCF has.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum AbsentArg {
     /// Everybody has the reference

@@ -13,9 +13,10 @@ use super::arguments::{ListArgs, TransactionArgs};
 use super::measure::{MeasureCommand, measure};
 use super::output;
 use super::seat_claim::{read_claim, seat_claim};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};
 
 /// `medveil governance`.
@@ -201,7 +202,7 @@ fn propose(measure: Measure, common: &TransactionArgs, console: &Console) -> Res
 }
 
 /// The number of the proposal that a final transaction made, taken from its events.
-pub(super) fn number_of(transaction: &serde_json::Value) -> Option<u64> {
+pub fn number_of(transaction: &serde_json::Value) -> Option<u64> {
     transaction["events"].as_array().into_iter().flatten().find_map(|event| {
         let object = event["object"].as_str()?;
         let number = object.strip_prefix("proposal/")?;

@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use super::arguments::{DetailsArgs, ListArgs, TransactionArgs, vocabulary};
 use super::emergency::report;
 use super::output::{self, get};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
 
 /// `medveil incident`.
@@ -32,8 +32,8 @@ pub enum IncidentCommand {
     Report {
         /// With what: KIND/ID
         object: ObjectRef,
-        /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault, operator-act
-        /// or not-destroyed
+        /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault,
+        /// operator-act or not-destroyed
         #[arg(long, value_name = "CAUSE", value_parser = vocabulary(IncidentCause::ALL, IncidentCause::name))]
         what: IncidentCause,
         /// The evidence.

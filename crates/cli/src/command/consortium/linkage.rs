@@ -21,9 +21,8 @@ use super::arguments::TransactionArgs;
 use super::output::{self, get};
 use super::references::IdOrLabel;
 use super::study_client::{StudyClient, refused};
-use crate::args::{DeidArgs, RunArgs};
-use crate::client::NodeArgs;
-use crate::command::deid::load_plan;
+use crate::args::{DeidArgs, LinkArgs, RunArgs};
+use crate::command::plan_file::load_plan;
 use crate::command::{job, write_new};
 use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
@@ -110,17 +109,6 @@ pub struct MatchArgs {
     /// The settings of the run.
     #[command(flatten)]
     pub run: RunArgs,
-}
-
-/// The arguments of `medveil deid` for a plan that links.
-#[derive(Args, Debug)]
-pub struct LinkArgs {
-    /// The node that is asked, and the account that signs.
-    #[command(flatten)]
-    pub node: NodeArgs,
-    /// For a plan that links: check the study's key against this genesis, whatever the node says
-    #[arg(long, value_name = "FILE")]
-    pub genesis: Option<PathBuf>,
 }
 
 /// Before a run of `medveil deid`, gets the codes of the patients who are new to the study. If

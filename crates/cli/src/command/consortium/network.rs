@@ -10,7 +10,7 @@ use serde_json::json;
 use super::authority::AuthorityArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::refused;
+use crate::node_failure::refused;
 
 /// `medveil network`.
 #[derive(Args, Debug)]

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use medveil_api::Tls;
+use medveil_client::ClientError;
 use medveil_ledger::Suite;
 use medveil_node::control::{self, Request, Response};
 use medveil_node::folder::{self, Opened};
@@ -18,11 +19,11 @@ use tokio::sync::watch;
 use tracing::{error, info, warn};
 
 use super::output;
-use crate::client::{ClientError, NodeArgs};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::logging;
-use crate::node_refusal::{refused, refused_start};
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, problem_text, refused, refused_start};
 
 /// `medveil node`.
 #[derive(Args, Debug)]
@@ -376,7 +377,7 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
                     (report, Vec::new(), warnings.iter().map(|told| say(&warning(told))).collect())
                 }
                 Err(ClientError::Problem(problem)) => {
-                    (report, vec![problem.say(console)], Vec::new())
+                    (report, vec![problem_text(&problem, console)], Vec::new())
                 }
                 Err(error) => return Err(error.failure(console)),
             }

@@ -1,12 +1,13 @@
 //! Prints objects and lists of a node.
 
+use medveil_client::Client;
 use serde_json::Value;
 
 use super::arguments::ListArgs;
 use super::evidence;
-use crate::client::Client;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 
 /// Reads the object of a node at a path.
 pub fn get(client: &Client, path: &str, console: &Console) -> Result<Value, Failure> {

@@ -3,19 +3,19 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use medveil_ledger::ReleaseId;
 use medveil_ledger::action::AccessRequest;
-use medveil_ledger::{Action, CustodyId, ReleaseId};
-use medveil_node::custody::{self, Fetch, Fetched};
 use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs};
+use super::custody::custody_client;
+use super::evidence;
 use super::output::{self, get};
+use super::release_files::{Taken, take};
 use super::release_serve::{self, ServeArgs};
-use super::{evidence, vault};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
-use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
 
 /// `medveil release`.
@@ -141,7 +141,7 @@ fn fetch(
     common: &TransactionArgs,
     console: &Console,
 ) -> Result<(), Failure> {
-    let client = vault::custody_client(&common.sign, console)?;
+    let client = custody_client(&common.sign, console)?;
     let Taken { version, object, fetched } = take(&client, release, out, console)?;
     if common.json {
         return console.json(&json!({
@@ -166,70 +166,6 @@ fn fetch(
             )
         }
     })
-}
-
-/// A release that was taken out of custody.
-pub struct Taken {
-    /// Its version.
-    pub version: u64,
-    /// The object in custody.
-    pub object: CustodyId,
-    /// The result of taking it out.
-    pub fetched: Fetched,
-}
-
-/// Takes the latest version of a release out of custody into a folder. The folder appears as a
-/// whole or not at all.
-///
-/// # Errors
-/// The folder exists, the access is refused, or custody does not provide the release.
-pub fn take(
-    client: &HttpCustodyClient<'_>,
-    release: ReleaseId,
-    out: &Path,
-    console: &Console,
-) -> Result<Taken, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", out.display()));
-    if out.symlink_metadata().is_ok() {
-        return Err(fail(&console.text("exists; choose another name", "已存在，请换一个名称")));
-    }
-    let found = get(client.signer().client(), &format!("/api/v1/releases/{release}"), console)?;
-    let released = found["version"].as_u64().unwrap_or(0);
-    let object: CustodyId = found["value"]["figures"]["custody"]
-        .as_str()
-        .and_then(|id| id.parse().ok())
-        .ok_or_else(|| {
-            let text = (
-                "the release is not kept in custody (release access)",
-                "该发布未纳入托管（请用 release access）",
-            );
-            Failure::Refused(console.text(text.0, text.1).to_owned())
-        })?;
-    let version = vault::latest(client, object, console)?;
-    let beside = |end: &str| {
-        let name = out.file_name().unwrap_or_default().to_string_lossy();
-        out.with_file_name(format!(".{name}.{end}"))
-    };
-    let (bundle, unpacked) = (beside("bundle"), beside("unpacked"));
-    let wanted = Fetch { object, version, out: bundle.clone(), state: beside("medveil-get") };
-    let ask = |keys| Action::from(AccessRequest { release, version: released, keys });
-    // An interrupted run may have left a complete bundle. Its request may have ended long ago, so
-    // the bundle is fetched again.
-    let _ = std::fs::remove_file(&bundle);
-    let fetched =
-        custody::fetch(client, &wanted, &ask).map_err(|error| vault::failure(error, console))?;
-    vault::note(&fetched, console);
-    let _ = std::fs::remove_dir_all(&unpacked);
-    let placed = medveil_custodian::bundle::unpack(&bundle, &unpacked)
-        .map_err(|error| fail(&error))
-        .and_then(|()| std::fs::rename(&unpacked, out).map_err(|error| fail(&error)));
-    let _ = std::fs::remove_file(&bundle);
-    if placed.is_err() {
-        let _ = std::fs::remove_dir_all(&unpacked);
-    }
-    placed?;
-    Ok(Taken { version: released, object, fetched })
 }
 
 #[cfg(test)]

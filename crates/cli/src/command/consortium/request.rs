@@ -13,9 +13,9 @@ use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, parse_epsi
 use super::contract::Terms;
 use super::output::{self, get};
 use super::references::IdOrLabel;
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::{Signer, done};
 
 /// `medveil request`.

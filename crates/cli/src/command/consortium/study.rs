@@ -15,9 +15,10 @@ use super::evidence::time;
 use super::output::{self, get, text};
 use super::references::IdOrLabel;
 use super::study_client::record;
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 
 /// `medveil study`.
@@ -209,7 +210,7 @@ fn names(list: &Value) -> String {
     list.as_array().into_iter().flatten().map(text).collect::<Vec<_>>().join(", ")
 }
 
-/// Who holds a study's key, and what its last ceremony lacks.
+/// Describes the holders of a study's key, and the gaps in its last ceremony.
 fn key(study: &Value, console: &Console) -> String {
     if !study["closed"].is_null() {
         return console.text("closed", "已关闭").to_owned();

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use medveil_chain::{Claim, Evidence, StateProof};
+use medveil_client::Client;
 use medveil_ledger::state::Record as _;
 use medveil_ledger::state::study::{Study, StudyRefusal, organisation_of};
 use medveil_ledger::{Canonical as _, Digest, Genesis, Named as _, Versioned};
@@ -12,9 +13,9 @@ use medveil_quorum::{Batch, Fault, Key, Member, Panel, Tally};
 use serde_json::{Value, json};
 
 use super::output::get;
-use crate::client::Client;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 
 /// The time limit for a member's answer.

@@ -12,9 +12,9 @@ use sha2::{Digest as _, Sha256};
 use super::arguments::{ListArgs, TransactionArgs, parse_span, vocabulary};
 use super::output::{self, get, text};
 use super::references::IdOrLabel;
-use crate::client::NodeArgs;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::Signer;
 
 /// `medveil tariff`.

@@ -7,15 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
+use medveil_client::Client;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{ObjectKind, ObjectRef, event};
 use serde_json::{Value, json};
 
-use super::evidence;
-use super::output;
-use crate::client::{Client, NodeArgs};
+use super::{evidence, output};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 
 /// `medveil audit trail`.
 #[derive(Args, Debug)]
@@ -127,7 +127,7 @@ fn id_of(object: &ObjectRef) -> String {
 }
 
 /// The items of a list, newest first. Also returns whether there are more.
-pub(super) fn pages(
+pub fn pages(
     client: &Client,
     path: &str,
     limit: usize,

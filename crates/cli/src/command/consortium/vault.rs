@@ -7,21 +7,20 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_ledger::action::{CustodyRequestKey, DestructionOrder};
 use medveil_ledger::state::destruction::DestructionCause;
-use medveil_ledger::{Action, CustodyId, Digest, ObjectRef, OrganisationId, Slug};
-use medveil_node::custody::{
-    self, CustodyClient as _, CustodyClientError, CustodyError, Deposit, Fetch, Fetched,
-    ObjectHealth,
-};
+use medveil_ledger::{Action, Digest, ObjectRef, OrganisationId, Slug};
+use medveil_node::custody::{self, CustodyClient as _, Deposit, Fetch, ObjectHealth};
 use medveil_vault::envelope::Suite;
 use serde_json::{Value, json};
 
+use super::custody::{custody_client, failure, latest, note, object};
 use super::output;
-use crate::client::ClientError;
+use super::vault_reseal::ResealArgs;
 use crate::console::{Console, Lang};
 use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 use crate::resources::Resources;
-use crate::signer::{SignArgs, Signer};
+use crate::signer::SignArgs;
 
 /// `medveil vault`.
 #[derive(Args, Debug)]
@@ -124,20 +123,6 @@ pub struct ObjectArgs {
     /// Another version than the latest
     #[arg(long, value_name = "N")]
     pub version: Option<u64>,
-    /// The account that signs.
-    #[command(flatten)]
-    pub sign: SignArgs,
-    /// Print one JSON object
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// `medveil vault reseal`.
-#[derive(Args, Debug)]
-pub struct ResealArgs {
-    /// The object's label or id
-    #[arg(value_name = "LABEL_OR_ID")]
-    pub object: String,
     /// The account that signs.
     #[command(flatten)]
     pub sign: SignArgs,
@@ -263,30 +248,6 @@ fn get(args: &GetArgs, console: &Console) -> Result<(), Failure> {
             format!("{}：{} 字节；申请交易 {}", args.out.display(), fetched.length, fetched.request)
         }
     })
-}
-
-/// Reports members that provided no pieces or wrong ones.
-pub(super) fn note(fetched: &Fetched, console: &Console) {
-    for (member, fault, wrong) in &fetched.faults {
-        console.note(match (console.lang(), wrong) {
-            (Lang::En, true) => format!("{member} gave wrong pieces: {fault}"),
-            (Lang::En, false) => format!("{member} gave no pieces: {fault}"),
-            (Lang::Zh, true) => format!("{member} 提供了错误的分片：{fault}"),
-            (Lang::Zh, false) => format!("{member} 未提供分片：{fault}"),
-        });
-    }
-    for (member, reported) in &fetched.bad_partials {
-        console.note(match (console.lang(), reported) {
-            (Lang::En, true) => {
-                format!("{member} gave a bad partial key; it was reported on the ledger")
-            }
-            (Lang::En, false) => {
-                format!("{member} gave a bad partial key; it could not be reported")
-            }
-            (Lang::Zh, true) => format!("{member} 提供了无效密钥分片，已在账本上举报"),
-            (Lang::Zh, false) => format!("{member} 提供了无效密钥分片，未能举报"),
-        });
-    }
 }
 
 fn health(args: &ObjectArgs, console: &Console) -> Result<(), Failure> {
@@ -417,68 +378,4 @@ fn shred(args: &ShredArgs, console: &Console) -> Result<(), Failure> {
 fn attested(order: &Value) -> BTreeSet<OrganisationId> {
     let attested = order["value"]["attested"].as_object();
     attested.into_iter().flatten().filter_map(|(name, _)| name.parse().ok()).collect()
-}
-
-/// The client of the account that signs. These commands always wait until a transaction is final.
-pub(super) fn custody_client<'c>(
-    sign: &SignArgs,
-    console: &'c Console,
-) -> Result<HttpCustodyClient<'c>, Failure> {
-    let sign = SignArgs { no_wait: false, ..sign.clone() };
-    HttpCustodyClient::new(Signer::new(&sign, console)?, console)
-}
-
-/// The object with this id, or with this label of the account's own organisation.
-pub(super) fn object(text: &str, client: &HttpCustodyClient<'_>) -> Result<CustodyId, Failure> {
-    if let Ok(id) = text.parse() {
-        return Ok(id);
-    }
-    let label = Slug::new(text).map_err(|error| Failure::unusable(format!("`{text}`: {error}")))?;
-    Ok(CustodyId::derive(client.chain(), client.organisation(), label))
-}
-
-/// The latest version of an object.
-pub(super) fn latest(
-    client: &HttpCustodyClient<'_>,
-    object: CustodyId,
-    console: &Console,
-) -> Result<u64, Failure> {
-    let found = client.registered(object, None).map_err(|error| failure(error.into(), console))?;
-    found.map(|found| found.version).ok_or_else(|| failure(CustodyError::Unknown, console))
-}
-
-/// Converts an error to a failure. It is a refusal if the ledger or the members refuse, and
-/// unusable if something cannot be read.
-pub(super) fn failure(error: CustodyError, console: &Console) -> Failure {
-    let text = match (console.lang(), chinese(&error)) {
-        (Lang::Zh, Some(chinese)) => format!("{chinese}：{error}"),
-        _ => error.to_string(),
-    };
-    match &error {
-        CustodyError::Desk(CustodyClientError::Unreachable(what)) => {
-            ClientError::Unreachable(what.clone()).failure(console)
-        }
-        CustodyError::File { .. } | CustodyError::Exists(_) | CustodyError::State { .. } => {
-            Failure::Unusable(text)
-        }
-        _ => Failure::Refused(text),
-    }
-}
-
-fn chinese(error: &CustodyError) -> Option<&'static str> {
-    Some(match error {
-        CustodyError::NoCommittee => "托管委员会尚未成立",
-        CustodyError::Unknown => "托管中没有该对象或版本",
-        CustodyError::Exists(_) => "文件已存在，请换一个名称",
-        CustodyError::State { .. } => "此前未完成的操作与本次不符",
-        CustodyError::Changed(..) => "文件在托管过程中已更改",
-        CustodyError::TooFewHolders { .. } => "接收分片的成员过少",
-        CustodyError::TooFewPartials { .. } => {
-            "有效密钥分片不足，申请仍有效，重新执行同一命令即可继续"
-        }
-        CustodyError::Recover(_) => "密钥无法恢复",
-        CustodyError::Manifest(_) => "清单与账本不符",
-        CustodyError::Object(_) => "对象无法恢复",
-        _ => return None,
-    })
 }

@@ -3,17 +3,33 @@
 //! A data key is not wrapped again: the old wrapping stays on the ledger, and whoever has opened it
 //! keeps the key. So the data get a new key, and members destroy what the old one opens.
 
+use clap::Args;
 use medveil_ledger::action::{CustodyRequestKey, CustodyRetire};
 use medveil_ledger::{Action, CustodyId, ObjectRef};
 use medveil_node::custody::{self, CustodyClient as _, CustodyError, Deposit, Fetch};
 use medveil_vault::manifest::Manifest;
 use serde_json::json;
 
+use super::custody::{custody_client, failure, latest, note, object};
 use super::output::get;
-use super::vault::{ResealArgs, custody_client, failure, latest, note, object};
 use crate::console::{Console, Lang};
 use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
+use crate::signer::SignArgs;
+
+/// `medveil vault reseal`.
+#[derive(Args, Debug)]
+pub struct ResealArgs {
+    /// The object's label or id
+    #[arg(value_name = "LABEL_OR_ID")]
+    pub object: String,
+    /// The account that signs.
+    #[command(flatten)]
+    pub sign: SignArgs,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
 
 /// Whether a label is one that a custodian gives to a release.
 pub(super) fn is_release(label: &str) -> bool {

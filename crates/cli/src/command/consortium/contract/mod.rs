@@ -7,6 +7,7 @@ mod policy;
 mod terms;
 
 use clap::{Args, Subcommand};
+use medveil_client::Client;
 use medveil_ledger::action::{
     Action, ContractClassify, ContractCountersign, ContractPublish, ContractPublishWithPolicy,
     ContractSetStanding,
@@ -22,9 +23,10 @@ use self::terms::TermsArgs;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::output::{self, get};
 use super::references::IdOrLabel;
-use crate::client::{Client, NodeArgs};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, done};
 
 /// `medveil contract`.

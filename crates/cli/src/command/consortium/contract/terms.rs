@@ -15,7 +15,7 @@ use crate::command::consortium::arguments::{
     bounded, digest_of, millionths, parse_epsilon, parse_span, vocabulary,
 };
 use crate::command::consortium::references::{IdOrLabel, Recipient, recipients};
-use crate::command::deid::load_plan;
+use crate::command::plan_file::load_plan;
 use crate::failure::Failure;
 
 /// The terms of a contract.

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_client::Client;
 use medveil_evidence::{Subject, Value as Record};
 use medveil_incidents::{Affected, Case, Dossier, Records};
 use medveil_ledger::{
@@ -15,9 +16,9 @@ use super::super::evidence::error_text;
 use super::super::output::text;
 use super::super::trail::pages;
 use super::responder::{RECENT, target};
-use crate::client::Client;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 
 /// The greatest number of items that are read of one list.
 const MAX_ITEMS: usize = 10_000;
@@ -42,7 +43,7 @@ pub(super) struct Inquiry<'a> {
     pub(super) dossier: Dossier,
     pub(super) records: Records,
     asked: BTreeSet<String>,
-    /// What led to the incident, and what was done about it.
+    /// The acts that led to the incident, and those of the response.
     past: Acts,
     response: Acts,
 }
@@ -127,7 +128,7 @@ impl<'a> Inquiry<'a> {
                     )?;
                 }
             }
-            (ObjectKind::Custody, _) => self.kept(&hex::encode(focus.id))?,
+            (ObjectKind::Custody, _) => self.custody_object(&hex::encode(focus.id))?,
             _ => self.release(ReleaseId(focus.id), None)?,
         }
         Ok(())
@@ -143,7 +144,7 @@ impl<'a> Inquiry<'a> {
             let object = text(&event["object"]);
             if seen.insert(object.clone()) {
                 self.need(format!("key-requests/{}", text(&event["transaction"])))?;
-                self.kept(object.trim_start_matches("custody/"))?;
+                self.custody_object(object.trim_start_matches("custody/"))?;
             }
         }
         Ok(())
@@ -175,7 +176,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// An object in custody, and the release that it holds.
-    fn kept(&mut self, id: &str) -> Result<(), Failure> {
+    fn custody_object(&mut self, id: &str) -> Result<(), Failure> {
         self.need(format!("custody/{id}"))?;
         let found = self.records.latest(Subject::Custody(id_of(&json!(id))?));
         let Some(Record::Custody(kept)) = found.map(|period| &period.value) else { return Ok(()) };

@@ -6,10 +6,12 @@
 //! | `responder` | the signer's rights; the steps that all emergencies share |
 //! | `remedies` | the steps of each kind |
 //! | `inquiry` | follows the trail and collects evidence |
+//! | `follow_up` | writes the notices, the report and the list of patients |
 //! | `protection` | new data keys, and notices in wallets |
 //! | `papers` | the folder of a case |
 //! | `report` | `medveil incident export`, and the check of a report |
 
+pub mod follow_up;
 mod inquiry;
 pub mod papers;
 mod protection;
@@ -21,6 +23,7 @@ use std::path::{Path, PathBuf};
 
 use chrono::DateTime;
 use clap::Args;
+use medveil_client::Client;
 use medveil_incidents::{
     Affected, Case, Duty, Emergency, Holder, Law, Progress, Step, duties, moment,
 };
@@ -32,10 +35,10 @@ use self::papers::Papers;
 use self::responder::{Mode, Responder};
 use super::arguments::{parse_span, vocabulary};
 use super::references::IdOrLabel;
-use crate::client::{Client, NodeArgs};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil emergency`.
@@ -308,10 +311,12 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
             })?;
         }
     }
-    for held in &affected.datasets {
+    for dataset in &affected.datasets {
         let records = console.text("records", "条记录");
-        console
-            .print(format_args!("  {}/{}: {} {records}", held.owner, held.label, held.records))?;
+        console.print(format_args!(
+            "  {}/{}: {} {records}",
+            dataset.owner, dataset.label, dataset.records
+        ))?;
     }
     for (object, owner) in &affected.objects {
         console.print(format_args!("  custody/{object}: {owner}"))?;
@@ -351,7 +356,7 @@ fn print_duties(duties: &[Duty], console: &Console) -> Result<(), Failure> {
 }
 
 fn print_files(
-    findings: &papers::Findings,
+    findings: &follow_up::Findings,
     dry_run: bool,
     console: &Console,
 ) -> Result<(), Failure> {

@@ -22,16 +22,16 @@ use crate::failure::Failure;
 use crate::signer::Signer;
 
 impl Responder<'_> {
-    /// Takes the steps that the signer may take, and finds those that wait for others. With `keep`,
-    /// a leaked release is not destroyed.
+    /// Takes the steps that the signer may take, and finds those that wait for others. With
+    /// `preserve`, a leaked release is not destroyed.
     ///
     /// # Errors
     /// The object does not exist, or the node cannot be asked.
-    pub fn contain(&mut self, case: &Case, keep: bool) -> Result<(), Failure> {
+    pub fn contain(&mut self, case: &Case, preserve: bool) -> Result<(), Failure> {
         match case.emergency {
             Emergency::StolenKey => self.stolen_key(case),
             Emergency::BreachedMember => self.breached_member(case),
-            Emergency::LeakedRelease => self.leaked_release(case, keep),
+            Emergency::LeakedRelease => self.leaked_release(case, preserve),
             Emergency::FaultyContract => self.faulty_contract(case),
         }
     }
@@ -279,7 +279,7 @@ impl Responder<'_> {
             .collect()
     }
 
-    fn leaked_release(&mut self, case: &Case, keep: bool) -> Result<(), Failure> {
+    fn leaked_release(&mut self, case: &Case, preserve: bool) -> Result<(), Failure> {
         let (object, id) = (case.object, ReleaseId(case.object.id));
         let release = self.get(&format!("releases/{id}"))?["value"].clone();
         let request =
@@ -302,7 +302,7 @@ impl Responder<'_> {
         } else {
             self.open(case, IncidentCause::ReleaseFault, object)?;
         }
-        if keep || self.is_kept(case)? {
+        if preserve || self.is_preserved(case)? {
             let contract = text(&request["ask"]["contract"]).parse().map_err(Failure::unusable)?;
             self.freeze_contract(contract, Cause::Leak, case)?;
         } else {
@@ -315,9 +315,9 @@ impl Responder<'_> {
     }
 
     /// Whether an earlier run has kept the release. A forgotten `--keep` must not destroy evidence.
-    fn is_kept(&self, case: &Case) -> Result<bool, Failure> {
+    fn is_preserved(&self, case: &Case) -> Result<bool, Failure> {
         let ordered = self.find(&format!("destructions/{}", case.object))?.is_some();
-        Ok(!ordered && self.papers.keeps_release())
+        Ok(!ordered && self.papers.forbids_destruction())
     }
 
     fn destroy(
@@ -390,7 +390,7 @@ impl Responder<'_> {
     ) -> Result<(), Failure> {
         let (object, remedy) = (ObjectRef::contract(id), Remedy::FreezeContract);
         if self.mode == Mode::Real && case.emergency == Emergency::LeakedRelease {
-            self.papers.keep_release()?;
+            self.papers.forbid_destruction()?;
         }
         let contract = self.get(&format!("contracts/{id}"))?["value"].clone();
         let events = self.recent(&format!("events?object={object}"))?;
@@ -445,8 +445,8 @@ impl Responder<'_> {
             return Ok(());
         }
         let grounds = Grounds { cause, details: case.digest() };
-        let keep = if self.papers.keeps_release() { " --keep" } else { "" };
-        self.vote_for(remedy, object, Freeze { object, grounds }, &(again(case) + keep))
+        let flag = if self.papers.forbids_destruction() { " --keep" } else { "" };
+        self.vote_for(remedy, object, Freeze { object, grounds }, &(again(case) + flag))
     }
 }
 

@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use super::super::evidence;
 use super::inquiry::Inquiry;
 use super::papers::{Papers, read_text};
-use crate::client::NodeArgs;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 
 /// `medveil incident export`.
 #[derive(Args, Debug)]

@@ -2,6 +2,7 @@
 //!
 //! Every step looks at the ledger before it signs, so a second run repeats nothing.
 
+use medveil_client::Client;
 use medveil_incidents::{Case, Progress, Remedy, Step};
 use medveil_ledger::action::{AuditNotarise, GovernancePropose, GovernanceVote, IncidentReport};
 use medveil_ledger::state::incident::IncidentCause;
@@ -12,9 +13,9 @@ use serde_json::{Value, json};
 use super::super::output::{get, text};
 use super::super::trail::pages;
 use super::papers::Papers;
-use crate::client::Client;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{Signer, refusal};
 
 /// The number of newest incidents and proposals in which one for a case is looked for.
@@ -23,7 +24,7 @@ pub(super) const RECENT: usize = 2000;
 /// A case joins an incident of the same cause and object for this long: 30 days.
 const JOINS_MS: u64 = 30 * 86_400_000;
 
-/// What becomes of the actions of a response.
+/// Whether the actions of a response are carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// They are signed.
@@ -191,8 +192,8 @@ impl<'a> Responder<'a> {
 
     /// Opens the incident or joins it, and puts the digest of the case on the ledger.
     ///
-    /// This comes before the remedies. The ledger takes the newest version of the object for the act
-    /// in question, and a remedy makes a newer one.
+    /// This comes before the remedies. The ledger takes the newest version of the object for the
+    /// act in question, and a remedy makes a newer one.
     pub(super) fn open(
         &mut self,
         case: &Case,
@@ -200,7 +201,7 @@ impl<'a> Responder<'a> {
         object: ObjectRef,
     ) -> Result<(), Failure> {
         if self.mode != Mode::Look {
-            self.papers.keep(case)?;
+            self.papers.save_case(case)?;
         }
         let details = case.digest();
         let report = IncidentReport { cause, object, details };

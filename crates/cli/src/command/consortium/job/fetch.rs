@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use medveil_client::Client;
 use medveil_clinical::dataset::Stage;
 use medveil_custodian::joint::{Parcel, ParcelError};
 use medveil_deid::report::html::say;
@@ -18,9 +19,10 @@ use super::super::request::{reason, status};
 use super::super::secret_file;
 use super::submit::secret_of;
 use super::{SECRET, in_words, names, stage};
-use crate::client::{Client, NodeArgs};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 
 /// `medveil job fetch`.
 #[derive(Args, Debug)]

@@ -5,6 +5,7 @@ pub mod question;
 pub mod submit;
 
 use clap::Subcommand;
+use medveil_client::Client;
 use medveil_ledger::RequestId;
 use medveil_ledger::state::job::JobFault;
 use serde_json::{Value, json};
@@ -13,9 +14,10 @@ use self::question::AnyQuestion;
 use super::arguments::ListArgs;
 use super::output::{self, get};
 use super::request::status;
-use crate::client::{Client, NodeArgs};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 
 /// The commands for jobs of a consortium.
 #[derive(Subcommand, Debug)]

@@ -50,7 +50,7 @@ impl Code {
         let mut bytes = Zeroizing::new([0; 34]);
         bytes[..32].copy_from_slice(self.seed.as_slice());
         bytes[32..].copy_from_slice(&check(&self.seed));
-        let (mut text, mut bits, mut held) =
+        let (mut text, mut bits, mut buffer) =
             (Zeroizing::new(String::with_capacity(66)), 0u32, 0u32);
         let mut letters = 0;
         let mut push = |value: u32| {
@@ -61,15 +61,15 @@ impl Code {
             letters += 1;
         };
         for byte in bytes.iter() {
-            held = (held << 8) | u32::from(*byte);
+            buffer = (buffer << 8) | u32::from(*byte);
             bits += 8;
             while bits >= 5 {
                 bits -= 5;
-                push(held >> bits);
+                push(buffer >> bits);
             }
         }
         // 272 bits are 54 characters and two bits.
-        push(held << (5 - bits));
+        push(buffer << (5 - bits));
         text
     }
 }
@@ -95,7 +95,7 @@ impl FromStr for Code {
             return Err(CodeError::Length(count));
         }
         let mut bytes = Zeroizing::new([0u8; 35]);
-        let (mut bits, mut held, mut at) = (0u32, 0u32, 0);
+        let (mut bits, mut buffer, mut at) = (0u32, 0u32, 0);
         for (index, letter) in letters().enumerate() {
             // People confuse these characters, so they are read as the intended ones.
             let letter = match letter.to_ascii_uppercase() {
@@ -105,19 +105,19 @@ impl FromStr for Code {
             };
             let value = ALPHABET.iter().position(|known| char::from(*known) == letter);
             let value = value.ok_or(CodeError::Letter(index + 1))?;
-            held = (held << 5) | value as u32;
+            buffer = (buffer << 5) | value as u32;
             bits += 5;
             if bits >= 8 {
                 bits -= 8;
-                bytes[at] = (held >> bits) as u8;
+                bytes[at] = (buffer >> bits) as u8;
                 at += 1;
             }
         }
         let mut seed = Zeroizing::new([0; 32]);
         seed.copy_from_slice(&bytes[..32]);
         // The bits after the last byte must be zero, so that each code has only one text.
-        let rest = held & ((1 << bits) - 1);
-        held.zeroize();
+        let rest = buffer & ((1 << bits) - 1);
+        buffer.zeroize();
         if bytes[32..34] != check(&seed) || rest != 0 {
             return Err(CodeError::Check);
         }

@@ -21,11 +21,11 @@ use self::record::Record;
 use super::account::SuiteArg;
 use super::arguments::{ListArgs, TransactionArgs, bounded, parse_span};
 use super::output::{self, get};
-use crate::client::NodeArgs;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::node_refusal::refused;
+use crate::node_args::NodeArgs;
+use crate::node_failure::{IntoFailure as _, refused};
 use crate::signer::{Signer, done};
 
 /// `medveil patient`.

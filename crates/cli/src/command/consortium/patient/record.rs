@@ -10,7 +10,7 @@ use medveil_node::Folder;
 use super::super::output::get;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_failure::unusable;
 use crate::signer::Signer;
 
 /// A patient of the hospital's datasets who has no wallet yet.

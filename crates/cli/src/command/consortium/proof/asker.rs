@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use medveil_client::Client;
 use medveil_evidence::{Answer, Question, Subject};
 use medveil_facts::{Condition, MAX_CONDITIONS};
 use medveil_ledger::action::{ProofOffer, ProofVerify};
@@ -22,10 +23,11 @@ use super::super::output::{get, text};
 use super::files::{OfferFile, Paper as _};
 use super::hospital::whole_key;
 use super::{patient_number, report, say};
-use crate::client::{Client, NodeArgs};
 use crate::command::{random, write_new};
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done, refusal};
 
 /// The files of a result.

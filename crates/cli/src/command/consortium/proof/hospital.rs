@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use medveil_client::Client;
 use medveil_facts::{Holder, IssueError, Issuer, Record, Revocation};
 use medveil_ledger::action::{CredentialPublishKey, CredentialRevoke};
 use medveil_ledger::bounded::OpaqueBytes;
@@ -22,10 +23,11 @@ use super::files::{CredentialsFile, Paper as _, RequestFile};
 use super::records::{Columns, Found};
 use super::{patient_number, say};
 use crate::args::RunArgs;
-use crate::client::{Client, NodeArgs};
 use crate::command::{job, random, write_new};
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{SignArgs, Signer, done};
 
 /// The first line of a key's file.
@@ -54,7 +56,8 @@ pub struct IssueArgs {
     /// The patient's number in the tables
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub patient: String,
-    /// The number by which askers name the patient, such as the identity number [default: --patient]
+    /// The number by which askers name the patient, such as the identity number [default:
+    /// --patient]
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub known_as: Option<String>,
     /// The request of the patient's wallet [default: the hospital holds the credentials itself]

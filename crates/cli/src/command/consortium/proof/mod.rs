@@ -4,7 +4,6 @@
 //! sees it ask for an offer or hand in a proof.
 
 pub mod asker;
-pub mod bench;
 pub mod files;
 pub mod hospital;
 pub mod records;
@@ -88,7 +87,7 @@ pub fn run(args: &ProofArgs, console: &Console) -> Result<(), Failure> {
 }
 
 /// The text in the user's language.
-fn say(console: &Console, en: String, zh: String) -> String {
+pub fn say(console: &Console, en: String, zh: String) -> String {
     match console.lang() {
         Lang::En => en,
         Lang::Zh => zh,

@@ -18,7 +18,7 @@ use super::{report, say};
 use crate::command::random;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_failure::unusable;
 
 /// `medveil proof request`.
 #[derive(Args, Debug)]
@@ -76,15 +76,15 @@ pub fn prove(
     (offer, credentials): (&Path, &Path),
     console: &Console,
 ) -> Result<ProofVerify, Failure> {
-    let (file, held) =
+    let (file, issued) =
         (OfferFile::read(offer, console)?, CredentialsFile::read(credentials, console)?);
     let (question, issuer) = file.open().ok_or_else(|| OfferFile::damaged(offer, console))?;
-    let held = held.open().ok_or_else(|| CredentialsFile::damaged(credentials, console))?;
+    let issued = issued.open().ok_or_else(|| CredentialsFile::damaged(credentials, console))?;
     if file.offer.terms.until_ms <= clock::now_ms() {
         return Err(Failure::Refused(console.text("the offer has ended", "证明请求已过期").into()));
     }
     let claim = file.offer.claim(file.chain, file.id, &question, &issuer);
-    let proof = claim.prove(holder, &held, &file.subject(), &file.key.revocations(), &*random()?);
+    let proof = claim.prove(holder, &issued, &file.subject(), &file.key.revocations(), &*random()?);
     let proof =
         OpaqueBytes::new(proof.map_err(|it| failed(it, console))?).map_err(Failure::unusable)?;
     Ok(ProofVerify { offer: file.id, key_version: file.key_version, proof })

@@ -26,20 +26,23 @@ use axum::body::Body;
 use axum::extract::{Path as Parts, Query, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
-use axum::{Json, Router, routing::get};
+use axum::routing::get;
+use axum::{Json, Router};
 use chrono::{DateTime, SecondsFormat};
 use clap::Args;
 use medveil_ledger::ReleaseId;
+use resources::{Counts, split};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_stream::wrappers::ReceiverStream;
 
-use super::{output, release, vault};
+use super::custody::custody_client;
+use super::output;
+use super::release_files::take;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::signer::SignArgs;
-use resources::{Counts, split};
 
 /// `medveil release serve`.
 #[derive(Args, Debug)]
@@ -63,10 +66,10 @@ const MOST: usize = 16;
 pub fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
     let (sign, console) = (args.sign.clone(), *console);
     // Names a missing key or node at once, and not to the first program that asks.
-    vault::custody_client(&sign, &console).map(drop)?;
+    custody_client(&sign, &console).map(drop)?;
     let fetch = move |id: ReleaseId, out: &Path| -> Result<u64, Failure> {
-        let client = vault::custody_client(&sign, &console)?;
-        let taken = release::take(&client, id, out, &console)?;
+        let client = custody_client(&sign, &console)?;
+        let taken = take(&client, id, out, &console)?;
         let path = format!("/api/v1/releases/{id}?version={}", taken.version);
         let found = output::get(client.signer().client(), &path, &console)?;
         Ok(found["time_ms"].as_u64().unwrap_or(0))

@@ -13,10 +13,10 @@ use self::report::Report;
 use super::arguments::{ListArgs, TransactionArgs, digest_of, vocabulary};
 use super::output::{self, get, text};
 use super::references::IdOrLabel;
-use crate::client::NodeArgs;
 use crate::command::write_new;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
 use crate::signer::Signer;
 
 /// `medveil sandbox`.

@@ -2,15 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_client::Client;
 use medveil_ledger::{ContractId, event};
 use serde::Serialize;
 use serde_json::Value;
 
 use super::super::evidence::time;
 use super::super::output::{get, text};
-use crate::client::Client;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 
 /// Events that the report lists one by one. All others are counted.
 const NOTABLE: [&str; 12] = [
@@ -28,7 +29,7 @@ const NOTABLE: [&str; 12] = [
     "sandbox.ended",
 ];
 
-/// What has happened in a sandbox.
+/// The activity in a sandbox.
 #[derive(Serialize)]
 pub(super) struct Report {
     /// The contract, as `OWNER/LABEL`.

@@ -35,10 +35,10 @@ impl Form {
 }
 
 /// A file, with the number and the sum of its lines.
-pub(super) struct Csv {
-    pub(super) text: String,
-    pub(super) lines: u64,
-    pub(super) fen: u64,
+pub struct Csv {
+    pub text: String,
+    pub lines: u64,
+    pub fen: u64,
 }
 
 impl Csv {
@@ -68,7 +68,7 @@ pub(super) fn reward(settlement: &Value) -> Reward {
 }
 
 /// The transfers of a settlement, as a node tells it. `name_of` gives the name of a payee.
-pub(super) fn bank(
+pub fn bank(
     id: Digest,
     settlement: &Value,
     name_of: impl Fn(&str) -> Result<String, Failure>,
@@ -94,7 +94,7 @@ pub(super) fn bank(
 /// The lines of a payroll, in the order of their references. That of the patients would say whose
 /// each voucher is. A list of vouchers has another first column, so that no cashier pays it out
 /// too.
-pub(super) fn patients(payroll: &Payroll, form: Form, reward: Reward) -> Csv {
+pub fn patients(payroll: &Payroll, form: Form, reward: Reward) -> Csv {
     let mut lines: Vec<_> = payroll.lines.iter().collect();
     lines.sort_unstable_by_key(|(_, earning)| earning.reference);
     let columns = if form == Form::Payroll { 2 } else { 1 };

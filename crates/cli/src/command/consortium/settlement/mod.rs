@@ -1,11 +1,11 @@
 //! `medveil settlement`: closes periods, and writes the files by which they are paid.
 
-pub mod bench;
-mod files;
+pub mod files;
 
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use medveil_client::Client;
 use medveil_custodian::payroll::Payroll;
 use medveil_custodian::store::Store;
 use medveil_ledger::action::{SettlementClose, SettlementPay};
@@ -20,11 +20,11 @@ use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::output::{self, get, text};
 use super::references::IdOrLabel;
 use super::tariff::{amount, digest_of_reference};
-use crate::client::{Client, NodeArgs};
 use crate::command::write_new;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_args::NodeArgs;
+use crate::node_failure::unusable;
 use crate::signer::Signer;
 
 /// `medveil settlement`.

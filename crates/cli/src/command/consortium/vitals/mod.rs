@@ -1,6 +1,5 @@
 //! `medveil vitals`: vital signs from devices, live to the doctor whom the patient permitted.
 
-pub mod bench;
 mod serve;
 mod watch;
 
@@ -15,10 +14,11 @@ use medveil_vitals::store::{Standing, Store};
 use serde_json::{Map, Value, json};
 
 use super::{evidence, output};
-use crate::client::NodeArgs;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+use crate::node_failure::IntoFailure as _;
 
 /// `medveil vitals`.
 #[derive(Args, Debug)]
@@ -110,7 +110,7 @@ pub fn run(args: &VitalsArgs, console: &Console) -> Result<(), Failure> {
     }
 }
 
-fn refused(console: &Console, en: &str, zh: &str) -> Failure {
+pub fn refused(console: &Console, en: &str, zh: &str) -> Failure {
     Failure::Refused(console.text(en, zh).to_owned())
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 use medveil_api::Tls;
+use medveil_client::{Client, HttpLedger};
 use medveil_custodian::Reader as _;
 use medveil_ledger::{ChainId, CustodyId, Digest, Key, Slug};
 use medveil_node::clock;
@@ -18,14 +19,13 @@ use medveil_vitals::sealing::Vault;
 use rustls::{ClientConfig, RootCertStore};
 use tokio::signal::unix::{SignalKind, signal};
 
+use super::super::custody::custody_client;
+use super::super::output;
 use super::super::references::IdOrLabel;
-use super::super::{output, vault};
 use super::refused;
-use crate::client::Client;
-use crate::command::deid::load_plan;
+use crate::command::plan_file::load_plan;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::ledger::HttpLedger;
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil vitals serve`.
@@ -192,8 +192,7 @@ struct Custody {
 
 impl Vault for Custody {
     fn keep(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
-        let client =
-            vault::custody_client(&self.sign, &self.console).map_err(|it| it.to_string())?;
+        let client = custody_client(&self.sign, &self.console).map_err(|it| it.to_string())?;
         let policy = Digest::of("medveil/vitals-policy/1", &[]);
         deposit_folder(&client, &self.work, folder, label, 1, policy).map_err(|error| error.0)
     }

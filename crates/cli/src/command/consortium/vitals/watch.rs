@@ -6,6 +6,7 @@ use std::sync::mpsc::sync_channel;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use medveil_client::Client;
 use medveil_ledger::action::AccessRequest;
 use medveil_ledger::{AccessId, DatasetId, ReleaseId, RequestId};
 use medveil_node::clock;
@@ -16,10 +17,9 @@ use serde_json::{Value, json};
 use super::super::output::{get, text};
 use super::super::request;
 use super::refused;
-use crate::client::Client;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::node_refusal::unusable;
+use crate::node_failure::{IntoFailure as _, unusable};
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil vitals watch`.
@@ -58,7 +58,7 @@ pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
         return Err(Failure::unusable(console.text(text.0, text.1)));
     }
     let signer = Signer::new(&SignArgs { no_wait: false, ..args.sign.clone() }, console)?;
-    // What can be known beforehand is checked first: the patient sees every access as a viewing.
+    // All possible checks come before the access, since the patient sees each one as a viewing.
     let about = get(&gateway, "/about", console)?;
     let dataset = about["dataset"].as_str().and_then(|dataset| dataset.parse().ok());
     let dataset = dataset.filter(|_| about["chain"] == json!(signer.chain())).ok_or_else(|| {

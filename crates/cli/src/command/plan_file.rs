@@ -1,0 +1,29 @@
+//! Finds the plan that an argument names: a file, or a built-in plan.
+
+use std::path::Path;
+
+use medveil_deid::plan::{Plan, builtin};
+
+use crate::failure::Failure;
+
+/// Loads a plan file, or a built-in plan by its name.
+pub fn load_plan(name: &str) -> Result<Plan, Failure> {
+    if let Some(plan) = builtin::find(name).filter(|_| !Path::new(name).exists()) {
+        return Plan::from_toml(plan.text)
+            .map_err(|error| Failure::unusable(format!("{name}: {error}")));
+    }
+    let file = std::fs::read(name).map_err(|error| {
+        let names: Vec<&str> = builtin::all().map(|plan| plan.name).collect();
+        Failure::unusable(format!(
+            "{name}: neither a plan file ({error}) nor a built-in plan ({})",
+            names.join(", ")
+        ))
+    })?;
+    Plan::read(&file).map_err(|error| Failure::unusable(format!("{name}: {error}")))
+}
+
+/// The folder of a plan's hierarchy files: the one that contains the plan.
+pub fn plan_folder(name: &str) -> Option<&Path> {
+    let path = Path::new(name);
+    path.exists().then(|| path.parent().unwrap_or(Path::new("")))
+}

@@ -1,0 +1,25 @@
+//! Everything that shows or measures Medveil on made-up data: the demo with its tour, drills and
+//! benchmarks. It is built on the commands and runs their code. No command uses it.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `consortium` | `medveil demo`: seven members on this machine |
+//! | `layout`, `genotypes` | the files of its hospitals |
+//! | `tour` | `medveil demo --tour`, one file for each step |
+//! | `drill` | `medveil drill`: an emergency as an exercise |
+//! | `bench` | `medveil bench`, one module for each benchmark |
+//! | `cluster` | node processes on this machine, for all of the above |
+
+pub mod bench;
+#[cfg(feature = "node")]
+mod cluster;
+#[cfg(feature = "node")]
+pub mod consortium;
+#[cfg(feature = "node")]
+pub mod drill;
+#[cfg(feature = "node")]
+mod genotypes;
+#[cfg(feature = "node")]
+mod layout;
+#[cfg(feature = "node")]
+mod tour;

@@ -1,0 +1,145 @@
+//! Turns errors of a node, its folder and its clients into failures of a command, in the user's
+//! language.
+
+use medveil_client::{AddressError, ClientError, Problem, RuleRefusal, SignerError};
+use medveil_node::Refusal;
+
+use crate::console::{Console, Lang};
+use crate::failure::Failure;
+
+/// A refusal of a node or its folder in the user's language, with its name.
+pub fn refused(refusal: &Refusal, console: &Console) -> Failure {
+    let text = match console.lang() {
+        Lang::En => format!("{} ({})", refusal.english(), refusal.name()),
+        Lang::Zh => format!("{}（{}）", refusal.chinese(), refusal.name()),
+    };
+    match refusal {
+        Refusal::File { .. }
+        | Refusal::NotAFolder { .. }
+        | Refusal::Configuration { .. }
+        | Refusal::Members { .. }
+        | Refusal::Genesis { .. }
+        | Refusal::KeyDamaged { .. }
+        | Refusal::StoreConfiguration { .. }
+        | Refusal::UnknownPeer { .. } => Failure::Unusable(text),
+        _ => Failure::Refused(text),
+    }
+}
+
+/// The same for the start of a node. A service manager restarts the node after a failure, but not
+/// after a wrong PIN, since a token allows only a few attempts.
+pub fn refused_start(refusal: &Refusal, console: &Console) -> Failure {
+    match (refusal, refused(refusal, console)) {
+        (Refusal::TokenPin { .. } | Refusal::TokenLocked { .. }, failure) => {
+            Failure::Final(failure.to_string())
+        }
+        (_, failure) => failure,
+    }
+}
+
+/// A refusal of a key file or an account. It always means wrong usage, whatever the reason.
+pub fn unusable(refusal: &Refusal, console: &Console) -> Failure {
+    Failure::unusable(match console.lang() {
+        Lang::En => refusal.to_string(),
+        Lang::Zh => refusal.chinese(),
+    })
+}
+
+/// The advice for a user whom a node asks to sign in.
+const NO_ACCOUNT: (&str, &str) = (
+    "the node shows this to accounts alone: name your account's key file with --account FILE, or in MEDVEIL_ACCOUNT",
+    "节点仅向已登录的账户显示此内容：请用 --account 或环境变量 MEDVEIL_ACCOUNT 指定账户密钥文件",
+);
+
+/// An error of a client that can end a command.
+pub trait IntoFailure {
+    /// The failure of the command. It is a refusal if the node understood the request and said no.
+    fn failure(self, console: &Console) -> Failure;
+}
+
+impl IntoFailure for ClientError {
+    fn failure(self, console: &Console) -> Failure {
+        match self {
+            ClientError::Problem(problem) if problem.status < 500 && problem.status != 429 => {
+                Failure::Refused(problem_text(&problem, console))
+            }
+            ClientError::Problem(problem) => Failure::Unusable(problem_text(&problem, console)),
+            ClientError::Unreachable(what) => Failure::Unusable(format!(
+                "{}: {what}",
+                console.text("the node cannot be reached", "无法连接节点")
+            )),
+            ClientError::Answer(what) => Failure::Unusable(format!(
+                "{}: {what}",
+                console.text("the node's answer cannot be read", "节点的回答无法解读")
+            )),
+            ClientError::NoAccount => Failure::unusable(console.text(NO_ACCOUNT.0, NO_ACCOUNT.1)),
+            ClientError::Key(refusal) => unusable(&refusal, console),
+        }
+    }
+}
+
+impl IntoFailure for SignerError {
+    fn failure(self, console: &Console) -> Failure {
+        Failure::Refused(match (self, console.lang()) {
+            (SignerError::Client(error), _) => return error.failure(console),
+            (SignerError::UnknownAccount(account), Lang::Zh) => {
+                format!("账本上没有此密钥对应的账户 account/{account}")
+            }
+            (SignerError::NonceTaken, Lang::Zh) => {
+                "该账户的其他交易总是先行入链，请重试".to_owned()
+            }
+            (SignerError::Expired { id, expires }, Lang::Zh) => {
+                format!("至高度 {expires} 仍没有区块收录交易 {id}")
+            }
+            (
+                SignerError::Refused(RuleRefusal { name, facts, height, id, chinese: Some(title) }),
+                Lang::Zh,
+            ) => {
+                format!("被规则拒绝：{title}（{name}：{facts}）；已记录于高度 {height}，交易 {id}")
+            }
+            (error, _) => error.to_string(),
+        })
+    }
+}
+
+impl From<AddressError> for Failure {
+    fn from(error: AddressError) -> Self {
+        Failure::unusable(error)
+    }
+}
+
+/// A node's problem in the user's language, with its name and the compared values.
+pub fn problem_text(problem: &Problem, console: &Console) -> String {
+    match (&problem.chinese, console.lang()) {
+        (Some(chinese), Lang::Zh) => format!("{chinese}（{}：{}）", problem.code, problem.detail),
+        _ => format!("{} ({})", problem.detail, problem.code),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn failure(status: u16, lang: Lang) -> Failure {
+        let problem = Problem {
+            status,
+            code: "transaction.nonce_used".into(),
+            detail: "nonce 3 is used".into(),
+            chinese: Some("交易序号已被使用".into()),
+        };
+        ClientError::Problem(Box::new(problem)).failure(&Console::new(Some(lang)))
+    }
+
+    #[test]
+    fn a_problem_is_told_with_its_name_in_both_languages() {
+        assert_eq!(failure(409, Lang::En).to_string(), "nonce 3 is used (transaction.nonce_used)");
+        assert!(failure(409, Lang::Zh).to_string().starts_with("交易序号已被使用"));
+    }
+
+    #[test]
+    fn a_busy_or_broken_node_has_not_refused() {
+        assert!(matches!(failure(409, Lang::En), Failure::Refused(_)));
+        assert!(matches!(failure(429, Lang::En), Failure::Unusable(_)));
+        assert!(matches!(failure(503, Lang::En), Failure::Unusable(_)));
+    }
+}

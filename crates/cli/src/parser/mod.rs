@@ -1,0 +1,91 @@
+//! Parses the command line, with help and errors in the user's language.
+
+mod chinese_errors;
+mod chinese_help;
+
+use std::ffi::OsString;
+use std::io::Write as _;
+
+use clap::{Command, CommandFactory, FromArgMatches, ValueEnum};
+
+use crate::command_line::Cli;
+use crate::console::Lang;
+use chinese_errors::explain;
+use chinese_help::in_chinese;
+
+/// Parses the command line. Help and errors are in the user's language. Ends the process on
+/// `--help` and on wrong usage.
+pub fn parse() -> Cli {
+    let lang = language_named(std::env::args_os().skip(1)).unwrap_or_else(Lang::of_locale);
+    let mut command = command(lang);
+    let parsed = command.try_get_matches_from_mut(with_stdin(std::env::args_os())).and_then(
+        |mut matches| {
+            Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut command))
+        },
+    );
+    parsed.unwrap_or_else(|error| match explain(&error) {
+        Some(problem) if lang == Lang::Zh => {
+            // A closed stderr must not change the exit code.
+            let _ = writeln!(std::io::stderr(), "{problem}");
+            std::process::exit(error.exit_code())
+        }
+        _ => error.exit(),
+    })
+}
+
+/// The command line with its help in a language.
+pub fn command(lang: Lang) -> Command {
+    match lang {
+        Lang::En => Cli::command(),
+        Lang::Zh => in_chinese(Cli::command()),
+    }
+}
+
+/// Replaces `--stdin` by `-`, which stands for standard input in place of a file.
+fn with_stdin(arguments: impl Iterator<Item = OsString>) -> impl Iterator<Item = OsString> {
+    let mut options = true;
+    arguments.map(move |argument| {
+        options &= argument != "--";
+        if options && argument == "--stdin" { "-".into() } else { argument }
+    })
+}
+
+/// Finds the language that `--lang` names, before parsing. The parser later refuses invalid values.
+fn language_named(arguments: impl IntoIterator<Item = OsString>) -> Option<Lang> {
+    let mut arguments = arguments.into_iter().take_while(|argument| argument != "--");
+    while let Some(argument) = arguments.next() {
+        let argument = argument.to_string_lossy();
+        if let Some(name) = argument.strip_prefix("--lang=") {
+            return Lang::from_str(name, false).ok();
+        }
+        if argument == "--lang" {
+            return Lang::from_str(&arguments.next()?.to_string_lossy(), false).ok();
+        }
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stdin_is_a_file_called_dash() {
+        let said = ["medveil", "scan", "--stdin", "--", "--stdin"].map(OsString::from);
+        assert_eq!(
+            with_stdin(said.into_iter()).collect::<Vec<_>>(),
+            ["medveil", "scan", "-", "--", "--stdin"]
+        );
+    }
+
+    #[test]
+    fn the_language_is_read_ahead_of_parsing() {
+        let named = |line: &str| language_named(line.split(' ').map(OsString::from));
+        assert_eq!(named("deid x --lang zh --help"), Some(Lang::Zh));
+        assert_eq!(named("--lang=en help"), Some(Lang::En));
+        assert_eq!(named("scan x"), None);
+        assert_eq!(named("scan --lang"), None);
+        assert_eq!(named("scan --lang fr"), None);
+        assert_eq!(named("scan -- --lang zh"), None);
+    }
+}

@@ -1,0 +1,283 @@
+//! Access to custody through a node, for an owner or a reader.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use medveil_ledger::state::custody::Custody;
+use medveil_ledger::{Action, ChainId, CustodyId, Digest, OrganisationId, Slug, Versioned};
+use medveil_node::clock;
+use medveil_node::custody::auth::{Line, REQUEST_HEADER};
+use medveil_node::custody::{CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster};
+use medveil_vault::Canonical as _;
+use medveil_vault::envelope::Subject;
+use medveil_vault::shards::SourceError;
+use serde_json::Value;
+
+use crate::error::ClientError;
+use crate::signer::{Signer, SignerError};
+
+/// The time limit for a node that has to ask other members.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The time limit for all members to read their shards again.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Carries out the transactions of a custody client. [`Signer`] does it silently and in English. A
+/// program wraps one to show progress, or to word refusals for its users.
+pub trait Submitter: Sync {
+    /// The account that signs.
+    fn signer(&self) -> &Signer;
+
+    /// Carries out an action, and returns the node's answer about the final transaction.
+    ///
+    /// # Errors
+    /// The node cannot be asked, or the action was not carried out.
+    fn carry_out(&self, action: Action) -> Result<Value, CustodyClientError>;
+}
+
+impl Submitter for Signer {
+    fn signer(&self) -> &Signer {
+        self
+    }
+
+    fn carry_out(&self, action: Action) -> Result<Value, CustodyClientError> {
+        self.execute(action).map_err(|error| match error {
+            SignerError::Client(error) => client_error(error),
+            error => {
+                CustodyClientError::Refused { code: "ledger".into(), detail: error.to_string() }
+            }
+        })
+    }
+}
+
+/// The custody client of an account, over HTTP. It uses the node of the account's organisation, or
+/// another member's if the organisation has none. At another member's node it reads only objects
+/// whose keys were granted to it.
+pub struct HttpCustodyClient<S = Signer> {
+    submitter: S,
+    organisation: OrganisationId,
+    /// The organisation whose node is used.
+    receiver: OrganisationId,
+    /// The granted request for the key of the object.
+    request: Mutex<Option<Digest>>,
+}
+
+impl<S: Submitter> HttpCustodyClient<S> {
+    /// Makes the client of an account that signs.
+    ///
+    /// # Errors
+    /// The ledger does not know the account, or the node cannot be asked.
+    pub fn new(submitter: S) -> Result<Self, SignerError> {
+        let signer = submitter.signer();
+        let organisation = signer.account_state()?.organisation;
+        let status = signer.client().status()?;
+        let receiver = status.organisation.unwrap_or(organisation);
+        Ok(Self { submitter, organisation, receiver, request: Mutex::new(None) })
+    }
+
+    /// The signer.
+    pub fn signer(&self) -> &Signer {
+        self.submitter.signer()
+    }
+
+    /// The health of an object, as its members report it.
+    ///
+    /// # Errors
+    /// [`CustodyClientError`].
+    pub fn health(&self, subject: &Subject) -> Result<ObjectHealth, CustodyClientError> {
+        let answer =
+            self.ask("GET", &path(subject, "health"), &[], TIMEOUT).map_err(client_error)?;
+        serde_json::from_slice(&answer).map_err(unreadable)
+    }
+
+    /// Makes all members read their shards again and rebuild the lost ones. Returns the report of
+    /// each.
+    ///
+    /// # Errors
+    /// [`CustodyClientError`].
+    pub fn check(&self, subject: &Subject) -> Result<Value, CustodyClientError> {
+        let answer =
+            self.ask("POST", &path(subject, "check"), &[], CHECK_TIMEOUT).map_err(client_error)?;
+        serde_json::from_slice(&answer).map_err(unreadable)
+    }
+
+    /// Sends a signed request to the node.
+    fn ask(
+        &self,
+        method: &str,
+        path: &str,
+        body: &[u8],
+        patience: Duration,
+    ) -> Result<Vec<u8>, ClientError> {
+        let mut path = path.to_owned();
+        let request = *self.request.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(request) = request.filter(|_| self.receiver != self.organisation) {
+            let joint = if path.contains('?') { '&' } else { '?' };
+            path.push_str(&format!("{joint}request={request}"));
+        }
+        let path = path.as_str();
+        let line =
+            Line { chain: self.signer().chain(), method, path, receiver: self.receiver, body };
+        let mut nonce = [0; 16];
+        getrandom::fill(&mut nonce).map_err(|error| ClientError::Unreachable(error.to_string()))?;
+        let signer = self.signer();
+        let signed = line.sign(signer.account(), clock::now_ms(), nonce, |digest| {
+            signer.sign_digest(digest).map(|signature| (signer.public_key(), signature))
+        });
+        let (header, _) =
+            signed.map_err(|refusal| ClientError::Unreachable(refusal.to_string()))?;
+        signer.client().send(method, path, (REQUEST_HEADER, &header), body, patience)
+    }
+}
+
+fn path(subject: &Subject, rest: &str) -> String {
+    format!("/api/v1/custody/{}/{}/{rest}", subject.object, subject.version)
+}
+
+fn client_error(error: ClientError) -> CustodyClientError {
+    match error {
+        ClientError::Problem(problem) => {
+            CustodyClientError::Refused { code: problem.code, detail: problem.detail }
+        }
+        error => CustodyClientError::Unreachable(error.to_string()),
+    }
+}
+
+fn unreadable(error: impl std::fmt::Display) -> CustodyClientError {
+    CustodyClientError::Unreachable(format!("the node's answer cannot be read: {error}"))
+}
+
+/// Reads a record from the API's answer.
+fn record(answer: &Value) -> Result<Versioned<Custody>, CustodyClientError> {
+    let value = &answer["value"];
+    let text =
+        |name: &str| value[name].as_str().ok_or_else(|| unreadable(format!("it lacks `{name}`")));
+    let digest = |name| text(name)?.parse::<Digest>().map_err(unreadable);
+    let number =
+        |name: &str| answer[name].as_u64().ok_or_else(|| unreadable(format!("it lacks `{name}`")));
+    let wrapped = hex::decode(text("wrapped_key")?).map_err(unreadable)?;
+    Ok(Versioned {
+        version: number("version")?,
+        height: number("height")?,
+        value: Custody {
+            organisation: text("organisation")?.parse().map_err(unreadable)?,
+            label: text("label")?.parse().map_err(unreadable)?,
+            manifest: digest("manifest")?,
+            wrapped_key: medveil_ledger::bounded::OpaqueBytes::new(wrapped).map_err(unreadable)?,
+            policy: digest("policy")?,
+        },
+    })
+}
+
+impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {
+    fn chain(&self) -> ChainId {
+        self.signer().chain()
+    }
+
+    fn organisation(&self) -> OrganisationId {
+        self.organisation
+    }
+
+    fn roster(&self) -> Result<Option<Roster>, CustodyClientError> {
+        match self.signer().client().get("/api/v1/committee") {
+            Ok(answer) => {
+                let bytes = hex::decode(answer["roster"].as_str().unwrap_or_default())
+                    .map_err(unreadable)?;
+                Roster::decode(&bytes).map(Some).map_err(unreadable)
+            }
+            Err(error) if error.code() == Some("custody.no_committee") => Ok(None),
+            Err(error) => Err(client_error(error)),
+        }
+    }
+
+    fn registered(
+        &self,
+        object: CustodyId,
+        version: Option<u64>,
+    ) -> Result<Option<Versioned<Custody>>, CustodyClientError> {
+        let version = version.map(|version| format!("?version={version}")).unwrap_or_default();
+        match self.signer().client().get(&format!("/api/v1/custody/{object}{version}")) {
+            Ok(answer) => record(&answer).map(Some),
+            Err(error) if error.is_not_found() => Ok(None),
+            Err(error) => Err(client_error(error)),
+        }
+    }
+
+    fn act(&self, action: Action) -> Result<Digest, CustodyClientError> {
+        let answer = self.submitter.carry_out(action)?;
+        answer["id"].as_str().unwrap_or_default().parse().map_err(unreadable)
+    }
+
+    fn partials(
+        &self,
+        request: Digest,
+        _: &[OrganisationId],
+    ) -> Result<BTreeMap<OrganisationId, Vec<u8>>, CustodyClientError> {
+        *self.request.lock().unwrap_or_else(PoisonError::into_inner) = Some(request);
+        let path = format!("/api/v1/key-requests/{request}/partials");
+        let answer = self.signer().client().get(&path).map_err(client_error)?;
+        let posted = answer["items"].as_array().ok_or_else(|| unreadable("it lacks `items`"))?;
+        let read = |partial: &Value| {
+            let text = |name: &str| partial["value"][name].as_str().unwrap_or_default();
+            let sealed = hex::decode(text("sealed")).map_err(unreadable)?;
+            Ok((text("organisation").parse().map_err(unreadable)?, sealed))
+        };
+        posted.iter().map(read).collect()
+    }
+
+    fn offer(
+        &self,
+        subject: &Subject,
+        label: Slug,
+        manifest: &[u8],
+    ) -> Result<Vec<Offered>, CustodyClientError> {
+        let path = path(subject, &format!("manifest?label={label}"));
+        let answer = self.ask("PUT", &path, manifest, TIMEOUT).map_err(client_error)?;
+        serde_json::from_slice(&answer).map_err(unreadable)
+    }
+
+    fn place(
+        &self,
+        subject: &Subject,
+        shard: u8,
+        segment: u64,
+        bytes: Vec<u8>,
+    ) -> Result<(), CustodyClientError> {
+        let path = path(subject, &format!("{shard}/{segment}"));
+        self.ask("PUT", &path, &bytes, TIMEOUT).map(drop).map_err(client_error)
+    }
+
+    fn manifest(&self, subject: &Subject) -> Result<Vec<u8>, CustodyClientError> {
+        self.ask("GET", &path(subject, "manifest"), &[], TIMEOUT).map_err(client_error)
+    }
+
+    fn read(
+        &self,
+        subject: &Subject,
+        shard: u8,
+        segment: u64,
+        range: Range<usize>,
+    ) -> Result<Vec<u8>, SourceError> {
+        let path =
+            path(subject, &format!("{shard}/{segment}?from={}&to={}", range.start, range.end));
+        self.ask("GET", &path, &[], TIMEOUT).map_err(|error| match error {
+            ClientError::Problem(problem) if problem.status == 404 => SourceError::Absent,
+            ClientError::Problem(problem) if problem.status == 504 => {
+                SourceError::Slow { waited: TIMEOUT }
+            }
+            error => SourceError::Failed { what: client_error(error).to_string() },
+        })
+    }
+
+    fn holders(
+        &self,
+        subject: &Subject,
+        _: u8,
+    ) -> Result<BTreeMap<u8, Option<OrganisationId>>, CustodyClientError> {
+        let answer =
+            self.ask("GET", &path(subject, "holders"), &[], TIMEOUT).map_err(client_error)?;
+        serde_json::from_slice(&answer).map_err(unreadable)
+    }
+}

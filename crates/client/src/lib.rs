@@ -1,0 +1,45 @@
+//! A client of a Medveil node: it reads the ledger, signs transactions and reaches custody.
+//!
+//! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
+//! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns
+//! proofs that need no such trust. `docs/api.md` lists the paths and their answers.
+//!
+//! # Example
+//! ```no_run
+//! use medveil_client::{AccountKey, Client, Signer};
+//!
+//! let key = AccountKey::open("administrator.key".as_ref())?;
+//! let signer = Signer::connect(Client::new("http://127.0.0.1:8080")?, key)?;
+//! let datasets = signer.client().get("/api/v1/datasets")?;
+//! println!("{:#}", datasets["items"]);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
+//! `examples/notarise.rs` is a whole program that signs a transaction.
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `client` | [`Client`]: HTTP requests, TLS, retries, and reads that never go back in time |
+//! | `session` | [`Identity`]: signing in when a node asks for it |
+//! | `signer` | [`Signer`]: nonces, signatures, and waiting until a transaction is final |
+//! | `ledger` | [`HttpLedger`]: the state by its keys, for auditors and custodians |
+//! | `custody` | [`HttpCustodyClient`]: storing and fetching objects in custody |
+//! | `error` | [`ClientError`]: the reasons why a request fails |
+
+mod client;
+mod custody;
+mod error;
+mod ledger;
+mod session;
+mod signer;
+#[cfg(test)]
+mod test_node;
+
+pub use client::{AccountState, Client, Seen, Status};
+pub use custody::{HttpCustodyClient, Submitter};
+pub use error::{AddressError, ClientError, Problem};
+pub use ledger::HttpLedger;
+pub use medveil_node::AccountKey;
+pub use session::{Identity, Key, session_digest};
+pub use signer::{Delay, RuleRefusal, Signer, SignerError};

@@ -1,0 +1,108 @@
+//! Signs in at a node that shows its ledger to accounts alone.
+//!
+//! The account's key signs a challenge, as `POST /api/v1/sessions` asks for it. The token that the
+//! node returns stays in this process, and is sent to this node only. When the session is over, the
+//! key signs again.
+//!
+//! A node cannot turn the signature into one for a transaction, because the client makes the digest
+//! itself. It could sign in with it at another node of the chain, but members' nodes have the same
+//! ledger.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use medveil_ledger::{AccountId, Canonical as _, ChainId, Digest};
+use medveil_node::AccountKey;
+use serde_json::{Value, json};
+
+use crate::error::ClientError;
+
+/// The account that signs in.
+#[derive(Clone, Debug)]
+pub struct Identity {
+    /// Its key.
+    pub key: Key,
+    /// Its id, if the key is not its first one.
+    pub account: Option<AccountId>,
+}
+
+/// The key of an account.
+#[derive(Clone, Debug)]
+pub enum Key {
+    /// A key file, which is read when a node asks for a signature.
+    File(PathBuf),
+    /// A key that was read.
+    Open(AccountKey),
+}
+
+/// The session of a client at its node.
+#[derive(Default)]
+pub(crate) struct Session {
+    identity: Option<Identity>,
+    token: Mutex<Option<Arc<str>>>,
+}
+
+impl Session {
+    /// Makes a session that begins when the node asks for it.
+    pub fn new(identity: Option<Identity>) -> Self {
+        Session { identity, token: Mutex::default() }
+    }
+
+    /// The account that signs in.
+    pub fn identity(&self) -> Option<&Identity> {
+        self.identity.as_ref()
+    }
+
+    /// The token, once the account has signed in.
+    pub fn token(&self) -> Option<Arc<str>> {
+        self.token.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Signs in, unless another thread has done so since the node refused the token `refused`.
+    /// `post` sends JSON to a path of the node.
+    ///
+    /// # Errors
+    /// There is no account, its key does not sign, or the node does not accept it.
+    pub fn begin(
+        &self,
+        refused: Option<&str>,
+        post: impl Fn(&str, &Value) -> Result<Value, ClientError>,
+    ) -> Result<(), ClientError> {
+        let identity = self.identity.as_ref().ok_or(ClientError::NoAccount)?;
+        let mut token = self.token.lock().unwrap_or_else(PoisonError::into_inner);
+        if token.as_deref() != refused {
+            return Ok(());
+        }
+        let unusable = |refusal| ClientError::Key(Box::new(refusal));
+        let key = match &identity.key {
+            Key::File(path) => AccountKey::open(path).map_err(unusable)?,
+            Key::Open(key) => key.clone(),
+        };
+        let asked = post("/api/v1/sessions/challenges", &json!({}))?;
+        let text = |answer: &Value, field: &str| match answer[field].as_str() {
+            Some(text) => Ok(text.to_owned()),
+            None => Err(ClientError::Answer(format!("it lacks `{field}`"))),
+        };
+        let unreadable = |what: &str| ClientError::Answer(format!("`{what}` cannot be read"));
+        let chain: ChainId = text(&asked, "chain")?.parse().map_err(|_| unreadable("chain"))?;
+        let challenge: Digest =
+            text(&asked, "challenge")?.parse().map_err(|_| unreadable("challenge"))?;
+        let signature = key.sign_digest(session_digest(chain, challenge)).map_err(unusable)?;
+        let answer = post(
+            "/api/v1/sessions",
+            &json!({
+                "challenge": challenge,
+                "account": identity.account.unwrap_or_else(|| key.account(chain)),
+                "key": key.public(),
+                "signature": hex::encode(signature.encode()),
+            }),
+        )?;
+        *token = Some(text(&answer, "token")?.into());
+        Ok(())
+    }
+}
+
+/// The digest that an account signs to begin a session.
+pub fn session_digest(chain: ChainId, challenge: Digest) -> Digest {
+    Digest::of("medveil/session/1", &[&chain.0, &challenge.0])
+}
