@@ -8,7 +8,7 @@ use crate::failure::Failure;
 
 /// Loads a plan file, or a built-in plan by its name.
 pub fn load_plan(name: &str) -> Result<Plan, Failure> {
-    if let Some(plan) = builtin::find(name).filter(|_| !Path::new(name).exists()) {
+    if let Some(plan) = builtin::find(name).filter(|_| !names_a_file(name)) {
         return Plan::from_toml(plan.text)
             .map_err(|error| Failure::unusable(format!("{name}: {error}")));
     }
@@ -24,6 +24,10 @@ pub fn load_plan(name: &str) -> Result<Plan, Failure> {
 
 /// The folder of a plan's hierarchy files: the one that contains the plan.
 pub fn plan_folder(name: &str) -> Option<&Path> {
-    let path = Path::new(name);
-    path.exists().then(|| path.parent().unwrap_or(Path::new("")))
+    names_a_file(name).then(|| Path::new(name).parent().unwrap_or(Path::new("")))
+}
+
+/// Whether a name is that of a file or a pipe. A folder may be called like a built-in plan.
+fn names_a_file(name: &str) -> bool {
+    std::fs::metadata(name).is_ok_and(|found| !found.is_dir())
 }

@@ -21,6 +21,16 @@ fn every_built_in_plan_shows_and_checks() {
 }
 
 #[test]
+fn a_folder_does_not_hide_the_built_in_plan_of_its_name() {
+    let home = Home::new();
+    home.write("t.csv", "patient_id,glucose\nP1,5.1\nP2,6.2\n");
+    let plan = "hipaa-safe-harbor";
+    for out in [plan, "again"] {
+        home.ok(&["deid", "t.csv", "--plan", plan, "--key", "k.key", "--out", out]);
+    }
+}
+
+#[test]
 fn the_canonical_form_of_a_plan_is_the_same_plan() {
     let home = Home::new();
     home.write("a.toml", home.ok(&["plan", "show", "diabetes-research"]).stdout);
