@@ -135,7 +135,7 @@ fn what_has_no_answer_is_named() {
                     r#"predictors = [{ column = "age" }, { column = "age" }]"#,
                 ],
             ),
-            "has no solution",
+            "`age` is an amount twice",
         ),
         (
             hospitals.ask_first(2, &question("table", &[])).err().unwrap().to_string(),
