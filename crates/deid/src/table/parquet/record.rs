@@ -3,7 +3,7 @@
 //! ```text
 //! record = cell*          in the order of the columns
 //! cell   = u32 length, big-endian, and that many bytes; 0xffffffff alone for a null
-//! bytes  = the text of the value (see `parquet_text.rs`), or the bytes of a binary value,
+//! bytes  = the text of the value (see `text.rs`), or the bytes of a binary value,
 //!          or the cells of a list's elements, a map's entries, a struct's fields
 //! header = for each column: cell of its name, cell of its type's name
 //! ```
