@@ -3,16 +3,16 @@
 #[cfg(feature = "node")]
 pub mod consortium;
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Parser, Subcommand};
 
 use crate::args::{
-    AnonymizeArgs, AssessArgs, BenchName, CleanTextArgs, DeidArgs, KeyArgs, PlanArgs,
-    ReidentifyArgs, ScanArgs, SynthArgs, VerifyArgs, parse_size,
+    AnonymizeArgs, AssessArgs, CleanTextArgs, DeidArgs, KeyArgs, PlanArgs, ReidentifyArgs,
+    ScanArgs, SynthArgs, VerifyArgs,
 };
 use crate::console::Lang;
+use crate::demo::bench::args::BenchArgs;
 
 /// Share medical data that stays private: de-identification by purpose, and a consortium ledger
 /// that holds everybody to it.
@@ -144,45 +144,6 @@ A column without a hierarchy file gets a drafted one. Suppressed records keep th
     /// Run a benchmark on this machine
     #[command(after_help = "Example:\n  medveil bench csv")]
     Bench(BenchArgs),
-}
-
-/// `medveil bench`.
-#[derive(Args, Debug)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
-pub struct BenchArgs {
-    /// A network of node processes under load or faults
-    #[cfg(feature = "node")]
-    #[command(subcommand)]
-    pub network: Option<consortium::BenchNetwork>,
-    /// The benchmark
-    #[arg(value_enum, required = true)]
-    pub name: Option<BenchName>,
-    /// Size of the generated data
-    #[arg(long, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
-    pub size: usize,
-    /// Patients of the hospital of `privacy` [default: 5,000] or `text` [default: 3,000]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(100..=1_000_000))]
-    pub patients: Option<u64>,
-    /// With `text`: notes with labels, as JSON Lines (see docs/guides/notes.md) [default: generated
-    /// notes]
-    #[arg(long, value_name = "FILE")]
-    pub corpus: Option<PathBuf>,
-    /// With `privacy`: this plan, a file or a built-in one, instead of all that are built in; may
-    /// be repeated
-    #[arg(long, value_name = "PLAN")]
-    pub plan: Vec<String>,
-    /// Worker threads [default: all cores]
-    #[arg(long, value_name = "N")]
-    pub threads: Option<NonZeroUsize>,
-    /// A folder for the generated data, which is removed afterwards [default: the system's]
-    #[arg(long, value_name = "DIR")]
-    pub dir: Option<PathBuf>,
-    /// With `scan`: how many columns of public schemas are recognised, instead of how fast
-    #[arg(long)]
-    pub recall: bool,
-    /// Print one JSON object
-    #[arg(long)]
-    pub json: bool,
 }
 
 #[cfg(test)]

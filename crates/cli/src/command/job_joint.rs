@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use medveil_jobs::joint::{self, Hospital, MOST_HOSPITALS, Terms};
 use medveil_jobs::{Answer, JobError, Question, Told};
 
-use super::job::{RunJobArgs, failed, patients_key};
+use super::job_args::{RunJobArgs, patients_key};
+use super::job_failure::failed;
 use super::{job, random, total_size};
 use crate::console::{Console, interruptible};
 use crate::failure::Failure;

@@ -25,7 +25,9 @@ mod explanation;
 #[cfg(feature = "node")]
 pub mod job;
 #[cfg(feature = "node")]
-pub mod job_bench;
+mod job_args;
+#[cfg(feature = "node")]
+pub mod job_failure;
 #[cfg(feature = "node")]
 mod job_joint;
 pub mod key;

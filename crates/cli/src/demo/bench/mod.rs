@@ -3,10 +3,15 @@
 //! The measured command runs in its own process, which reports its processor time and memory. The
 //! generation of the data is not measured.
 
+pub mod args;
+#[cfg(feature = "node")]
+mod jobs;
 #[cfg(feature = "node")]
 pub mod ledger;
 #[cfg(feature = "node")]
 pub mod linkage;
+#[cfg(feature = "node")]
+pub mod network;
 mod own_process;
 mod privacy;
 #[cfg(feature = "node")]
@@ -30,10 +35,10 @@ use std::process::Stdio;
 
 use serde_json::{Value, json};
 
+use self::args::BenchArgs;
 use self::own_process::run_itself;
 use crate::args::BenchName;
 use crate::command::cores;
-use crate::command_line::BenchArgs;
 use crate::console::Console;
 use crate::failure::Failure;
 
@@ -118,7 +123,7 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
         #[cfg(feature = "node")]
         BenchName::Syndromes => return syndromes::run(args, folder, console),
         #[cfg(feature = "node")]
-        BenchName::Jobs => return crate::command::job_bench::run(args, folder, console),
+        BenchName::Jobs => return jobs::run(args, folder, console),
         BenchName::Privacy => return privacy::run(args, console),
         BenchName::Text => return text::run(args, console),
         BenchName::Anonymize => {

@@ -13,8 +13,8 @@ use medveil_syndromes::frame::{Frames, framed};
 use medveil_syndromes::stream::{REFRESH, Report, Settings, Stream};
 use serde_json::{Value, json};
 
+use super::args::BenchArgs;
 use crate::command::random;
-use crate::command_line::BenchArgs;
 use crate::console::Console;
 use crate::failure::Failure;
 

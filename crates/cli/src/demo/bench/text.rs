@@ -10,7 +10,7 @@ use medveil_synth::Hospital;
 use medveil_synth::notes::Notes;
 use serde_json::{Value, json};
 
-use crate::command_line::BenchArgs;
+use super::args::BenchArgs;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::resources::cpu_seconds;

@@ -264,7 +264,7 @@ impl Outcome {
         std::fs::create_dir_all(out)
             .map_err(|error| Failure::unusable(format!("{}: {error}", out.display())))?;
         write_new(&out.join(EVIDENCE), &self.evidence, overwrite, false)?;
-        let page = report::page(file, self, console.language());
+        let page = report::page(file, &self.offer, self.height, console.language());
         write_new(&out.join(REPORT), page.as_bytes(), overwrite, false)
     }
 

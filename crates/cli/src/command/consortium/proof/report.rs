@@ -7,7 +7,6 @@ use medveil_facts::{Comparison, Condition, Fact};
 use medveil_ledger::state::offer::Offer;
 
 use super::super::evidence::time;
-use super::asker::Outcome;
 use super::files::OfferFile;
 use crate::console::Console;
 
@@ -56,9 +55,9 @@ fn words(condition: &Condition) -> (String, String) {
     }
 }
 
-/// A page that loads nothing from elsewhere.
-pub(super) fn page(file: &OfferFile, outcome: &Outcome, first: Language) -> String {
-    let Offer { asker, terms, proven } = &outcome.offer;
+/// A page that loads nothing from elsewhere. `height` is that of the offer's latest version.
+pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language) -> String {
+    let Offer { asker, terms, proven } = offer;
     let (hospital, purpose) = (terms.hospital, terms.purpose);
     let question = terms.read_question();
     let conditions = question.iter().flat_map(|it| it.conditions()).map(words);
@@ -66,7 +65,7 @@ pub(super) fn page(file: &OfferFile, outcome: &Outcome, first: Language) -> Stri
         ("chain", "链", file.chain.to_string()),
         ("offer", "证明请求", file.id.to_string()),
         ("commitment to the patient", "患者承诺", hex::encode(&terms.subject)),
-        ("height", "高度", outcome.height.to_string()),
+        ("height", "高度", height.to_string()),
     ];
     cited.extend(proven.iter().flat_map(|proven| {
         [

@@ -28,9 +28,9 @@ use serde_json::{Value, json};
 
 use self::settings::job;
 use self::utility::ReleaseAnswers;
+use super::args::BenchArgs;
 use super::own_process::run_itself;
 use crate::command::plan_file::{load_plan, plan_folder};
-use crate::command_line::BenchArgs;
 use crate::console::Console;
 use crate::failure::Failure;
 

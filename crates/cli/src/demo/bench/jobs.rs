@@ -17,8 +17,8 @@ use medveil_jobs::joint::{Combiner, Hospital, Member, Terms};
 use medveil_jobs::{Answer, JobError, PRESETS, Question, Told};
 use serde_json::{Value, json};
 
-use super::job::failed;
-use crate::command_line::BenchArgs;
+use super::args::BenchArgs;
+use crate::command::job_failure::failed;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::resources::peak_memory;

@@ -1,0 +1,103 @@
+//! The arguments of `medveil job run` and `medveil job joint`, and what follows from them.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use medveil_custodian::joint::strength;
+use medveil_deid::study::{MasterKey, Prf, Study, Suite};
+use medveil_jobs::{PRESETS, Rules, Strength};
+use medveil_ledger::answer_rules::Circumstance;
+
+use super::consortium::arguments::millionths;
+use super::read_key;
+use crate::args::RunArgs;
+use crate::failure::Failure;
+
+/// `medveil job run` and `medveil job joint`.
+#[derive(Args, Debug)]
+pub struct RunJobArgs {
+    /// The question, in TOML or JSON
+    pub question: PathBuf,
+    /// Files or folders with its tables
+    #[arg(required = true, value_name = "DATA")]
+    pub data: Vec<PathBuf>,
+    /// The folder for the answer
+    #[arg(long)]
+    pub out: PathBuf,
+    /// The rules of disclosure: cms, essnet, datashield or opensafely
+    #[arg(long, default_value = "cms", value_parser = parse_rules)]
+    pub rules: Rules,
+    /// The highest risk, such as 0.05: a figure needs 1 divided by it patients [default: that of
+    /// the rules]
+    #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
+    pub max_risk: Option<u32>,
+    /// Circumstances that ask for more patients: commercial, abroad, sensitive, has-records
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
+    pub case: Vec<Circumstance>,
+    /// The folder with what this recipient has been told: two answers must not tell about one
+    /// person
+    #[arg(long, value_name = "DIR", requires = "key")]
+    pub told: Option<PathBuf>,
+    /// The key file of the data's owner
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The epsilon that this recipient may spend in all on answers with noise
+    #[arg(long, value_name = "EPSILON", default_value = "10", value_parser = parse_budget)]
+    pub budget: f64,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+impl RunJobArgs {
+    /// The strength for the case, if one is stated.
+    pub(super) fn strength(&self) -> Option<Strength> {
+        let risk = self.max_risk.unwrap_or(1_000_000_u32.div_ceil(self.rules.fewest as u32));
+        let case = self.case.iter().copied().collect();
+        (self.max_risk.is_some() || !self.case.is_empty())
+            .then(|| strength(self.rules, risk, &case))
+    }
+
+    /// The rules that are applied.
+    pub(super) fn applied(&self) -> Rules {
+        self.strength().map_or(self.rules, |strength| strength.rules())
+    }
+}
+
+fn parse_risk(text: &str) -> Result<u32, String> {
+    let ppm = millionths(text).filter(|ppm| (1..=1_000_000).contains(ppm));
+    ppm.map(|ppm| ppm as u32).ok_or_else(|| "a risk is above 0 and at most 1, such as 0.05".into())
+}
+
+fn parse_circumstance(name: &str) -> Result<Circumstance, String> {
+    let all = Circumstance::ALL.iter().copied();
+    let known = || all.clone().map(Circumstance::name).collect::<Vec<_>>().join(", ");
+    let found = all.clone().find(|circumstance| circumstance.name() == name);
+    found.ok_or_else(|| format!("the known circumstances are {}", known()))
+}
+
+fn parse_rules(name: &str) -> Result<Rules, String> {
+    let known = || PRESETS.map(|rules| rules.name).join(", ");
+    Rules::named(name).ok_or_else(|| format!("the known rules are {}", known()))
+}
+
+fn parse_budget(text: &str) -> Result<f64, String> {
+    let budget = text.parse().ok().filter(|budget: &f64| (0.0..=1e6).contains(budget));
+    budget.ok_or_else(|| "a budget is a number from 0 to 1000000".to_owned())
+}
+
+/// The key of the patients' fingerprints.
+pub(super) fn patients_key(args: &RunJobArgs) -> Result<Prf, Failure> {
+    // Without a record nobody compares fingerprints, so any key does.
+    let key = match &args.key {
+        Some(path) => read_key(path)?,
+        None => MasterKey::from_bytes([0; 32]),
+    };
+    Ok(Study::new(&key, "answers", Suite::International, None).prf(&["patients"]))
+}
