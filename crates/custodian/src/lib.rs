@@ -31,7 +31,7 @@
 //! # Modules
 //! | module | subject |
 //! |---|---|
-//! | `custodian` | the state of a custodian, and one turn of its work |
+//! | `custodian`, `turn` | the state of a custodian; one turn of its work |
 //! | `settings` | the operator's settings: [`Settings`] |
 //! | [`ledger`], `vault` | the interfaces to ledger and custody: [`Ledger`], [`Vault`] |
 //! | [`store`], `files` | the private database; private folders and files |
@@ -44,7 +44,7 @@
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
-//! | [`joint`] | questions that several hospitals answer together |
+//! | [`joint`], `joint_memory` | questions that several hospitals answer together; their state |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that all hospitals of a study share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `renewal` | posted releases whose consents or term end |
@@ -70,6 +70,7 @@ mod files;
 mod grant;
 mod interrupt;
 pub mod joint;
+mod joint_memory;
 mod keys;
 mod layout;
 pub mod ledger;
@@ -92,6 +93,7 @@ mod settings;
 mod source;
 pub mod store;
 mod temporary_refusals;
+mod turn;
 mod vault;
 mod versions;
 

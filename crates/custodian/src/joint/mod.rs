@@ -32,9 +32,6 @@ mod rounds;
 mod seal;
 mod sums;
 
-use std::collections::BTreeMap;
-
-use medveil_jobs::joint::Hospital;
 use medveil_ledger::action::{DestructionAttest, JobClose, JobDrop};
 use medveil_ledger::state::account::Account;
 use medveil_ledger::state::contract::Contract;
@@ -48,6 +45,7 @@ use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
 use crate::grant::Grant;
 use crate::interrupt::{Interrupt, Point};
+use crate::joint_memory::Running;
 use crate::ledger::{Ledger, LedgerError, latest};
 use crate::vault::Vault;
 
@@ -63,25 +61,6 @@ const RETRY_MS: u64 = 60_000;
 
 /// The interval at which old answers are removed, in milliseconds.
 const SWEEP_MS: u64 = 3_600_000;
-
-/// The state of jobs that a custodian keeps between turns. It can do without all of it.
-#[derive(Default)]
-pub(crate) struct Memory {
-    jobs: BTreeMap<RequestId, Running>,
-    /// The time of the next removal of old answers.
-    sweep_ms: u64,
-}
-
-#[derive(Default)]
-struct Running {
-    /// The time since which this custodian has seen the job free to go on. After a freeze or a
-    /// restart, the others get their whole time again.
-    free_since_ms: Option<u64>,
-    /// Nothing is tried before this time.
-    not_before_ms: u64,
-    /// The selected records, with their attempt.
-    hospital: Option<(u32, Hospital)>,
-}
 
 /// A job in which this hospital takes part now.
 struct Part {
