@@ -235,6 +235,7 @@ fn what_cannot_be_read_is_refused_with_its_place() {
             "cell B2",
             "the rest is lost",
         ),
+        ("old.xlsx", number(110_101_900_307_123.0, Format::new()), "cell B2", "15 or more digits"),
         ("early.xlsx", number(-1.0, date), "cell B2", "before 1900"),
     ] {
         let book = home.workbook(name, &[("Ward 7", &fill)]);

@@ -55,11 +55,11 @@ pub enum Fault {
         /// The limit.
         ratio: u64,
     },
-    /// A number has lost digits.
+    /// An id is kept as a number, and may have lost digits.
     #[error(
-        "a whole number of more than 15 digits, of which spreadsheets keep the first 15: the rest is lost; give the column the format `Text` and fill it from the source again"
+        "a whole number of 15 or more digits, such as an id; spreadsheets keep only the first 15 digits after leading zeros, and the rest is lost; give the column the format `Text` and fill it from the source again"
     )]
-    Rounded,
+    LongNumber,
     /// A date that no spreadsheet can represent.
     #[error(
         "a date before 1900 or after 9999 that is kept as a number; write it as text, such as `1899-12-31`"

@@ -237,7 +237,7 @@ fn str_of(text: &[u8]) -> Result<&str, NotReadable> {
     std::str::from_utf8(text).map_err(|_| NotReadable::Unusual)
 }
 
-/// Whether a number is written in the same form as this crate writes it: with at most 15 digits,
+/// Whether a number is written in the same form as this crate writes it: with at most 14 digits,
 /// and without superfluous ones.
 fn is_shortest(raw: &[u8]) -> bool {
     let digits = raw.strip_prefix(b"-").unwrap_or(raw);
@@ -250,7 +250,7 @@ fn is_shortest(raw: &[u8]) -> bool {
         [b'1'..=b'9', ..] => true,
         _ => false,
     };
-    digits.len() <= 15
+    digits.len() <= 14 + usize::from(fraction.is_some())
         && whole_fits
         && whole.iter().all(u8::is_ascii_digit)
         && fraction.is_none_or(|part| {
@@ -442,7 +442,7 @@ mod tests {
 
     #[test]
     fn numbers_are_taken_over_where_they_would_be_written_so() {
-        for raw in ["0", "7", "-7", "10", "0.5", "-0.05", "363.33", "999999999999999"] {
+        for raw in ["0", "7", "-7", "10", "0.5", "-0.05", "363.33", "99999999999999"] {
             assert!(is_shortest(raw.as_bytes()), "{raw}");
             let (mut out, number) = (Vec::new(), raw.parse().unwrap());
             Value::Number(number).write(Shown::default(), &mut out).unwrap();
@@ -452,6 +452,7 @@ mod tests {
             "",
             "-",
             "-0",
+            "110101900307123",
             "00",
             "07",
             "1.0",

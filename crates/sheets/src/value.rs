@@ -103,6 +103,8 @@ impl Value<'_> {
     }
 }
 
+/// The least number of 15 digits, the length of an old resident identity number.
+const LONG: f64 = 1e14;
 /// From this value on a spreadsheet loses digits.
 const INEXACT: f64 = 1e15;
 /// The number of digits that spreadsheets keep.
@@ -112,19 +114,21 @@ const KEPT: usize = 15;
 const MAGNITUDE: usize = 10;
 
 fn write_number(number: f64, digits: u8, out: &mut Vec<u8>) -> Result<(), Fault> {
-    if number.fract() == 0.0 && number.abs() < INEXACT {
+    let length = |text: &str| {
+        text.bytes().take_while(|byte| *byte != b'e').filter(u8::is_ascii_digit).count()
+    };
+    let is_whole = number.fract() == 0.0;
+    let is_long = number.abs() >= if is_whole { LONG } else { INEXACT };
+    if is_long && length(&format!("{number:e}")) > MAGNITUDE {
+        return Err(Fault::LongNumber);
+    }
+    if is_whole && number.abs() < INEXACT {
         // The conversion to an integer removes the sign of a negative zero.
         put(out, format_args!("{:0width$}", number as i64, width = usize::from(digits)));
         return Ok(());
     }
     let shortest = format!("{number:e}");
-    let length = |text: &str| {
-        text.bytes().take_while(|byte| *byte != b'e').filter(u8::is_ascii_digit).count()
-    };
     if number.abs() >= INEXACT {
-        if length(&shortest) > MAGNITUDE {
-            return Err(Fault::Rounded);
-        }
         put(out, format_args!("{}", shortest.replace('e', "E+")));
     } else if length(&shortest) > KEPT {
         // Calculations add digits beyond those that a spreadsheet shows: 0.1 + 0.2 is 0.3.
@@ -222,7 +226,8 @@ mod tests {
             (12.0, "12"),
             (-5.1, "-5.1"),
             (0.000_001_5, "0.0000015"),
-            (999_999_999_999_999.0, "999999999999999"),
+            (99_999_999_999_999.0, "99999999999999"),
+            (2.5e14, "250000000000000"),
             (0.1 + 0.2, "0.3"),
             (1.0 / 3.0, "0.333333333333333"),
             (6.02e23, "6.02E+23"),
@@ -239,6 +244,15 @@ mod tests {
         {
             assert!(text(&Value::Number(number), "0").unwrap_err().contains("the rest is lost"));
         }
+    }
+
+    #[test]
+    fn an_id_of_15_digits_that_is_a_number_is_refused() {
+        for number in [110_101_900_307_123.0, 110_101_901_010_100.0, -100_000_000_000_001.0] {
+            let error = text(&Value::Number(number), "General").unwrap_err();
+            assert!(error.contains("15 or more digits"), "{error}");
+        }
+        assert_eq!(text(&Value::Text(b"110101900307123"), "@").unwrap(), "110101900307123");
     }
 
     #[test]
