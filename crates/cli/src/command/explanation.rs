@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
+use medveil_clinical::dataset::Format;
 use medveil_deid::decisions::{Decided, Decisions};
 use medveil_deid::receipt::Receipt;
 use medveil_notes::{Decision, Reason};
@@ -65,12 +66,13 @@ impl Explanation {
         for (place, decisions) in run.take() {
             // A run also tries its actions on texts of its own.
             let Some(format) = formats.get(&*place.file) else { continue };
+            let facts = Format::described(format).map(Format::facts);
+            let first_record = facts.map_or(0, |facts| facts.first_record);
             for decided in decisions {
                 let mut object = object(&place.file, decided);
-                if *format != "text" {
-                    // Only the lines of FHIR are counted from 1 already.
-                    object["record"] =
-                        (place.record + u64::from(!format.starts_with("fhir"))).into();
+                if facts.is_none_or(|facts| facts.has_places) {
+                    // People count records from 1.
+                    object["record"] = (place.record + 1 - first_record).into();
                     object["place"] = Value::from(&*place.label);
                     object["occurrence"] = (u64::from(place.occurrence) + 1).into();
                 }

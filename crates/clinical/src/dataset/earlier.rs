@@ -18,6 +18,7 @@ use medveil_deid::table::{self, Dialect, Job, Persons, Tie};
 
 use super::deidentify::{Table, open};
 use super::error::DatasetError;
+use super::formats::{Format, Structure};
 use super::source::{only, parts};
 use super::verify::verify;
 
@@ -161,7 +162,13 @@ fn read(
         }
         patients.push((at, file.clone(), of_file(folder, file, &silent)?));
     }
-    Ok(VerifiedRelease { loss: Loss::of_receipt(&receipt, &plan), receipt, patients })
+    // Values repeat within a resource, and the receipt does not say how often.
+    let counts = |file: &&FileReceipt| {
+        Format::described(&file.format)
+            .is_none_or(|format| format.facts().structure != Structure::Resources)
+    };
+    let loss = Loss::of_files(receipt.files.iter().filter(counts), &plan);
+    Ok(VerifiedRelease { loss, receipt, patients })
 }
 
 fn of_file(folder: &Path, file: &FileReceipt, job: &Job<'_>) -> Result<Persons, DatasetError> {

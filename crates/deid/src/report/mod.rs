@@ -21,7 +21,7 @@ use crate::kind::Kind;
 use crate::linked_codes::LinkedPatients;
 use crate::merkle::{Hash, hex_hash};
 use crate::plan::{Case, Linked, Plan, ReleaseModel, Unmatched};
-use crate::receipt::{ENGINE, Receipt, RuleReceipt};
+use crate::receipt::{ENGINE, FileReceipt, Receipt, RuleReceipt};
 use crate::search::{Comparison, SearchResult, Searched};
 use crate::table::{BoundColumn, Counts, Side, TableOutcome};
 
@@ -527,15 +527,20 @@ impl Loss {
     }
 
     /// The highest privacy loss of a record in any table of a release, computed from its receipt
-    /// and its plan.
+    /// and its plan. It leaves out FHIR. Callers that know more formats choose the files for
+    /// [`Loss::of_files`] themselves.
     pub fn of_receipt(receipt: &Receipt, plan: &Plan) -> Loss {
+        Loss::of_files(receipt.files.iter().filter(|file| !file.format.starts_with("fhir")), plan)
+    }
+
+    /// The highest privacy loss of a record in any of these files of a release. It counts each rule
+    /// once for a record: a receipt does not say how often a value repeats within one.
+    pub fn of_files<'a>(files: impl Iterator<Item = &'a FileReceipt>, plan: &Plan) -> Loss {
         let of_rule = |done: &RuleReceipt| {
             let rule = plan.rules.get(done.rule?.checked_sub(1)?)?;
             Loss::of_parameters(&rule.action.parameters())
         };
-        // If values repeat within a record, as in FHIR, the receipt does not say how often.
-        let tables = receipt.files.iter().filter(|file| !file.format.starts_with("fhir"));
-        let losses = tables.filter_map(|file| Loss::sum(file.rules.iter().filter_map(of_rule)));
+        let losses = files.filter_map(|file| Loss::sum(file.rules.iter().filter_map(of_rule)));
         losses.fold(Loss::default(), |most, loss| Loss {
             epsilon: most.epsilon.max(loss.epsilon),
             delta: most.delta.max(loss.delta),

@@ -26,6 +26,8 @@ pub struct Facts {
     pub extent: Extent,
     /// The places of values in a record.
     pub structure: Structure,
+    /// Whether a record has several values, each at a place. A plain text is a single value.
+    pub has_places: bool,
     /// The number of the first record in the streams of noise.
     pub first_record: u64,
     /// Whether it is delimited text, which has a dialect and can be written into a workbook.
@@ -53,6 +55,7 @@ impl Facts {
         mark: None,
         extent: Extent::Sequence,
         structure: Structure::Columns,
+        has_places: true,
         first_record: 0,
         is_delimited: false,
         is_doubtful: false,

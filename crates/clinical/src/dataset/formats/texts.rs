@@ -42,6 +42,7 @@ impl FileFormat for TextFiles {
             name: "plain text",
             endings: &["txt"],
             extent: Extent::Single,
+            has_places: false,
             is_doubtful: true,
             as_table: "a plain text as a table",
             ..Facts::USUAL
