@@ -12,10 +12,10 @@ use crate::kind::Kind;
 pub struct Decisions {
     quotes: bool,
     /// A run may read a record several times, so a text is kept once, by its place and hash.
-    texts: Mutex<BTreeMap<Text, Vec<Decided>>>,
+    texts: Mutex<BTreeMap<TextKey, Vec<Decided>>>,
 }
 
-type Text = (TextPlace, [u8; 32]);
+type TextKey = (TextPlace, [u8; 32]);
 
 /// The place of a text in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

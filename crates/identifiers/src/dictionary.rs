@@ -166,12 +166,12 @@ fn by_suffix(value: &str) -> KindSet {
     found
 }
 
-type Words = HashMap<&'static str, KindSet, FixedState>;
+type KindsOfWords = HashMap<&'static str, KindSet, FixedState>;
 
-fn words() -> &'static Words {
-    static WORDS: OnceLock<Words> = OnceLock::new();
+fn words() -> &'static KindsOfWords {
+    static WORDS: OnceLock<KindsOfWords> = OnceLock::new();
     WORDS.get_or_init(|| {
-        let mut words = Words::default();
+        let mut words = KindsOfWords::default();
         for (kind, list) in LISTS {
             for word in list.split(',').map(str::trim).filter(|word| !word.is_empty()) {
                 words.entry(word).or_default().insert(*kind);

@@ -93,7 +93,7 @@ impl<'a> Cleaner<'a> {
     }
 
     /// Leaves what is of these kinds where it stands.
-    pub fn keeping(self, kinds: &[Kind]) -> Self {
+    pub fn except_kinds(self, kinds: &[Kind]) -> Self {
         Cleaner { kept: KindSet::of(kinds), ..self }
     }
 

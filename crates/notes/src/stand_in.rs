@@ -71,14 +71,14 @@ impl StandIns for Surrogates<'_> {
                 if division::find_in_address(piece).is_some() {
                     self.division(piece, Level::County, true, out);
                 }
-                out.push_str(self.pick("street", piece, STREETS_ZH));
+                out.push_str(self.draw_word("street", piece, STREETS_ZH));
                 out.push_str(&format!("{}号", u16::from(self.0.draw("house", piece)[0]) + 1));
             }
             Kind::Address => {
                 let number = u16::from(self.0.draw("house", piece)[0]) + 1;
                 out.push_str(&format!(
                     "{number} {} Street",
-                    self.pick("street", piece, STREETS_EN)
+                    self.draw_word("street", piece, STREETS_EN)
                 ));
             }
             Kind::Geography if piece.contains(is_han) => {
@@ -89,7 +89,7 @@ impl StandIns for Surrogates<'_> {
                 };
                 self.division(piece, level, false, out);
             }
-            Kind::Geography => out.push_str(self.pick("place", piece, PLACES_EN)),
+            Kind::Geography => out.push_str(self.draw_word("place", piece, PLACES_EN)),
             Kind::Institution | Kind::Employer => self.organisation(piece, out),
             Kind::Email => {
                 self.characters("email", piece.split('@').next().unwrap_or_default(), out);
@@ -102,7 +102,7 @@ impl StandIns for Surrogates<'_> {
 }
 
 impl Surrogates<'_> {
-    fn pick(&self, purpose: &str, text: &str, words: &'static str) -> &'static str {
+    fn draw_word(&self, purpose: &str, text: &str, words: &'static str) -> &'static str {
         let count = words.split(' ').count();
         let [high, low, ..] = self.0.draw(purpose, text);
         words
@@ -120,7 +120,7 @@ impl Surrogates<'_> {
         let alone = whole == 2 && given.chars().count() == 1 && !SURNAMES.contains(surname);
         let (surname, given) = if alone { ("", compact.as_str()) } else { (surname, given) };
         if !surname.is_empty() {
-            out.push_str(self.pick("surname", surname, SURNAMES));
+            out.push_str(self.draw_word("surname", surname, SURNAMES));
         }
         let female = given.chars().any(|c| WOMEN.contains(c));
         let pool: Vec<char> = if female { WOMEN } else { MEN }.chars().collect();
@@ -136,15 +136,15 @@ impl Surrogates<'_> {
             let lower = word.to_lowercase();
             let other = match word.chars().count() {
                 0 => "",
-                1 => &self.pick("initial", &lower, FAMILIES)[..1],
+                1 => &self.draw_word("initial", &lower, FAMILIES)[..1],
                 _ if WOMEN_EN.split(' ').any(|name| name.eq_ignore_ascii_case(word)) => {
-                    self.pick("word", &lower, WOMEN_EN)
+                    self.draw_word("word", &lower, WOMEN_EN)
                 }
                 _ if name::is_given_name(word) && lower.ends_with('a') => {
-                    self.pick("word", &lower, WOMEN_EN)
+                    self.draw_word("word", &lower, WOMEN_EN)
                 }
-                _ if name::is_given_name(word) => self.pick("word", &lower, MEN_EN),
-                _ => self.pick("word", &lower, FAMILIES),
+                _ if name::is_given_name(word) => self.draw_word("word", &lower, MEN_EN),
+                _ => self.draw_word("word", &lower, FAMILIES),
             };
             match (word.chars().all(char::is_uppercase), word.starts_with(char::is_lowercase)) {
                 (true, _) => out.push_str(&other.to_uppercase()),
@@ -211,12 +211,12 @@ impl Surrogates<'_> {
                 "银行",
             ];
             let end = ends.iter().find(|end| piece.ends_with(*end)).copied().unwrap_or("单位");
-            out.extend([self.pick("organisation", piece, BRANDS), end]);
+            out.extend([self.draw_word("organisation", piece, BRANDS), end]);
             return;
         }
         let kind = ["Hospital", "Clinic", "University", "School", "Bank", "Inc", "Ltd"];
         let end = kind.iter().find(|word| piece.contains(*word)).copied().unwrap_or("Group");
-        out.extend([self.pick("organisation", piece, FAMILIES), " ", end]);
+        out.extend([self.draw_word("organisation", piece, FAMILIES), " ", end]);
     }
 
     /// Another letter for a letter and another digit for a digit.

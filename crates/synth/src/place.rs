@@ -67,10 +67,10 @@ pub(crate) struct Catchment {
     /// By province, the running totals of people and the ranges of `counties`.
     totals: Vec<u32>,
     ranges: Vec<std::ops::Range<usize>>,
-    words: Words,
+    words: PlaceNames,
 }
 
-struct Words {
+struct PlaceNames {
     streets: Vec<&'static str>,
     estates: Vec<&'static str>,
     towns: Vec<&'static str>,
@@ -100,7 +100,7 @@ impl Catchment {
             province: range(Level::Province, home / 10_000 * 10_000),
             ranges,
             counties,
-            words: Words {
+            words: PlaceNames {
                 streets: split(words::STREETS),
                 estates: split(words::ESTATES),
                 towns: split(words::TOWNS),

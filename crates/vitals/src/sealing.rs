@@ -21,7 +21,7 @@ pub trait Vault: Send {
     ///
     /// # Errors
     /// Why it cannot be done now.
-    fn keep(&self, folder: &Path, label: Slug) -> Result<CustodyId, String>;
+    fn deposit(&self, folder: &Path, label: Slug) -> Result<CustodyId, String>;
 }
 
 /// Why readings are not in custody yet.
@@ -67,7 +67,7 @@ impl Store {
         while let Some((number, range)) = self.next_batch(newest, now_ms)? {
             std::fs::create_dir_all(&folder).map_err(file_fault)?;
             self.write(&folder.join(FILE), range)?;
-            let kept = vault.keep(&folder, self.label(number));
+            let kept = vault.deposit(&folder, self.label(number));
             std::fs::remove_dir_all(&folder).map_err(file_fault)?;
             let batch = self.database.query_row(
                 "UPDATE batches SET object = ?2 WHERE number = ?1 RETURNING number, readings, made",
@@ -175,7 +175,7 @@ mod tests {
     }
 
     impl Vault for Members {
-        fn keep(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
+        fn deposit(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
             let text = std::fs::read_to_string(folder.join(FILE)).unwrap();
             self.given.borrow_mut().push((label, text));
             if self.away.get() { Err("away".to_owned()) } else { Ok(CustodyId([9; 32])) }

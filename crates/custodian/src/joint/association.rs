@@ -192,7 +192,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Some(counted) => counted,
             None => self.encrypt_counts(it)?,
         };
-        let message = it.part.keep(it.part.job.round, &counted.sealed)?;
+        let message = it.part.write_message(it.part.job.round, &counted.sealed)?;
         Ok(it.sharing(message.ok_or(Stop::Leave(JobFault::TooLarge))?))
     }
 

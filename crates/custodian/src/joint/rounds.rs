@@ -61,7 +61,7 @@ impl Part {
         let readers = job.joined.iter().filter(|(name, _)| job.hospitals.contains_key(name));
         let readers: Vec<Digest> = readers.map(|(_, joined)| joined.seal).collect();
         let sealed = self.place(CALL, round).seal(&combiner.call(), readers)?;
-        let Some(message) = self.keep(round, &sealed)? else {
+        let Some(message) = self.write_message(round, &sealed)? else {
             return Ok(Combined::NoAnswer(JobFault::TooLarge));
         };
         write(&self.state(round, message), &combiner.to_bytes())?;
@@ -69,7 +69,11 @@ impl Part {
     }
 
     /// Writes a message of a round. Returns its digest; `None` if it is too large.
-    pub(super) fn keep(&self, round: u32, sealed: &[u8]) -> Result<Option<Digest>, CustodianError> {
+    pub(super) fn write_message(
+        &self,
+        round: u32,
+        sealed: &[u8],
+    ) -> Result<Option<Digest>, CustodianError> {
         let message = message_digest(sealed);
         if sealed.len() > MAX_MESSAGE {
             return Ok(None);
@@ -142,7 +146,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         write(&path, &memory)?;
         *kept = Some((attempt, hospital));
         let sealed = part.place(SHARE, round).seal(&reply, [part.job.joined[&combiner].seal])?;
-        let message = part.keep(round, &sealed)?.ok_or(Stop::Leave(JobFault::TooLarge))?;
+        let message = part.write_message(round, &sealed)?.ok_or(Stop::Leave(JobFault::TooLarge))?;
         remove(&part.folder.round(attempt, round - 1))?;
         self.interrupt.at(Point::Made)?;
         Ok(JobShare { job: part.id, attempt, round, message }.into())

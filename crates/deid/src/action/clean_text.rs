@@ -117,7 +117,7 @@ impl Action for CleanText {
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         Ok(Box::new(TextCleaner {
-            cleaner: Cleaner::new(Model::built_in(), self.caution).keeping(&self.keep),
+            cleaner: Cleaner::new(Model::built_in(), self.caution).except_kinds(&self.keep),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,

@@ -104,7 +104,9 @@ impl Diversity {
                 Values::Distinct { count, values: known } => {
                     known[..usize::from(count)].iter().for_each(|value| values.add(0, *value));
                 }
-                Values::Held(held) => held.into_iter().for_each(|(who, it)| values.add(who, it)),
+                Values::Held(patient_values) => {
+                    patient_values.into_iter().for_each(|(who, it)| values.add(who, it))
+                }
                 Values::Enough => *values = Values::Enough,
             }
         }
@@ -146,21 +148,21 @@ impl Values {
                     *count += 1;
                 }
             }
-            Values::Held(held) => {
+            Values::Held(patient_values) => {
                 // A patient with COUNTED values has one to spare, whichever values the others get.
                 // The same holds for a value with COUNTED patients. More pairs change no matching,
                 // so a class keeps fewer than COUNTED * COUNTED pairs.
                 let full = |same: &dyn Fn(&(u32, u32)) -> bool| {
-                    held.iter().filter(|pair| same(pair)).count() >= COUNTED
+                    patient_values.iter().filter(|pair| same(pair)).count() >= COUNTED
                 };
-                if held.contains(&(patient, value))
+                if patient_values.contains(&(patient, value))
                     || full(&|pair| pair.0 == patient)
                     || full(&|pair| pair.1 == value)
                 {
                     return;
                 }
-                held.push((patient, value));
-                if held.len() % COUNTED == 0 && matching(held) >= COUNTED {
+                patient_values.push((patient, value));
+                if patient_values.len() % COUNTED == 0 && matching(patient_values) >= COUNTED {
                     *self = Values::Enough;
                 }
             }
@@ -171,32 +173,32 @@ impl Values {
     fn count(&self) -> usize {
         match self {
             Values::Distinct { count, .. } => usize::from(*count),
-            Values::Held(held) => matching(held).min(COUNTED),
+            Values::Held(patient_values) => matching(patient_values).min(COUNTED),
             Values::Enough => COUNTED,
         }
     }
 }
 
 /// The highest number of patients who can each get a value of their own.
-fn matching(held: &[(u32, u32)]) -> usize {
+fn matching(patient_values: &[(u32, u32)]) -> usize {
     let mut told: Vec<(u32, u32)> = Vec::with_capacity(COUNTED);
-    let mut patients: Vec<u32> = held.iter().map(|(patient, _)| *patient).collect();
+    let mut patients: Vec<u32> = patient_values.iter().map(|(patient, _)| *patient).collect();
     patients.sort_unstable();
     patients.dedup();
     patients
         .into_iter()
-        .filter(|patient| assign_value(*patient, held, &mut told, &mut Vec::new()))
+        .filter(|patient| assign_value(*patient, patient_values, &mut told, &mut Vec::new()))
         .count()
 }
 
 /// Gives a patient a value of his own. If all are taken, others change theirs (an augmenting path).
 fn assign_value(
     patient: u32,
-    held: &[(u32, u32)],
+    patient_values: &[(u32, u32)],
     told: &mut Vec<(u32, u32)>,
     tried: &mut Vec<u32>,
 ) -> bool {
-    for (_, value) in held.iter().filter(|(other, _)| *other == patient) {
+    for (_, value) in patient_values.iter().filter(|(other, _)| *other == patient) {
         if tried.contains(value) {
             continue;
         }
@@ -207,7 +209,7 @@ fn assign_value(
                 return true;
             }
             Some(at) => {
-                if assign_value(told[at].0, held, told, tried) {
+                if assign_value(told[at].0, patient_values, told, tried) {
                     told[at].0 = patient;
                     return true;
                 }
@@ -223,14 +225,14 @@ mod tests {
 
     use super::*;
 
-    fn min(held: &[(u32, u32)], by_patient: bool) -> u64 {
+    fn min(patient_values: &[(u32, u32)], by_patient: bool) -> u64 {
         let mut diversity = Diversity::new(9, by_patient);
         let pair = |(patient, value): &(u32, u32)| Pair {
             class: 1,
             value: *value + 1,
             patient: *patient + 1,
         };
-        diversity.absorb(&held.iter().map(pair).collect::<Vec<_>>());
+        diversity.absorb(&patient_values.iter().map(pair).collect::<Vec<_>>());
         diversity.min().unwrap_or(0)
     }
 
@@ -245,8 +247,10 @@ mod tests {
     }
 
     /// Tries every assignment of values to patients.
-    fn naive(held: &[(u32, u32)], taken: &mut Vec<(u32, u32)>) -> u64 {
-        let Some(((patient, value), rest)) = held.split_first() else { return taken.len() as u64 };
+    fn naive(patient_values: &[(u32, u32)], taken: &mut Vec<(u32, u32)>) -> u64 {
+        let Some(((patient, value), rest)) = patient_values.split_first() else {
+            return taken.len() as u64;
+        };
         let without = naive(rest, taken);
         if taken.iter().any(|(p, v)| p == patient || v == value) {
             return without;
@@ -259,18 +263,20 @@ mod tests {
 
     proptest! {
         #[test]
-        fn it_is_the_largest_matching(held in prop::collection::vec((0_u32..5, 0_u32..5), 1..12)) {
-            prop_assert_eq!(min(&held, true), naive(&held, &mut Vec::new()));
+        fn it_is_the_largest_matching(
+            patient_values in prop::collection::vec((0_u32..5, 0_u32..5), 1..12),
+        ) {
+            prop_assert_eq!(min(&patient_values, true), naive(&patient_values, &mut Vec::new()));
         }
 
         #[test]
         fn order_does_not_matter_and_one_record_a_patient_counts_values(
-            mut held in prop::collection::vec((0_u32..20, 0_u32..14), 1..200),
+            mut patient_values in prop::collection::vec((0_u32..20, 0_u32..14), 1..200),
         ) {
-            let found = min(&held, true);
-            held.reverse();
-            prop_assert_eq!(min(&held, true), found);
-            let alone: Vec<(u32, u32)> = held.iter().zip(0..).map(|((_, value), patient)|
+            let found = min(&patient_values, true);
+            patient_values.reverse();
+            prop_assert_eq!(min(&patient_values, true), found);
+            let alone: Vec<(u32, u32)> = patient_values.iter().zip(0..).map(|((_, value), patient)|
                 (patient, *value)).collect();
             prop_assert_eq!(min(&alone, true), min(&alone, false));
         }

@@ -93,7 +93,7 @@ impl<'a> GrowingColumns<'a> {
     fn absorb(&mut self, part: &[Values]) -> Result<(), TableError> {
         let rows = part.first().map_or(0, Values::len);
         let before = self.columns.first().map_or(0, |column| column.codes.len());
-        let mut held: Vec<usize> = (0..rows).collect();
+        let mut passing: Vec<usize> = (0..rows).collect();
         for (column, values) in self.columns.iter_mut().zip(part).filter(|(of, _)| !of.is_narrow) {
             let Growing { name, dictionary, codes, passes, .. } = column;
             codes.extend((0..rows).map(|row| dictionary.code(values, row)));
@@ -101,17 +101,17 @@ impl<'a> GrowingColumns<'a> {
             let tests = self.filter.tests.iter().filter(|(of, _)| of == name);
             let new = &dictionary.labels()[passes.len()..];
             passes.extend(new.iter().map(|label| tests.clone().all(|(_, test)| test(label))));
-            held.retain(|row| passes[codes[before + row] as usize]);
+            passing.retain(|row| passes[codes[before + row] as usize]);
         }
         for (Growing { dictionary, codes, is_narrow, .. }, values) in
             self.columns.iter_mut().zip(part)
         {
             if *is_narrow {
-                codes.extend(held.iter().map(|row| dictionary.code(values, *row)));
-            } else if held.len() < rows {
+                codes.extend(passing.iter().map(|row| dictionary.code(values, *row)));
+            } else if passing.len() < rows {
                 let new = &mut codes[before..];
-                held.iter().enumerate().for_each(|(to, from)| new[to] = new[*from]);
-                codes.truncate(before + held.len());
+                passing.iter().enumerate().for_each(|(to, from)| new[to] = new[*from]);
+                codes.truncate(before + passing.len());
             }
         }
         let size = |column: &Growing| 4 * column.codes.len() + column.dictionary.size();

@@ -148,17 +148,17 @@ impl<'a> Outgoing<'a> {
     pub fn finish(mut self) -> io::Result<Side> {
         let buckets = self.shuffle.take().map(|shuffle| shuffle.buckets).unwrap_or_default();
         // All buckets use the same buffer, because the system clears new memory first.
-        let mut held = Vec::new();
+        let mut buffer = Vec::new();
         for bucket in buckets {
-            bucket.read_into(&mut held)?;
-            let mut places = places(&held).ok_or(io::ErrorKind::InvalidData)?;
+            bucket.read_into(&mut buffer)?;
+            let mut places = places(&buffer).ok_or(io::ErrorKind::InvalidData)?;
             places.sort_unstable_by_key(|(rank, _)| *rank);
             let leaf = |place: &Range<usize>| -> Hash {
-                held[place.start - 36..place.start - 4].try_into().expect("a leaf has 32 bytes")
+                buffer[place.start - 36..place.start - 4].try_into().expect("a leaf has 32 bytes")
             };
             self.tree.extend(&places.iter().map(|(_, place)| leaf(place)).collect::<Vec<_>>());
             for (_, place) in places {
-                self.write(&held[place])?;
+                self.write(&buffer[place])?;
             }
         }
         self.output.flush()?;
@@ -196,29 +196,29 @@ impl Shuffle<'_> {
 }
 
 impl Bucket {
-    /// Replaces the content of `held` by all data of the bucket.
-    fn read_into(self, held: &mut Vec<u8>) -> io::Result<()> {
+    /// Replaces the content of `buffer` by all data of the bucket.
+    fn read_into(self, buffer: &mut Vec<u8>) -> io::Result<()> {
         let Some(mut file) = self.file else {
-            *held = self.waiting;
+            *buffer = self.waiting;
             return Ok(());
         };
-        held.clear();
+        buffer.clear();
         file.seek(SeekFrom::Start(0))?;
-        file.read_to_end(held)?;
-        held.extend_from_slice(&self.waiting);
+        file.read_to_end(buffer)?;
+        buffer.extend_from_slice(&self.waiting);
         Ok(())
     }
 }
 
 /// The rank and the place of each record in a bucket. `None` if the bytes are no valid bucket.
-fn places(held: &[u8]) -> Option<Vec<(u128, Range<usize>)>> {
+fn places(buffer: &[u8]) -> Option<Vec<(u128, Range<usize>)>> {
     let (mut places, mut at) = (Vec::new(), 0);
-    while at < held.len() {
-        let head = held.get(at..at + HEAD)?;
+    while at < buffer.len() {
+        let head = buffer.get(at..at + HEAD)?;
         let rank = u128::from_be_bytes(head[..16].try_into().ok()?);
         let length = u32::from_be_bytes(head[48..].try_into().ok()?) as usize;
         let start = at + HEAD;
-        at = start.checked_add(length).filter(|end| *end <= held.len())?;
+        at = start.checked_add(length).filter(|end| *end <= buffer.len())?;
         places.push((rank, start..at));
     }
     Some(places)

@@ -281,7 +281,7 @@ struct Table {
 }
 
 struct Name {
-    text: Text,
+    text: Spelling,
     division: Division,
     /// Whether the suffix for the kind of division (省, 市) was left out.
     bare: bool,
@@ -289,7 +289,7 @@ struct Name {
 
 /// An official name, or a stem with 县 or 州 instead of its long suffix.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Text {
+struct Spelling {
     stem: &'static str,
     suffix: &'static str,
 }
@@ -426,7 +426,7 @@ impl Table {
     }
 }
 
-impl Text {
+impl Spelling {
     fn bytes(self) -> impl Iterator<Item = u8> {
         self.stem.bytes().chain(self.suffix.bytes())
     }
@@ -456,7 +456,7 @@ fn contains(outer: u32, inner: u32) -> bool {
 /// Adds the official name of a division, and its usual short forms.
 fn names_of(division: Division, names: &mut Vec<(u64, Name)>) {
     let mut add = |stem, suffix, bare| {
-        let text = Text { stem, suffix };
+        let text = Spelling { stem, suffix };
         let name = key(text.bytes()).map(|key| (key, Name { text, division, bare }));
         names.extend(name);
     };

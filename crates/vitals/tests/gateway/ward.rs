@@ -43,7 +43,7 @@ impl Text {
 }
 
 impl Vault for Text {
-    fn keep(&self, folder: &Path, _: Slug) -> Result<CustodyId, String> {
+    fn deposit(&self, folder: &Path, _: Slug) -> Result<CustodyId, String> {
         *self.0.lock().unwrap() += &std::fs::read_to_string(folder.join(FILE)).unwrap();
         Ok(CustodyId([0; 32]))
     }

@@ -191,7 +191,7 @@ struct Custody {
 }
 
 impl Vault for Custody {
-    fn keep(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
+    fn deposit(&self, folder: &Path, label: Slug) -> Result<CustodyId, String> {
         let client = custody_client(&self.sign, &self.console).map_err(|it| it.to_string())?;
         let policy = Digest::of("medveil/vitals-policy/1", &[]);
         deposit_folder(&client, &self.work, folder, label, 1, policy).map_err(|error| error.0)
