@@ -148,7 +148,7 @@ impl Decimal {
         Ok(l.checked_div(r).map(Decimal::from_whole))
     }
 
-    /// What division leaves. `None` for a divisor of zero.
+    /// The remainder of a division. `None` for a divisor of zero.
     pub fn remainder(self, other: Self) -> Result<Option<Self>, DecimalError> {
         let (l, r, scale) = self.align(other)?;
         Ok(l.checked_rem(r).map(|mantissa| Decimal { mantissa, scale }))

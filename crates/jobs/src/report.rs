@@ -52,7 +52,7 @@ impl Answer {
         document(&self.title, &body, first)
     }
 
-    /// What the case and the recipient's earlier answers have changed.
+    /// The changes that follow from the case and from the recipient's earlier answers.
     fn case(&self) -> Markup {
         let earlier = match &self.found {
             Found::Table(table) => table.hidden().filter(|of| *of == Hidden::Earlier).count(),

@@ -357,7 +357,7 @@ impl First<'_> {
 # After a change, start the node again: medveil node run --dir THIS-FOLDER
 # 以 # 开头的行是注释；去掉 # 即可修改该项设置，重启节点后生效。
 
-# Who runs this node: the organisation's name on the ledger, and the public half of keys/node.key.
+# This node's operator: the organisation's name on the ledger, and the public half of keys/node.key.
 organisation = "{organisation}"
 key = "{key}"
 
@@ -377,7 +377,7 @@ http = "{http}"
 # Members may connect from any address: who may is decided by keys. This line has no effect any more.
 any-source-address = {any_source_address}
 
-# Who may read the ledger at `http`. With `open = false`, people and programs at this machine read everything, and others what their
+# The readers of the ledger at `http`. With `open = false`, people and programs at this machine read everything, and others what their
 # account may, once they have signed in. With true, everybody who reaches the address reads everything.
 # 设为 false 时，本机可读取全部账本内容，其他主机须以账户登录，按角色查看；设为 true 时，任何能访问该地址者均可读取全部内容。
 [api]
@@ -414,7 +414,7 @@ open = false
 # transactions = 8192
 
 [mempool]
-# What waits for a block. When it is full, submitters are told to come back.
+# The transactions that wait for a block. When the pool is full, submitters are told to come back.
 # transactions = 100000
 # mib = 64
 # per-account = 20000

@@ -258,7 +258,7 @@ impl<'a> Cleaner<'a> {
 
 /// The caution with which a model decides as it has learnt to.
 const NEUTRAL: i16 = 8;
-/// What one step more counts against a word that would stay.
+/// The weight of each further step of caution against a word that would stay.
 const STEP: i16 = 4;
 
 /// Whether a guess is a word of medicine: 霍奇金, Foley. A title before it makes a person of it.

@@ -13,7 +13,7 @@ use medveil_identifiers::name::{self, is_han};
 
 use crate::vocabulary::Vocabulary;
 
-/// What a listed word is.
+/// The meaning of a listed word.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sense {
     /// A country, a region, a city or a county.

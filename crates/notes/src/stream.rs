@@ -49,7 +49,7 @@ pub struct Decision<'a> {
     pub column: u64,
     /// The piece.
     pub text: &'a str,
-    /// What it was taken for.
+    /// The kind that it was taken for.
     pub kind: Kind,
     /// Why it was removed, or why it stays.
     pub reason: Reason,

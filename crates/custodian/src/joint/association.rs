@@ -48,7 +48,7 @@ struct Encrypted {
     counters: Counters,
 }
 
-/// What a hospital keeps of its share.
+/// A hospital's own record of its share.
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Counted {
     sealed: Vec<u8>,

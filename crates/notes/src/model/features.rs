@@ -233,7 +233,7 @@ fn say(number: u32, a: u32, b: u32, c: u32) -> u32 {
     mix(mix(mix(number, a), b), c)
 }
 
-/// What stands before the first and behind the last token.
+/// The attributes of the places before the first token and after the last.
 const EDGE: Attribute =
     Attribute { word: 1, head: 1, tail: [1; 2], shape: 1, listed: 0, reading: Reading::NONE };
 /// The letters of a word that is taken for one never seen.

@@ -88,7 +88,7 @@ pub(crate) struct Guess {
     pub(crate) lead: i32,
 }
 
-/// What the model finds in a text. `caution` counts against the label of what stays.
+/// The model's guesses about a text. `caution` counts against the label of words that stay.
 pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i16) -> Vec<Guess> {
     let attributes = Attributes::of(text, tokens);
     let mut found = Vec::new();
@@ -141,8 +141,8 @@ pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i1
     found
 }
 
-/// What an ideograph gains as a part of a name. Real names are less regular than those of lessons,
-/// and a name that stays is worse than a word that goes.
+/// The bonus of an ideograph as a part of a name. Real names are less regular than those of
+/// lessons, and a name that stays is worse than a word that goes.
 const FAVOUR: i16 = 80;
 
 /// Tokens that are read together at most.

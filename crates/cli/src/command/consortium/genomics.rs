@@ -89,7 +89,7 @@ pub struct ContributeArgs {
     /// The status of controls [default: control]
     #[arg(long, value_name = "VALUE")]
     pub control: Option<String>,
-    /// What it means that no VCF has a variant [default: a mistake]
+    /// The meaning of a variant that no VCF has [default: a mistake]
     #[arg(long, value_enum)]
     pub absent: Option<AbsentArg>,
     /// The file of encrypted counts, for the sponsor

@@ -44,7 +44,7 @@ pub enum TariffCommand {
         /// How much each recipient may owe
         #[arg(long, default_value = "0", value_name = "YUAN", value_parser = parse_yuan)]
         credit: u64,
-        /// What patients get: payment or premium-discount
+        /// The reward of patients: payment or premium-discount
         #[arg(long, value_name = "FORM", default_value = "payment", value_parser = vocabulary(Reward::ALL, Reward::name))]
         reward: Reward,
         /// The shortest period

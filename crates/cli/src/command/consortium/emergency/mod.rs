@@ -44,7 +44,7 @@ use crate::signer::{SignArgs, Signer};
 /// `medveil emergency`.
 #[derive(Args, Debug)]
 pub struct EmergencyArgs {
-    /// What happened: stolen-key, breached-member, leaked-release or faulty-contract
+    /// The emergency: stolen-key, breached-member, leaked-release or faulty-contract
     #[arg(value_name = "KIND", value_parser = vocabulary(Emergency::ALL, Emergency::name))]
     pub emergency: Emergency,
     /// The account (its id, or a copy of its key file), the member, the release or the contract
@@ -65,7 +65,7 @@ pub struct EmergencyArgs {
     /// When it can have begun at the earliest [default: not known, so all of the past counts]
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub since: Option<u64>,
-    /// What happened, for the notices and the report; the ledger gets only a digest
+    /// The events in words, for the notices and the report; the ledger gets only a digest
     #[arg(long, value_name = "TEXT")]
     pub description: Option<String>,
     /// Where patients and authorities reach your organisation
