@@ -9,6 +9,14 @@
 //! - No address holds a secret. No message holds a secret, a value of a patient, or words of the
 //!   PACS.
 //!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `address` | the address of a PACS, and the places of its secrets |
+//! | `pacs`, `study` | the search for studies and their retrieval; a study as a search describes it |
+//! | `multipart` | the parts of an answer, read as a stream |
+//! | `error` | the reasons why a PACS cannot be read |
+//!
 //! ```no_run
 //! use medveil_dicomweb::{Address, Pacs};
 //!

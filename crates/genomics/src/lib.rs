@@ -7,6 +7,16 @@
 //! In a job, an [`AssociationQuestion`] names the variants and the cases. Hospitals may add
 //! [`Noise`], and the [`Answer`] has what the rules of disclosure let through.
 //!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `variants`, `phenotypes` | a study's variants; its cases and controls |
+//! | `lines`, `counts` | the lines of a VCF file; the counts of its alleles |
+//! | `association`, `results` | the test of one variant; those of all, as a table and on a page |
+//! | `report` | the result of a study without a contract |
+//! | `question`, `noise`, `answer` | a job: its question, differential privacy, and what may leave |
+//! | `error` | the reasons why alleles cannot be counted |
+//!
 //! ```
 //! use medveil_genomics::Association;
 //!

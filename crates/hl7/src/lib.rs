@@ -19,7 +19,7 @@
 //! |---|---|
 //! | `file`, `records`, `batch` | files of messages, their records and batches |
 //! | `letters`, `separators`, `escape` | the encoding of a message; separators; escapes |
-//! | `message`, `people` | the parts of a message; its patient |
+//! | `message`, `people`, `named` | the parts of a message; its patient; its identifiers |
 //! | [`model`], `rules`, `place` | the treatment of each field, by the standard and by the plan |
 //! | `clean` | the new message |
 //! | `survey`, `reading` | the kinds of identifiers in messages; single values |

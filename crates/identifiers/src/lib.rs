@@ -1,9 +1,16 @@
 //! Identifiers: which kinds there are, what form each has, and where they stand in a text.
 //!
-//! [`kind`] names them. [`code`] has the code systems and check digits, [`name`] the names of
-//! people, [`pattern`] and [`date`] the forms that values have, [`dictionary`] the words of
-//! hospitals; [`cell`] reads a text as people do, however it was typed. [`find_spans`] finds the
-//! identifiers inside a text by all of these.
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | [`kind`], [`kind_set`] | the kinds of identifiers and other values; sets of them |
+//! | [`code`] | code systems and check digits |
+//! | [`name`], [`dictionary`] | the names of people; the words of hospitals |
+//! | [`pattern`], [`date`] | the forms of identifiers and of dates |
+//! | [`number`], [`decimal`] | numbers as people write them; exact decimal numbers |
+//! | [`cell`], [`traditional`] | a text however it was typed; traditional Chinese characters |
+//! | `strength` | how strongly a value indicates a kind |
+//! | [`span`] | [`find_spans`]: the identifiers inside a text, by all of these |
 //!
 //! ```
 //! use medveil_identifiers::find_spans;

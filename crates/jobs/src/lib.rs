@@ -11,10 +11,21 @@
 //! [`joint`] answers the same questions over several hospitals, which send masked sums only. It
 //! also adds [noise](Privacy), and [trains models](Step).
 //!
-//! `selection` finds the records that count. `counts`, `quantiles` and `table` answer a table.
-//! `regression` and `survival` answer others from `observations`, their `census` and a `design`.
-//! `totals` hides cells that follow from others. `people`, `sketch` and `span` compare groups of
-//! patients without naming them.
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `question`, `words` | a written question; the same in plain words |
+//! | `prepared`, `selection` | its conditions and groups; the records that count |
+//! | `counts`, `quantiles`, `table` | a table of counts, means and quantiles |
+//! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
+//! | `regression`, `survival` | the models that are fitted to them |
+//! | `learning`, `steps`, `network` | trained models; the list of them; a neural network |
+//! | `rules`, `strength` | the rules of disclosure; their strength for a case |
+//! | `totals` | hides cells that follow from others |
+//! | `people`, `groups`, `sketch`, `span` | compare groups of patients without naming them |
+//! | `told`, `noise` | the earlier answers to a recipient; differential privacy |
+//! | `answer`, `report`, `error` | the checked answer; its page; the reasons for having none |
+//! | [`joint`] | a question over several hospitals |
 
 mod answer;
 mod census;

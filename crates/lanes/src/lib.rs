@@ -19,7 +19,7 @@
 //! | `sha256`, `sm3` | the compression functions, for eight messages side by side |
 //! | `twins` | SHA-256 of two messages by special instructions |
 //! | `sm4` | the encryption of many blocks |
-//! | `avx2`, `none` | the vectors of a processor, or their absence |
+//! | `vectors` | the vectors of a processor (`avx2.rs`), or their absence (`none.rs`) |
 //! | `tried` | the test of the vectors before their first use |
 //!
 //! ```

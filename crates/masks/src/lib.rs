@@ -38,8 +38,14 @@
 //!   dropped must not send a late message, and what it added in earlier rounds is less hidden.
 //! - A party may add false numbers of a plausible size. Masks cannot show that.
 //!
-//! [`fixed`] turns amounts into whole numbers. [`Bag`] adds up sets whose members nobody knows
-//! beforehand.
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `key`, `round` | a party's key for one job; the parties and purpose of a round |
+//! | `party`, `sum` | a party's masked message; the combiner's sum |
+//! | `inquiry`, `proof` | finds the party whose masks are wrong; the proof that it needs |
+//! | [`fixed`] | amounts as whole numbers |
+//! | `bag` | [`Bag`] adds up sets whose members nobody knows beforehand |
 //!
 //! [BIK+17]: https://eprint.iacr.org/2017/281
 

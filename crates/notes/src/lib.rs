@@ -25,6 +25,17 @@
 //! A pure function: no clock, no randomness, no I/O, integers alone, so that a text is cleaned
 //! alike on every machine. **No method finds everything**: measure on notes of your own
 //! ([`corpus`], [`score`]).
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `cleaner`, `reason` | the three layers together; the reasons of their decisions |
+//! | `known` | identifiers that are known beforehand |
+//! | [`model`], `token` | the trained model; the tokens that it reads |
+//! | `lexicon`, [`vocabulary`] | places and words of medicine; Chinese words with their rarity |
+//! | `stand_in` | tags and surrogates in the place of identifiers |
+//! | `stream`, `markup` | notes of any length; XHTML |
+//! | [`corpus`], [`score`] | labelled notes; how well they are cleaned |
 
 mod cleaner;
 pub mod corpus;

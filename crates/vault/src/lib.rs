@@ -31,6 +31,8 @@
 //! | `store` | a member's shards, in a folder or a bucket (feature `store`, on by default) |
 //! | [`upkeep`] | placement, scrubbing and repair of shards |
 //! | [`keys`] | a member's secrets, in files and tokens |
+//! | `data_key` | the key of one version of one object |
+//! | `digest`, `encoding` | identifiers and hashes of 32 bytes; the canonical encoding |
 //!
 //! Time, randomness and the ledger's decisions are arguments. The modules that a ledger needs
 //! (`committee`, `manifest`) do no I/O, and the crate without default features contains only what
