@@ -13,7 +13,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `address` | the address of a PACS, and the places of its secrets |
-//! | `pacs`, `study` | the search for studies and their retrieval; a study as a search describes it |
+//! | `pacs`, `study` | the search for studies and their retrieval; a study that was found |
 //! | `multipart` | the parts of an answer, read as a stream |
 //! | `error` | the reasons why a PACS cannot be read |
 //!

@@ -9,7 +9,7 @@ use medveil_identifiers::name;
 use crate::lexicon::mix;
 use crate::vocabulary::{Class, RARE_SURNAME, Vocabulary};
 
-/// The odds of one ideograph, from the ways in which its text can be split into words.
+/// The place of one ideograph on the paths through its row.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Reading {
     /// The odds that a Chinese name begins there or goes on, and the same of a foreign name. They
