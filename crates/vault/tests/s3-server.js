@@ -51,7 +51,7 @@ server.configureBuckets().then(() => {
   const front = http.createServer((request, response) => {
     const code = fault(request);
     if (code) return refuse(response, 403, code);
-    // What MinIO says when its disks are full.
+    // MinIO's answer when its disks are full.
     if (request.method === "PUT" && request.url.startsWith("/full/")) return refuse(response, 507, "XMinioStorageFull");
     answer(request, response);
   });
