@@ -98,10 +98,18 @@ impl From<Fault> for PyErr {
 }
 
 /// Turns the options that a message names into those of Python: `--skip-rows` into `skip_rows`.
+/// Two hyphens within a word, as in a name of a column or a file, stay.
 pub fn in_python(message: &str) -> String {
     let mut parts = message.split("--");
     let mut out = parts.next().unwrap_or_default().to_owned();
     for part in parts {
+        let is_option = (out.is_empty() || out.ends_with([' ', '`', '(']))
+            && part.starts_with(|c: char| c.is_ascii_lowercase());
+        if !is_option {
+            out.push_str("--");
+            out.push_str(part);
+            continue;
+        }
         let end = part.find(|c: char| !c.is_ascii_lowercase() && c != '-').unwrap_or(part.len());
         out.push_str(&part[..end].replace('-', "_"));
         out.push_str(&part[end..]);

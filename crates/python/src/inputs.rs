@@ -1,13 +1,14 @@
 //! The data of a task, as files that the engine reads.
 //!
 //! A table in memory becomes a file of Parquet that has no name, so that nothing of it stays on the
-//! disk. The engine writes Parquet too, so it treats such a table as it treats a file.
+//! disk. The engine writes Parquet too, so it treats such a table as it treats a file. The batches
+//! are borrowed from the caller, and only one row group is in memory beside them.
 
 use std::fs::File;
 use std::io::Seek as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use arrow_array::RecordBatchReader;
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
@@ -22,6 +23,9 @@ use parquet::schema::types::ColumnPath;
 
 use crate::cluster::Driver;
 use crate::fault::Fault;
+
+/// The records of a row group, which the writer holds until it is complete.
+const GROUP: usize = 1 << 16;
 
 /// The data of a task. Tables are forgotten when it is dropped.
 pub struct Inputs {
@@ -38,6 +42,7 @@ impl Inputs {
         tables: Vec<(String, ArrowArrayStreamReader)>,
         paths: Vec<PathBuf>,
         cluster: Option<Arc<Driver>>,
+        cancelled: &AtomicBool,
     ) -> Result<Inputs, Fault> {
         static TASKS: AtomicU64 = AtomicU64::new(0);
         let folder = format!("<memory {}>", TASKS.fetch_add(1, Ordering::Relaxed));
@@ -48,8 +53,8 @@ impl Inputs {
                     "{name}: a name of a table must be one of a file"
                 )));
             }
-            let (file, _) =
-                file_of(table).map_err(|fault| fault.map(|it| format!("{name}: {it}")))?;
+            let (file, _) = file_of(table, cancelled)
+                .map_err(|fault| fault.map(|it| format!("{name}: {it}")))?;
             let path = inputs.folder.join(name);
             match inputs.cluster.clone() {
                 Some(cluster) => dataset::stand_in_spread(path.clone(), file, Spread(cluster)),
@@ -87,7 +92,10 @@ impl Drop for Inputs {
 }
 
 /// Writes a table into a file that has no name, and counts its records.
-pub fn file_of(table: ArrowArrayStreamReader) -> Result<(File, u64), Fault> {
+pub fn file_of(
+    table: ArrowArrayStreamReader,
+    cancelled: &AtomicBool,
+) -> Result<(File, u64), Fault> {
     let schema = table.schema();
     check(&schema)?;
     let failed = |error: &dyn std::fmt::Display| Fault::data(format!("no temporary file: {error}"));
@@ -95,6 +103,7 @@ pub fn file_of(table: ArrowArrayStreamReader) -> Result<(File, u64), Fault> {
     let mut properties = WriterProperties::builder()
         .set_compression(Compression::UNCOMPRESSED)
         .set_dictionary_enabled(false)
+        .set_max_row_group_row_count(Some(GROUP))
         .set_statistics_enabled(EnabledStatistics::None);
     if let Some(first) = schema.fields().first() {
         // A release is compressed like the first column of its source.
@@ -108,7 +117,8 @@ pub fn file_of(table: ArrowArrayStreamReader) -> Result<(File, u64), Fault> {
         .with_properties(properties.build())
         .with_skip_arrow_metadata(true);
     // Messages of the library may quote values.
-    let unwritable = |_| Fault::data("the table cannot be laid out as Parquet");
+    let unwritable =
+        |_| Fault::data("the table cannot be laid out as Parquet, or `TMPDIR` has no room for it");
     let mut writer =
         ArrowWriter::try_new_with_options(&file, schema, options).map_err(unwritable)?;
     let mut rows = 0;
@@ -117,7 +127,14 @@ pub fn file_of(table: ArrowArrayStreamReader) -> Result<(File, u64), Fault> {
             Fault::data(format!("the program that has the table gave no records after row {rows}"))
         })?;
         rows += batch.num_rows();
-        writer.write(&batch).map_err(unwritable)?;
+        // A data frame often is a single batch.
+        for start in (0..batch.num_rows()).step_by(GROUP) {
+            if cancelled.load(Ordering::Relaxed) {
+                return Err(Fault::data("interrupted"));
+            }
+            let some = batch.slice(start, GROUP.min(batch.num_rows() - start));
+            writer.write(&some).map_err(unwritable)?;
+        }
     }
     writer.close().map_err(unwritable)?;
     file.rewind().map_err(|error| failed(&error))?;
@@ -128,7 +145,12 @@ pub fn file_of(table: ArrowArrayStreamReader) -> Result<(File, u64), Fault> {
 fn check(schema: &Schema) -> Result<(), Fault> {
     for (at, field) in schema.fields().iter().enumerate() {
         let place = format!("column {} `{}`", at + 1, field.name().escape_debug());
-        if let DataType::Timestamp(_, Some(zone)) = field.data_type()
+        // Categories count as their values.
+        let of: &DataType = match field.data_type() {
+            DataType::Dictionary(_, values) => values,
+            other => other,
+        };
+        if let DataType::Timestamp(_, Some(zone)) = of
             && !matches!(&**zone, "UTC" | "Etc/UTC" | "GMT" | "Z" | "+00:00")
         {
             return Err(Fault::data(format!(
@@ -136,8 +158,8 @@ fn check(schema: &Schema) -> Result<(), Fault> {
                  UTC; make them local times without a zone (in pandas: `.dt.tz_localize(None)`)"
             )));
         }
-        let (of, alone) = (field.data_type(), Schema::new(vec![field.clone()]));
-        if matches!(of, DataType::Duration(_) | DataType::Interval(_))
+        let alone = Schema::new(vec![field.clone()]);
+        if matches!(of, DataType::Duration(_) | DataType::Interval(_) | DataType::Union(..))
             || ArrowSchemaConverter::new().convert(&alone).is_err()
         {
             return Err(Fault::data(format!(

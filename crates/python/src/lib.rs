@@ -42,7 +42,7 @@ fn run(
     let (settings, jobs) = cluster.unzip();
     let (driver, requests) = settings.as_deref().map(cluster::Driver::new).transpose()?.unzip();
     background::run(py, requests.zip(jobs), |cancelled| {
-        let inputs = inputs::Inputs::new(tables, paths, driver.map(Arc::new))?;
+        let inputs = inputs::Inputs::new(tables, paths, driver.map(Arc::new), cancelled)?;
         task.run(&inputs, cancelled).map_err(|fault| inputs.renamed(fault))
     })
 }

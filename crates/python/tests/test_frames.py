@@ -1,5 +1,8 @@
 """Data frames of several libraries come and go."""
 
+import gc
+import weakref
+
 import duckdb
 import medveil
 import pandas
@@ -56,6 +59,14 @@ def test_a_table_without_rows_is_released_without_rows(visits, plan, key):
             "`seen`: its times are those of the zone Asia/Shanghai",
         ),
         (
+            lambda frame: frame.assign(
+                seen=pandas.Categorical(
+                    [pandas.Timestamp("2024-01-01 06:00", tz="Asia/Shanghai")] * len(frame)
+                ),
+            ),
+            "`seen`: its times are those of the zone",
+        ),
+        (
             lambda frame: frame.assign(stay=pandas.Timedelta(days=1)),
             "`stay`: values of the type",
         ),
@@ -79,6 +90,86 @@ def test_nested_columns_leave_only_by_a_rule(visits, plan, key):
     assert "stays" not in released.column_names or released["stays"].null_count == len(released)
 
 
-def test_what_is_no_table_is_refused(plan):
-    with pytest.raises(medveil.DataError, match="int is no table"):
-        plan.apply(7)
+def test_a_nested_column_that_a_plan_would_release_is_named(visits, plan, key):
+    nested = visits.set_column(2, "sex", pyarrow.array([[{"name": "Ashby"}]] * visits.num_rows))
+    with pytest.raises(medveil.DataError, match="column 3 `sex`") as raised:
+        plan.apply(nested, key=key)
+    assert "Ashby" not in str(raised.value)
+
+
+def test_two_columns_of_one_name_are_refused_in_a_table_of_arrow(visits, plan, key):
+    with pytest.raises(medveil.DataError, match="column 7"):
+        plan.apply(visits.append_column("sex", visits["patient_name"]), key=key)
+
+
+def test_objects_in_a_frame_of_polars_are_refused(visits, plan, key):
+    mixed = polars.Series("sex", ["F", 1] * 600, dtype=polars.Object)
+    with pytest.raises(medveil.DataError, match="column 3 `sex`: its values are of several types"):
+        plan.apply(polars.from_arrow(visits).with_columns(mixed), key=key)
+
+
+def test_a_union_of_types_is_refused(visits, plan, key):
+    mixed = pyarrow.UnionArray.from_sparse(
+        pyarrow.array([0, 1] * 600, pyarrow.int8()),
+        [visits["sex"].combine_chunks(), visits["age"].combine_chunks()],
+    )
+    with pytest.raises(medveil.DataError, match="column 7 `mixed`: values of the type"):
+        plan.apply(visits.append_column("mixed", mixed), key=key)
+
+
+def test_the_places_of_rows_in_the_raw_data_do_not_leave(visits):
+    frame = visits.to_pandas()[["sex", "age"]].sort_values("age")
+    assert list(medveil.anonymize(frame, ["sex", "age"], k=5).table.columns) == ["sex", "age"]
+
+
+def test_an_index_with_a_name_is_a_column(visits, plan, key):
+    frame = visits.to_pandas()
+    released = plan.apply(frame.set_index("patient_id"), key=key).table
+    assert list(released["patient_id"]) == list(plan.apply(frame, key=key).table["patient_id"])
+
+
+def test_whole_numbers_stay_exact_beside_missing_ones(visits, plan, key):
+    numbers = pandas.array([2**53 + 1, None] * 600, "Int64")
+    released = plan.apply(visits.to_pandas().assign(glucose=numbers), key=key).table
+    assert released["glucose"].dtype == "Int64"
+    assert released["glucose"][0] == 2**53 + 1
+
+
+def test_a_release_does_not_hold_the_raw_data(visits, plan, key):
+    frame = visits.to_pandas()
+    release, raw = plan.apply(frame, key=key), weakref.ref(frame)
+    del frame
+    gc.collect()
+    assert raw() is None
+    assert isinstance(release.table, pandas.DataFrame)
+
+
+def test_a_stream_is_taken_batch_by_batch(visits, plan, key):
+    held = []
+
+    def batches():
+        for _ in range(20):
+            held.append(pyarrow.total_allocated_bytes())
+            yield from visits.take(list(range(visits.num_rows))).to_batches()
+
+    stream = pyarrow.RecordBatchReader.from_batches(visits.schema, batches())
+    assert plan.apply(stream, key=key).table.num_rows == 20 * visits.num_rows
+    assert max(held) - held[0] < 3 * visits.nbytes
+
+
+def test_a_stream_that_breaks_off_releases_nothing(visits, plan, key, tmp_path):
+    def batches():
+        yield from visits.to_batches()
+        raise ValueError("Ashby")
+
+    stream = pyarrow.RecordBatchReader.from_batches(visits.schema, batches())
+    with pytest.raises(medveil.DataError, match="no records after row 1200") as raised:
+        plan.apply(stream, key=key, out=tmp_path / "release")
+    assert "Ashby" not in str(raised.value)
+    assert [it.name for it in tmp_path.iterdir()] == ["hospital.key"]
+
+
+def test_what_is_no_table_is_refused(visits, plan):
+    for data, name in [(7, "int"), (visits.to_pandas()["sex"], "Series")]:
+        with pytest.raises(medveil.DataError, match=f"{name} is no table"):
+            plan.apply(data)

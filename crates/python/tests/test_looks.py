@@ -1,6 +1,8 @@
 """Scanning, measuring and generalising."""
 
 import medveil
+import numpy
+import pyarrow.parquet
 import pytest
 
 
@@ -49,3 +51,52 @@ def test_more_persons_than_there_are_cannot_be_asked_for(visits):
 def test_an_unknown_plan_is_named_with_those_that_exist():
     with pytest.raises(medveil.DataError, match="hipaa-safe-harbor"):
         medveil.Plan("no-such-plan")
+
+
+def test_a_name_of_a_column_needs_no_list_and_numbers_may_be_of_numpy(visits):
+    found = medveil.anonymize(visits.select(["age"]), "age", k=numpy.int64(50))
+    assert found.figures["min_class"] >= 50
+
+
+def test_values_in_the_place_of_names_are_not_quoted(visits):
+    frame = visits.to_pandas()
+    with pytest.raises(medveil.DataError, match="names of columns") as raised:
+        medveil.assess(frame, frame["patient_name"])
+    assert "Jo" not in str(raised.value)
+
+
+def test_a_table_is_not_anonymized_without_a_condition(visits):
+    with pytest.raises(medveil.DataError, match="a condition is needed"):
+        medveil.anonymize(visits.select(["age"]), ["age"])
+
+
+@pytest.mark.parametrize("deadline", [-1, 1e300])
+def test_a_deadline_that_is_no_time_is_refused(visits, deadline):
+    with pytest.raises(medveil.DataError, match="deadline"):
+        medveil.anonymize(visits.select(["age"]), ["age"], k=5, deadline=deadline)
+
+
+def test_an_anonymized_frame_is_saved_as_parquet_and_a_file_in_its_format(visits, tmp_path):
+    found = medveil.anonymize(visits.select(["age"]), ["age"], k=50)
+    with pytest.raises(medveil.DataError, match="written as Parquet"):
+        found.save(tmp_path / "ages.csv")
+    found.save(tmp_path / "ages.parquet")
+    assert pyarrow.parquet.read_table(tmp_path / "ages.parquet") == found.table
+
+    visits.to_pandas()[["sex", "age"]].to_csv(tmp_path / "raw.csv", index=False)
+    found = medveil.anonymize(tmp_path / "raw.csv", ["age"], k=50)
+    with pytest.raises(medveil.DataError, match="`save` writes it"):
+        _ = found.table
+    found.save(tmp_path / "ages.csv")
+    assert (tmp_path / "ages.csv").read_text().startswith("sex,age")
+
+
+def test_two_hyphens_in_a_name_stay_in_a_message(visits):
+    with pytest.raises(medveil.DataError, match="no--such"):
+        medveil.assess(visits, ["no--such"])
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "gb18030"])
+def test_a_plan_file_is_read_as_an_editor_wrote_it(plan, tmp_path, encoding):
+    (tmp_path / "plan.toml").write_text(plan.text.replace('"sex"', '"性别"'), encoding)
+    assert '"性别"' in medveil.Plan(tmp_path / "plan.toml").text

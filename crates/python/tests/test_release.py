@@ -1,9 +1,12 @@
 """Releases, their receipts and their refusals."""
 
+import html
 import json
 import os
 import signal
 import subprocess
+import threading
+import time
 
 import medveil
 import pyarrow
@@ -33,7 +36,15 @@ def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
     release = plan.apply(visits, key=key, study="s")
     assert pyarrow.parquet.read_table(tmp_path / "by-command/table.parquet") == release.table
     receipt = json.loads((tmp_path / "by-command/receipt.json").read_text())
-    assert receipt["files"][0]["input"]["root"] == release.receipt["files"][0]["input"]["root"]
+    ours = release.receipt
+    # The key of the output's leaves is drawn for each release, and sizes are those of the files.
+    for it in (receipt, ours):
+        for name in ("output_leaf_key", "output_root", "mac"):
+            del it[name]
+        for side in ("input", "output"):
+            it["files"][0][side].pop("bytes", None)
+        del it["files"][0]["output"]["root"]
+    assert ours == receipt
     subprocess.run([os.environ["MEDVEIL"], "verify", release.folder / "receipt.json"], check=True)
 
 
@@ -77,3 +88,82 @@ def test_reports_are_shown_in_notebooks(visits, plan, key):
     release = plan.apply(visits, key=key)
     assert release._repr_html_().startswith("<iframe")
     assert "Ashby" not in release.report
+
+
+def test_a_name_of_a_column_is_never_markup_in_a_notebook(visits, key):
+    name = '"><img src=x>'
+    table = pyarrow.table({"sex": visits["sex"], name: visits["age"]})
+    found = medveil.scan(table)
+    assessed = medveil.assess(table, ["sex"], sensitive=[name])
+    for shown in (found._repr_html_(), assessed._repr_html_()):
+        assert "<img" not in shown
+    assert html.escape(name) in found._repr_html_()
+    for result in (found.draft_plan().apply(table, key=key), medveil.anonymize(table, name, k=5)):
+        assert "<img src=x" not in result.report
+        assert "&lt;img src=x" in result.report
+        # The whole report is one attribute of the frame.
+        assert html.unescape(result._repr_html_().split('"')[1]) == result.report
+
+
+def test_other_threads_work_during_a_run(visits, plan, key, tmp_path):
+    many, seen = pyarrow.concat_tables([visits] * 200), set()
+    asked = {"key": key, "out": tmp_path / "release"}
+    run = threading.Thread(target=plan.apply, args=(many,), kwargs=asked)
+    run.start()
+    while run.is_alive():
+        seen.update(os.listdir(tmp_path))
+        time.sleep(0.001)
+    # That folder exists only while the engine works.
+    assert any(name.endswith(".partial") for name in seen)
+    assert medveil.verify(tmp_path / "release")
+
+
+def test_raw_data_without_the_key_do_not_pass_for_checked(visits, plan, key):
+    release = plan.apply(visits, key=key)
+    for half in ({"raw": visits.slice(1)}, {"key": key}):
+        with pytest.raises(medveil.DataError, match="both `raw` and `key`"):
+            medveil.verify(release.folder, **half)
+    assert not medveil.verify(release.folder, raw=visits.slice(1), key=key)
+
+
+def test_a_run_is_repeated_with_its_seed_and_earlier_releases(visits, plan, key):
+    first, seed = plan.apply(visits.slice(0, 600), key=key), "5e" * 32
+    release = plan.apply(visits, key=key, seed=seed, earlier=first.folder)
+    assert medveil.verify(release.folder, raw=visits, key=key, seed=seed, earlier=first.folder)
+    assert not medveil.verify(release.folder, raw=visits, key=key, earlier=first.folder)
+
+
+def test_known_people_are_found_in_free_text(plan, key, tmp_path):
+    cleaning = medveil.Plan.from_text(
+        plan.text + '[[rule]]\nmatch = { column = "note" }\naction = "clean-text"\n'
+    )
+    notes = pyarrow.table({"note": ["the wound was shown to quillon and is dry"] * 20})
+    known = tmp_path / "staff.txt"
+    known.write_text("quillon\n")
+    assert "quillon" in cleaning.apply(notes, key=key).table["note"][0].as_py()
+    release = cleaning.apply(notes, key=key, known=known)
+    assert "quillon" not in release.table["note"][0].as_py()
+    assert medveil.verify(release.folder, raw=notes, key=key, known=known)
+
+
+def test_names_that_are_kept_and_idle_rules_are_told(visits, plan, key):
+    careless = medveil.Plan.from_text(
+        plan.text.replace('"sex"', '"patient_name"').replace('"glucose"', '"glucoes"')
+    )
+    with pytest.warns(UserWarning, match="patient_name") as told:
+        release = careless.apply(visits, key=key)
+    assert [str(it.message) for it in told] == release.warnings
+    assert release.unused_rules == [4]
+
+
+def test_saving_replaces_a_release_and_no_other_folder(visits, plan, key, tmp_path):
+    release, folder = plan.apply(visits, key=key), tmp_path / "study/release"
+    plan.apply(visits.slice(2), key=key).save(folder)
+    with pytest.raises(medveil.DataError, match="overwrite=True"):
+        release.save(folder)
+    release.save(folder, overwrite=True)
+    assert medveil.verify(folder, raw=visits, key=key)
+    assert os.listdir(folder.parent) == ["release"]
+    with pytest.raises(medveil.DataError, match="is no release"):
+        release.save(tmp_path, overwrite=True)
+    assert key.exists()

@@ -8,6 +8,7 @@ import random
 import shutil
 import subprocess
 import sys
+import time
 
 import medveil
 import pyarrow
@@ -303,6 +304,29 @@ def test_a_worker_without_the_key_of_the_driver_is_named(spread, visits, plan, k
     with pytest.raises(medveil.DataError, match="this worker has another key than the driver"):
         medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out", worker_key=other)
     assert sorted(os.listdir(tmp_path)) == ["hospital.key", "other.key"]
+
+
+def test_a_key_that_only_some_workers_have_releases_nothing(spread, visits, plan, key, tmp_path):
+    theirs, readings = shutil.copy(key, tmp_path / "worker.key"), tmp_path / "readings"
+    readings.mkdir()
+
+    def records(batches):
+        """At its third reading, the last partition waits for the first, and loses the key."""
+        if pyspark.TaskContext.get().partitionId() == 1:
+            before = len(os.listdir(readings))
+            (readings / str(before)).mkdir()
+            end = time.monotonic() + 60
+            while before >= 2 and theirs.exists() and time.monotonic() < end:
+                if any(tmp_path.glob(".medveil-*/run/*-0.answer")):
+                    theirs.unlink()
+                time.sleep(0.05)
+        yield from batches
+
+    frame = spread(visits.slice(0, 500), visits.slice(500))
+    frame = frame.mapInArrow(records, frame.schema)
+    with pytest.raises(medveil.DataError, match=r"partition 1 on .*: this worker lacks the key"):
+        medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out", worker_key=theirs)
+    assert sorted(os.listdir(tmp_path)) == ["hospital.key", "readings"]
 
 
 def test_a_bad_value_is_named_by_its_row_in_the_whole_table(spread, visits, plan, key, tmp_path):

@@ -6,9 +6,10 @@ import os
 import shutil
 import tempfile
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 from typing import Any
 
-from ._data import Data, Table, reading, run
+from ._data import Data, Table, library_of, names, path_or_none, reading, run
 from ._data import Path as AnyPath
 from ._native import DataError
 from ._plan import page
@@ -21,7 +22,11 @@ class Anonymized:
     """
 
     def __init__(self, path: str, scratch: object, given: Data, answer: dict[str, Any]) -> None:
-        self._path, self._scratch, self._given = path, scratch, given
+        self._path, self._scratch = path, scratch
+        only = next(iter(given.values())) if isinstance(given, Mapping) else given
+        self._library = library_of(only)
+        with open(path, "rb") as file:
+            self._is_parquet = file.read(4) == b"PAR1"
         self.figures: dict[str, Any] = answer["figures"]
         self.report: str = answer["report"]
         self.unnamed: list[str] = answer["unnamed"]
@@ -29,13 +34,20 @@ class Anonymized:
     @property
     def table(self) -> Any:
         """The table, as a data frame like the one that was given."""
-        return Table(self._path, self).like(self._given)
+        if not self._is_parquet:
+            raise DataError("a file was given, so there is no table in memory; `save` writes it")
+        return Table(self._path, self).like(self._library)
 
     def save(self, path: AnyPath, *, overwrite: bool = False) -> None:
-        """Writes the table as a file."""
+        """Writes the table, or nothing: a data frame as Parquet, a file in its own format."""
         if os.path.exists(path) and not overwrite:
             raise DataError(f"{path}: exists; choose another name, or say overwrite=True")
-        shutil.copyfile(self._path, path)
+        target = Path(path).absolute()
+        if self._is_parquet and target.suffix.lower() in (".csv", ".tsv", ".txt", ".xlsx"):
+            raise DataError(f"{path}: the table is written as Parquet; let the name end so")
+        target.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(".partial", ".medveil-", target.parent) as beside:
+            os.replace(shutil.copyfile(self._path, Path(beside, "table")), target)
 
     def __repr__(self) -> str:
         return f"Anonymized({self.figures['rows']} rows)"
@@ -101,18 +113,18 @@ def anonymize(
     answer = run(
         "anonymize",
         {
-            "quasi_identifiers": list(quasi_identifiers),
-            "sensitive": list(sensitive),
-            "drop": list(drop),
-            "keep": list(keep),
+            "quasi_identifiers": names(quasi_identifiers),
+            "sensitive": names(sensitive),
+            "drop": names(drop),
+            "keep": names(keep),
             "subject": subject,
             "models": all_models(k, l, t, models),
             "suppression": suppression,
             "metric": metric,
             "weights": dict(weights or {}),
             "local": local,
-            "hierarchies": None if hierarchies is None else os.fspath(hierarchies),
-            "population": None if population is None else os.fspath(population),
+            "hierarchies": path_or_none(hierarchies),
+            "population": path_or_none(population),
             "deadline": deadline,
             "out": out,
             "overwrite": False,
@@ -128,4 +140,7 @@ def all_models(
 ) -> list[str]:
     """The models as the engine reads them."""
     asked = {"k": k, "distinct-l": distinct, "t": t}
-    return [*(f"{name}={value}" for name, value in asked.items() if value is not None), *others]
+    given = [f"{name}={value}" for name, value in asked.items() if value is not None]
+    if not (models := [*given, *names(others)]):
+        raise DataError("a condition is needed, such as k=5")
+    return models

@@ -26,6 +26,7 @@ from pyspark.sql.pandas.types import to_arrow_schema
 from pyspark.sql.types import TimestampType
 
 from . import _native, _workers
+from ._data import to_json
 from ._native import DataError
 from ._workers import Errand, Partition
 
@@ -59,7 +60,7 @@ def run(
             settings = {"post": jobs.post, "records": jobs.total, "parts": jobs.parts, "key": key}
             tables = [(name, jobs.head.__arrow_c_stream__())]
             cluster = (json.dumps(settings), jobs.run)
-            return json.loads(_native.run(task, json.dumps(options), tables, [], cluster))
+            return json.loads(_native.run(task, to_json(options), tables, [], cluster))
         # One version of the records, which Spark keeps on the workers.
         with _named_faults():
             numbered = numbered.localCheckpoint(eager=False)
@@ -130,10 +131,11 @@ def _named_faults() -> Iterator[None]:
     raise DataError(f"{cause}, and Spark gave up; nothing is released. Spark's log says more")
 
 
-def _collect(frame: DataFrame) -> list[Row]:
+def _collect(frame: DataFrame, first: int | None = None) -> list[Row]:
+    """All rows, or the `first` ones, for which Spark runs only as many partitions as it must."""
     try:
         with _named_faults():
-            return frame.collect()
+            return frame.collect() if first is None else frame.take(first)
     except DataError as error:
         message = str(error)
     # Without Spark's exception behind it.
@@ -196,7 +198,8 @@ class _Jobs:
         job = self._frame.mapInArrow(
             partial(_workers.head, partitions), "first long, records binary"
         )
-        pieces = [_workers.unpacked(bytes(row[1])) for row in sorted(_collect(job))]
+        needed = sum(partition.first < _workers.HEAD for partition in partitions.values())
+        pieces = [_workers.unpacked(bytes(row[1])) for row in sorted(_collect(job, needed))]
         if sum(piece.num_rows for piece in pieces) != min(self.total, _workers.HEAD):
             raise _Changed
         return pyarrow.concat_tables(pieces)

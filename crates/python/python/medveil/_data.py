@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Protocol, Union, runtime_checkable
 
 from . import _native
@@ -20,6 +20,11 @@ class Stream(Protocol):
 Path = Union[str, "os.PathLike[str]"]
 Data = Union[Stream, Path, Mapping[str, Stream], Sequence[Path]]
 
+MIXED = (
+    "its values are of several types, or of one that Arrow does not have; "
+    "make them one, such as text"
+)
+
 
 class Table:
     """A table of a release. It speaks Arrow's C interface."""
@@ -32,14 +37,13 @@ class Table:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         return _native.read(self._path)
 
-    def like(self, given: object) -> Any:
-        """The table as a data frame of the library that `given` is of."""
-        library = type(given).__module__.partition(".")[0]
+    def like(self, library: str) -> Any:
+        """The table as a data frame of a library, if that is known here."""
         if library in ("pandas", "pyarrow"):
             import pyarrow
 
             table = pyarrow.table(self)
-            return table.to_pandas() if library == "pandas" else table
+            return _to_pandas(table) if library == "pandas" else table
         if library == "polars":
             import polars
 
@@ -47,10 +51,27 @@ class Table:
         return self
 
 
+def library_of(table: object) -> str:
+    """The library whose type a data frame has, or is derived from."""
+    libraries = [of.__module__.partition(".")[0] for of in type(table).__mro__]
+    return next((it for it in libraries if it in ("pandas", "polars", "pyarrow")), libraries[0])
+
+
 def run(task: str, options: dict[str, Any], data: Data = ()) -> Any:
     """Runs a task of the engine on the data."""
-    tables, paths = _split(data)
-    return json.loads(_native.run(task, json.dumps(options), tables, paths, None))
+    tables, files = _split(data)
+    return json.loads(_native.run(task, to_json(options), tables, files, None))
+
+
+def to_json(options: dict[str, Any]) -> str:
+    """Options for the engine. Numbers may be those of NumPy."""
+
+    def plain(value: Any) -> Any:
+        if getattr(value, "shape", None) == ():
+            return value.item()
+        raise _native.DataError(f"an argument cannot be of the type {type(value).__name__}")
+
+    return json.dumps(options, default=plain)
 
 
 def reading(
@@ -58,6 +79,25 @@ def reading(
 ) -> dict[str, Any]:
     """What the caller says of how the data are written. The rest is found out."""
     return {"date_order": date_order, "encoding": encoding, "skip_rows": skip_rows}
+
+
+def names(given: Iterable[str]) -> list[str]:
+    """Names, such as those of columns. A single one need not be in a list."""
+    if isinstance(given, str):
+        return [given]
+    # The engine would quote the values of a column as names that it cannot find.
+    if hasattr(given, "__arrow_c_stream__") or hasattr(given, "__arrow_c_array__"):
+        raise _native.DataError("a list of the names of columns is needed, not their values")
+    return list(given)
+
+
+def paths(given: Path | Iterable[Path]) -> list[str]:
+    """Paths. A single one need not be in a list."""
+    return [os.fspath(it) for it in ([given] if isinstance(given, (str, os.PathLike)) else given)]
+
+
+def path_or_none(given: Path | None) -> str | None:
+    return None if given is None else os.fspath(given)
 
 
 def _split(data: Data) -> tuple[list[tuple[str, object]], list[str]]:
@@ -81,31 +121,72 @@ def _no_table(name: str, data: object) -> str:
 
 def _stream(name: str, table: Stream) -> object:
     """The table's stream."""
-    if not isinstance(table, Stream):
+    if not isinstance(name, str):
+        raise _native.DataError(f"the name of a table is text, not {type(name).__name__}")
+    if not isinstance(table, Stream) or type(table).__name__ in ("Series", "ChunkedArray"):
         raise _native.DataError(_no_table(name, table))
+    _refuse_objects(name, table)
     try:
-        return table.__arrow_c_stream__()
+        return _columns(table).__arrow_c_stream__()
     except ImportError as error:
         needed = error.name or "another package"
-        fault = f"it needs {needed} to leave {type(table).__module__.partition('.')[0]}"
+        fault = f"it needs {needed} to leave {library_of(table)}"
     except Exception:
         # It may quote a value, so it is not passed on.
         fault = _fault_of(table)
     raise _native.DataError(f"{name}: {fault}")
 
 
+def _columns(table: Any) -> Any:
+    """The table without the labels of its rows, unless they have a name.
+
+    After a filter or a sort, pandas would give them as a column that tells each row's place in the
+    raw data.
+    """
+    if library_of(table) != "pandas":
+        return table
+    import pyarrow
+
+    columns = pyarrow.Table.from_pandas(table, preserve_index=False)
+    for level, name in enumerate(table.index.names):
+        if name is not None and str(name) not in columns.column_names:
+            labels = pyarrow.array(table.index.get_level_values(level), from_pandas=True)
+            columns = columns.append_column(str(name), labels)
+    return columns
+
+
+def _refuse_objects(name: str, table: Any) -> None:
+    """Polars gives a column of Python's objects as their addresses in memory."""
+    if library_of(table) == "polars":
+        for at, (column, of) in enumerate(table.schema.items()):
+            if str(of) == "Object":
+                raise _native.DataError(f"{name}: column {at + 1} `{column}`: {MIXED}")
+
+
 def _fault_of(table: Any) -> str:
-    """What keeps a data frame of pandas from being a table of Arrow."""
-    names = list(getattr(table, "columns", []))
-    for at, column in enumerate(names):
+    """What keeps a data frame from being a table of Arrow."""
+    columns = list(table.columns) if library_of(table) == "pandas" else []
+    for at, column in enumerate(columns):
         place = f"column {at + 1} `{column}`"
-        if column in names[:at]:
+        if column in columns[:at]:
             return f"{place}: another column has the same name"
         try:
-            table.iloc[:, [at]].__arrow_c_stream__()
+            _columns(table.iloc[:, [at]].reset_index(drop=True))
         except Exception:
-            return (
-                f"{place}: its values are of several types, or of one that Arrow does not have; "
-                "make them one, such as text (in pandas: `.astype(str)`)"
-            )
+            return f'{place}: {MIXED} (in pandas: `.astype("string")`)'
     return "its library cannot give it as a table of Arrow"
+
+
+def _to_pandas(table: Any) -> Any:
+    """Whole numbers stay exact if some are missing. By itself, PyArrow makes them floats."""
+    import pandas
+    import pyarrow
+
+    frame = table.to_pandas()
+    for name, column in zip(table.column_names, table.columns):
+        if pyarrow.types.is_integer(column.type) and column.null_count:
+            exact = str(column.type).replace("u", "U").replace("int", "Int")
+            frame[name] = column.to_pandas(
+                types_mapper={column.type: pandas.api.types.pandas_dtype(exact)}.get
+            )
+    return frame

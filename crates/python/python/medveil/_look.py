@@ -7,8 +7,9 @@ import os
 from collections.abc import Iterable
 from typing import Any
 
-from ._data import Data, reading, run
+from ._data import Data, names, path_or_none, paths, reading, run
 from ._data import Path as AnyPath
+from ._native import DataError
 from ._plan import Plan
 
 
@@ -75,6 +76,9 @@ class Assessment:
     def __repr__(self) -> str:
         return "\n".join(self._lines)
 
+    def _repr_html_(self) -> str:
+        return f"<pre>{html.escape(repr(self))}</pre>"
+
 
 def assess(
     data: Data,
@@ -102,8 +106,8 @@ def assess(
         skip_rows: The rows above the header of text files.
     """
     options = {
-        "quasi_identifiers": list(quasi_identifiers),
-        "sensitive": list(sensitive),
+        "quasi_identifiers": names(quasi_identifiers),
+        "sensitive": names(sensitive),
         "subject": subject,
         "release_model": release_model,
         "population": population,
@@ -113,11 +117,15 @@ def assess(
 
 
 class Checks:
-    """The checks of a receipt. It is true if all of them hold."""
+    """The checks of a receipt. It is true if all of them hold.
+
+    `holds` is `None` if nothing is wrong, but only the version `repeated_by` can repeat the run.
+    """
 
     def __init__(self, answer: dict[str, Any]) -> None:
         self.holds: bool | None = answer["holds"]
         self.checks: list[dict[str, Any]] = answer["checks"]
+        self.repeated_by: str | None = answer["repeated_by"]
 
     def __bool__(self) -> bool:
         return self.holds is True
@@ -128,6 +136,8 @@ class Checks:
             lines.append(f"{'holds ' if check['holds'] else 'FAILED'}  {check['what']}")
             if check.get("difference"):
                 lines.append(f"        {check['difference']}")
+        if self.repeated_by:
+            lines.append(f"not repeated: that needs the rules of {self.repeated_by}")
         return "\n".join(lines)
 
 
@@ -136,17 +146,30 @@ def verify(
     *,
     raw: Data = (),
     key: AnyPath | None = None,
+    seed: str | None = None,
+    earlier: AnyPath | Iterable[AnyPath] = (),
+    known: AnyPath | None = None,
     hierarchies: AnyPath | None = None,
+    date_order: str | None = None,
+    encoding: str | None = None,
+    skip_rows: int | None = None,
 ) -> Checks:
     """Checks the receipt of a release, a folder or its `receipt.json`, against its files.
 
-    With the raw data and the key, the whole run is repeated.
+    With the raw data and the key, the whole run is repeated. The other arguments are those that
+    the run was given; `hierarchies` is the folder of its plan file.
     """
+    # Otherwise the checks would hold, although the raw data were never looked at.
+    if (isinstance(raw, (list, tuple)) and not raw) != (key is None):
+        raise DataError("to repeat a run, both `raw` and `key` are needed")
     path = os.fspath(release)
     options = {
         "receipt": os.path.join(path, "receipt.json") if os.path.isdir(path) else path,
-        "key": None if key is None else os.fspath(key),
-        "folder": None if hierarchies is None else os.fspath(hierarchies),
-        "reading": reading(),
+        "key": path_or_none(key),
+        "known": path_or_none(known),
+        "seed": seed,
+        "earlier": paths(earlier),
+        "folder": path_or_none(hierarchies),
+        "reading": reading(date_order, encoding, skip_rows),
     }
     return Checks(run("verify", options, raw))

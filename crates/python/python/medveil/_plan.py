@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import codecs
 import html
 import json
 import os
 import shutil
 import tempfile
+import warnings
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from ._data import Data, Table, reading, run
+from ._data import Data, Table, library_of, path_or_none, paths, reading, run
 from ._data import Path as AnyPath
 from ._native import DataError
 
@@ -36,10 +39,10 @@ class Plan:
         """Takes the name of a built-in plan, or the path of a plan file."""
         path = Path(source)
         built_in = plans()
-        if not path.exists() and str(source) in built_in:
+        if not path.is_file() and str(source) in built_in:
             self.text, self._folder = built_in[str(source)], None
         elif path.is_file():
-            self.text, self._folder = path.read_text("utf-8-sig"), str(path.parent)
+            self.text, self._folder = _text_of(path), str(path.absolute().parent)
         else:
             names = ", ".join(built_in)
             raise DataError(f"{source}: neither a plan file nor a built-in plan ({names})")
@@ -73,7 +76,8 @@ class Plan:
         key: AnyPath | None = None,
         study: str | None = None,
         subject: str | None = None,
-        earlier: tuple[AnyPath, ...] | list[AnyPath] = (),
+        earlier: AnyPath | Iterable[AnyPath] = (),
+        known: AnyPath | None = None,
         seed: str | None = None,
         out: AnyPath | None = None,
         overwrite: bool = False,
@@ -95,6 +99,7 @@ class Plan:
             subject: The column that names the patients, if it is not found by what it holds.
             earlier: Folders of earlier releases to the same recipient. The risk is that of all
                 together.
+            known: A file of names, numbers and addresses to look for in free text, one a line.
             seed: 64 hexadecimal digits that vary the noise.
             out: The folder of the release. Without it, `Release.save` writes one.
             overwrite: Whether an existing folder is replaced.
@@ -106,34 +111,46 @@ class Plan:
             Refused: The release would be less private than the plan requires.
             DataError: The data cannot be read.
         """
+        before = paths(earlier)
+        if before and key is None:
+            raise DataError("earlier: the key of those releases is needed too")
         scratch = None
         if out is None:
             scratch = tempfile.TemporaryDirectory(prefix="medveil-")
             out = os.path.join(scratch.name, "release")
-        folder = os.fspath(out)
+        folder = os.path.abspath(out)
         answer = run(
             "deidentify",
             {
                 "plan": self.text,
                 "folder": self._folder,
-                "key": None if key is None else os.fspath(key),
+                "key": path_or_none(key),
+                "known": path_or_none(known),
                 "study": study,
                 "subject": subject,
                 "seed": seed,
-                "earlier": [os.fspath(path) for path in earlier],
+                "earlier": before,
                 "out": folder,
                 "overwrite": overwrite,
                 "reading": reading(date_order, encoding, skip_rows),
             },
             data,
         )
-        return Release(folder, scratch, data, answer)
+        release = Release(folder, scratch, data, answer)
+        warn(release)
+        return release
 
 
 class Release:
     """A release: its tables, its receipt, and the report with exact figures.
 
     The report is for the steward alone. `save` writes another, which may leave with the data.
+
+    Attributes:
+        warnings: What the steward must know before the release leaves.
+        notes: How the tables were read.
+        skipped: The files among the inputs that are no data.
+        unused_rules: The numbers of the plan's rules that matched nothing, from 1.
     """
 
     def __init__(
@@ -147,8 +164,14 @@ class Release:
         self.report: str = answer["report"]
         self.figures: dict[str, Any] = answer["figures"]
         self.notes: list[str] = answer["notes"]
+        self.warnings: list[str] = answer["warnings"]
+        self.skipped: list[str] = answer["skipped"]
+        self.unused_rules: list[int] = answer["unused_rules"]
         self._files: list[str] = answer["files"]
-        self._scratch, self._given = scratch, given
+        self._scratch = scratch
+        # Not the data themselves, which would stay in memory as long as the release.
+        tables = given if isinstance(given, Mapping) else {"table": given}
+        self._libraries = {name: library_of(table) for name, table in tables.items()}
 
     @property
     def receipt(self) -> dict[str, Any]:
@@ -158,14 +181,13 @@ class Release:
     @property
     def tables(self) -> dict[str, Any]:
         """The released tables by name. Each is a data frame like the one that was given."""
-        given = self._given if isinstance(self._given, dict) else {}
         found = {}
         for file in self._files:
             name, _, ending = file.rpartition(".")
             if ending != "parquet":
                 raise DataError(f"{file}: no table in memory; it is in the folder {self.folder}")
             table = Table(str(self.folder / file), self)
-            found[name] = table.like(given.get(name, self._given))
+            found[name] = table.like(self._libraries.get(name, self._libraries.get(file, "")))
         return found
 
     @property
@@ -178,24 +200,51 @@ class Release:
 
     def save(self, folder: AnyPath, *, overwrite: bool = False) -> None:
         """Writes the release with its receipt and report into a new folder, or nothing."""
-        target = Path(folder)
-        if target.exists() and not overwrite:
-            raise DataError(f"{target}: exists; choose another name, or say overwrite=True")
-        staged = Path(tempfile.mkdtemp(prefix=".medveil-", dir=target.absolute().parent))
-        try:
-            shutil.copytree(self.folder, staged, dirs_exist_ok=True)
-            if target.exists():
-                shutil.rmtree(target)
-            staged.rename(target)
-        except BaseException:
-            shutil.rmtree(staged, ignore_errors=True)
-            raise
+        target = Path(folder).resolve()
+        if target.is_file():
+            raise DataError(f"{folder}: is a file; a folder is needed")
+        if target.exists() and any(target.iterdir()):
+            if not overwrite:
+                raise DataError(f"{folder}: exists; choose another name, or say overwrite=True")
+            if not (target / "receipt.json").exists():
+                raise DataError(f"{folder}: is no release, and is not replaced; choose another")
+        if self.folder.resolve() in target.parents:
+            raise DataError(f"{folder}: lies within the release; choose a folder outside")
+        target.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(".partial", ".medveil-", target.parent) as beside:
+            new, old = Path(beside, "new"), Path(beside, "old")
+            shutil.copytree(self.folder, new)
+            try:
+                if target.exists():
+                    target.rename(old)
+                new.rename(target)
+            finally:
+                if old.exists() and not target.exists():
+                    old.rename(target)
 
     def __repr__(self) -> str:
         return f"Release({', '.join(self._files)})"
 
     def _repr_html_(self) -> str:
         return page(self.report)
+
+
+def warn(release: Release) -> None:
+    """Shows the warnings at the line that asked for the release."""
+    for warning in release.warnings:
+        warnings.warn(warning, stacklevel=3)
+
+
+def _text_of(path: Path) -> str:
+    """The text of a plan file, as the editors of Windows may have written it."""
+    content = path.read_bytes()
+    marked = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    for encoding in ["utf-16"] if marked else ["utf-8-sig", "gb18030"]:
+        try:
+            return content.decode(encoding)
+        except UnicodeDecodeError:
+            continue
+    raise DataError(f"{path}: no text in UTF-8, UTF-16 or GB 18030")
 
 
 def page(report: str) -> str:

@@ -70,17 +70,19 @@ class _Capsule:
 
 
 def head(partitions: dict[int, Partition], batches: Batches) -> Batches:
-    """The partition's share of the first records of the table."""
+    """The partition's share of the first records of the table, as one row if it has any."""
     own = partitions.get(_task().partitionId())
     first, records = (own.first, own.records) if own else (0, 0)
-    end = min(HEAD, first + records)
+    wanted, taken = min(HEAD - first, records), []
     for batch in batches:
-        if first < end:
-            taken = pyarrow.table(batch.slice(0, end - first))
-            yield pyarrow.record_batch({"first": [first], "records": [_packed(taken)]})
-            first += taken.num_rows
-        if first >= end and records > FEW:
-            return
+        if wanted > 0:
+            taken.append(batch.slice(0, wanted))
+            wanted -= batch.num_rows
+        if wanted <= 0 and records > FEW:
+            break
+    if taken:
+        share = _packed(pyarrow.Table.from_batches(taken))
+        yield pyarrow.record_batch({"first": [first], "records": [share]})
 
 
 def read(errand: Errand, batches: Batches) -> Batches:

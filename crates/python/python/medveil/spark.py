@@ -18,7 +18,7 @@ from pyspark.sql import DataFrame, SparkSession
 
 from . import _anonymize, _cluster, _plan
 from ._data import Path as AnyPath
-from ._data import reading
+from ._data import names, path_or_none, reading
 from ._native import DataError
 
 __all__ = ["Anonymized", "Release", "anonymize", "deidentify"]
@@ -116,7 +116,9 @@ def deidentify(
     }
     theirs = os.path.abspath(key) if worker_key is None else os.fspath(worker_key)
     answer = _cluster.run("deidentify", options, data, name=name, key=theirs, files=files)
-    return Release(folder, data.sparkSession, answer)
+    release = Release(folder, data.sparkSession, answer)
+    _plan.warn(release)
+    return release
 
 
 def anonymize(
@@ -155,18 +157,18 @@ def anonymize(
     """
     folder = _mounted(out)
     options: dict[str, Any] = {
-        "quasi_identifiers": list(quasi_identifiers),
-        "sensitive": list(sensitive),
-        "drop": list(drop),
-        "keep": list(keep),
+        "quasi_identifiers": names(quasi_identifiers),
+        "sensitive": names(sensitive),
+        "drop": names(drop),
+        "keep": names(keep),
         "subject": subject,
         "models": _anonymize.all_models(k, l, t, models),
         "suppression": suppression,
         "metric": metric,
         "weights": dict(weights or {}),
         "local": local,
-        "hierarchies": None if hierarchies is None else os.fspath(hierarchies),
-        "population": None if population is None else os.fspath(population),
+        "hierarchies": path_or_none(hierarchies),
+        "population": path_or_none(population),
         "deadline": deadline,
         "out": folder,
         "overwrite": overwrite,

@@ -57,7 +57,7 @@ impl Worker {
         let beside = Beside::default();
         let terms = known.as_ref().map(|(plan, study, keys)| Terms { plan, study, keys, beside });
 
-        let Some(file) = self.file(table)? else { return Ok((false, None)) };
+        let Some(file) = self.file(table, cancelled)? else { return Ok((false, None)) };
         let job = Job { threads: self.threads, ..self.reading.job(cancelled)? };
         let released = tempfile::tempfile().map_err(no_room)?;
         let (mut output, mut ranks) = (BufWriter::with_capacity(1 << 20, &released), Vec::new());
@@ -75,10 +75,14 @@ impl Worker {
     ///
     /// Spark computes a data frame anew each time. Decisions about one version of the records
     /// must not be applied to another.
-    fn file(&self, table: Option<ArrowArrayStreamReader>) -> Result<Option<File>, Fault> {
+    fn file(
+        &self,
+        table: Option<ArrowArrayStreamReader>,
+        cancelled: &AtomicBool,
+    ) -> Result<Option<File>, Fault> {
         match (table, &self.written) {
             (Some(table), _) => {
-                let (file, records) = file_of(table)?;
+                let (file, records) = file_of(table, cancelled)?;
                 let name = format!("{}.seen", self.partition);
                 let same = records == self.records
                     && self.post.agrees(&name, &digest(&file).map_err(no_room)?)?;

@@ -43,6 +43,12 @@ pub(super) struct Anonymize {
 impl Run for Anonymize {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let start = Instant::now();
+        let end = self.deadline.map(|seconds| {
+            let time = Duration::try_from_secs_f64(seconds).ok();
+            time.and_then(|time| start.checked_add(time))
+                .ok_or_else(|| Fault::data("deadline: a number of seconds is needed, 0 or more"))
+        });
+        let end = end.transpose()?;
         let models = self.models.iter().map(|text| text.parse::<Model>().map_err(Fault::data));
         let request = Anonymization {
             input: inputs.only()?,
@@ -67,7 +73,6 @@ impl Run for Anonymize {
                  deadline in seconds, or hierarchies with fewer levels",
             ));
         }
-        let end = self.deadline.map(|seconds| start + Duration::from_secs_f64(seconds));
         let stop =
             || cancelled.load(Ordering::Relaxed) || end.is_some_and(|end| Instant::now() >= end);
         let effort = Effort { threads: cores(), memory: 256 << 20, stop: &stop, progress: &|_| () };

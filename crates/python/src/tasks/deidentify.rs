@@ -9,11 +9,12 @@ use medveil_clinical::key_file;
 use medveil_deid::detect::Language;
 use medveil_deid::plan::Plan;
 use medveil_deid::receipt::Receipt;
+use medveil_deid::report::{IDENTIFIERS_REMOVED, Warning};
 use medveil_deid::study::{MasterKey, Study};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Reading, Run, now, random};
+use super::{Reading, Run, now, random, seed, with_known};
 use crate::cluster::Brief;
 use crate::fault::Fault;
 use crate::inputs::Inputs;
@@ -25,6 +26,7 @@ pub(super) struct Deidentify {
     plan: String,
     folder: Option<PathBuf>,
     key: Option<PathBuf>,
+    known: Option<PathBuf>,
     study: Option<String>,
     subject: Option<String>,
     seed: Option<String>,
@@ -52,6 +54,7 @@ impl Run for Deidentify {
             Some(path) => key_file::read(path)?,
             None => MasterKey::from_bytes(*random()?),
         };
+        let key = with_known(key, self.known.as_deref())?;
         let seed = self.seed.as_deref().map(seed).transpose()?;
         let id = self.study.as_deref().unwrap_or(&plan.head.name);
         let now_seconds = chrono::Utc::now().timestamp().unsigned_abs();
@@ -98,9 +101,16 @@ impl Run for Deidentify {
             .notes
             .iter()
             .flat_map(|(file, notes)| notes.iter().map(move |note| format!("{file}: {}", note.en)));
+        let mut warnings = Vec::new();
+        for file in &released.report.files {
+            for warning in file.warnings.iter().filter(|warning| is_told(warning)) {
+                warnings.push(format!("{}: {}", file.path, warning.words.en));
+            }
+        }
         Ok(json!({
             "files": released.receipt.files.iter().map(|file| &file.path).collect::<Vec<_>>(),
             "notes": notes.collect::<Vec<_>>(),
+            "warnings": warnings,
             "report": released.report.to_html(Language::En),
             "figures": { "files": released.figures.files, "risk": released.figures.risk, "utility": released.figures.utility },
             "skipped": released.skipped,
@@ -109,10 +119,10 @@ impl Run for Deidentify {
     }
 }
 
-fn seed(text: &str) -> Result<[u8; 32], Fault> {
-    let mut seed = [0; 32];
-    match hex::decode_to_slice(text, &mut seed) {
-        Ok(()) => Ok(seed),
-        Err(_) => Err(Fault::data("seed: 64 hexadecimal digits are needed")),
-    }
+/// Whether the command prints a warning, too. The report has all of them.
+fn is_told(warning: &Warning) -> bool {
+    warning.is_urgent()
+        || warning.is_about_persons()
+        || [IDENTIFIERS_REMOVED, "identifiers-inside", "direct-identifiers-kept"]
+            .contains(&warning.code)
 }

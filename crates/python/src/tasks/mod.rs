@@ -8,10 +8,15 @@ mod plans;
 mod scan;
 mod verify;
 
+use std::fs::File;
+use std::io::Read as _;
 use std::num::NonZeroUsize;
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid::code::calendar::Order;
+use medveil_deid::known_list::KnownList;
+use medveil_deid::study::MasterKey;
 use medveil_deid::table::{Encoding, Hints, Job};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -97,6 +102,29 @@ pub fn random() -> Result<Zeroizing<[u8; 32]>, Fault> {
     getrandom::fill(bytes.as_mut_slice())
         .map_err(|error| Fault::data(format!("the system gives no random numbers: {error}")))?;
     Ok(bytes)
+}
+
+fn seed(text: &str) -> Result<[u8; 32], Fault> {
+    let mut seed = [0; 32];
+    match hex::decode_to_slice(text, &mut seed) {
+        Ok(()) => Ok(seed),
+        Err(_) => Err(Fault::data("seed: 64 hexadecimal digits are needed")),
+    }
+}
+
+/// The key together with a list of known people, if one is named.
+fn with_known(key: MasterKey, list: Option<&Path>) -> Result<MasterKey, Fault> {
+    /// The largest list in MiB, as for the command.
+    const MOST: u64 = 4;
+    let Some(path) = list else { return Ok(key) };
+    let failed = |fault: String| Fault::Data(format!("{}: {fault}", path.display()));
+    let mut bytes = Vec::new();
+    let size =
+        File::open(path).and_then(|file| file.take((MOST << 20) + 1).read_to_end(&mut bytes));
+    if size.map_err(|error| failed(error.to_string()))? as u64 > MOST << 20 {
+        return Err(failed(format!("the list is larger than {MOST} MiB")));
+    }
+    Ok(key.with_known(KnownList::read(&bytes).map_err(|error| failed(error.to_string()))?))
 }
 
 /// The time for reports.

@@ -8,7 +8,7 @@ use medveil_clinical::key_file;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Reading, Run};
+use super::{Reading, Run, seed, with_known};
 use crate::fault::Fault;
 use crate::inputs::Inputs;
 
@@ -18,19 +18,24 @@ use crate::inputs::Inputs;
 pub(super) struct Verify {
     receipt: PathBuf,
     key: Option<PathBuf>,
+    known: Option<PathBuf>,
+    seed: Option<String>,
     folder: Option<PathBuf>,
+    earlier: Vec<PathBuf>,
     reading: Reading,
 }
 
 impl Run for Verify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let key = self.key.as_deref().map(key_file::read_to_repeat).transpose()?;
+        let key = key.map(|key| with_known(key, self.known.as_deref())).transpose()?;
+        let seed = self.seed.as_deref().map(seed).transpose()?;
         let rerun = key.as_ref().map(|key| Rerun {
             inputs: inputs.paths(),
             key,
-            seed: None,
+            seed,
             folder: self.folder.as_deref(),
-            earlier: &[],
+            earlier: &self.earlier,
         });
         let job = self.reading.job(cancelled)?;
         let result = dataset::verify(&self.receipt, rerun.as_ref(), &job)?;
