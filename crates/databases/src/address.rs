@@ -79,6 +79,10 @@ impl Address {
         let mut opened = Opened { text: Zeroizing::new(String::new()), secrets: Vec::new() };
         for (name, value) in &self.attributes {
             let secret = match value {
+                Value::Text(text) if self.is_sqlite_file(name) && !text.is_ascii() => {
+                    opened.add(name, &file_uri(text));
+                    continue;
+                }
                 Value::Text(text) => {
                     opened.add(name, text);
                     continue;
@@ -95,6 +99,17 @@ impl Address {
             opened.secrets.push(secret);
         }
         Ok(opened)
+    }
+
+    /// Whether an attribute is the path of a file that goes through unixODBC to SQLite's driver.
+    fn is_sqlite_file(&self, attribute: &str) -> bool {
+        let sqlite = |(name, value): &(String, Value)| {
+            name.eq_ignore_ascii_case("driver")
+                && matches!(value, Value::Text(text) if text.to_lowercase().contains("sqlite"))
+        };
+        cfg!(unix)
+            && attribute.eq_ignore_ascii_case("database")
+            && self.attributes.iter().any(sqlite)
     }
 }
 
@@ -176,6 +191,16 @@ impl Opened {
         }
         self.text = text;
     }
+}
+
+/// A path in ASCII, as SQLite takes it. For a driver without UTF-16, unixODBC keeps only the low
+/// byte of each letter of a connection string.
+fn file_uri(path: &str) -> String {
+    let byte = |byte: u8| match byte {
+        b'/' | b'.' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    format!("file:{}", path.bytes().map(byte).collect::<String>())
 }
 
 /// The attributes of a connection string; one in braces may hold any character.

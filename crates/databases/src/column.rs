@@ -7,11 +7,15 @@ use arrow_array::builder::{
     BinaryBuilder, BooleanBuilder, Date32Builder, Decimal128Builder, Float32Builder,
     Float64Builder, Int32Builder, Int64Builder, StringBuilder, TimestampMicrosecondBuilder,
 };
+use arrow_array::cast::AsArray as _;
 use arrow_schema::{DataType, Field, TimeUnit};
 use chrono::{NaiveDate, NaiveDateTime};
 use odbc_api::buffers::{AnyColumnBufferSlice, BufferDesc, TextColumnSlice};
 use odbc_api::sys::{Date, Timestamp};
 use odbc_api::{Bit, DataType as SqlType};
+
+use crate::declared::Declared;
+use crate::dialect::Dialect;
 
 /// A column of an answer.
 #[derive(Clone, Debug)]
@@ -26,6 +30,8 @@ pub(crate) enum Form {
     Int32,
     Int64,
     Float32,
+    /// The same, fetched in 64 bits. MariaDB's driver writes behind the end of a buffer of 32.
+    Float32Wide,
     Float64,
     Decimal {
         precision: u8,
@@ -34,6 +40,10 @@ pub(crate) enum Form {
     Date,
     Timestamp,
     Boolean,
+    /// A boolean that is fetched as a byte. MariaDB's driver leaves a bit marked as null.
+    BooleanByte,
+    /// A value of SQLite, fetched as text.
+    Declared(Declared),
     /// Any other value has a text. With the room that each value has, in characters.
     Text {
         room: usize,
@@ -98,6 +108,16 @@ impl Form {
         }
     }
 
+    /// The same in a form that the driver of a database gives unchanged.
+    pub(crate) fn in_dialect(self, dialect: Dialect) -> Form {
+        match (self, dialect) {
+            (Form::Boolean, Dialect::MySql) => Form::BooleanByte,
+            (Form::Float32, Dialect::MySql) => Form::Float32Wide,
+            (_, Dialect::Sqlite) => Declared::of(self).map_or(self, Form::Declared),
+            _ => self,
+        }
+    }
+
     /// The buffer into which the driver writes the values. Every column may be null: drivers do not
     /// always know.
     pub(crate) fn buffer(self, encoding: Encoding) -> BufferDesc {
@@ -110,12 +130,14 @@ impl Form {
             Form::Int32 => BufferDesc::I32 { nullable },
             Form::Int64 => BufferDesc::I64 { nullable },
             Form::Float32 => BufferDesc::F32 { nullable },
-            Form::Float64 => BufferDesc::F64 { nullable },
+            Form::Float32Wide | Form::Float64 => BufferDesc::F64 { nullable },
             Form::Date => BufferDesc::Date { nullable },
             Form::Timestamp => BufferDesc::Timestamp { nullable },
             Form::Boolean => BufferDesc::Bit { nullable },
+            Form::BooleanByte => BufferDesc::Binary { max_bytes: 2 },
             // With sign and point.
             Form::Decimal { precision, .. } => text(usize::from(precision) + 3),
+            Form::Declared(_) => text(64),
             Form::Text { room } => text(room),
             Form::Binary { room } => BufferDesc::Binary { max_bytes: room },
         }
@@ -142,12 +164,13 @@ impl Form {
         let kept = match self {
             Form::Int32 => DataType::Int32,
             Form::Int64 => DataType::Int64,
-            Form::Float32 => DataType::Float32,
+            Form::Float32 | Form::Float32Wide => DataType::Float32,
             Form::Float64 => DataType::Float64,
             Form::Decimal { precision, scale } => DataType::Decimal128(precision, scale),
             Form::Date => DataType::Date32,
             Form::Timestamp => DataType::Timestamp(TimeUnit::Microsecond, None),
-            Form::Boolean => DataType::Boolean,
+            Form::Boolean | Form::BooleanByte => DataType::Boolean,
+            Form::Declared(declared) => return declared.form().field(name),
             Form::Text { .. } => DataType::Utf8,
             Form::Binary { .. } => DataType::Binary,
         };
@@ -179,8 +202,18 @@ impl Form {
             Form::Int32 => fixed!(Int32Builder, i32, |value: &i32| Some(*value)),
             Form::Int64 => fixed!(Int64Builder, i64, |value: &i64| Some(*value)),
             Form::Float32 => fixed!(Float32Builder, f32, |value: &f32| Some(*value)),
+            Form::Float32Wide => fixed!(Float32Builder, f64, |value: &f64| Some(*value as f32)),
             Form::Float64 => fixed!(Float64Builder, f64, |value: &f64| Some(*value)),
             Form::Boolean => fixed!(BooleanBuilder, Bit, |value: &Bit| Some(value.0 != 0)),
+            Form::BooleanByte => {
+                let values = values.as_binary().expect("it was bound so");
+                each!(BooleanBuilder::new(), values.iter(), boolean)
+            }
+            Form::Declared(declared) => {
+                let texts = Form::Text { room: 64 }.to_array(values)?;
+                let wider = declared.wider().map(Form::Declared);
+                declared.parse(texts.as_string()).ok_or(wider.map_or(OTHER, Misfit::Form))
+            }
             Form::Date => fixed!(Date32Builder, Date, day),
             Form::Timestamp => fixed!(TimestampMicrosecondBuilder, Timestamp, time),
             Form::Binary { room } => {
@@ -309,6 +342,15 @@ fn decode<'a>(units: &[u16], bytes: &'a mut Vec<u8>) -> Option<&'a str> {
         }
     }
     std::str::from_utf8(bytes).ok()
+}
+
+/// A bit of MySQL: a byte from a column, a digit from an expression.
+fn boolean(bytes: &[u8]) -> Option<bool> {
+    match bytes {
+        [0 | b'0'] => Some(false),
+        [1 | b'1'] => Some(true),
+        _ => None,
+    }
 }
 
 fn calendar(year: i16, month: u16, day: u16) -> Option<NaiveDate> {

@@ -60,15 +60,36 @@ impl Dialect {
         }
     }
 
-    /// A query that gives `text` back, where the way to ask is known.
-    pub(crate) fn echo(self, text: &str) -> Option<String> {
+    /// Makes the database refuse a value that does not fit its column, where it would cut it off.
+    pub(crate) fn strictness(self) -> Option<&'static str> {
+        let strict =
+            "SET SESSION sql_mode = CONCAT_WS(',', NULLIF(@@sql_mode, ''), 'STRICT_ALL_TABLES')";
+        (self == Dialect::MySql).then_some(strict)
+    }
+
+    /// Whether every database of the family can hold Chinese, however it was set up.
+    pub(crate) fn holds_any_text(self) -> bool {
+        matches!(self, Dialect::MySql | Dialect::Sqlite)
+    }
+
+    /// A query that gives `text` back, where the way to ask is known. If the database holds any
+    /// text, the column is called `name`.
+    pub(crate) fn echo(self, text: &str, name: &str) -> Option<String> {
         match self {
-            Dialect::Postgres | Dialect::MySql | Dialect::Sqlite => {
-                Some(format!("SELECT '{text}'"))
-            }
+            Dialect::MySql | Dialect::Sqlite => Some(format!("SELECT '{text}' AS {name}")),
+            Dialect::Postgres => Some(format!("SELECT '{text}'")),
             Dialect::Oracle => Some(format!("SELECT '{text}' FROM DUAL")),
             Dialect::SqlServer => Some(format!("SELECT N'{text}'")),
             Dialect::Other => None,
+        }
+    }
+
+    /// The end of a statement that creates a table. MySQL's default may be Latin-1, or may take `a`
+    /// and `A` in two pseudonyms for the same letter.
+    pub(crate) fn table_options(self) -> &'static str {
+        match self {
+            Dialect::MySql => " ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin",
+            _ => "",
         }
     }
 
@@ -99,7 +120,10 @@ impl Dialect {
             Dialect::SqlServer => format!("NVARCHAR({longest})"),
             Dialect::Oracle if longest > 1000 => "CLOB".to_owned(),
             Dialect::Oracle => format!("VARCHAR2({longest} CHAR)"),
-            Dialect::MySql if longest > 1000 => "LONGTEXT".to_owned(),
+            // A row has 8 KB, at 4 bytes a letter. A column of 64 letters or more takes 40 bytes of
+            // them, but all columns of VARCHAR together may not exceed 64 KB.
+            Dialect::MySql if longest > 64 => "LONGTEXT".to_owned(),
+            Dialect::MySql if longest > 10 => "VARCHAR(64)".to_owned(),
             Dialect::Postgres | Dialect::Sqlite if longest > 1000 => "TEXT".to_owned(),
             _ => format!("VARCHAR({longest})"),
         }

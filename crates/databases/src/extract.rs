@@ -24,8 +24,9 @@ use parquet::file::properties::WriterProperties;
 
 use crate::column::{Column, Form, Misfit};
 use crate::database::Database;
+use crate::dialect::Dialect;
 use crate::error::DatabaseError;
-use crate::query::Query;
+use crate::query::{Query, backticked};
 
 /// Limits of a query.
 #[derive(Clone, Copy, Debug)]
@@ -54,6 +55,8 @@ impl Database {
     /// The error of the database, with the row after which it stopped; an answer without a row;
     /// text in a wrong encoding.
     pub fn extract(&self, query: &Query, limits: &Limits<'_>) -> Result<Extract, DatabaseError> {
+        let refused = |said| DatabaseError::Query { place: query.name().to_owned(), said };
+        self.echo.check(query.text()).map_err(refused)?;
         let mut forms = Vec::new();
         loop {
             if let Some(extract) = self.attempt(query, &mut forms, limits)? {
@@ -71,13 +74,13 @@ impl Database {
     ) -> Result<Option<Extract>, DatabaseError> {
         let place = || query.name().to_owned();
         let fault = |error, place: &str| self.fault(&error, place, query.text());
-        let cursor = self.connection.execute(query.text(), (), None);
+        let cursor = self.connection.execute(&query.statement(self.dialect), (), None);
         let Some(mut cursor) = cursor.map_err(|error| fault(error, &place()))? else {
             return Err(DatabaseError::Nothing { place: place() });
         };
         let columns = self.columns(&mut cursor, query, forms)?;
         let descriptions: Vec<BufferDesc> =
-            columns.iter().map(|column| column.form.buffer(self.encoding)).collect();
+            columns.iter().map(|column| column.form.buffer(self.echo.encoding)).collect();
         let size: usize = descriptions.iter().map(|buffer| buffer.bytes_per_row()).sum();
         let rows = (limits.memory / PARTS / size.max(1)).clamp(1, MOST_ROWS);
         let buffer = ColumnarDynBuffer::try_from_descs(rows, descriptions);
@@ -138,11 +141,41 @@ impl Database {
         if !fits {
             return Ok(None);
         }
+        drop(rowsets);
+        self.check_end(query, done)?;
         if done == 0 {
             return Err(DatabaseError::Nothing { place: place() });
         }
         file.rewind()?;
         Ok(Some(Extract { file, rows: done }))
+    }
+
+    /// Asks MySQL whether an answer ended by an error. MariaDB's driver tells an error in the
+    /// middle of a batch only as a warning.
+    fn check_end(&self, query: &Query, rows: u64) -> Result<(), DatabaseError> {
+        if self.dialect != Dialect::MySql {
+            return Ok(());
+        }
+        let place = format!("{}, after row {rows}", query.name());
+        // A server that cannot tell the number must at least be there.
+        match self.count("SELECT @@error_count", ()).or_else(|_| self.count("SELECT 0", ())) {
+            Ok(0) => Ok(()),
+            Ok(_) => {
+                let said = "the database stopped the query with an error".to_owned();
+                Err(DatabaseError::Query { place, said })
+            }
+            Err(error) => Err(self.fault(&error, &place, query.text())),
+        }
+    }
+
+    /// Whether a name is not the one that its column has. unixODBC gives a name of SQLite that it
+    /// cannot convert, such as one in GBK, as if it were Latin-1.
+    fn is_garbled(&self, name: &str, query: &Query) -> bool {
+        let latin = !name.is_ascii() && name.chars().all(|letter| u8::try_from(letter).is_ok());
+        self.dialect == Dialect::Sqlite && latin && {
+            let look = format!("SELECT {} FROM ({}\n) LIMIT 0", backticked(name), query.text());
+            self.connection.execute(&look, (), None).is_err()
+        }
     }
 
     /// The columns of an answer, in the forms that are known already.
@@ -165,6 +198,9 @@ impl Database {
             if name.is_empty() {
                 return Err(wrong("no name"));
             }
+            if self.is_garbled(&name, query) {
+                return Err(wrong("a name in another encoding than UTF-8"));
+            }
             if columns.iter().any(|column| column.name == name) {
                 return Err(wrong("the name of another one"));
             }
@@ -174,7 +210,7 @@ impl Database {
                     let sql = cursor.col_data_type(number).map_err(fault)?;
                     let whole = matches!(sql, DataType::Integer | DataType::BigInt);
                     let unsigned = whole && cursor.column_is_unsigned(number).map_err(fault)?;
-                    let form = Form::of(sql, unsigned);
+                    let form = Form::of(sql, unsigned).in_dialect(self.dialect);
                     forms.push(form);
                     form
                 }

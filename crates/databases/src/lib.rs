@@ -1,8 +1,7 @@
 //! Tables out of databases and into them, by ODBC.
 //!
-//! Every database that a clinic runs has a driver for ODBC: Oracle, SQL Server, PostgreSQL, Dameng,
-//! Kingbase, GaussDB. MySQL, MariaDB and OceanBase are refused, because their driver cuts off long
-//! Chinese texts.
+//! Every database that a clinic runs has a driver for ODBC: Oracle, SQL Server, PostgreSQL, MySQL,
+//! MariaDB, Dameng, Kingbase, GaussDB, OceanBase.
 //!
 //! The driver manager of the machine is loaded when the first database is opened
 //! (`driver_manager.c`); without one everything else works.
@@ -29,16 +28,19 @@
 //! |---|---|
 //! | `address`, `database` | connection strings and their secrets; a connection |
 //! | `dialect` | the differences between databases |
+//! | `echo` | the test whether a driver keeps Chinese text whole |
 //! | `query`, `extract` | queries in files, or whole tables; their answers as Parquet |
-//! | `column` | the types in which values are fetched and stored |
+//! | `column`, `declared` | the types in which values are fetched and stored; those of SQLite |
 //! | `load` | writes the tables of a release into a database, all or none |
 //! | `error`, `driver_message` | errors; a driver's messages without values |
 
 mod address;
 mod column;
 mod database;
+mod declared;
 mod dialect;
 mod driver_message;
+mod echo;
 mod error;
 mod extract;
 mod load;

@@ -10,12 +10,14 @@ use arrow_array::{ArrayRef, RecordBatchReader as _, StringArray};
 use arrow_cast::display::FormatOptions;
 use arrow_cast::{CastOptions, cast_with_options};
 use arrow_schema::{ArrowError, DataType};
-use odbc_api::buffers::BufferDesc;
+use odbc_api::parameter::VarCharSlice;
 use odbc_api::{BindParamDesc, DataType as SqlType};
 use parquet::arrow::arrow_reader::{ParquetRecordBatchReader, ParquetRecordBatchReaderBuilder};
 use parquet::errors::ParquetError;
 
+use crate::column::{Encoding, Form};
 use crate::database::Database;
+use crate::dialect::Dialect;
 use crate::error::DatabaseError;
 
 /// A table to write.
@@ -42,14 +44,21 @@ impl Database {
     /// # Errors
     /// A table that exists; what the database says. The database is then as it was.
     pub fn load(&self, tables: &[Table], replace: bool) -> Result<u64, DatabaseError> {
+        if let Some(statement) = self.dialect.strictness() {
+            self.run(statement, "the transaction")?;
+        }
         let mut existing = Vec::new();
         for table in tables {
+            self.echo.check(&table.name).map_err(|said| table.unwritten(said))?;
             let look = format!("SELECT 1 FROM {} WHERE 1 = 0", self.quoted(&table.name));
             let exists = self.connection.execute(&look, (), None).is_ok();
             // Some databases take nothing more in a transaction in which a statement failed.
             self.connection.rollback().map_err(|error| self.refused(table, &error))?;
             if exists && !replace {
                 return Err(DatabaseError::Exists { table: table.name.clone() });
+            }
+            if exists && self.dialect == Dialect::MySql {
+                self.check_engine(table)?;
             }
             existing.push(exists);
         }
@@ -65,6 +74,19 @@ impl Database {
             }
         }
         loaded
+    }
+
+    /// Refuses a table of MySQL whose old rows would be lost if the new ones failed.
+    fn check_engine(&self, table: &Table) -> Result<(), DatabaseError> {
+        let query = "SELECT COUNT(*) FROM information_schema.TABLES t \
+                     JOIN information_schema.ENGINES e ON e.ENGINE = t.ENGINE \
+                     WHERE t.TABLE_SCHEMA = DATABASE() AND t.TABLE_NAME = ? \
+                     AND e.TRANSACTIONS = 'NO'";
+        let name = VarCharSlice::new(table.name.as_bytes());
+        match self.count(query, &name).map_err(|error| self.refused(table, &error))? {
+            0 => Ok(()),
+            _ => Err(table.unwritten("its engine cannot undo a change; convert it to InnoDB")),
+        }
     }
 
     /// `created` gets the new tables, whatever happens afterwards.
@@ -101,7 +123,9 @@ impl Database {
             )
         });
         let columns = columns.collect::<Vec<_>>().join(", ");
-        let create = format!("CREATE TABLE {} ({columns})", self.quoted(&table.name));
+        let (name, options) = (self.quoted(&table.name), self.dialect.table_options());
+        let create = format!("CREATE TABLE {name} ({columns}){options}");
+        self.echo.check(&create).map_err(|said| table.unwritten(said))?;
         let created = self.connection.execute(&create, (), None);
         created.map(drop).map_err(|error| self.refused(table, &error))
     }
@@ -117,19 +141,28 @@ impl Database {
         let places = vec!["?"; names.len()].join(", ");
         let insert = format!("INSERT INTO {name} ({}) VALUES ({places})", names.join(", "));
         let insert = self.connection.prepare(&insert).map_err(refused)?;
-        let size: usize = columns.iter().map(|column| 2 * (column.longest + 1)).sum();
-        let at_once = (MOST_BYTES / size.max(1)).clamp(1, ROWS);
-        let mut inserter = insert
-            .into_column_inserter(at_once, columns.iter().map(Column::parameter))
-            .map_err(refused)?;
+        let (encoding, most_bytes) = match self.dialect {
+            Dialect::MySql => (self.echo.encoding, MYSQL_BYTES),
+            _ => (Encoding::Utf16, MOST_BYTES),
+        };
+        let parameters = columns.iter().map(|column| column.parameter(encoding));
+        let size: usize = parameters.clone().map(|one| one.buffer_desc.bytes_per_row()).sum();
+        let at_once = (most_bytes / size.max(1)).clamp(1, ROWS);
+        let mut inserter = insert.into_column_inserter(at_once, parameters).map_err(refused)?;
         let (mut rows, mut wide) = (0, Vec::new());
         for batch in read(table, at_once)? {
             let batch = batch.map_err(ParquetError::from)?;
             inserter.set_num_rows(batch.num_rows());
             for (at, values) in batch.columns().iter().enumerate() {
                 let values = texts(values).map_err(ParquetError::from)?;
-                let mut cells =
-                    inserter.column_mut(at).as_wide_text().expect("all are bound as text");
+                if encoding == Encoding::Utf8 {
+                    let mut cells = inserter.column_mut(at).as_text().expect("it was bound so");
+                    for (row, text) in values.iter().enumerate() {
+                        cells.set_cell(row, text.map(str::as_bytes));
+                    }
+                    continue;
+                }
+                let mut cells = inserter.column_mut(at).as_wide_text().expect("it was bound so");
                 for (row, text) in values.iter().enumerate() {
                     wide.clear();
                     wide.extend(text.unwrap_or_default().encode_utf16());
@@ -139,11 +172,18 @@ impl Database {
             inserter.execute().map_err(refused)?;
             rows += batch.num_rows() as u64;
         }
+        // Where MariaDB's driver sends a batch row by row, a refused row is only a warning.
+        if self.dialect == Dialect::MySql {
+            let found = self.count(&format!("SELECT COUNT(*) FROM {name}"), ()).map_err(refused)?;
+            if found != rows {
+                return Err(table.unwritten(format!("the database took {found} of {rows} rows")));
+            }
+        }
         Ok(rows)
     }
 
     fn refused(&self, table: &Table, error: &odbc_api::Error) -> DatabaseError {
-        DatabaseError::Write { table: table.name.clone(), said: self.said(error, &table.name) }
+        table.unwritten(self.said(error, &table.name))
     }
 
     /// A name that may be any word, as this database takes it.
@@ -153,9 +193,15 @@ impl Database {
     }
 }
 
+impl Table {
+    fn unwritten(&self, said: impl Into<String>) -> DatabaseError {
+        DatabaseError::Write { table: self.name.clone(), said: said.into() }
+    }
+}
+
 impl Column {
     /// The parameter for its values.
-    fn parameter(&self) -> BindParamDesc {
+    fn parameter(&self, encoding: Encoding) -> BindParamDesc {
         use DataType::*;
         let data_type = match &self.kind {
             Int8 | Int16 | Int32 | UInt8 | UInt16 => SqlType::Integer,
@@ -166,15 +212,18 @@ impl Column {
             }
             Date32 => SqlType::Date,
             Timestamp(..) | Date64 => SqlType::Timestamp { precision: 6 },
-            _ => return BindParamDesc::wide_text(self.longest),
+            _ => BindParamDesc::wide_text(self.longest).data_type,
         };
-        BindParamDesc { buffer_desc: BufferDesc::WText { max_str_len: self.longest }, data_type }
+        BindParamDesc { buffer_desc: Form::Text { room: self.longest }.buffer(encoding), data_type }
     }
 }
 
 /// Rows that are sent at once, if they are not longer than the bytes.
 const ROWS: usize = 1024;
 const MOST_BYTES: usize = 64 << 20;
+
+/// A batch is one packet, and MySQL takes 4 MB or more (`max_allowed_packet`).
+const MYSQL_BYTES: usize = 2 << 20;
 
 fn read(table: &Table, rows: usize) -> Result<ParquetRecordBatchReader, ParquetError> {
     ParquetRecordBatchReaderBuilder::try_new(table.file.try_clone()?)?.with_batch_size(rows).build()

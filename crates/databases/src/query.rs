@@ -1,8 +1,10 @@
 //! Queries: SQL in files, or whole tables.
 
+use std::borrow::Cow;
 use std::io;
 use std::path::Path;
 
+use crate::dialect::Dialect;
 use crate::error::DatabaseError;
 
 /// A question whose answer is a table.
@@ -10,6 +12,8 @@ use crate::error::DatabaseError;
 pub struct Query {
     name: String,
     text: String,
+    /// The table, where all of one is asked for.
+    table: Option<String>,
 }
 
 impl Query {
@@ -49,7 +53,7 @@ impl Query {
         let text = without_remarks(text).trim_end_matches(|c: char| c == ';' || c.is_whitespace());
         let word: String = text.chars().take_while(|c| c.is_alphanumeric()).collect();
         match word.to_ascii_uppercase().as_str() {
-            "SELECT" | "WITH" => Ok(Query { name, text: text.to_owned() }),
+            "SELECT" | "WITH" => Ok(Query { name, text: text.to_owned(), table: None }),
             _ => Err(DatabaseError::NoQuery { place: name, word }),
         }
     }
@@ -59,6 +63,7 @@ impl Query {
         Query {
             name: name.replace(['/', '\\'], "_"),
             text: format!("SELECT * FROM {}", quoted(name)),
+            table: Some(name.to_owned()),
         }
     }
 
@@ -70,6 +75,17 @@ impl Query {
     /// The SQL.
     pub fn text(&self) -> &str {
         &self.text
+    }
+
+    /// The SQL for a database. MySQL reads `"a b"` as a text, and has its own marks for names.
+    pub(crate) fn statement(&self, dialect: Dialect) -> Cow<'_, str> {
+        match (&self.table, dialect) {
+            (Some(table), Dialect::MySql) => {
+                let parts: Vec<String> = table.split('.').map(backticked).collect();
+                format!("SELECT * FROM {}", parts.join(".")).into()
+            }
+            _ => self.text.as_str().into(),
+        }
     }
 
     /// Whether the query says in which order its rows come.
@@ -90,6 +106,11 @@ fn quoted(name: &str) -> String {
         if bare { part.to_owned() } else { format!("\"{}\"", part.replace('"', "\"\"")) }
     };
     name.split('.').map(part).collect::<Vec<_>>().join(".")
+}
+
+/// A name as MySQL and SQLite take it.
+pub(crate) fn backticked(name: &str) -> String {
+    format!("`{}`", name.replace('`', "``"))
 }
 
 /// The text behind the remarks that it begins with. Drivers look at the first word.
@@ -123,5 +144,7 @@ mod tests {
         assert_eq!(Query::table("his.orders").text(), "SELECT * FROM his.orders");
         assert_eq!(Query::table("x; drop").text(), "SELECT * FROM \"x; drop\"");
         assert_eq!(Query::table("住院").text(), "SELECT * FROM 住院");
+        let statement = Query::table("his.x`; drop").statement(Dialect::MySql).into_owned();
+        assert_eq!(statement, "SELECT * FROM `his`.`x``; drop`");
     }
 }

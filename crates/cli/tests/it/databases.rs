@@ -1,5 +1,5 @@
-//! Databases by ODBC through every command that takes a table. Where `MEDVEIL_ODBC_SQLITE` and
-//! `MEDVEIL_ODBC_POSTGRES` name none, the tests say so and pass
+//! Databases by ODBC through every command that takes a table. Where `MEDVEIL_ODBC_SQLITE`,
+//! `MEDVEIL_ODBC_POSTGRES` and `MEDVEIL_ODBC_MARIADB` name none, the tests say so and pass
 //! (`crates/databases/tests/servers.sh`).
 
 use odbc_api::{Connection, ConnectionOptions, environment};
@@ -14,23 +14,29 @@ const VISITS: &[&str] = &[
 
 const QUERY: &str = "-- the ward's\nSELECT * FROM visits ORDER BY visit_date;\n";
 
-/// The address of a database with [`VISITS`], and a connection to it.
+const DATABASES: [&str; 3] = ["SQLITE", "POSTGRES", "MARIADB"];
+
+/// The address of a database with [`VISITS`] in a schema of its own, and a connection to it.
 #[expect(clippy::print_stderr, reason = "a test that is skipped says so")]
-fn database(home: &Home, name: &str) -> Option<(String, Connection<'static>)> {
+fn database(home: &Home, name: &str, schema: &str) -> Option<(String, Connection<'static>)> {
     let variable = format!("MEDVEIL_ODBC_{name}");
     let Ok(mut text) = std::env::var(&variable) else {
         eprintln!("skipped: {variable} is not set (crates/databases/tests/servers.sh)");
         return None;
     };
-    match name {
-        "SQLITE" => text += &format!(";Database={}", home.path("his.db").display()),
-        _ => text += ";ConnSettings={set search_path to cli}",
-    }
     let options = ConnectionOptions::default();
-    let connection = environment().unwrap().connect_with_connection_string(&text, options).unwrap();
+    let connect =
+        |text: &str| environment().unwrap().connect_with_connection_string(text, options).unwrap();
     if name != "SQLITE" {
-        connection.execute("CREATE SCHEMA cli", (), None).unwrap();
+        connect(&text).execute(&format!("CREATE SCHEMA {schema}"), (), None).unwrap();
     }
+    text += &match name {
+        "SQLITE" => format!(";Database={}", home.path("his.db").display()),
+        "MARIADB" => format!(";Database={schema}"),
+        _ => format!(";ConnSettings={{set search_path to {schema}}}"),
+    };
+    let charset = if name == "MARIADB" { ";CHARSET=utf8mb4" } else { "" };
+    let connection = connect(&format!("{text}{charset}"));
     for statement in VISITS {
         connection.execute(statement, (), None).unwrap();
     }
@@ -39,9 +45,9 @@ fn database(home: &Home, name: &str) -> Option<(String, Connection<'static>)> {
 
 #[test]
 fn a_query_goes_through_every_command_and_back_into_the_database() {
-    for name in ["SQLITE", "POSTGRES"] {
+    for name in DATABASES {
         let home = Home::new();
-        let Some((his, connection)) = database(&home, name) else { continue };
+        let Some((his, connection)) = database(&home, name, "cli") else { continue };
         let his = his.as_str();
         home.write("visits.sql", QUERY);
         let asked = [his, "--query", "visits.sql"];
@@ -90,6 +96,34 @@ fn a_query_goes_through_every_command_and_back_into_the_database() {
         home.write("released.sql", "SELECT * FROM visits ORDER BY visit_date DESC");
         let other = home.run(&[&verify[..], &[his, "--query", "released.sql"]].concat());
         assert_eq!(other.code, Some(1), "{}", other.all());
+    }
+}
+
+#[test]
+fn text_of_sqlite_in_another_encoding_is_refused_with_its_place() {
+    let home = Home::new();
+    let Some((his, connection)) = database(&home, "SQLITE", "") else { return };
+    let gbk = "UPDATE visits SET sex = CAST(x'c4dabfc6' AS TEXT) WHERE patient_id = 'P2'";
+    connection.execute(gbk, (), None).unwrap();
+    let before = home.names();
+    let plan = ["--plan", "plan.toml", "--key", "k.key", "--study", "s", "--out", "out"];
+    let said = home.run(&[&["deid", his.as_str(), "--table", "visits"][..], &plan].concat());
+    assert_eq!(said.code, Some(2), "{}", said.all());
+    assert!(said.stderr.contains("visits, row 2, column `sex`"), "{}", said.stderr);
+    assert_eq!(home.names(), before);
+}
+
+#[test]
+fn chinese_in_a_query_arrives_and_comes_back_whole() {
+    for name in DATABASES {
+        let home = Home::new();
+        let Some((his, connection)) = database(&home, name, "cli_chinese") else { continue };
+        let query = "SELECT patient_id, '高血压头痛' AS 高血压 FROM visits";
+        home.write("头痛.sql", query);
+        home.deid(&[his.as_str(), "--query", "头痛.sql", "--into", his.as_str()], "s", "out");
+        let whole = "SELECT 1 FROM 头痛 WHERE 高血压 = '高血压头痛'";
+        let mut cursor = connection.execute(whole, (), None).unwrap().unwrap();
+        assert!(odbc_api::Cursor::next_row(&mut cursor).unwrap().is_some(), "{name}");
     }
 }
 

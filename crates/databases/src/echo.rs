@@ -1,0 +1,65 @@
+//! The test of a driver on connecting: whether Chinese text comes back as it was sent.
+
+use arrow_array::cast::AsArray as _;
+use odbc_api::buffers::ColumnarDynBuffer;
+use odbc_api::{Connection, Cursor as _, ResultSetMetadata as _};
+
+use crate::column::{Encoding, Form};
+use crate::dialect::Dialect;
+
+/// The way in which text passes a driver unchanged.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Echo {
+    /// The encoding of values.
+    pub(crate) encoding: Encoding,
+    /// Whether a statement with a letter beyond U+FFFF arrives changed. unixODBC cannot convert
+    /// those for a driver without UTF-16, and then changes all other Chinese letters, too.
+    loses_rare_letters: bool,
+}
+
+impl Echo {
+    /// None where the driver changes text.
+    pub(crate) fn of(connection: &Connection<'_>, dialect: Dialect) -> Option<Echo> {
+        let comes_back = |text: &str, encoding: Encoding| {
+            let mut cursor = connection.execute(&dialect.echo(text, NAME)?, (), None).ok()??;
+            let named = !dialect.holds_any_text() || cursor.col_name(1).ok()? == NAME;
+            let form = Form::Text { room: 64 };
+            let buffer = ColumnarDynBuffer::from_descs(1, [form.buffer(encoding)]);
+            let mut rows = cursor.bind_buffer(buffer).ok()?;
+            let texts = form.to_array(rows.fetch().ok()??.column(0)).ok()?;
+            (named && texts.as_string_opt::<i32>()?.value(0) == text).then_some(encoding)
+        };
+        let order = match dialect {
+            // SQLite stores any bytes as text. Those in another encoding are noticed only if they
+            // come unchanged. MariaDB's driver tells wrong lengths of UTF-16.
+            Dialect::Sqlite | Dialect::MySql => [Encoding::Utf8, Encoding::Utf16],
+            _ => [Encoding::Utf16, Encoding::Utf8],
+        };
+        let Some(encoding) = order.into_iter().find_map(|one| comes_back(COMMON, one)) else {
+            // A database that has no Chinese gives none back, and has none that could be lost.
+            let echo = Echo { encoding: Encoding::Utf16, loses_rare_letters: false };
+            return (!dialect.holds_any_text()).then_some(echo);
+        };
+        let loses_rare_letters = comes_back(RARE, encoding).is_none();
+        // MySQL sends `?` for a letter that the character set of the connection does not have.
+        let loses_values = loses_rare_letters && dialect == Dialect::MySql;
+        (!loses_values).then_some(Echo { encoding, loses_rare_letters })
+    }
+
+    /// The reason for which a statement would not arrive as it is.
+    pub(crate) fn check(self, statement: &str) -> Result<(), String> {
+        if self.loses_rare_letters && statement.chars().any(|letter| letter.len_utf16() > 1) {
+            return Err("the driver cannot take a letter beyond U+FFFF in a statement".to_owned());
+        }
+        Ok(())
+    }
+}
+
+/// Letters of one, two and three bytes in UTF-8. MariaDB's driver miscounts 高 and 痛.
+const COMMON: &str = "a é 高血压病人头痛";
+
+/// Letters of four bytes.
+const RARE: &str = "𠮷 😀";
+
+/// The name of the column that comes back.
+const NAME: &str = "高血压";
