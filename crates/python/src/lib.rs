@@ -4,10 +4,10 @@
 //! calls `run` with the name of a task, and its options and answer as JSON. Tables come and go by
 //! Arrow's C interface.
 //!
-//! - `tasks/` has one file for each task.
+//! - `tasks` has one file for each task.
 //! - `inputs` lays tables out for the engine, `arrow` passes them over the border.
 //! - `background` runs a task without Python's lock, and `fault` makes exceptions.
-//! - `cluster/` runs a task on a table that lies on Spark.
+//! - `cluster` runs a task on a table that lies on Spark.
 
 mod arrow;
 mod background;
