@@ -94,7 +94,8 @@ pub fn read_each(
         return match queries.is_empty() && args.save_extract.is_none() {
             true => Ok(()),
             false => Err(Failure::unusable(console.text(
-                "--query, --table and --save-extract need a database among the inputs, such as odbc:DSN=his",
+                "--query, --table and --save-extract need a database among the inputs, such as \
+                 odbc:DSN=his",
                 "--query、--table 与 --save-extract 须配合数据库输入使用，如 odbc:DSN=his",
             ))),
         };

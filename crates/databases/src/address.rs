@@ -42,7 +42,8 @@ pub enum AddressError {
     },
     /// A password in an argument.
     #[error(
-        "`{name}` holds a secret, which others can read in the list of processes and in histories; write where it is: `{name}=env:VARIABLE`, `{name}=file:PATH` or `{name}=ask`"
+        "`{name}` holds a secret, which others can read in the list of processes and in \
+         histories; write where it is: `{name}=env:VARIABLE`, `{name}=file:PATH` or `{name}=ask`"
     )]
     Secret {
         /// The attribute.

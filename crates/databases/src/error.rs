@@ -65,7 +65,8 @@ pub enum DatabaseError {
     },
     /// Text that is none.
     #[error(
-        "{place}, row {row}, column `{column}`: the driver gives text that is damaged; tell it the encoding of the database in its settings"
+        "{place}, row {row}, column `{column}`: the driver gives text that is damaged; tell it \
+         the encoding of the database in its settings"
     )]
     Text {
         /// The query.
@@ -89,7 +90,8 @@ pub enum DatabaseError {
     },
     /// The table of a release is there already.
     #[error(
-        "table `{table}` is in the database already; drop or rename it, or say --overwrite to replace its rows"
+        "table `{table}` is in the database already; drop or rename it, or say --overwrite to \
+         replace its rows"
     )]
     Exists {
         /// The table.

@@ -115,11 +115,15 @@ fn read(extract: Extract) -> Vec<(String, DataType, Vec<String>)> {
 #[test]
 fn values_keep_their_types_and_rows_their_order() {
     let Some(his) = Place::postgres("types") else { return };
-    his.run("CREATE TABLE visits (id bigint, 姓名 text, born date, at timestamp, cost numeric(8,2), level float8, \
-             small smallint, free numeric)");
-    his.run("INSERT INTO visits VALUES (9007199254740993, '张伟 😀', '1950-02-28', '2024-01-31 08:30:00.25', 5.60, 0.1, 3, \
-             12345678901234567890.123456789), (2, NULL, NULL, NULL, NULL, NULL, NULL, NULL), (1, '', '9999-12-31', \
-             '1900-01-01', -7, 1e-9, -3, 1)");
+    his.run(
+        "CREATE TABLE visits (id bigint, 姓名 text, born date, at timestamp, cost \
+             numeric(8,2), level float8, small smallint, free numeric)",
+    );
+    his.run(
+        "INSERT INTO visits VALUES (9007199254740993, '张伟 😀', '1950-02-28', '2024-01-31 \
+             08:30:00.25', 5.60, 0.1, 3, 12345678901234567890.123456789), (2, NULL, NULL, NULL, \
+             NULL, NULL, NULL, NULL), (1, '', '9999-12-31', '1900-01-01', -7, 1e-9, -3, 1)",
+    );
     let found = read(his.ask("SELECT * FROM visits").unwrap());
     let expected: [(&str, [&str; 3]); 8] = [
         ("id", ["9007199254740993", "2", "1"]),
@@ -227,7 +231,8 @@ fn a_database_that_goes_away_is_told_with_the_row() {
     his.run("CREATE TABLE a (x integer)");
     his.run("INSERT INTO a SELECT generate_series(1, 50000)");
     // Behind 40,000 rows the server ends the connection, as a restart does.
-    let ends = "SELECT x, CASE WHEN x = 40000 THEN pg_terminate_backend(pg_backend_pid()) END AS gone FROM a";
+    let ends = "SELECT x, CASE WHEN x = 40000 THEN pg_terminate_backend(pg_backend_pid()) END AS \
+                gone FROM a";
     let error = his.ask(ends).unwrap_err().to_string();
     let row: u64 =
         error.split("after row ").nth(1).unwrap().split(':').next().unwrap().parse().unwrap();
@@ -485,11 +490,13 @@ fn a_wide_table_fits_into_mariadb() {
 fn rows_a_second() {
     let Some(his) = Place::postgres("speed") else { return };
     his.run(
-        "CREATE TABLE visits AS SELECT n::bigint AS visit_id, 'P' || lpad((n % 100000)::text, 8, '0') AS patient_id, \
-         CASE n % 2 WHEN 0 THEN 'F' ELSE 'M' END AS sex, date '1930-01-01' + (n % 30000)::integer AS birth_date, \
-         timestamp '2024-01-01 08:00:00' + n * interval '1 minute' AS admitted_at, '天河区' AS district, \
-         'I' || (n % 99)::text || '.' || (n % 10)::text AS diagnosis, (n % 40)::float8 / 4 AS glucose, \
-         (n % 100000 / 100.0)::numeric(10, 2) AS cost, (n % 30)::integer AS days FROM generate_series(1, 2000000) n",
+        "CREATE TABLE visits AS SELECT n::bigint AS visit_id, 'P' || lpad((n % 100000)::text, 8, \
+         '0') AS patient_id, CASE n % 2 WHEN 0 THEN 'F' ELSE 'M' END AS sex, date '1930-01-01' + \
+         (n % 30000)::integer AS birth_date, timestamp '2024-01-01 08:00:00' + n * interval '1 \
+         minute' AS admitted_at, '天河区' AS district, 'I' || (n % 99)::text || '.' || (n % \
+         10)::text AS diagnosis, (n % 40)::float8 / 4 AS glucose, (n % 100000 / \
+         100.0)::numeric(10, 2) AS cost, (n % 30)::integer AS days FROM generate_series(1, \
+         2000000) n",
     );
     let limits = Limits { memory: 1 << 30, ..LIMITS };
     for _ in 0..3 {

@@ -7,7 +7,8 @@ use odbc_api::{Connection, ConnectionOptions, environment};
 use super::Home;
 
 const VISITS: &[&str] = &[
-    "CREATE TABLE visits (patient_id varchar(9), sex varchar(1), visit_date date, glucose double precision)",
+    "CREATE TABLE visits (patient_id varchar(9), sex varchar(1), visit_date date, glucose double \
+     precision)",
     "INSERT INTO visits VALUES ('P1', 'F', '2024-01-25', 5), ('P2', 'M', '2024-02-05', 7.5), \
      ('P1', 'F', '2024-03-09', 6), ('P3', 'M', '2024-04-11', NULL)",
 ];
