@@ -353,7 +353,8 @@ impl First<'_> {
         format!(
             r##"# The node of {name}.
 #
-# Lines that begin with # are comments; a setting behind # has the value that is shown until you remove the #.
+# Lines that begin with # are comments;
+# a setting behind # has the value that is shown until you remove the #.
 # After a change, start the node again: medveil node run --dir THIS-FOLDER
 # 以 # 开头的行是注释；去掉 # 即可修改该项设置，重启节点后生效。
 
@@ -361,35 +362,45 @@ impl First<'_> {
 organisation = "{organisation}"
 key = "{key}"
 
-# The account with which this node acts on the ledger by itself, in custody and releases: its first key. keys/custodian.key has the key that it signs with now, or names a token.
-# Without this line it only reads and votes. 本节点在账本上自动执行托管与发布所用的账户；删去此行则节点只读取和投票。
+# The account with which this node acts on the ledger by itself, in custody and releases:
+# its first key. keys/custodian.key has the key that it signs with now, or names a token.
+# Without this line it only reads and votes.
+# 本节点在账本上自动执行托管与发布所用的账户；删去此行则节点只读取和投票。
 custodian = "{custodian}"
 
-# Where the other members' nodes reach this one. The firewall must let them in here, and nobody else.
+# Where the other members' nodes reach this one.
+# The firewall must let them in here, and nobody else.
 # 其他成员的节点连接本节点的地址；防火墙只应对成员开放。
 listen = "{listen}"
 
-# Where programs and people of your own organisation ask this node. Without a certificate (below) it has no encryption: keep it on this
-# machine (127.0.0.1) or behind your own proxy.
-# 本机构的程序和人员访问节点的地址。未配置证书（见下）时不加密：请只在本机使用，或置于自己的反向代理之后。
+# Where people and programs ask this node. The other members' nodes send shards here, too.
+# Without a certificate (below) it has no encryption: put it behind your own proxy.
+# 人员和程序访问节点的地址，其他成员的节点也向此地址发送分片。
+# 未配置证书（见下）时不加密：请置于自己的反向代理之后。
 http = "{http}"
 
-# Members may connect from any address: who may is decided by keys. This line has no effect any more.
+# Members may connect from any address: who may is decided by keys.
+# This line has no effect any more.
 any-source-address = {any_source_address}
 
-# The readers of the ledger at `http`. With `open = false`, people and programs at this machine read everything, and others what their
-# account may, once they have signed in. With true, everybody who reaches the address reads everything.
-# 设为 false 时，本机可读取全部账本内容，其他主机须以账户登录，按角色查看；设为 true 时，任何能访问该地址者均可读取全部内容。
+# The readers of the ledger at `http`.
+# With `open = false`, people and programs at this machine read everything.
+# Others sign in, and read what their account may.
+# With true, everybody who reaches the address reads everything.
+# 设为 false 时，本机可读取全部账本内容，其他主机须以账户登录，按角色查看；设为 true 时，
+# 任何能访问该地址者均可读取全部内容。
 [api]
 open = false
 
-# The certificate for `http`: then other machines are answered over TLS (https://). A renewed one is taken up without a restart.
+# The certificate for `http`: then other machines are answered over TLS (https://).
+# A renewed one is taken up without a restart.
 # `http` 的证书：配置后，其他主机须以 https:// 访问；证书更新后自动启用，无需重启。
 # [tls]
 #   certificate = "keys/http.crt"  # PEM: the node's own first, then those that lead to a root
 #   key = "keys/http.key"          # PEM, mode 0600
 
-# Early warning: regulators' nodes look for misuse of the ledger, and others if you say so. Your own rules change the built-in ones.
+# Early warning: regulators' nodes look for misuse of the ledger, and others if you say so.
+# Your own rules change the built-in ones.
 # 预警：监管机构的节点默认监测账本上的异常行为，其他节点可自行开启；自定规则可覆盖内置规则。
 # [alerts]
 #   watch = true
@@ -405,7 +416,8 @@ open = false
 # page-cache-mib = 12              # memory for pages of files
 
 [pacing]
-# When this node makes blocks, in milliseconds. Left out, the ledger's parameters say it, also when a vote changes them.
+# When this node makes blocks, in milliseconds.
+# Left out, the ledger's parameters say it, also when a vote changes them.
 # idle-ms = 1000                   # between two blocks when nothing happens
 # busy-ms = 250                    # between two blocks at least
 
@@ -420,32 +432,40 @@ open = false
 # per-account = 20000
 
 [retention]
-# Blocks that are kept at least. Left out, all are: the usual choice. Objects keep their history and their proofs in any case.
+# Blocks that are kept at least. Left out, all are: the usual choice.
+# Objects keep their history and their proofs in any case.
 # blocks = 100000
 
 [clock]
-# How far, in milliseconds, a block's time may be from this machine's clock for its vote. Keep the clock right with NTP.
+# How far, in milliseconds, a block's time may be from this machine's clock for its vote.
+# Keep the clock right with NTP.
 # 区块时间与本机时钟允许的最大偏差（毫秒）。请用 NTP 保持时钟准确。
 # drift-ms = 5000
 
 [peers]
-# Addresses that hold over those of the ledger, for a tunnel or a test: an organisation, or a validator's key in quotes.
+# Addresses that hold over those of the ledger, for a tunnel or a test:
+# an organisation, or a validator's key in quotes.
 # regulator-1 = "10.8.0.7:7001"
 
 [members]
-# Where the other members' nodes answer HTTP: shards of what is in custody go there. They are sealed, and every request and answer is
-# signed; still, let nobody but members reach these addresses. 其他成员节点的 HTTP 地址，托管数据的密文分片经此传送；每个请求和应答均经签名。
+# Where the other members' nodes answer HTTP: shards of what is in custody go there.
+# They are sealed, and every request and answer is signed.
+# Still, let nobody but members reach these addresses.
+# 其他成员节点的 HTTP 地址，托管数据的密文分片经此传送；每个请求和应答均经签名。
 {members}
 [custody]
-# Where shards lie: left out, in the folder data/custody; or in a bucket that speaks S3, of which this member has bucket or prefix for itself.
+# Where shards lie: left out, in the folder data/custody;
+# or in a bucket that speaks S3, of which this member has bucket or prefix for itself.
 # 分片存放处：默认为 data/custody 文件夹；也可用支持 S3 的存储桶，桶或前缀须为本成员专用。
 # store = "s3://hospital-1-shards/medveil"
 # pace-mib = 32                    # MiB a second that checking and repairing shards may read
 # check-hours = 24                 # between two checks of everything
 # incoming-mib = 65536             # of one member, before the ledger knows the object
 
-# How the bucket of an address s3://hospital-1-shards/.. is reached: take the section out of the comment. The keys to it are in the environment
-# (AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY), or in a file with mode 0600 that says access-key-id = ".." and secret-access-key = "..".
+# How the bucket of an address s3://hospital-1-shards/.. is reached:
+# take the section out of the comment.
+# The keys to it are in the environment (AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY),
+# or in a file with mode 0600 that says access-key-id = ".." and secret-access-key = "..".
 # s3:// 地址的连接方式；访问密钥取自环境变量或权限为 0600 的密钥文件，不写在此处。
 # [s3.hospital-1-shards]              # a name with dots in quotes: [s3."a.b"]
 #   endpoint = "https://s3.example.cn"  # left out: Amazon's of the region
@@ -454,7 +474,8 @@ open = false
 #   virtual-hosts = false          # true: the bucket is put before the host's name
 #   allow-http = false             # true: only for a store on this machine
 
-# To make releases, name the datasets: take [releases] and what follows out of the comment. 如需发布数据，请取消注释并填写数据集。
+# To make releases, name the datasets: take [releases] and what follows out of the comment.
+# 如需发布数据，请取消注释并填写数据集。
 # [releases]
 #   folder = "data/custodian"      # private: copies of registered versions, releases, whose handle is whose
 #   plans = "plans"                # plans, by whose digests contracts name them
@@ -469,7 +490,8 @@ open = false
 #   watch = true                   # additions become versions
 
 [followers]
-# Nodes without a seat that may connect to this one and read along: the public half of their keys/node.key, and where they are.
+# Nodes without a seat that may connect to this one and read along:
+# the public half of their keys/node.key, and where they are.
 # "ed25519:0000000000000000000000000000000000000000000000000000000000000000" = "10.8.0.9:7001"
 "##
         )

@@ -244,6 +244,21 @@ impl Members {
         Ok(Created { genesis, folders: folders.collect() })
     }
 
+    /// The members that others would look for on their own machine, although the consortium has
+    /// several machines. No shard can reach these members.
+    pub fn unreachable(&self) -> Vec<OrganisationId> {
+        let is_local = |address: &Address| {
+            address.as_str().starts_with("localhost:")
+                || address.as_str().parse::<SocketAddr>().is_ok_and(|it| it.ip().is_loopback())
+        };
+        let mut seats = self.members.iter().filter_map(|member| member.as_ref().address.as_ref());
+        if seats.all(is_local) {
+            return Vec::new();
+        }
+        let addresses = self.http_addresses().into_iter();
+        addresses.filter(|(_, address)| is_local(address)).map(|(member, _)| member).collect()
+    }
+
     /// The HTTP addresses at which members' nodes reach each other.
     fn http_addresses(&self) -> BTreeMap<OrganisationId, Address> {
         let address = |member: &Entry| {
@@ -508,6 +523,15 @@ min-validators = 3
 "#;
 
     const NOW: u64 = 1_767_225_600_000;
+
+    #[test]
+    fn members_on_several_machines_cannot_be_reached_at_a_loopback_address() {
+        let unreachable = |list: &str| Members::parse(list).unwrap().unreachable();
+        let (first, second) = ("hospital-1".parse().unwrap(), "hospital-2".parse().unwrap());
+        let found = unreachable(&LIST.replace("127.0.0.1:8081", "10.0.0.1:8081"));
+        assert!(found.contains(&second) && !found.contains(&first));
+        assert!(unreachable(&LIST.replace("node.regulator.example", "127.0.0.3")).is_empty());
+    }
 
     fn fault(list: &str) -> (usize, String) {
         let made = Members::parse(list).and_then(|members| {

@@ -38,7 +38,7 @@ members.toml：
   name = \"第一医院\"
   role = \"hospital\"                 # hospital、regulator、research、public-health、insurer、operator
   address = \"10.0.0.1:7001\"         # 其他成员连接其节点的地址；不写则没有验证者席位
-  http = \"127.0.0.1:8080\"           # 本机构人员访问节点的地址
+  http = \"10.0.0.1:8080\"            # 人员及其他成员节点访问其 API 的地址
 
 自行生成密钥的成员（`medveil node key`、`medveil account new`）以 node-key、custodian-key = \"ed25519:HEX\" 和 administrator-key = \"ed25519:HEX\" 或 \"sm2:HEX\" 给出公钥；suite = \"sm2\" 为管理员生成 SM2 密钥。relying-party、thresholds、parameters、epoch-length 与 time-ms 的写法同创世文件；issuers = [\"PEM\"] 接纳 SM2 密钥的证书签发机构。",
             ),
@@ -89,7 +89,7 @@ members.toml：
             ("about", "让尚无数据的节点从快照开始"),
             (
                 "after",
-                "示例：\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\n  medveil node run --dir consortium/hospital-1\n\n丢失数据的验证者可能在已投过票的轮次中再次投票：请改用新密钥（`governance rotate-validator`），或使用丢失数分钟之后生成的快照。",
+                "示例：\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\n  medveil node run --dir consortium/hospital-1\n\n丢失数据的验证者到下一纪元才恢复投票，以免重复投票。若 keys/node.starts 也已丢失，请改用新密钥（`governance rotate-validator`）。",
             ),
             ("from", "快照文件"),
             ("dir", "成员的文件夹"),

@@ -45,7 +45,7 @@ pub enum AuditCommand {
     Challenge(super::audit_challenge::ChallengeArgs),
     /// Run the contract's plan again on the rows that were opened, compare, and post the verdict
     #[command(
-        after_help = "Examples:\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --owner-node http://hospital-1.example:8080 --account administrator.key\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --openings opened.sealed --dry-run --account administrator.key\n\nVerdicts: passed, dropped-rows, invented-rows, altered-value, unmasked-field, foreign-noise, other-plan, no-consent, no-answer. A release that does not pass is used no more, and an incident is opened for\nwhich its owner is liable. Exit code 1 when it does not pass. The report names rows and columns, never values; its digest is on the ledger."
+        after_help = "Examples:\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --owner-node http://hospital-1.example:8080 --account administrator.key\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --openings opened.sealed --dry-run --account administrator.key\n\nVerdicts: passed, dropped-rows, invented-rows, altered-value, unmasked-field, foreign-noise, other-plan, no-consent, no-answer. A release that does not pass is used no more, and an incident is opened for which its owner is liable. Exit code 1 when it does not pass. The report names rows and columns, never values; its digest is on the ledger."
     )]
     Check(super::audit_check::CheckArgs),
     /// Write an evidence file, which anybody checks with the genesis alone

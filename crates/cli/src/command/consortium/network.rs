@@ -35,7 +35,7 @@ members.toml:
   name = \"First Hospital\"
   role = \"hospital\"                 # hospital, regulator, research, public-health, insurer, operator
   address = \"10.0.0.1:7001\"         # where the other members reach its node; without it there is no seat
-  http = \"127.0.0.1:8080\"           # where its own people reach it
+  http = \"10.0.0.1:8080\"            # where people and the other members' nodes reach its API
 
 A member that makes its keys itself (`medveil node key`, `medveil account new`) gives the public halves as node-key and custodian-key = \"ed25519:HEX\" and administrator-key = \"ed25519:HEX\" or \"sm2:HEX\"; suite = \"sm2\" makes an SM2 key for the administrator. relying-party, thresholds, parameters, epoch-length and time-ms may be said as in a genesis; issuers = [\"PEM\"] admits certification authorities for SM2 keys.")]
     New(NewArgs),
@@ -75,6 +75,16 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     let made =
         members.create(&args.out, clock::now_ms()).map_err(|refusal| refused(&refusal, console))?;
     let (chain, validators) = (made.genesis.chain_id(), made.genesis.validators().validators.len());
+    let unreachable: Vec<String> = members.unreachable().iter().map(ToString::to_string).collect();
+    if !unreachable.is_empty() {
+        let advice = console.text(
+            "other members cannot send shards to a loopback address. For custody, set `http` or \
+             `http-address` in the list to an address that they reach, and run this again.",
+            "其他成员无法向回环地址发送分片。如需托管数据，\
+             请在名单中把 `http` 或 `http-address` 设为其他成员可访问的地址，然后重新生成。",
+        );
+        console.note(format_args!("{}: {advice}", unreachable.join(", ")));
+    }
     if args.json {
         return console.json(&json!({
             "out": args.out, "chain": made.genesis.chain, "chain_id": chain, "validators": validators, "folders": made.folders,

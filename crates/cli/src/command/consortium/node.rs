@@ -53,7 +53,7 @@ pub enum NodeCommand {
     Snapshot(SnapshotArgs),
     /// Let a node without data begin with a snapshot
     #[command(
-        after_help = "Example:\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\n  medveil node run --dir consortium/hospital-1\n\nA validator that lost its data may vote twice in rounds in which it voted before: let it begin with a new key (`governance rotate-validator`), or with a snapshot taken some minutes after the loss."
+        after_help = "Example:\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\n  medveil node run --dir consortium/hospital-1\n\nA validator that lost its data waits for the next epoch, so that it never votes twice. If keys/node.starts is lost too, give it a new key (`governance rotate-validator`)."
     )]
     Restore(RestoreArgs),
     /// Make a node's key, and print its public half for the list of members
