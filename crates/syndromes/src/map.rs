@@ -147,7 +147,8 @@ fn bounds<'a>(points: impl IntoIterator<Item = &'a Point>) -> (Point, Point) {
 fn outline(points: impl Iterator<Item = Point>) -> String {
     let (mut path, mut last) = (String::new(), None::<Point>);
     for (x, y) in points {
-        if last.is_none_or(|last| (x - last.0).hypot(y - last.1) >= 1.5) {
+        // Without `hypot`, which would ask for a newer C library.
+        if last.is_none_or(|last| (x - last.0).powi(2) + (y - last.1).powi(2) >= 1.5 * 1.5) {
             let _ = write!(path, "{}{x:.0} {y:.0}", if last.is_none() { 'M' } else { ' ' });
             last = Some((x, y));
         }
