@@ -6,16 +6,15 @@
 
 use std::fs::File;
 use std::io::Seek as _;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use arrow_array::RecordBatchReader;
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
-use arrow_schema::{DataType, Schema};
 use medveil_clinical::dataset;
 use medveil_deid::table::Spread;
-use parquet::arrow::ArrowSchemaConverter;
 use parquet::arrow::arrow_writer::{ArrowWriter, ArrowWriterOptions};
 use parquet::basic::Compression;
 use parquet::file::properties::{EnabledStatistics, WriterProperties};
@@ -23,6 +22,7 @@ use parquet::schema::types::ColumnPath;
 
 use crate::cluster::Driver;
 use crate::fault::Fault;
+use crate::types::{written_batch, written_schema};
 
 /// The records of a row group, which the writer holds until it is complete.
 const GROUP: usize = 1 << 16;
@@ -96,8 +96,14 @@ pub fn file_of(
     table: ArrowArrayStreamReader,
     cancelled: &AtomicBool,
 ) -> Result<(File, u64), Fault> {
-    let schema = table.schema();
-    check(&schema)?;
+    // The library panics at some types within lists and records.
+    catch_unwind(AssertUnwindSafe(|| lay_out(table, cancelled))).unwrap_or_else(|_| {
+        Err(Fault::data("the table cannot be laid out as Parquet; leave its nested columns out"))
+    })
+}
+
+fn lay_out(table: ArrowArrayStreamReader, cancelled: &AtomicBool) -> Result<(File, u64), Fault> {
+    let schema = written_schema(&table.schema())?;
     let failed = |error: &dyn std::fmt::Display| Fault::data(format!("no temporary file: {error}"));
     let mut file = tempfile::tempfile().map_err(|error| failed(&error))?;
     let mut properties = WriterProperties::builder()
@@ -120,12 +126,13 @@ pub fn file_of(
     let unwritable =
         |_| Fault::data("the table cannot be laid out as Parquet, or `TMPDIR` has no room for it");
     let mut writer =
-        ArrowWriter::try_new_with_options(&file, schema, options).map_err(unwritable)?;
+        ArrowWriter::try_new_with_options(&file, schema.clone(), options).map_err(unwritable)?;
     let mut rows = 0;
     for batch in table {
         let batch = batch.map_err(|_| {
             Fault::data(format!("the program that has the table gave no records after row {rows}"))
         })?;
+        let batch = written_batch(&batch, &schema)?;
         rows += batch.num_rows();
         // A data frame often is a single batch.
         for start in (0..batch.num_rows()).step_by(GROUP) {
@@ -139,33 +146,4 @@ pub fn file_of(
     writer.close().map_err(unwritable)?;
     file.rewind().map_err(|error| failed(&error))?;
     Ok((file, rows as u64))
-}
-
-/// Refuses columns that would not be read as they are meant.
-fn check(schema: &Schema) -> Result<(), Fault> {
-    for (at, field) in schema.fields().iter().enumerate() {
-        let place = format!("column {} `{}`", at + 1, field.name().escape_debug());
-        // Categories count as their values.
-        let of: &DataType = match field.data_type() {
-            DataType::Dictionary(_, values) => values,
-            other => other,
-        };
-        if let DataType::Timestamp(_, Some(zone)) = of
-            && !matches!(&**zone, "UTC" | "Etc/UTC" | "GMT" | "Z" | "+00:00")
-        {
-            return Err(Fault::data(format!(
-                "{place}: its times are those of the zone {zone}, and would move to another day in \
-                 UTC; make them local times without a zone (in pandas: `.dt.tz_localize(None)`)"
-            )));
-        }
-        let alone = Schema::new(vec![field.clone()]);
-        if matches!(of, DataType::Duration(_) | DataType::Interval(_) | DataType::Union(..))
-            || ArrowSchemaConverter::new().convert(&alone).is_err()
-        {
-            return Err(Fault::data(format!(
-                "{place}: values of the type {of} are not read; turn them into text or numbers"
-            )));
-        }
-    }
-    Ok(())
 }

@@ -5,7 +5,8 @@
 //! Arrow's C interface.
 //!
 //! - `tasks` has one file for each task.
-//! - `inputs` lays tables out for the engine, `arrow` passes them over the border.
+//! - `inputs` lays tables out for the engine in the `types` of Parquet, and `arrow` passes them
+//!   over the border.
 //! - `background` runs a task without Python's lock, and `fault` makes exceptions.
 //! - `cluster` runs a task on a table that lies on Spark.
 
@@ -15,6 +16,7 @@ mod cluster;
 mod fault;
 mod inputs;
 mod tasks;
+mod types;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -43,6 +43,20 @@ def test_categories_and_missing_values_are_read_as_what_they_say(visits, plan, k
     assert pandas.isna(released.loc[0, "glucose"])
 
 
+@pytest.mark.parametrize("of", [polars.Categorical, polars.Enum(["M", "F"])])
+def test_categories_of_polars_are_read_as_their_labels(visits, plan, key, of):
+    frame = polars.from_arrow(visits).with_columns(polars.col("sex").cast(of))
+    assert plan.apply(frame, key=key).table["sex"].to_list() == visits["sex"].to_pylist()
+
+
+@pytest.mark.parametrize("of", ["date32", "date64", "timestamp[s]", "timestamp[ns]"])
+def test_dates_are_shifted_alike_in_every_unit(visits, plan, key, of):
+    dates = visits["admission_date"].cast("date32").cast(of)
+    released = plan.apply(visits.set_column(4, "admission_date", dates), key=key).table
+    days = released["admission_date"].cast("date32").cast("string")
+    assert days.to_pylist() == plan.apply(visits, key=key).table["admission_date"].to_pylist()
+
+
 def test_a_table_without_rows_is_released_without_rows(visits, plan, key):
     assert len(plan.apply(visits.slice(0, 0), key=key).table) == 0
 
@@ -69,6 +83,14 @@ def test_a_table_without_rows_is_released_without_rows(visits, plan, key):
         (
             lambda frame: frame.assign(stay=pandas.Timedelta(days=1)),
             "`stay`: values of the type",
+        ),
+        (
+            lambda frame: frame.assign(month=pandas.Period("2024-01")),
+            "`month`: values of the type period",
+        ),
+        (
+            lambda frame: frame.assign(age=pandas.cut(frame["age"], 3)),
+            "`age`: values of the type",
         ),
         (
             lambda frame: frame.assign(patient_id=[1.1e17] * len(frame)),
@@ -173,3 +195,5 @@ def test_what_is_no_table_is_refused(visits, plan):
     for data, name in [(7, "int"), (visits.to_pandas()["sex"], "Series")]:
         with pytest.raises(medveil.DataError, match=f"{name} is no table"):
             plan.apply(data)
+    with pytest.raises(medveil.DataError, match="has no table"):
+        plan.apply({})

@@ -28,7 +28,7 @@ def test_a_saved_release_is_checked_and_a_changed_one_found_out(visits, plan, ke
 
 @pytest.mark.skipif("MEDVEIL" not in os.environ, reason="the command is not named")
 def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
-    pyarrow.parquet.write_table(visits, tmp_path / "table.parquet")
+    pyarrow.parquet.write_table(visits, tmp_path / "table.parquet", compression="zstd")
     (tmp_path / "plan.toml").write_text(plan.text)
     command = [os.environ["MEDVEIL"], "deid", tmp_path / "table.parquet", "--key", key]
     more = ["--plan", tmp_path / "plan.toml", "--study", "s", "--out", tmp_path / "by-command"]
@@ -42,8 +42,9 @@ def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
         for name in ("output_leaf_key", "output_root", "mac"):
             del it[name]
         for side in ("input", "output"):
-            it["files"][0][side].pop("bytes", None)
-        del it["files"][0]["output"]["root"]
+            del it["files"][0][side]["bytes"]
+        for name in ("root", "checkpoints"):
+            del it["files"][0]["output"][name]
     assert ours == receipt
     subprocess.run([os.environ["MEDVEIL"], "verify", release.folder / "receipt.json"], check=True)
 
@@ -137,12 +138,12 @@ def test_known_people_are_found_in_free_text(plan, key, tmp_path):
     cleaning = medveil.Plan.from_text(
         plan.text + '[[rule]]\nmatch = { column = "note" }\naction = "clean-text"\n'
     )
-    notes = pyarrow.table({"note": ["the wound was shown to quillon and is dry"] * 20})
+    notes = pyarrow.table({"note": ["the bramble dressing is dry"] * 20})
     known = tmp_path / "staff.txt"
-    known.write_text("quillon\n")
-    assert "quillon" in cleaning.apply(notes, key=key).table["note"][0].as_py()
+    known.write_text("bramble\n")
+    assert "bramble" in cleaning.apply(notes, key=key).table["note"][0].as_py()
     release = cleaning.apply(notes, key=key, known=known)
-    assert "quillon" not in release.table["note"][0].as_py()
+    assert "bramble" not in release.table["note"][0].as_py()
     assert medveil.verify(release.folder, raw=notes, key=key, known=known)
 
 

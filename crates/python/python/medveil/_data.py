@@ -77,7 +77,7 @@ def to_json(options: dict[str, Any]) -> str:
 def reading(
     date_order: str | None = None, encoding: str | None = None, skip_rows: int | None = None
 ) -> dict[str, Any]:
-    """What the caller says of how the data are written. The rest is found out."""
+    """The caller's word on how the data are written. The rest is found out."""
     return {"date_order": date_order, "encoding": encoding, "skip_rows": skip_rows}
 
 
@@ -104,6 +104,8 @@ def _split(data: Data) -> tuple[list[tuple[str, object]], list[str]]:
     if isinstance(data, (str, os.PathLike)):
         return [], [os.fspath(data)]
     if isinstance(data, Mapping):
+        if not data:
+            raise _native.DataError("the dictionary has no table")
         return [(name, _stream(name, table)) for name, table in data.items()], []
     if isinstance(data, Stream):
         return [("table", _stream("table", data))], []
@@ -156,15 +158,15 @@ def _columns(table: Any) -> Any:
 
 
 def _refuse_objects(name: str, table: Any) -> None:
-    """Polars gives a column of Python's objects as their addresses in memory."""
+    """Polars has types that Arrow lacks. Objects would come as their addresses in memory."""
     if library_of(table) == "polars":
         for at, (column, of) in enumerate(table.schema.items()):
-            if str(of) == "Object":
+            if str(of) in ("Object", "Int128", "UInt128"):
                 raise _native.DataError(f"{name}: column {at + 1} `{column}`: {MIXED}")
 
 
 def _fault_of(table: Any) -> str:
-    """What keeps a data frame from being a table of Arrow."""
+    """The reason why a data frame is no table of Arrow."""
     columns = list(table.columns) if library_of(table) == "pandas" else []
     for at, column in enumerate(columns):
         place = f"column {at + 1} `{column}`"

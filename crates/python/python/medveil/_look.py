@@ -14,7 +14,7 @@ from ._plan import Plan
 
 
 class Findings:
-    """What each column holds, and how dangerous it is. No value of the data is in it."""
+    """The kind of each column, and how dangerous it is. No value of the data is in it."""
 
     def __init__(self, answer: dict[str, Any]) -> None:
         self.files: list[dict[str, Any]] = answer["files"]

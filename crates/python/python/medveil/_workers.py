@@ -1,4 +1,4 @@
-"""What runs on the workers of Spark. Each public function is one for `mapInArrow`."""
+"""The code that runs on the workers of Spark. Each public function is one for `mapInArrow`."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from . import _native
 
 Batches = Iterator[pyarrow.RecordBatch]
 
-# What stands before a fault in the trace that Spark brings to the driver.
+# The text before a fault in the trace that Spark brings to the driver.
 MARK = "fault of medveil: "
 # The records from which the engine recognises the columns of a table.
 HEAD = 4096
@@ -49,7 +49,7 @@ class Partition:
 
 @dataclass(frozen=True, repr=False)
 class Errand:
-    """What Spark tells its workers. `post` has the run's folder and the secret of its files."""
+    """The message to the workers. `post` has the run's folder and the secret of its files."""
 
     version: str
     post: dict[str, str]
