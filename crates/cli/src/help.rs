@@ -393,7 +393,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("name=anonymize", "在隐私模型下寻找一张大表的最优泛化方案（anonymize）"),
             ("name=privacy", "以各内置方案发布合成医院的数据，看接收方能找到多少人、数据还剩多少用处"),
             ("name=text", "测量在带标注的文书中能找到多少标识信息：以 --corpus 指定自有文书，否则使用合成文书"),
-            ("corpus", "与 text 合用：带标注的文书，JSON Lines 格式（见 docs/guides/notes.md）[默认：合成文书]"),
+            ("corpus", "与 text 合用：带标注的文书，JSON Lines 格式（见 docs/guides/notes-accuracy.md）[默认：合成文书]"),
             ("size", "生成数据的大小"),
             ("recall", "与 scan 合用：测量能识别多少公开数据模型中的列，而不是速度"),
             ("patients", "所用医院的患者人数 [默认：privacy 为 5,000，text 为 3,000]"),

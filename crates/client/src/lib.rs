@@ -2,7 +2,8 @@
 //!
 //! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
 //! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns
-//! proofs that need no such trust. `docs/api.md` lists the paths and their answers.
+//! proofs that need no such trust. `docs/api.md` lists the paths, and `docs/api-requests.md` their
+//! answers.
 //!
 //! # Example
 //! ```no_run

@@ -24,8 +24,8 @@ pub struct BenchArgs {
     /// Patients of the hospital of `privacy` [default: 5,000] or `text` [default: 3,000]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(100..=1_000_000))]
     pub patients: Option<u64>,
-    /// With `text`: notes with labels, as JSON Lines (see docs/guides/notes.md) [default: generated
-    /// notes]
+    /// With `text`: notes with labels, as JSON Lines (see docs/guides/notes-accuracy.md) [default:
+    /// generated notes]
     #[arg(long, value_name = "FILE")]
     pub corpus: Option<PathBuf>,
     /// With `privacy`: this plan, a file or a built-in one, instead of all that are built in; may
