@@ -24,6 +24,10 @@ program=$root/usr/bin/medveil
 install -D -m 755 "${CARGO_TARGET_DIR:-target}/$profile/medveil" "$program"
 strip "$program"
 
+# The newest version of the C library that the program asks for. Ubuntu 22.04 has 2.35.
+libc=$(objdump -p "$program" | sed -n 's/.* GLIBC_\([0-9.]*\)$/\1/p' | sort -V | tail -1)
+oldest=2.35
+
 share=$root/usr/share
 "$program" --lang en manual --out "$share/man/man1"
 "$program" --lang zh manual --out "$share/man/zh_CN/man1"
@@ -44,7 +48,7 @@ python3 packaging/licences.py desk,node | gzip -9n >"$share/doc/medveil/licences
 
 units=$root/usr/lib/systemd
 mkdir -p "$units/system"
-# What the comments say about installing the file by hand is done.
+# Without the comments on installing the file by hand.
 sed -e '/^#   install/d; s:/usr/local/bin/:/usr/bin/:' packaging/medveil-node@.service >"$units/system/medveil-node@.service"
 install -D -m 644 -t "$units" packaging/journald@medveil.conf
 
@@ -53,14 +57,12 @@ tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -cf
 
 if command -v dpkg-deb >/dev/null; then
   mkdir "$root/DEBIAN"
-  # The newest version of the C library that the program asks for.
-  libc=$(objdump -T "$program" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -1)
   cat >"$root/DEBIAN/control" <<END
 Package: medveil
 Version: $version
 Architecture: $(dpkg --print-architecture)
 Maintainer: The Medveil developers <https://github.com/medveil/medveil>
-Depends: libc6 (>= ${libc#GLIBC_}), libgcc-s1
+Depends: libc6 (>= $libc), libgcc-s1
 Suggests: systemd
 Installed-Size: $(du -sk "$root/usr" | cut -f1)
 Section: science
@@ -75,3 +77,8 @@ END
   dpkg-deb --root-owner-group -Zxz --build "$root" "$out/medveil_${version}_$(dpkg --print-architecture).deb" >/dev/null
 fi
 ls -l "$out"
+echo "the program has $(stat -c %s "$program") bytes, and needs glibc $libc or newer"
+if ! printf '%s\n' "$libc" "$oldest" | sort -CV; then
+  echo "WARNING: these packages do not run on Ubuntu 22.04, which has glibc $oldest," \
+    "nor on any system with a glibc below $libc. Make them on the oldest system they are for." >&2
+fi

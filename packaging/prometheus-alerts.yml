@@ -1,4 +1,4 @@
-# What an administrator wants to be told of a node, for Prometheus: `rule_files` in prometheus.yml names this file.
+# Alerts about a node, for Prometheus: `rule_files` in prometheus.yml names this file.
 #
 #   scrape_configs:
 #     - job_name: medveil
