@@ -3,8 +3,9 @@
     python beside.py MEDVEIL VISITS.csv
 
 MEDVEIL is the command, and VISITS.csv a table of `medveil synth`. Each program de-identifies the
-table in a process of its own, and writes it as CSV. The scripts for pandas and Polars change the
-values as the plan does, but measure no risk and make no receipt.
+table in a process of its own, and writes it as CSV. The package is given the file, and then a data
+frame of Polars. The scripts for pandas and Polars change the values as the plan does, but measure
+no risk and make no receipt.
 """
 
 from __future__ import annotations
@@ -41,6 +42,15 @@ def with_package(visits: str, out: str) -> None:
 
     medveil.new_key(f"{out}/key")
     medveil.Plan(PLAN).apply(visits, key=f"{out}/key", out=f"{out}/release")
+
+
+def with_frame(visits: str, out: str) -> None:
+    import medveil
+    import polars
+
+    medveil.new_key(f"{out}/key")
+    table = polars.read_csv(visits, infer_schema=False)
+    medveil.Plan(PLAN).apply(table, key=f"{out}/key").table.write_csv(f"{out}/released.csv")
 
 
 def with_pandas(visits: str, out: str) -> None:
@@ -91,7 +101,12 @@ def with_polars(visits: str, out: str) -> None:
     table.with_columns(changed).write_csv(f"{out}/released.csv")
 
 
-WAYS = {"package": with_package, "pandas": with_pandas, "Polars": with_polars}
+WAYS = {
+    "package": with_package,
+    "package on a data frame": with_frame,
+    "Polars": with_polars,
+    "pandas": with_pandas,
+}
 
 
 def measured(command: list[str]) -> tuple[timedelta, float]:
@@ -112,9 +127,14 @@ def main(medveil: str, visits: str) -> None:
         for way in WAYS:
             os.mkdir(f"{folder}/{way}")
             commands[way] = [sys.executable, __file__, way, visits, f"{folder}/{way}"]
+        times = {}
         for name, command in commands.items():
-            time, memory = measured(command)
-            print(f"{name}: {time.total_seconds():.1f} processor seconds, {memory:.1f} GB")
+            times[name], memory = measured(command)
+            print(
+                f"{name}: {times[name].total_seconds():.1f} processor seconds, "
+                f"{times[name] / times['command']:.2f} of the command's, {memory:.1f} GB",
+                flush=True,
+            )
 
 
 if __name__ == "__main__":
