@@ -37,14 +37,13 @@ def test_the_command_makes_the_same_release(visits, plan, key, tmp_path):
     assert pyarrow.parquet.read_table(tmp_path / "by-command/table.parquet") == release.table
     receipt = json.loads((tmp_path / "by-command/receipt.json").read_text())
     ours = release.receipt
-    # The key of the output's leaves is drawn for each release, and sizes are those of the files.
+    # These depend on a key that is drawn for each release.
     for it in (receipt, ours):
         for name in ("output_leaf_key", "output_root", "mac"):
             del it[name]
         for side in ("input", "output"):
-            del it["files"][0][side]["bytes"]
-        for name in ("root", "checkpoints"):
-            del it["files"][0]["output"][name]
+            del it["files"][0][side]["checkpoints"]["roots"]
+        del it["files"][0]["output"]["root"]
     assert ours == receipt
     subprocess.run([os.environ["MEDVEIL"], "verify", release.folder / "receipt.json"], check=True)
 

@@ -86,7 +86,7 @@ def names(given: Iterable[str]) -> list[str]:
     if isinstance(given, str):
         return [given]
     # The engine would quote the values of a column as names that it cannot find.
-    if hasattr(given, "__arrow_c_stream__") or hasattr(given, "__arrow_c_array__"):
+    if _is_column(given) or hasattr(given, "__arrow_c_array__"):
         raise _native.DataError("a list of the names of columns is needed, not their values")
     return list(given)
 
@@ -114,6 +114,10 @@ def _split(data: Data) -> tuple[list[tuple[str, object]], list[str]]:
     raise _native.DataError(_no_table("the data", data))
 
 
+def _is_column(data: object) -> bool:
+    return type(data).__name__ in ("Series", "ChunkedArray")
+
+
 def _no_table(name: str, data: object) -> str:
     return (
         f"{name}: {type(data).__name__} is no table; give a data frame (of pandas 2.2 or newer, "
@@ -125,7 +129,7 @@ def _stream(name: str, table: Stream) -> object:
     """The table's stream."""
     if not isinstance(name, str):
         raise _native.DataError(f"the name of a table is text, not {type(name).__name__}")
-    if not isinstance(table, Stream) or type(table).__name__ in ("Series", "ChunkedArray"):
+    if not isinstance(table, Stream) or _is_column(table):
         raise _native.DataError(_no_table(name, table))
     _refuse_objects(name, table)
     try:
