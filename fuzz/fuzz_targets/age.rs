@@ -1,6 +1,7 @@
 //! Key files that are locked with a passphrase, from any bytes.
 //!
-//! Claims: nothing panics; only the file that was locked opens, and gives what was locked; what takes more work than this software gives is refused before any is done.
+//! Claims: nothing panics; only the file that was locked opens, and gives what was locked; what
+//! takes more work than this software gives is refused before any is done.
 
 #![no_main]
 

@@ -1,6 +1,7 @@
 //! The body of a batch of transactions, from any bytes.
 //!
-//! Claims: nothing panics; what is read is the whole body, in its order, and nothing else; what is refused names a place within it.
+//! Claims: nothing panics; what is read is the whole body, in its order, and nothing else; what is
+//! refused names a place within it.
 
 #![no_main]
 

@@ -1,6 +1,7 @@
 //! Blocks from any bytes, as peers send them.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte, and its header commits to its body: each entry is provable, and fits.
+//! Claims: nothing panics; what is read is written the same, byte for byte, and its header commits
+//! to its body: each entry is provable, and fits.
 
 #![no_main]
 

@@ -1,7 +1,10 @@
-//! Messages of a key ceremony, ceremonies, committees and key shares from any bytes. The first byte says in which phase a message comes, and whose it is.
+//! Messages of a key ceremony, ceremonies, committees and key shares from any bytes. The first byte
+//! says in which phase a message comes, and whose it is.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte; a message that is refused changes nothing; nobody but who posted it is found guilty of anything, since all others are honest; and
-//! what three honest members do gives a committee, whatever the fourth posts, or a named failure.
+//! Claims: nothing panics; what is read is written the same, byte for byte; a message that is
+//! refused changes nothing; nobody but who posted it is found guilty of anything, since all others
+//! are honest; and what three honest members do gives a committee, whatever the fourth posts, or a
+//! named failure.
 
 #![no_main]
 

@@ -1,6 +1,7 @@
 //! Certificates, finality, changes of validators and chain geneses from any bytes.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte; a certificate is believed only if it is that of the seed, by whomever of the quorum signed.
+//! Claims: nothing panics; what is read is written the same, byte for byte; a certificate is
+//! believed only if it is that of the seed, by whomever of the quorum signed.
 
 #![no_main]
 

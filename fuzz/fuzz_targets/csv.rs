@@ -1,7 +1,8 @@
 //! CSV from any bytes: dialect detection, block cutting, field splitting, writing.
 //!
-//! Claims: nothing panics; a record is its raw fields joined by delimiters and its line end; what the blocks hold is the file, but for
-//! blank lines at its end; the size of the blocks changes nothing; a written field reads back.
+//! Claims: nothing panics; a record is its raw fields joined by delimiters and its line end; what
+//! the blocks hold is the file, but for blank lines at its end; the size of the blocks changes
+//! nothing; a written field reads back.
 
 #![no_main]
 

@@ -70,7 +70,8 @@ impl Case {
 
 thread_local! {
     static CASES: [Case; 3] = {
-        let plan = |text: &str| Plan::from_toml(&format!("{HEAD}{text}")).expect("the plan of this target is one");
+        let plan = |text: &str| Plan::from_toml(&format!("{HEAD}{text}"))
+            .expect("the plan of this target is one");
         [
             Case::new(&builtin::find("hipaa-safe-harbor").expect("it is built in").plan()),
             Case::new(&plan(RULES)),

@@ -1,7 +1,8 @@
 //! Evidence files from any bytes.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte; and of what is read, only what says what the seed says, or as truly, is believed: nobody
-//! can sign for the validators of the genesis.
+//! Claims: nothing panics; what is read is written the same, byte for byte; and of what is read,
+//! only what says what the seed says, or as truly, is believed: nobody can sign for the validators
+//! of the genesis.
 
 #![no_main]
 

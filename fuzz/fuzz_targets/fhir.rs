@@ -1,8 +1,8 @@
 //! FHIR records from any bytes, under three plans.
 //!
-//! Claims: nothing panics; what is refused leaves no output; what is written is JSON, and so was what it came from; memory that has
-//! seen other records gives the same bytes as new memory; a plan that keeps everything gives the input, but for what has no shape of FHIR,
-//! which is counted.
+//! Claims: nothing panics; what is refused leaves no output; what is written is JSON, and so was
+//! what it came from; memory that has seen other records gives the same bytes as new memory; a plan
+//! that keeps everything gives the input, but for what has no shape of FHIR, which is counted.
 
 #![no_main]
 

@@ -1,6 +1,7 @@
 //! Genesis files from any text and any bytes.
 //!
-//! Claims: nothing panics; a genesis that is accepted has one canonical form, whichever way it was written, reads back from it, and begins a chain whose first blocks are executed.
+//! Claims: nothing panics; a genesis that is accepted has one canonical form, whichever way it was
+//! written, reads back from it, and begins a chain whose first blocks are executed.
 
 #![no_main]
 

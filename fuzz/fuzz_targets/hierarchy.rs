@@ -1,7 +1,8 @@
 //! Hierarchy files from any bytes, and hierarchies built for any values.
 //!
-//! Claims: nothing panics; what is accepted is total and monotone, and reads back as the same hierarchy from what is written; whatever a builder makes of any values
-//! obeys the same; a draft builds for the values that it was drafted for.
+//! Claims: nothing panics; what is accepted is total and monotone, and reads back as the same
+//! hierarchy from what is written; whatever a builder makes of any values obeys the same; a draft
+//! builds for the values that it was drafted for.
 
 #![no_main]
 
@@ -67,7 +68,8 @@ fn check(hierarchy: &Hierarchy) {
     }
     let mut written = Vec::new();
     file::write(hierarchy, &mut written).expect("memory takes all");
-    // A zero byte in a value, which no file may hold, comes only from settings and values of this target.
+    // A zero byte in a value, which no file may hold, comes only from settings and values of this
+    // target.
     if !written.contains(&0) {
         assert!(file::read(&written).expect("what is written can be read") == *hierarchy);
     }

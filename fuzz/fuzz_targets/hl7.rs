@@ -77,9 +77,12 @@ impl Case {
 
 thread_local! {
     static CASES: [Case; 3] = {
-        let plan = |text: &str| Plan::from_toml(&format!("{HEAD}{text}")).expect("the plan of this target is one");
+        let plan = |text: &str| Plan::from_toml(&format!("{HEAD}{text}"))
+            .expect("the plan of this target is one");
         [
-            Case::new(&builtin::find("gbt-37964-controlled").expect("it is built in").plan(), false),
+            Case::new(
+                &builtin::find("gbt-37964-controlled").expect("it is built in").plan(), false
+            ),
             Case::new(&plan(&format!("invalid = \"redact\"\n{RULES}")), false),
             Case::new(&plan("unmatched = \"keep\"\n"), true),
         ]

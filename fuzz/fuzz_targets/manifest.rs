@@ -1,7 +1,8 @@
 //! Manifests from any bytes, and shards of a known object that are any bytes.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte; where its shards are is within them; of a known object only the true file is taken for a member's, and whatever
-//! one member gives out, the object is read as it was, and that member named.
+//! Claims: nothing panics; what is read is written the same, byte for byte; where its shards are is
+//! within them; of a known object only the true file is taken for a member's, and whatever one
+//! member gives out, the object is read as it was, and that member named.
 
 #![no_main]
 

@@ -1,7 +1,8 @@
 //! Partial keys, sealed and open, keys of requests, wrapped keys and accusations from any bytes.
 //!
-//! Claims: nothing panics; what is read is written the same, byte for byte; whatever a member posts, the requester gets its partial, the only one that there is, or a proof that it was bad, and
-//! everybody finds what the requester found.
+//! Claims: nothing panics; what is read is written the same, byte for byte; whatever a member
+//! posts, the requester gets its partial, the only one that there is, or a proof that it was bad,
+//! and everybody finds what the requester found.
 
 #![no_main]
 

@@ -1,7 +1,8 @@
 //! Plans and Microsoft configurations from any text.
 //!
-//! Claims: nothing panics; a plan that is accepted has one canonical form, whichever way it was written; its FHIR rules compile or are
-//! refused; what is imported is a plan whose text reads back as the same plan.
+//! Claims: nothing panics; a plan that is accepted has one canonical form, whichever way it was
+//! written; its FHIR rules compile or are refused; what is imported is a plan whose text reads back
+//! as the same plan.
 
 #![no_main]
 

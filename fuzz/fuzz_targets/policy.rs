@@ -1,7 +1,8 @@
 //! Policies of contracts from any text.
 //!
-//! Claims: nothing panics and no stack runs out; a text is admitted or refused at a place in it, alike each time; what is admitted is within its bounds and is decided alike each time, and whatever it
-//! says of a question with numbers that fit, every policy of it can be evaluated.
+//! Claims: nothing panics and no stack runs out; a text is admitted or refused at a place in it,
+//! alike each time; what is admitted is within its bounds and is decided alike each time, and
+//! whatever it says of a question with numbers that fit, every policy of it can be evaluated.
 
 #![no_main]
 

@@ -1,7 +1,7 @@
 //! Receipts and key files from any text.
 //!
-//! Claims: nothing panics, hangs or allocates by what a receipt merely says; a receipt that is read is written and read as the same;
-//! every check on it ends.
+//! Claims: nothing panics, hangs or allocates by what a receipt merely says; a receipt that is read
+//! is written and read as the same; every check on it ends.
 
 #![no_main]
 

@@ -1,6 +1,7 @@
 //! Certificates, requests and paths of the national suite from any bytes.
 //!
-//! Claims: nothing panics; what is read has one reading; nothing that an authority has not signed passes for signed, whatever follows from its bytes; PEM reads back.
+//! Claims: nothing panics; what is read has one reading; nothing that an authority has not signed
+//! passes for signed, whatever follows from its bytes; PEM reads back.
 
 #![no_main]
 
@@ -14,7 +15,8 @@ fuzz_target!(|data: &[u8]| {
         let (signer, authority) = (certificate.check_signer(), certificate.check_authority());
         assert!(signer.is_err() || authority.is_err(), "no certificate is both");
         let _ = Issuer::of(&certificate, 0);
-        // A seed of the corpus is signed by the national root; what differs from it in a byte is not.
+        // A seed of the corpus is signed by the national root; what differs from it in a byte is
+        // not.
         let root = root();
         if certificate.check_signed_by(&root.subject, &root.key).is_ok() {
             assert!(SIGNED.contains(&hex(&certificate.fingerprint.0).as_str()));

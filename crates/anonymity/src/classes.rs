@@ -326,9 +326,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn figures_equal_those_of_every_record_taken_singly(sizes in prop::collection::vec(1_u64..30, 1..40), k in 1_u64..30) {
+        fn figures_equal_those_of_every_record_taken_singly(
+            sizes in prop::collection::vec(1_u64..30, 1..40), k in 1_u64..30
+        ) {
             let classes = Classes::of_sizes(sizes.iter().copied()).unwrap();
-            let records: Vec<u64> = sizes.iter().flat_map(|size| vec![*size; *size as usize]).collect();
+            let records: Vec<u64> =
+                sizes.iter().flat_map(|size| vec![*size; *size as usize]).collect();
             let n = records.len() as f64;
             let mean = records.iter().map(|size| 1.0 / *size as f64).sum::<f64>() / n;
             prop_assert!((classes.prosecutor().average.value - mean).abs() < 1e-9);

@@ -187,10 +187,15 @@ mod tests {
         }
 
         #[test]
-        fn within_the_limit_each_member_counts_once(pairs in prop::collection::vec((0_u64..20, 0_u64..20), 0..600)) {
+        fn within_the_limit_each_member_counts_once(
+            pairs in prop::collection::vec((0_u64..20, 0_u64..20), 0..600)
+        ) {
             let mut naive: BTreeMap<u64, BTreeSet<u64>> = BTreeMap::new();
-            pairs.iter().for_each(|(group, member)| { naive.entry(*group).or_default().insert(*member); });
-            let mut expected: Vec<u64> = naive.values().map(|members| members.len() as u64).collect();
+            pairs.iter().for_each(
+                |(group, member)| { naive.entry(*group).or_default().insert(*member); }
+            );
+            let mut expected: Vec<u64> =
+                naive.values().map(|members| members.len() as u64).collect();
             expected.sort_unstable();
             prop_assert_eq!(sizes(&pairs, 401, 4), (0, expected));
         }

@@ -81,7 +81,8 @@ pub(crate) async fn trail(
         versions_of::<TrailEntry>(&app, &object, numbers, wanted).await?;
     if wanted.is_wanted() && count > MAX_PROVEN {
         return Err(Problem::of("proof.too_large").detail(format!(
-            "{count} entries are more than the {MAX_PROVEN} that one file proves: ask with `version`"
+            "{count} entries are more than the {MAX_PROVEN} that one file proves: ask with \
+             `version`"
         )));
     }
     if count == 0 {

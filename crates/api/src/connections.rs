@@ -117,9 +117,15 @@ pub(crate) async fn serve(
                 }
                 Some(tls) => tokio::select! {
                     opened = open(stream, &tls, &turn) => match opened {
-                        Some(Opened::Tls(stream)) => answer(&http, stream, service, &turn, peer, told).await,
-                        Some(Opened::Here(stream)) => answer(&http, stream, service, &turn, peer, told).await,
-                        Some(Opened::Plain(stream)) => answer(&http, stream, plain, &turn, peer, told).await,
+                        Some(Opened::Tls(stream)) => answer(
+                            &http, stream, service, &turn, peer, told
+                        ).await,
+                        Some(Opened::Here(stream)) => answer(
+                            &http, stream, service, &turn, peer, told
+                        ).await,
+                        Some(Opened::Plain(stream)) => answer(
+                            &http, stream, plain, &turn, peer, told
+                        ).await,
                         None => Ok(()),
                     },
                     () = &mut told => Ok(()),

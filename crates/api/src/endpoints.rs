@@ -47,12 +47,16 @@ endpoints! {
     Public GET "/api/v1/status" "how the node is: tip, validators, peers, queue" "节点状态";
     Public GET "/api/v1/genesis" "the genesis file" "创世文件";
     Public POST "/api/v1/sessions/challenges" "a challenge to sign, for a session" "获取登录挑战值";
-    Public POST "/api/v1/sessions" "begins a session for the account that has signed a challenge" "以签名的挑战值登录";
-    Public GET "/api/v1/sessions/current" "who the visitor is, and in which roles" "当前登录的账户及角色";
+    Public POST "/api/v1/sessions"
+        "begins a session for the account that has signed a challenge" "以签名的挑战值登录";
+    Public GET "/api/v1/sessions/current"
+        "who the visitor is, and in which roles" "当前登录的账户及角色";
     Public DELETE "/api/v1/sessions/current" "ends the session" "退出登录";
-    Public POST "/api/v1/transactions" "hands in one transaction (JSON) or up to 4,096 (binary)" "提交交易";
+    Public POST "/api/v1/transactions"
+        "hands in one transaction (JSON) or up to 4,096 (binary)" "提交交易";
     Own GET "/api/v1/transactions" "transactions" "交易列表";
-    Account GET "/api/v1/transactions/{id}" "a transaction, what became of it, its events" "单笔交易及结果";
+    Account GET "/api/v1/transactions/{id}"
+        "a transaction, what became of it, its events" "单笔交易及结果";
     Account GET "/api/v1/blocks" "blocks" "区块列表";
     Account GET "/api/v1/blocks/{height}" "a block with the ids of its transactions" "单个区块";
     Own GET "/api/v1/events" "events; live ones as text/event-stream" "事件列表与实时事件流";
@@ -63,21 +67,27 @@ endpoints! {
     Own GET "/api/v1/accounts/{id}" "an account and its next nonce" "单个账户及下一序号";
     Public GET "/api/v1/datasets" "registered datasets" "已登记数据集列表";
     Public GET "/api/v1/datasets/{id}" "a dataset's fingerprint" "单个数据集指纹";
-    Supervisor GET "/api/v1/sources" "the sources of this node's datasets, and their faults" "本节点各数据集的数据源及故障";
+    Supervisor GET "/api/v1/sources"
+        "the sources of this node's datasets, and their faults" "本节点各数据集的数据源及故障";
     Own GET "/api/v1/consents" "consents" "同意列表";
     Own GET "/api/v1/consents/{id}" "a consent" "单项同意";
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
     Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合约";
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";
     Concerned GET "/api/v1/requests/{id}" "a request with its decisions" "单项数据申请及裁决";
-    Member POST "/api/v1/forecasts" "what the ledger would answer to a request for data" "预测账本对数据申请的裁决";
+    Member POST "/api/v1/forecasts"
+        "what the ledger would answer to a request for data" "预测账本对数据申请的裁决";
     Concerned GET "/api/v1/releases" "releases" "数据发布列表";
     Concerned GET "/api/v1/releases/{id}" "a release" "单次数据发布";
     Member GET "/api/v1/jobs" "questions that hospitals answer together" "联合计算任务列表";
-    Concerned GET "/api/v1/members/{id}/jobs" "the jobs that a hospital has joined, once for each attempt" "医院参与过的联合计算任务，每次尝试列出一次";
-    Concerned GET "/api/v1/jobs/{id}" "a job: its rules, hospitals, round and end" "单项联合计算任务";
+    Concerned GET "/api/v1/members/{id}/jobs"
+        "the jobs that a hospital has joined, once for each attempt"
+        "医院参与过的联合计算任务，每次尝试列出一次";
+    Concerned GET "/api/v1/jobs/{id}"
+        "a job: its rules, hospitals, round and end" "单项联合计算任务";
     Member GET "/api/v1/jobs/{id}/question" "the question of a job" "联合计算任务的问题";
-    Member GET "/api/v1/jobs/{id}/answer" "its answer, sealed to the requester" "任务结果，仅申请方可解封";
+    Member GET "/api/v1/jobs/{id}/answer"
+        "its answer, sealed to the requester" "任务结果，仅申请方可解封";
     Member GET "/api/v1/accesses" "requests for access to a record" "访问申请列表";
     Member GET "/api/v1/accesses/{id}" "a request for access" "单项访问申请";
     Member GET "/api/v1/challenges" "audit challenges" "审计质询列表";
@@ -86,75 +96,112 @@ endpoints! {
     Member GET "/api/v1/incidents/{id}" "an incident" "单个安全事件";
     Watch GET "/api/v1/alerts" "alerts of this node's early warning" "本节点的预警列表";
     Watch GET "/api/v1/alerts/{id}" "an alert with its events" "单项预警及相关事件";
-    Watch POST "/api/v1/alerts/{id}/acknowledge" "says that somebody looks into an alert" "确认预警，表示已有人处理";
-    Watch POST "/api/v1/alerts/{id}/dismiss" "closes an alert in which nothing was wrong, with the reason" "注明理由并关闭误报的预警";
-    Member GET "/api/v1/certificates" "certificates of organisations' SM2 keys" "机构 SM2 密钥证书列表";
+    Watch POST "/api/v1/alerts/{id}/acknowledge"
+        "says that somebody looks into an alert" "确认预警，表示已有人处理";
+    Watch POST "/api/v1/alerts/{id}/dismiss"
+        "closes an alert in which nothing was wrong, with the reason" "注明理由并关闭误报的预警";
+    Member GET "/api/v1/certificates"
+        "certificates of organisations' SM2 keys" "机构 SM2 密钥证书列表";
     Member GET "/api/v1/certificates/{id}" "the certificate of a key" "单个密钥的证书";
     Member GET "/api/v1/issuers" "certification authorities" "证书签发机构列表";
     Member GET "/api/v1/issuers/{id}" "a certification authority" "单个证书签发机构";
     Own GET "/api/v1/patients" "patients' handles" "患者标识列表";
     Own GET "/api/v1/patients/{id}" "a patient's handle" "单个患者标识";
     Own GET "/api/v1/patients/{id}/consents" "the consents of a patient" "患者的全部授权";
-    Own GET "/api/v1/decisions" "decisions on requests, accesses and releases, with their reasons" "裁决列表及理由";
+    Own GET "/api/v1/decisions"
+        "decisions on requests, accesses and releases, with their reasons" "裁决列表及理由";
     Own GET "/api/v1/decisions/{height}/{index}" "a decision" "单项裁决";
-    Member GET "/api/v1/budgets" "privacy budgets of contracts, datasets and recipients" "隐私预算列表";
+    Member GET "/api/v1/budgets"
+        "privacy budgets of contracts, datasets and recipients" "隐私预算列表";
     Member GET "/api/v1/budgets/{kind}/{id}" "a privacy budget" "单个隐私预算";
     Member GET "/api/v1/tariffs" "tariffs of contracts" "计费标准列表";
-    Member GET "/api/v1/tariffs/{id}" "the tariff of a contract, with its balances and open period" "合同的计费标准、余额及当前结算期";
+    Member GET "/api/v1/tariffs/{id}" "the tariff of a contract, with its balances and open period"
+        "合同的计费标准、余额及当前结算期";
     Member GET "/api/v1/settlements" "settlements" "结算列表";
     Member GET "/api/v1/settlements/{id}" "a settlement: who is paid what" "单次结算及各方应得金额";
-    Own GET "/api/v1/patients/{id}/earnings" "what a patient has earned; for the patient and their hospital alone" "患者的收益，仅限患者本人及其医院";
+    Own GET "/api/v1/patients/{id}/earnings"
+        "what a patient has earned; for the patient and their hospital alone"
+        "患者的收益，仅限患者本人及其医院";
     Member GET "/api/v1/sandboxes" "sandboxes that regulators run" "监管沙盒列表";
-    Member GET "/api/v1/sandboxes/{id}" "the sandbox of a contract, with its participants" "单个监管沙盒及参与机构";
+    Member GET "/api/v1/sandboxes/{id}"
+        "the sandbox of a contract, with its participants" "单个监管沙盒及参与机构";
     Member GET "/api/v1/export-rule" "the rule for data that leave the country" "数据出境规则";
     Member GET "/api/v1/exports" "papers for recipients abroad" "出境材料列表";
     Member GET "/api/v1/exports/{id}" "the papers of one owner for one recipient" "单份出境材料";
-    Member GET "/api/v1/members/{id}/outflow" "the persons whose data a member has sent abroad in the year" "成员当年累计出境人数";
+    Member GET "/api/v1/members/{id}/outflow"
+        "the persons whose data a member has sent abroad in the year" "成员当年累计出境人数";
     Member GET "/api/v1/destructions" "orders to destroy, with who has attested" "销毁令列表及证明";
     Member GET "/api/v1/destructions/{kind}/{id}" "an order to destroy" "单项销毁令";
     Member GET "/api/v1/custody" "objects in custody" "托管对象列表";
     Member GET "/api/v1/custody/{id}" "an object in custody" "单个托管对象";
     Member GET "/api/v1/key-requests" "requests for keys of objects in custody" "托管密钥申请列表";
     Member GET "/api/v1/key-requests/{id}" "a request for a key" "单项托管密钥申请";
-    Member GET "/api/v1/key-requests/{id}/partials" "the partial keys that were given for a request" "密钥申请收到的全部分片";
+    Member GET "/api/v1/key-requests/{id}/partials"
+        "the partial keys that were given for a request" "密钥申请收到的全部分片";
     Member GET "/api/v1/partials/{id}" "a member's partial key" "单个密钥分片";
-    Member GET "/api/v1/offers" "questions about one patient each, which proofs answer" "证明请求列表";
-    Member GET "/api/v1/offers/{id}" "an offer, and whether a proof has answered it" "单项证明请求及其结果";
-    Member GET "/api/v1/members/{id}/credential-key" "a hospital's key for credentials, with its last revocations" "医院的凭证密钥及最近的吊销";
-    Supervisor GET "/api/v1/state/{key}" "the bytes that the state has under a key" "状态中某键的字节";
-    Signed GET "/api/v1/custody/{id}/{version}/manifest" "its manifest (signed)" "托管对象清单（须签名）";
-    Signed PUT "/api/v1/custody/{id}/{version}/manifest" "offers it to the members (signed)" "向成员提交托管对象清单（须签名）";
-    Signed GET "/api/v1/custody/{id}/{version}/holders" "who holds its shards (signed)" "分片持有者（须签名）";
-    Signed GET "/api/v1/custody/{id}/{version}/health" "how many more losses it can bear (signed)" "托管健康状况（须签名）";
-    Signed POST "/api/v1/custody/{id}/{version}/check" "has the members check and rebuild their shards (signed)" "令成员校验并修复分片（须签名）";
-    Signed GET "/api/v1/custody/{id}/{version}/{shard}/{segment}" "bytes of a shard (signed)" "读取分片（须签名）";
-    Signed PUT "/api/v1/custody/{id}/{version}/{shard}/{segment}" "gives a segment to its holder (signed)" "存放分片（须签名）";
+    Member GET "/api/v1/offers"
+        "questions about one patient each, which proofs answer" "证明请求列表";
+    Member GET "/api/v1/offers/{id}"
+        "an offer, and whether a proof has answered it" "单项证明请求及其结果";
+    Member GET "/api/v1/members/{id}/credential-key"
+        "a hospital's key for credentials, with its last revocations" "医院的凭证密钥及最近的吊销";
+    Supervisor GET "/api/v1/state/{key}"
+        "the bytes that the state has under a key" "状态中某键的字节";
+    Signed GET "/api/v1/custody/{id}/{version}/manifest"
+        "its manifest (signed)" "托管对象清单（须签名）";
+    Signed PUT "/api/v1/custody/{id}/{version}/manifest"
+        "offers it to the members (signed)" "向成员提交托管对象清单（须签名）";
+    Signed GET "/api/v1/custody/{id}/{version}/holders"
+        "who holds its shards (signed)" "分片持有者（须签名）";
+    Signed GET "/api/v1/custody/{id}/{version}/health"
+        "how many more losses it can bear (signed)" "托管健康状况（须签名）";
+    Signed POST "/api/v1/custody/{id}/{version}/check"
+        "has the members check and rebuild their shards (signed)" "令成员校验并修复分片（须签名）";
+    Signed GET "/api/v1/custody/{id}/{version}/{shard}/{segment}"
+        "bytes of a shard (signed)" "读取分片（须签名）";
+    Signed PUT "/api/v1/custody/{id}/{version}/{shard}/{segment}"
+        "gives a segment to its holder (signed)" "存放分片（须签名）";
     Member GET "/api/v1/committee" "the custody committee" "托管委员会";
-    Signed GET "/internal/v1/custody/{id}/{version}/manifest" "a manifest, for members' nodes" "成员节点读取清单";
-    Signed PUT "/internal/v1/custody/{id}/{version}/manifest" "offers a manifest, from members' nodes" "成员节点提交清单";
-    Signed POST "/internal/v1/custody/{id}/{version}/check" "checks the own shard, for members' nodes" "成员节点请求校验分片";
-    Signed GET "/internal/v1/custody/{id}/{version}/{shard}" "the segments that are here, for members' nodes" "成员节点查询分片";
-    Signed GET "/internal/v1/custody/{id}/{version}/{shard}/{segment}" "bytes of a segment, for members' nodes" "成员节点读取分片";
-    Signed PUT "/internal/v1/custody/{id}/{version}/{shard}/{segment}" "a segment, from members' nodes" "成员节点存放分片";
+    Signed GET "/internal/v1/custody/{id}/{version}/manifest"
+        "a manifest, for members' nodes" "成员节点读取清单";
+    Signed PUT "/internal/v1/custody/{id}/{version}/manifest"
+        "offers a manifest, from members' nodes" "成员节点提交清单";
+    Signed POST "/internal/v1/custody/{id}/{version}/check"
+        "checks the own shard, for members' nodes" "成员节点请求校验分片";
+    Signed GET "/internal/v1/custody/{id}/{version}/{shard}"
+        "the segments that are here, for members' nodes" "成员节点查询分片";
+    Signed GET "/internal/v1/custody/{id}/{version}/{shard}/{segment}"
+        "bytes of a segment, for members' nodes" "成员节点读取分片";
+    Signed PUT "/internal/v1/custody/{id}/{version}/{shard}/{segment}"
+        "a segment, from members' nodes" "成员节点存放分片";
     Member GET "/api/v1/studies" "studies that are granted and not closed" "已批准且未关闭的研究";
-    Member GET "/api/v1/studies/{id}" "a study with its quotas and its key" "单项研究及其配额与密钥";
-    Signed POST "/api/v1/studies/{id}/evaluations" "a member's answer to a granted batch (signed)" "某成员对已获准批次的求值结果（须签名）";
-    Signed POST "/internal/v1/studies/{id}/evaluations" "the answer to a granted batch, for members' nodes" "成员节点请求对已获准批次求值";
-    Signed GET "/internal/v1/jobs/{id}/{message}" "a sealed message of a job, for members' nodes" "成员节点读取任务的密封消息";
+    Member GET "/api/v1/studies/{id}"
+        "a study with its quotas and its key" "单项研究及其配额与密钥";
+    Signed POST "/api/v1/studies/{id}/evaluations"
+        "a member's answer to a granted batch (signed)" "某成员对已获准批次的求值结果（须签名）";
+    Signed POST "/internal/v1/studies/{id}/evaluations"
+        "the answer to a granted batch, for members' nodes" "成员节点请求对已获准批次求值";
+    Signed GET "/internal/v1/jobs/{id}/{message}"
+        "a sealed message of a job, for members' nodes" "成员节点读取任务的密封消息";
     Member GET "/api/v1/proposals" "proposals" "议案列表";
     Member GET "/api/v1/proposals/{id}" "a proposal with its votes" "单个议案及投票";
     Public GET "/api/v1/validators" "the validators of each epoch" "各纪元验证者";
-    Public GET "/api/v1/validators/{epoch}" "the validators of an epoch, or `current`" "某纪元或当前验证者";
+    Public GET "/api/v1/validators/{epoch}"
+        "the validators of an epoch, or `current`" "某纪元或当前验证者";
     Public GET "/api/v1/parameters" "the versions of the parameters" "参数版本列表";
     Public GET "/api/v1/parameters/current" "the parameters in force" "当前参数";
     Own GET "/api/v1/audits" "entries of trails" "审计记录列表";
     Own GET "/api/v1/audits/{kind}/{id}" "the trail of an object" "对象的审计轨迹";
-    Member GET "/api/v1/audits/challenges/{id}/openings" "what the custodian of this node opened for a challenge, sealed to the auditor" "本节点就质询开启的记录，仅审计方可解封";
-    Public GET "/api/v1/openapi.json" "this API as an OpenAPI 3.1 document" "本接口的 OpenAPI 3.1 描述";
+    Member GET "/api/v1/audits/challenges/{id}/openings"
+        "what the custodian of this node opened for a challenge, sealed to the auditor"
+        "本节点就质询开启的记录，仅审计方可解封";
+    Public GET "/api/v1/openapi.json"
+        "this API as an OpenAPI 3.1 document" "本接口的 OpenAPI 3.1 描述";
     Public GET "/api/v1/docs" "the same document as a page" "接口说明页面";
     Public GET "/fhir/metadata" "what the FHIR R4 facade can do" "FHIR R4 能力声明";
     Own GET "/fhir/Consent" "consents in FHIR" "FHIR 同意列表";
-    Public POST "/fhir/Consent" "hands in a consent that the patient has signed" "提交患者已签名的同意";
+    Public POST "/fhir/Consent"
+        "hands in a consent that the patient has signed" "提交患者已签名的同意";
     Own GET "/fhir/Consent/{id}" "a consent in FHIR" "单项 FHIR 同意";
     Own GET "/fhir/AuditEvent" "decisions in FHIR" "FHIR 审计事件列表";
     Own GET "/fhir/AuditEvent/{id}" "a decision in FHIR" "单个 FHIR 审计事件";
@@ -162,8 +209,10 @@ endpoints! {
     Member GET "/fhir/Provenance/{id}" "how a release was made, in FHIR" "单次发布的 FHIR 来源";
     Public GET "/beacon" "the GA4GH Beacon v2 of the consortium" "GA4GH Beacon v2 信息";
     Public GET "/beacon/info" "the same" "同上";
-    Public GET "/beacon/service-info" "the beacon in the common form of GA4GH services" "GA4GH 服务信息";
-    Public GET "/beacon/datasets" "datasets, and the purposes for which they may be used" "数据集及其允许用途";
+    Public GET "/beacon/service-info"
+        "the beacon in the common form of GA4GH services" "GA4GH 服务信息";
+    Public GET "/beacon/datasets"
+        "datasets, and the purposes for which they may be used" "数据集及其允许用途";
 }
 
 /// The index of an endpoint in [`ENDPOINTS`], or the table's length if there is none.

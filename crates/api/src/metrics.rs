@@ -46,7 +46,8 @@ async fn append(app: &App, text: &mut String) -> std::fmt::Result {
     }
     writeln!(
         text,
-        "# HELP medveil_api_seconds Time spent on requests.\n# TYPE medveil_api_seconds counter\n# UNIT medveil_api_seconds seconds"
+        "# HELP medveil_api_seconds Time spent on requests.\n# TYPE medveil_api_seconds counter\n\
+         # UNIT medveil_api_seconds seconds"
     )?;
     for (route, figures) in counters.routes.iter().enumerate() {
         let micros = figures.micros.load(Relaxed);
@@ -61,7 +62,8 @@ async fn append(app: &App, text: &mut String) -> std::fmt::Result {
     }
     writeln!(
         text,
-        "# HELP medveil_api_transactions Transactions handed in.\n# TYPE medveil_api_transactions counter"
+        "# HELP medveil_api_transactions Transactions handed in.\n\
+         # TYPE medveil_api_transactions counter"
     )?;
     let counts = [
         ("waiting", &counters.taken),

@@ -263,9 +263,13 @@ async fn guard(State(app): State<App>, request: Request, next: Next) -> Response
     // Logs the route and not the path, so that ids and queries stay out of the log.
     let path = ENDPOINTS.get(route).map_or("other", |endpoint| endpoint.path);
     if status == StatusCode::INTERNAL_SERVER_ERROR {
-        tracing::error!(%method, path, status = status.as_u16(), ms = took.as_millis() as u64, "request");
+        tracing::error!(
+            %method, path, status = status.as_u16(), ms = took.as_millis() as u64, "request"
+        );
     } else {
-        tracing::debug!(%method, path, status = status.as_u16(), ms = took.as_millis() as u64, "request");
+        tracing::debug!(
+            %method, path, status = status.as_u16(), ms = took.as_millis() as u64, "request"
+        );
     }
     response
 }

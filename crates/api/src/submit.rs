@@ -88,7 +88,9 @@ async fn batch(app: &App, body: RequestBody) -> Result<Response, Problem> {
                     SubmitError::NotQueued(NotQueued::Full | NotQueued::AccountFull)
                 );
                 let problem = Problem::not_taken(error, bytes);
-                let error = json!({ "code": problem.code, "detail": problem.detail, "title_zh": problem.title.zh });
+                let error = json!(
+                    { "code": problem.code, "detail": problem.detail, "title_zh": problem.title.zh }
+                );
                 json.push_str(&json!({ "error": error }).to_string());
             }
         }
@@ -143,7 +145,8 @@ async fn single(app: &App, body: RequestBody, wait: Option<Duration>) -> Result<
         TransactionState::Final(row) => {
             let outcome: Value = transactions::outcome(app, &row).await?;
             Ok(reply::json(&json!({
-                "id": id, "height": row.place.height, "index": row.place.index, "time_ms": row.time_ms, "outcome": outcome,
+                "id": id, "height": row.place.height, "index": row.place.index,
+                "time_ms": row.time_ms, "outcome": outcome,
             })))
         }
         TransactionState::Waiting

@@ -50,7 +50,9 @@ impl Tls {
         if stamp != current.0 {
             match read(&self.certificate, &self.key) {
                 Ok(config) => {
-                    tracing::info!(certificate = %self.certificate.display(), "the certificate was replaced");
+                    tracing::info!(
+                        certificate = %self.certificate.display(), "the certificate was replaced"
+                    );
                     current.1 = config;
                 }
                 // If only one of the two files was replaced, the next change of the times leads to

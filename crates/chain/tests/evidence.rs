@@ -246,7 +246,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
     #[test]
-    fn altered_evidence_is_refused(edits in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..8)) {
+    fn altered_evidence_is_refused(
+        edits in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..8)
+    ) {
         let mut altered = bytes().to_vec();
         for (place, byte) in edits {
             let place = place.index(altered.len());

@@ -292,7 +292,10 @@ pub struct AssessArgs {
     pub release_model: ReleaseModelArg,
     /// Persons of the population that the records are a random sample of: estimates who is unique
     /// in it
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), group = "background")]
+    #[arg(
+        long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
+        group = "background"
+    )]
     pub population: Option<u64>,
     /// The same, as the share of the population that the records are
     #[arg(long, value_name = "SHARE", value_parser = parse_fraction, group = "background")]
@@ -359,9 +362,9 @@ pub enum PlanCommand {
         json: bool,
     },
     /// Turn another tool's configuration into a plan
-    #[command(
-        after_help = "Example:\n  medveil plan import --from microsoft configuration.json > plan.toml"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil plan import --from microsoft configuration.json > \
+                            plan.toml")]
     Import {
         /// The other tool
         #[arg(long, value_enum)]
@@ -397,9 +400,9 @@ pub struct KeyArgs {
 #[derive(Subcommand, Debug)]
 pub enum KeyCommand {
     /// Make a new key file, readable by you alone
-    #[command(
-        after_help = "Example:\n  medveil key new --out hospital.key\n\nWho has the key can undo pseudonyms, date shifts and noise: keep it as you keep the raw data."
-    )]
+    #[command(after_help = "Example:\n  medveil key new --out hospital.key\n\n\
+                            Who has the key can undo pseudonyms, date shifts and noise: keep it as \
+                            you keep the raw data.")]
     New {
         /// The key file
         #[arg(long, value_name = "FILE")]
@@ -483,7 +486,10 @@ pub struct CleanTextArgs {
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
     /// The readiness to remove doubtful words, from 0 to 100
-    #[arg(long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION, value_parser = clap::value_parser!(u8).range(0..=100))]
+    #[arg(
+        long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,
+        value_parser = clap::value_parser!(u8).range(0..=100)
+    )]
     pub caution: u8,
     /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
     #[arg(long, value_name = "FILE")]

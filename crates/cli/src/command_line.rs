@@ -34,7 +34,8 @@ use crate::demo::bench::args::BenchArgs;
   medveil deid hospital/visits.csv --plan hipaa-safe-harbor --key hospital.key --out release
   medveil verify release/receipt.json
 
-Exit codes: 0 done, 1 refused or a check that failed, 2 wrong usage or unreadable input, 3 only another version can tell."
+Exit codes: 0 done, 1 refused or a check that failed, 2 wrong usage or unreadable input, 3 only \
+another version can tell."
 )]
 pub struct Cli {
     /// The language of messages: zh or en [default: from the locale]
@@ -49,51 +50,63 @@ pub struct Cli {
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Say what is in the data, and draft a plan
-    #[command(
-        after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\n  medveil scan extract.csv --write-hierarchies hierarchies"
-    )]
+    #[command(after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\
+                            \n  medveil scan extract.csv --write-hierarchies hierarchies")]
     Scan(ScanArgs),
     /// De-identify files or folders by a plan
-    #[command(
-        after_help = "Example:\n  medveil deid extract/ --plan gbt-37964-controlled --key hospital.key --study dm-2026 --out release\n\nPLAN is a file or the name of a built-in plan (see `medveil plan list`)."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil deid extract/ --plan gbt-37964-controlled --key \
+                            hospital.key --study dm-2026 --out release\n\n\
+                            PLAN is a file or the name of a built-in plan (see `medveil plan \
+                            list`).")]
     Deid(DeidArgs),
     /// Find the generalisation of a table that loses least under privacy models
     #[command(after_help = "Examples:
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
-  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race --sensitive occupation \\
+  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
+  --sensitive occupation \\
       --model k=5 --model distinct-l=3 --suppression 0.02 --explain --out release.csv
 
-MODEL is one of: k, k-map, max-risk, average-risk, population-uniques, delta-presence, distinct-l, entropy-l,
-recursive-cl, t, ordered-t, hierarchical-t, beta-likeness, enhanced-beta-likeness, delta-disclosure, each with
+MODEL is one of: k, k-map, max-risk, average-risk, population-uniques, delta-presence, distinct-l, \
+entropy-l,
+recursive-cl, t, ordered-t, hierarchical-t, beta-likeness, enhanced-beta-likeness, \
+delta-disclosure, each with
 `=` and its parameter; `diagnosis:t=0.2` asks it of one sensitive column.
 METRIC is one of: loss, loss-geometric, precision, entropy, discernibility, average-class-size.
-A column without a hierarchy file gets a drafted one. Suppressed records keep their row; their quasi-identifiers are `*`.")]
+A column without a hierarchy file gets a drafted one. Suppressed records keep their row; their \
+quasi-identifiers are `*`.")]
     Anonymize(AnonymizeArgs),
     /// Measure the re-identification risk of a table as it stands
-    #[command(
-        after_help = "Examples:\n  medveil assess release/visits.csv --quasi-identifiers sex,age,district --sensitive diagnosis\n  medveil assess release/visits.csv --quasi-identifiers sex,age,district --population 1200000"
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                            district --sensitive diagnosis\
+                            \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                            district --population 1200000")]
     Assess(AssessArgs),
     /// List, show, check and import plans
     Plan(PlanArgs),
     /// Make a key file
     Key(KeyArgs),
     /// Restore reversible pseudonyms (authorised use: needs the key)
-    #[command(
-        after_help = "Example:\n  medveil reidentify release/visits.csv --key hospital.key --out restored.csv\n\nThe study is read from receipt.json beside INPUT unless --study names it."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil reidentify release/visits.csv --key hospital.key --out \
+                            restored.csv\n\n\
+                            The study is read from receipt.json beside INPUT unless --study names \
+                            it.")]
     Reidentify(ReidentifyArgs),
     /// Check a receipt against its release (with raw data and key, the whole run), or an evidence
     /// file against a genesis
-    #[command(
-        after_help = "Examples:\n  medveil verify release/receipt.json\n  medveil verify release/receipt.json --raw extract/ --key hospital.key\n  medveil verify dataset.evidence --genesis genesis.toml"
-    )]
+    #[command(after_help = "Examples:\n  medveil verify release/receipt.json\
+                            \n  medveil verify release/receipt.json --raw extract/ --key \
+                            hospital.key\
+                            \n  medveil verify dataset.evidence --genesis genesis.toml")]
     Verify(VerifyArgs),
     /// Remove what identifies people from notes in plain text
     #[command(
         name = "clean-text",
-        after_help = "Example:\n  medveil clean-text notes/ --known staff.txt --out clean\n\nTexts in tables, FHIR and HL7 v2 are cleaned by `deid` where a plan says `action = \"clean-text\"`."
+        after_help = "Example:\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\
+                      Texts in tables, FHIR and HL7 v2 are cleaned by `deid` where a plan says \
+                      `action = \"clean-text\"`."
     )]
     CleanText(CleanTextArgs),
     /// De-identify files on pages in a browser, on this machine alone
@@ -110,25 +123,28 @@ A column without a hierarchy file gets a drafted one. Suppressed records keep th
     Job(crate::command::job::JobCommand),
     /// Find signals of outbreaks in counts by district and syndrome
     #[cfg(feature = "node")]
-    #[command(
-        after_help = "Examples:\n  medveil outbreaks counts.csv --out signals\n  medveil outbreaks counts.csv --known outbreaks.csv\n\nA row of the table is a count (date, district, syndrome, cases), or a case."
-    )]
+    #[command(after_help = "Examples:\n  medveil outbreaks counts.csv --out signals\
+                            \n  medveil outbreaks counts.csv --known outbreaks.csv\n\n\
+                            A row of the table is a count (date, district, syndrome, cases), or a \
+                            case.")]
     Outbreaks(Box<crate::command::outbreaks::OutbreaksArgs>),
     /// Count syndromes in the messages of a hospital, for the public-health office
     #[cfg(feature = "node")]
     #[command(
-        after_help = "Example:\n  medveil syndromes --listen 127.0.0.1:2575 --out syndromes\n\nThe folder syndromes/office may be handed over; syndromes/hospital stays at the hospital."
+        after_help = "Example:\n  medveil syndromes --listen 127.0.0.1:2575 --out syndromes\n\n\
+                      The folder syndromes/office may be handed over; syndromes/hospital stays at \
+                      the hospital."
     )]
     Syndromes(crate::command::syndromes::SyndromesArgs),
     /// Make a synthetic Chinese hospital
-    #[command(
-        after_help = "Example:\n  medveil synth --patients 1000 --seed 1 --out hospital --formats csv,fhir"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil synth --patients 1000 --seed 1 --out hospital --formats \
+                            csv,fhir")]
     Synth(SynthArgs),
     /// Print a script that completes commands and arguments in a shell
-    #[command(
-        after_help = "Example:\n  medveil completions bash > ~/.local/share/bash-completion/completions/medveil"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil completions bash > ~/.local/share/bash-completion/\
+                            completions/medveil")]
     Completions {
         /// The shell
         #[arg(value_enum)]

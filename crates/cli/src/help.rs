@@ -100,16 +100,24 @@ const TEXTS: &[Texts] = &[
             ("threads", "工作线程数 [默认：全部处理器核心]"),
             ("memory", "处理中的数据最多占用的内存，如 200MB"),
             ("max_record", "单条记录的最大长度"),
-            ("encoding", "CSV 文件的编码，如 gb18030、big5、shift_jis、windows-1252、utf-16 [默认：自动识别]"),
+            (
+                "encoding",
+                "CSV 文件的编码，如 gb18030、big5、shift_jis、windows-1252、utf-16 [默认：\
+                 自动识别]",
+            ),
             ("delimiter", r"CSV 文件的分隔符，如 ';' 或 '\t' [默认：自动识别]"),
             ("no_header", "CSV 文件没有标题行；各列依次称为 column1、column2……"),
             ("skip_rows", "CSV 文件标题行之上的行数，如大标题 [默认：自动识别]"),
             (
                 "query",
-                "向 INPUT 所指数据库（odbc:DSN=..）提出的查询：SQL 文件，或存放此类文件的文件夹，每个文件得到一个表",
+                "向 INPUT 所指数据库（odbc:DSN=..）提出的查询：SQL 文件，或存放此类文件的文件夹，\
+                 每个文件得到一个表",
             ),
             ("table", "该数据库中的一个表，全部读取"),
-            ("save_extract", "把数据库或 PACS 给出的数据（患者数据）保存在此文件夹，以便日后重做处理"),
+            (
+                "save_extract",
+                "把数据库或 PACS 给出的数据（患者数据）保存在此文件夹，以便日后重做处理",
+            ),
             ("date_order", "03/04/2024 这类日期的读法 [默认：依同列其他日期判断]"),
             ("date_order=day-first", "4 月 3 日"),
             ("date_order=month-first", "3 月 4 日"),
@@ -122,7 +130,11 @@ const TEXTS: &[Texts] = &[
             ("about", "共享医疗数据，守住个人隐私：按用途去标识化，并由联盟账本约束各方"),
             (
                 "long",
-                "共享医疗数据，守住个人隐私：按用途去标识化，并由联盟账本约束各方。\n\n在各机构：按方案对表格（CSV、工作簿、Parquet、数据库）、FHIR、HL7 v2、DICOM 和病历文本去标识化，度量剩余的重标识风险，并出具任何人都能核验的回执。\n在机构之间：医院与监管机构共同运行账本，患者在其上授权，合同自动裁决申请，每次使用都有记录并可向第三方证明。",
+                "共享医疗数据，守住个人隐私：按用途去标识化，并由联盟账本约束各方。\n\n\
+                 在各机构：按方案对表格（CSV、工作簿、Parquet、数据库）、FHIR、HL7 v2、\
+                 DICOM 和病历文本去标识化，度量剩余的重标识风险，并出具任何人都能核验的回执。\n\
+                 在机构之间：医院与监管机构共同运行账本，患者在其上授权，合同自动裁决申请，\
+                 每次使用都有记录并可向第三方证明。",
             ),
             (
                 "after",
@@ -144,9 +156,14 @@ const TEXTS: &[Texts] = &[
             ("about", "识别数据中有什么，并起草方案"),
             (
                 "after",
-                "示例：\n  medveil scan extract.csv --write-plan draft.toml\n  medveil scan extract.csv --write-hierarchies hierarchies",
+                "示例：\n  medveil scan extract.csv --write-plan draft.toml\
+                 \n  medveil scan extract.csv --write-hierarchies hierarchies",
             ),
-            ("inputs", "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；dicomweb:URL 表示 PACS"),
+            (
+                "inputs",
+                "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；\
+                 dicomweb:URL 表示 PACS",
+            ),
             ("write_plan", "把方案草案写入此文件"),
             ("write_hierarchies", "为每个准标识符写出泛化层次文件（ARX 格式）；其中含有数据中的值"),
             ("quasi_identifiers", "为哪些列写出泛化层次 [默认：识别为准标识符的列]"),
@@ -159,9 +176,16 @@ const TEXTS: &[Texts] = &[
             ("about", "按方案对文件或文件夹去标识化"),
             (
                 "after",
-                "示例：\n  medveil deid extract/ --plan gbt-37964-controlled --key hospital.key --study dm-2026 --out release\n\nPLAN 是方案文件，或内置方案的名称（见 `medveil plan list`）。",
+                "示例：\
+                 \n  medveil deid extract/ --plan gbt-37964-controlled --key hospital.key --study \
+                 dm-2026 --out release\n\n\
+                 PLAN 是方案文件，或内置方案的名称（见 `medveil plan list`）。",
             ),
-            ("inputs", "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；dicomweb:URL 表示 PACS"),
+            (
+                "inputs",
+                "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库；\
+                 dicomweb:URL 表示 PACS",
+            ),
             ("plan", "方案文件，或内置方案的名称"),
             ("out", "发布包写入此文件夹"),
             ("into", "同时把发布的表写入数据库：odbc:DSN=.."),
@@ -175,7 +199,10 @@ const TEXTS: &[Texts] = &[
             ("explain", "将对自由文本的每项判定的位置、类别、识别层与理由写入此文件"),
             ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
             ("refused_report", "因风险而被拒绝发布时，报告写入何处"),
-            ("steward_report", "含原始数据精确指标、仅供数据管理员的报告写入何处 [默认：OUT.steward.html]"),
+            (
+                "steward_report",
+                "含原始数据精确指标、仅供数据管理员的报告写入何处 [默认：OUT.steward.html]",
+            ),
         ],
     ),
     (
@@ -186,11 +213,14 @@ const TEXTS: &[Texts] = &[
                 "after",
                 "示例：
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
-  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race --sensitive occupation \\
+  medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
+  --sensitive occupation \\
       --model k=5 --model distinct-l=3 --suppression 0.02 --explain --out release.csv
 
-MODEL 可为：k、k-map、max-risk、average-risk、population-uniques、delta-presence、distinct-l、entropy-l、
-recursive-cl、t、ordered-t、hierarchical-t、beta-likeness、enhanced-beta-likeness、delta-disclosure，
+MODEL 可为：k、k-map、max-risk、average-risk、population-uniques、delta-presence、distinct-l、\
+entropy-l、
+recursive-cl、t、ordered-t、hierarchical-t、beta-likeness、enhanced-beta-likeness、\
+delta-disclosure，
 后接 `=` 与参数；`diagnosis:t=0.2` 只针对一个敏感列。
 METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、average-class-size。
 没有泛化层次文件的列会自动起草。被抑制的记录保留其行，其准标识符写为 `*`。",
@@ -198,7 +228,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("input", "表格文件：CSV、工作簿或 Parquet；`-` 或 --stdin 表示标准输入"),
             (
                 "hierarchies",
-                "泛化层次文件所在文件夹，文件名为 NAME_hierarchy_COLUMN.csv 或 COLUMN.csv（见 `medveil scan --write-hierarchies`）",
+                "泛化层次文件所在文件夹，文件名为 NAME_hierarchy_COLUMN.csv 或 COLUMN.csv（见 \
+                 `medveil scan --write-hierarchies`）",
             ),
             ("quasi_identifiers", "准标识符：攻击者可能已经知道的列"),
             ("sensitive", "敏感属性：攻击者想要得知的列"),
@@ -210,16 +241,23 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("metric", "要使之最小的信息损失度量"),
             ("weight", "某个准标识符的损失所占权重，如 age=2；默认为 1"),
             ("local", "局部泛化：每条记录只泛化到其等价类所需的程度，而不是每列统一到一个级别"),
-            ("population_table", "总体的表（输入是其一部分），准标识符相同；用于 k-map 与 delta-presence"),
+            (
+                "population_table",
+                "总体的表（输入是其一部分），准标识符相同；用于 k-map 与 delta-presence",
+            ),
             ("deadline", "搜索至多这么多秒，给出已找到的最好方案及其与最优值的最大差距"),
             ("explain", "说明此方案为何胜出，以及每个准标识符的代价"),
             ("frontier", "说明其他 k 与抑制上限的代价"),
             (
                 "workload",
-                "度量某项分析的损失，如 target=列、associations、regression=因变量~A+B、survival=时间:事件=取值:分组；可给出多个",
+                "度量某项分析的损失，如 target=列、associations、regression=因变量~A+B、\
+                 survival=时间:事件=取值:分组；可给出多个",
             ),
             ("out", "写入的文件，格式与输入相同；`-` 表示标准输出"),
-            ("report", "另写一份报告：中英文 HTML 单页；若给出 --explain 与 --frontier，则一并写入"),
+            (
+                "report",
+                "另写一份报告：中英文 HTML 单页；若给出 --explain 与 --frontier，则一并写入",
+            ),
         ],
     ),
     (
@@ -228,7 +266,11 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("about", "按表格的现状度量重标识风险"),
             (
                 "after",
-                "示例：\n  medveil assess release/visits.csv --quasi-identifiers sex,age,district --sensitive diagnosis\n  medveil assess release/visits.csv --quasi-identifiers sex,age,district --population 1200000",
+                "示例：\
+                 \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                 district --sensitive diagnosis\
+                 \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
+                 district --population 1200000",
             ),
             ("input", "表格文件；`-` 或 --stdin 表示标准输入"),
             ("quasi_identifiers", "准标识符：攻击者可能已经知道的列；据此划分等价类"),
@@ -266,14 +308,20 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
         "plan import",
         &[
             ("about", "把其他工具的配置转换为方案"),
-            ("after", "示例：\n  medveil plan import --from microsoft configuration.json > plan.toml"),
+            (
+                "after",
+                "示例：\n  medveil plan import --from microsoft configuration.json > plan.toml",
+            ),
             ("from", "来源工具"),
             ("from=microsoft", "微软 FHIR 匿名化工具（Tools for Health Data Anonymization）"),
             ("file", "该工具的配置文件"),
         ],
     ),
     ("plan schema", &[("about", "输出方案的 JSON Schema")]),
-    ("plan actions", &[("about", "说明规则可用的各种处理方法"), ("name", "只说明这一种 [默认：全部]")]),
+    (
+        "plan actions",
+        &[("about", "说明规则可用的各种处理方法"), ("name", "只说明这一种 [默认：全部]")],
+    ),
     ("key", &[("about", "生成密钥文件")]),
     (
         "key new",
@@ -281,7 +329,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("about", "生成新的密钥文件，仅本人可读"),
             (
                 "after",
-                "示例：\n  medveil key new --out hospital.key\n\n持有密钥者可以还原假名、日期平移和噪声：请按原始数据的等级保管。",
+                "示例：\n  medveil key new --out hospital.key\n\n\
+                 持有密钥者可以还原假名、日期平移和噪声：请按原始数据的等级保管。",
             ),
             ("out", "写入此密钥文件"),
             ("overwrite", "覆盖已有密钥：用旧密钥生成的发布包将无法再追加、还原或证明"),
@@ -293,7 +342,10 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("about", "还原可逆假名（须经授权，需要密钥）"),
             (
                 "after",
-                "示例：\n  medveil reidentify release/visits.csv --key hospital.key --out restored.csv\n\n研究编号取自 INPUT 同一文件夹中的 receipt.json，也可用 --study 指定。",
+                "示例：\
+                 \n  medveil reidentify release/visits.csv --key hospital.key --out \
+                 restored.csv\n\n\
+                 研究编号取自 INPUT 同一文件夹中的 receipt.json，也可用 --study 指定。",
             ),
             ("input", "发布包中的一个文件"),
             ("out", "还原结果写入此文件"),
@@ -303,10 +355,16 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
     (
         "verify",
         &[
-            ("about", "核验回执与发布包是否相符（有原始数据和密钥时核验整个处理过程），或依创世文件核验账本证据"),
+            (
+                "about",
+                "核验回执与发布包是否相符（有原始数据和密钥时核验整个处理过程），\
+                 或依创世文件核验账本证据",
+            ),
             (
                 "after",
-                "示例：\n  medveil verify release/receipt.json\n  medveil verify release/receipt.json --raw extract/ --key hospital.key\n  medveil verify dataset.evidence --genesis genesis.toml",
+                "示例：\n  medveil verify release/receipt.json\
+                 \n  medveil verify release/receipt.json --raw extract/ --key hospital.key\
+                 \n  medveil verify dataset.evidence --genesis genesis.toml",
             ),
             ("file", "回执文件，或账本的证据文件"),
             ("genesis", "证据所属链的创世文件：核验只依赖它"),
@@ -323,7 +381,9 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("about", "从纯文本文书中移除可识别个人的内容"),
             (
                 "after",
-                "示例：\n  medveil clean-text notes/ --known staff.txt --out clean\n\n表格、FHIR 与 HL7 v2 中的文本由 `deid` 按方案中的 `action = \"clean-text\"` 处理。",
+                "示例：\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\
+                 表格、FHIR 与 HL7 v2 中的文本由 `deid` 按方案中的 `action = \"clean-text\"` \
+                 处理。",
             ),
             ("inputs", "文件，或取其中 `.txt` 文件的文件夹"),
             ("out", "存放处理后文本的文件夹"),
@@ -347,11 +407,19 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
         "synth",
         &[
             ("about", "生成一家虚构的中国医院的合成数据"),
-            ("after", "示例：\n  medveil synth --patients 1000 --seed 1 --out hospital --formats csv,fhir"),
+            (
+                "after",
+                "示例：\
+                 \n  medveil synth --patients 1000 --seed 1 --out hospital --formats csv,fhir",
+            ),
             ("patients", "患者人数"),
             ("seed", "种子：相同的种子生成相同的医院"),
             ("out", "写入此文件夹"),
-            ("formats", "格式：csv、fhir、hl7v2、dicom（CT）、ultrasound（超声，像素中带文字）、notes（带标注的文书）"),
+            (
+                "formats",
+                "格式：csv、fhir、hl7v2、dicom（CT）、ultrasound（超声，像素中带文字）、\
+                 notes（带标注的文书）",
+            ),
         ],
     ),
     (
@@ -360,7 +428,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("about", "输出在 shell 中补全命令和参数的脚本"),
             (
                 "after",
-                "示例：\n  medveil completions bash > ~/.local/share/bash-completion/completions/medveil",
+                "示例：\
+                 \n  medveil completions bash > ~/.local/share/bash-completion/completions/medveil",
             ),
             ("shell", "shell 名称"),
             ("shell=bash", "Bash"),
@@ -391,9 +460,20 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("name=scan", "识别合成就诊表（scan）"),
             ("name=synth", "生成 5 万名患者（synth）"),
             ("name=anonymize", "在隐私模型下寻找一张大表的最优泛化方案（anonymize）"),
-            ("name=privacy", "以各内置方案发布合成医院的数据，看接收方能找到多少人、数据还剩多少用处"),
-            ("name=text", "测量在带标注的文书中能找到多少标识信息：以 --corpus 指定自有文书，否则使用合成文书"),
-            ("corpus", "与 text 合用：带标注的文书，JSON Lines 格式（见 docs/guides/notes-accuracy.md）[默认：合成文书]"),
+            (
+                "name=privacy",
+                "以各内置方案发布合成医院的数据，看接收方能找到多少人、数据还剩多少用处",
+            ),
+            (
+                "name=text",
+                "测量在带标注的文书中能找到多少标识信息：以 --corpus 指定自有文书，\
+                 否则使用合成文书",
+            ),
+            (
+                "corpus",
+                "与 text 合用：带标注的文书，JSON Lines 格式（见 \
+                 docs/guides/notes-accuracy.md）[默认：合成文书]",
+            ),
             ("size", "生成数据的大小"),
             ("recall", "与 scan 合用：测量能识别多少公开数据模型中的列，而不是速度"),
             ("patients", "所用医院的患者人数 [默认：privacy 为 5,000，text 为 3,000]"),

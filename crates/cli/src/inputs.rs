@@ -26,8 +26,10 @@ pub fn read_inputs(command: &mut Command, console: &Console) -> Result<(), Failu
                 && database::queries(&args.database)?.iter().any(|query| !query.is_ordered())
             {
                 console.note(console.text(
-                    "without ORDER BY the rows may come in another order next time: only --save-extract lets this run be repeated for certain",
-                    "查询没有 ORDER BY，下次各行的顺序可能不同：只有用 --save-extract 保存数据，才能确保日后可重做此次处理",
+                    "without ORDER BY the rows may come in another order next time: only \
+                     --save-extract lets this run be repeated for certain",
+                    "查询没有 ORDER BY，下次各行的顺序可能不同：只有用 --save-extract 保存数据，\
+                     才能确保日后可重做此次处理",
                 ));
             }
             Ok(())

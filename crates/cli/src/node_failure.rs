@@ -47,7 +47,8 @@ pub fn unusable(refusal: &Refusal, console: &Console) -> Failure {
 
 /// The advice for a user whom a node asks to sign in.
 const NO_ACCOUNT: (&str, &str) = (
-    "the node shows this to accounts alone: name your account's key file with --account FILE, or in MEDVEIL_ACCOUNT",
+    "the node shows this to accounts alone: name your account's key file with --account FILE, or \
+     in MEDVEIL_ACCOUNT",
     "节点仅向已登录的账户显示此内容：请用 --account 或环境变量 MEDVEIL_ACCOUNT 指定账户密钥文件",
 );
 

@@ -44,7 +44,8 @@ pub fn save(
     let address: Address = address.to_string_lossy().parse().map_err(Failure::unusable)?;
     let Some(folder) = &args.save_extract else {
         return Err(Failure::unusable(console.text(
-            "the images of a PACS are saved before they are read: name a folder with --save-extract",
+            "the images of a PACS are saved before they are read: name a folder with \
+             --save-extract",
             "PACS 中的图像须先保存再读取：请用 --save-extract 指定文件夹",
         )));
     };

@@ -127,7 +127,8 @@ impl Signer {
         let tell_delay = |Delay { id, expires, height }: Delay<'_>| {
             console.note(match console.lang() {
                 Lang::En => format!(
-                    "{id} waits; it can be included until height {expires}, the chain is at {height}"
+                    "{id} waits; it can be included until height {expires}, the chain is at \
+                     {height}"
                 ),
                 Lang::Zh => format!("{id} 等待入链；有效至高度 {expires}，当前高度 {height}"),
             });

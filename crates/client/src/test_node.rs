@@ -16,7 +16,12 @@ pub(crate) fn answers(
             let mut request = vec![0; 4096];
             let read = stream.read(&mut request).unwrap();
             let length = body.len();
-            write!(stream, "HTTP/1.1 {status}\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n{body}").unwrap();
+            write!(
+                stream,
+                "HTTP/1.1 {status}\r\nconnection: close\r\n{headers}content-length: {length}\r\n\
+                 \r\n{body}"
+            )
+            .unwrap();
             stream.shutdown(std::net::Shutdown::Write).unwrap();
             let _ = stream.read_to_end(&mut Vec::new());
             let request = String::from_utf8_lossy(&request[..read]).into_owned();

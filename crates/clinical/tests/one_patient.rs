@@ -60,7 +60,8 @@ fn a_patient_has_one_pseudonym_and_one_offset_in_all_formats() {
     std::fs::create_dir(&raw).unwrap();
     let message = |number: &str, day: &str| {
         format!(
-            "MSH|^~\\&|HIS||||{day}||ADT^A01|{number}|P|2.5.1\rEVN||{day}\rPID|1||7^^^US^SS~{number}^^^HIS^PI\rPV1|1|I|{}{day}\r",
+            "MSH|^~\\&|HIS||||{day}||ADT^A01|{number}|P|2.5.1\rEVN||{day}\rPID|1||\
+             7^^^US^SS~{number}^^^HIS^PI\rPV1|1|I|{}{day}\r",
             "|".repeat(41)
         )
     };

@@ -1,7 +1,7 @@
 //! Checks that the crates depend on each other only downwards. `docs/architecture.md` shows the
 //! order, and `cargo metadata` lists the real dependencies.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
@@ -104,16 +104,52 @@ fn two_crates_have_one_unsafe_call_each() {
 
 #[test]
 fn commands_do_not_use_the_demo() {
-    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("../cli/src/command")];
-    while let Some(path) = paths.pop() {
-        if path.is_dir() {
-            paths.extend(std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
-            continue;
-        }
-        let text = std::fs::read_to_string(&path).unwrap();
+    for (path, text) in sources("cli/src/command") {
         let uses_demo = text.contains("::demo") || text.contains("demo::");
         assert!(!uses_demo, "{} uses the demo, which is built on the commands", path.display());
     }
+}
+
+/// `rustfmt` leaves long strings, comments and macros alone. Raw strings hold samples byte for
+/// byte, and may be longer.
+#[test]
+fn lines_end_at_100_columns() {
+    let is_wide =
+        |it: &char| matches!(it, '\u{3000}'..='\u{303e}' | '一'..='\u{9fff}' | '！'..='～');
+    for (path, text) in sources("") {
+        for line in without_raw_strings(&text).lines() {
+            let columns = line.chars().count() + line.chars().filter(is_wide).count();
+            assert!(columns <= 100, "{} has a line of {columns} columns: {line}", path.display());
+        }
+    }
+}
+
+/// The text, with a line break for each raw string that is marked with hashes.
+fn without_raw_strings(text: &str) -> String {
+    let (mut kept, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once("r#") {
+        let hashes = 1 + after.len() - after.trim_start_matches('#').len();
+        let end = format!("\"{}", "#".repeat(hashes));
+        let inside = after.trim_start_matches('#').strip_prefix('"');
+        rest = inside.and_then(|it| it.split_once(&end)).map_or(after, |(_, rest)| rest);
+        kept.extend([before, "\n"]);
+    }
+    kept + rest
+}
+
+/// The Rust files below a folder of `crates`, with their texts.
+fn sources(folder: &str) -> Vec<(PathBuf, String)> {
+    let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder)];
+    let mut found = Vec::new();
+    while let Some(path) = paths.pop() {
+        if path.is_dir() && !path.ends_with("target") {
+            paths.extend(std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|ending| ending == "rs") {
+            let text = std::fs::read_to_string(&path).unwrap();
+            found.push((path, text));
+        }
+    }
+    found
 }
 
 fn place(name: &str) -> Option<usize> {

@@ -156,7 +156,8 @@ fn identifiers_in_english_sentences_are_found() {
         let Score { marked, hit, found, right } = scores[label];
         let (recall, precision) = (100 * hit / marked.max(1), 100 * right / found.max(1));
         println!(
-            "{kind:<24} recall {hit}/{marked} = {recall} %, precision {right}/{found} = {precision} %"
+            "{kind:<24} recall {hit}/{marked} = {recall} %, precision {right}/{found} = \
+             {precision} %"
         );
         assert!(recall >= recall_floor && precision >= precision_floor, "{kind}");
     }

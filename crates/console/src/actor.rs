@@ -182,7 +182,10 @@ pub(crate) fn choice(look: &Look, names: &Names, actor: Option<&Actor>) -> Marku
                     select name=(CHOSEN) required {
                         option value="" { "–" }
                         @for (id, name) in names.all() {
-                            option value=(id) selected[actor.is_some_and(|it| it.organisation.as_str() == id)] { (name) }
+                            option
+                                value=(id) selected[
+                                    actor.is_some_and(|it| it.organisation.as_str() == id)
+                                ] { (name) }
                         }
                     }
                 }

@@ -109,7 +109,10 @@ impl<'a> Checked<'a> {
             fieldset .checks {
                 legend { (legend) " " (self.fault(field)) }
                 @for (value, name, chosen) in choices {
-                    label .check { input type="checkbox" name=(field) value=(value) checked[chosen]; bdi { (name) } }
+                    label .check {
+                        input type="checkbox" name=(field) value=(value) checked[chosen];
+                        bdi { (name) }
+                    }
                 }
             }
         }
@@ -145,9 +148,11 @@ impl<'a> Checked<'a> {
                 input type="file" data-digest=(name) aria-label=(label) disabled;
                 label .field {
                     (look.say("Its SHA-256", "SHA-256 摘要"))
-                    input type="text" name=(name) value=(self.form.get(name)) autocomplete="off" spellcheck="false";
+                    input type="text" name=(name) value=(self.form.get(name)) autocomplete="off"
+                        spellcheck="false";
                     small { (look.say(
-                        "Choose the file, and the browser computes this. The file does not leave your computer.",
+                        "Choose the file, and the browser computes this. The file does not leave \
+                         your computer.",
                         "选择文件后由浏览器计算。文件不会离开您的电脑。"
                     )) }
                 }

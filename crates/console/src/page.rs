@@ -200,7 +200,9 @@ fn header(look: &Look) -> Markup {
             } @else if look.path == "/sign-in" {
                 a .account href=(look.address) aria-current="page" { (look.say("Sign in", "登录")) }
             } @else {
-                a .account href={ "/sign-in?next=" (part(&look.address)) } { (look.say("Sign in", "登录")) }
+                a .account href={ "/sign-in?next=" (part(&look.address)) } {
+                    (look.say("Sign in", "登录"))
+                }
             }
         }
     }
@@ -210,7 +212,8 @@ fn header(look: &Look) -> Markup {
 fn desk_header(look: &Look) -> Markup {
     html! {
         header .top {
-            a .brand href="/" aria-label=(look.say("Medveil, your files", "Medveil 首页：您的文件")) {
+            a .brand href="/"
+                aria-label=(look.say("Medveil, your files", "Medveil 首页：您的文件")) {
                 (mark()) "Medveil"
             }
             p .here { (look.say("Nothing leaves this machine", "数据不会离开本机")) }
@@ -318,7 +321,11 @@ pub(crate) fn fault(look: Look, problem: &Problem) -> Response {
         h1 { (title) }
         p { (advice) }
         @if matches!(problem.status, 401 | 403) {
-            p { a .button href={ "/sign-in?next=" (part(&look.address)) } { (look.say("Sign in", "登录")) } }
+            p {
+                a .button href={ "/sign-in?next=" (part(&look.address)) } {
+                    (look.say("Sign in", "登录"))
+                }
+            }
         }
         p .note {
             code { (problem.code) }

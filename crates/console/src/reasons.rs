@@ -45,39 +45,54 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         // Forecasts do not say how many have agreed.
         "decision.coverage" if facts["permits"].is_null() => html! {
             (look.say("Too few patients of ", "")) (who())
-            (look.say(" have agreed to this. The contract needs at least ", " 授权允许此用途的患者不足，合同要求至少 "))
+            (look.say(
+                " have agreed to this. The contract needs at least ",
+                " 授权允许此用途的患者不足，合同要求至少 "
+            ))
             (number("least")) (look.say(".", " 名。"))
         },
         "decision.coverage" => html! {
             (look.say("The consents of at most ", "")) @if look.is_chinese() { (who()) "至多 " }
-            (number("permits")) (noun("permits", " patient of ", " patients of ", " 名患者的授权允许此用途"))
+            (number("permits"))
+            (noun("permits", " patient of ", " patients of ", " 名患者的授权允许此用途"))
             @if !look.is_chinese() { (who()) " allow this" }
             (look.say(", and the contract needs ", "，合同要求至少 ")) (number("least"))
             (look.say(".", " 名。"))
         },
         "decision.budget" => html! {
-            (look.say("The privacy budget of ", "隐私预算不足：")) (budget(look, names, &facts["of"]))
+            (look.say("The privacy budget of ", "隐私预算不足："))
+            (budget(look, names, &facts["of"]))
             (look.say(" is not enough: ", "，总 ε ")) (epsilon("total"))
             (look.say(" in all, ", "，已用 ")) (epsilon("spent"))
             (look.say(" spent, ", "，申请 ")) (epsilon("asked")) (look.say(" asked for.", "。"))
         },
         "decision.epsilon" => html! {
             (look.say("You ask for a privacy budget of ", "申请的隐私预算为 ε ")) (epsilon("asked"))
-            (look.say("; a request may have ", "，单次上限为 ")) (epsilon("allowed")) (look.say(".", "。"))
+            (look.say("; a request may have ", "，单次上限为 ")) (epsilon("allowed"))
+            (look.say(".", "。"))
         },
         "decision.overlap" => html! {
-            (look.say("Your organisation already has a request for this data under way: ", "贵机构对此数据已有进行中的申请："))
+            (look.say(
+                "Your organisation already has a request for this data under way: ",
+                "贵机构对此数据已有进行中的申请："
+            ))
             (parts::link("request", &facts["request"])) (look.say(".", "。"))
         },
         "decision.standing" => html! {
-            @if facts["standing"] == "closed" { (look.say("The contract is closed for ever.", "合同已永久关闭。")) }
+            @if facts["standing"] == "closed" {
+                (look.say("The contract is closed for ever.", "合同已永久关闭。"))
+            }
             @else { (look.say("The contract is frozen at the moment.", "合同目前已冻结。")) }
         },
         "decision.awaiting" => html! {
-            (look.say("The contract still waits for the signature of ", "合同尚待会签：")) (who()) (look.say(".", "。"))
+            (look.say("The contract still waits for the signature of ", "合同尚待会签：")) (who())
+            (look.say(".", "。"))
         },
         "decision.recipient" => html! {
-            (who()) (look.say(" is not among those who may use data by this contract.", "不在此合同的使用者之列。"))
+            (who())
+            (look.say(
+                " is not among those who may use data by this contract.", "不在此合同的使用者之列。"
+            ))
         },
         "decision.purpose" => html! {
             (look.say("The contract does not allow this purpose: ", "合同不允许此用途："))
@@ -89,20 +104,27 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         },
         "decision.condition" => html! {
             (look.say("A condition of the contract is not met: ", "未满足合同条件："))
-            (words::condition(look, facts["condition"].as_str().unwrap_or_default())) (look.say(".", "。"))
+            (words::condition(look, facts["condition"].as_str().unwrap_or_default()))
+            (look.say(".", "。"))
         },
         "decision.ended" => html! {
-            (look.say("The contract ended on ", "合同已于 ")) (parts::day(&facts["until_ms"])) (look.say(".", " 到期。"))
+            (look.say("The contract ended on ", "合同已于 ")) (parts::day(&facts["until_ms"]))
+            (look.say(".", " 到期。"))
         },
         "decision.not_begun" => html! {
-            (look.say("The contract begins on ", "合同将于 ")) (parts::day(&facts["from_ms"])) (look.say(".", " 生效。"))
+            (look.say("The contract begins on ", "合同将于 ")) (parts::day(&facts["from_ms"]))
+            (look.say(".", " 生效。"))
         },
         "decision.revision" => html! {
-            (look.say("The contract has got other terms since you opened the form.", "填写期间合同条款已更新。"))
+            (look.say(
+                "The contract has got other terms since you opened the form.",
+                "填写期间合同条款已更新。"
+            ))
         },
         "decision.rate" => html! {
             (look.say("There were ", "此期间内已申请 ")) (number("limit"))
-            (noun("limit", " request within ", " requests within ", " 次，期间为")) (parts::span(look, &facts["window_ms"]))
+            (noun("limit", " request within ", " requests within ", " 次，期间为"))
+            (parts::span(look, &facts["window_ms"]))
             (look.say(", which is the limit.", "，已达上限。"))
         },
         "decision.no_consent" => html! {
@@ -113,15 +135,22 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         },
         "decision.committee" => html! {
             (number("against")) (look.say(" of ", " 票反对，委员会共 ")) (number("members"))
-            (noun("members", " member of the committee is against it.", " members of the committee are against it.", " 个机构。"))
+            (noun(
+                "members", " member of the committee is against it.",
+                " members of the committee are against it.", " 个机构。"
+            ))
         },
         "decision.policy" => html! {
             (look.say("The contract's policy forbids it: ", "合同策略禁止："))
-            bdi { (parts::text(&facts["because"])) } " (" code { (parts::text(&facts["policies"])) } ")"
+            bdi { (parts::text(&facts["because"])) } " (" code { (parts::text(&facts["policies"])) }
+            ")"
             (look.say(".", "。"))
         },
         "decision.policy_permits" => html! {
-            (look.say("None of the permissions in the contract's policy applies: ", "合同策略中的许可均不适用："))
+            (look.say(
+                "None of the permissions in the contract's policy applies: ",
+                "合同策略中的许可均不适用："
+            ))
             code { (parts::text(&facts["policies"])) } (look.say(".", "。"))
         },
         "contract.template" => html! {
@@ -131,18 +160,27 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         "contract.condition" => html! {
             (look.say("The condition “", "附加条件“"))
             (words::condition(look, facts["condition"].as_str().unwrap_or_default()))
-            (look.say("” contradicts ", "”与其他条款矛盾：")) (parts::text(&facts["term"])) (look.say(".", "。"))
+            (look.say("” contradicts ", "”与其他条款矛盾：")) (parts::text(&facts["term"]))
+            (look.say(".", "。"))
         },
         "contract.commercial_purpose" => html! {
-            (look.say("This purpose is commercial, and the contract does not allow commercial use: ", "此用途属于商业用途，但合同不允许商业使用："))
+            (look.say(
+                "This purpose is commercial, and the contract does not allow commercial use: ",
+                "此用途属于商业用途，但合同不允许商业使用："
+            ))
             (word("purpose", words::purpose)) (look.say(".", "。"))
         },
         "contract.cohort" => html! {
             (look.say("At least ", "每次发布至少 ")) (number("least"))
-            (noun("least", " patient must be in a release.", " patients must be in a release.", " 名患者。"))
+            (noun(
+                "least", " patient must be in a release.", " patients must be in a release.",
+                " 名患者。"
+            ))
         },
         "contract.risk" => html! {
-            (look.say("For this kind of release, the risk may be at most ", "此发布方式的风险上限为 "))
+            (look.say(
+                "For this kind of release, the risk may be at most ", "此发布方式的风险上限为 "
+            ))
             (facts["limit_ppm"].as_u64().unwrap_or(0) as f64 / 1e4) " %" (look.say(".", "。"))
         },
         _ => return None,
@@ -155,7 +193,9 @@ fn budget(look: &Look, names: &Names, of: &Value) -> Markup {
     html! {
         @match of.split_once('/') {
             Some(("organisation", id)) => (names.of(id)),
-            Some(("contract", _)) => a href=(parts::place(of).unwrap_or_default()) { (look.say("the contract", "合同")) },
+            Some(("contract", _)) => a href=(parts::place(of).unwrap_or_default()) {
+                (look.say("the contract", "合同"))
+            },
             _ => (parts::object(of)),
         }
     }

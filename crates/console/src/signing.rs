@@ -257,7 +257,8 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
                 h1 { (title) }
                 p .wrong {
                     @if is_old { (look.say(
-                        "The page that you signed was too old: it waited too long, or you have signed something else since.",
+                        "The page that you signed was too old: it waited too long, or you have \
+                         signed something else since.",
                         "您签署的页面已失效：等待时间过长，或您此后已签署其他操作。"
                     )) } @else { (look.text(&fault.problem.title)) }
                 }

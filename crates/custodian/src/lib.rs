@@ -45,7 +45,7 @@
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
 //! | [`joint`], `joint_memory` | questions that several hospitals answer together; their state |
-//! | `case`, `linkage` | the strength of a release; pseudonyms that all hospitals of a study share |
+//! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `renewal` | posted releases whose consents or term end |
 //! | [`payroll`] | what each patient gets from a settlement |

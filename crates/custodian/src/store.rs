@@ -116,10 +116,12 @@ pub struct Given {
 /// The tables of payrolls. They are added to older files, whose readers ignore them.
 const PAYROLL_TABLES: &str = "
     -- Settlements that were closed. `tried` is the height of the last attempt that failed.
-    CREATE TABLE IF NOT EXISTS payroll (settlement BLOB PRIMARY KEY, done INTEGER NOT NULL, tried INTEGER) WITHOUT ROWID;
+    CREATE TABLE IF NOT EXISTS payroll (settlement BLOB PRIMARY KEY, done INTEGER NOT NULL, tried \
+    INTEGER) WITHOUT ROWID;
     CREATE INDEX IF NOT EXISTS payroll_open ON payroll (done) WHERE done = 0;
     CREATE TABLE IF NOT EXISTS earning (
-        settlement BLOB NOT NULL, patient TEXT NOT NULL, fen INTEGER NOT NULL, reference BLOB NOT NULL, PRIMARY KEY (settlement, patient)
+        settlement BLOB NOT NULL, patient TEXT NOT NULL, fen INTEGER NOT NULL, reference BLOB NOT \
+        NULL, PRIMARY KEY (settlement, patient)
     ) WITHOUT ROWID;
     CREATE INDEX IF NOT EXISTS earning_of ON earning (patient);
 ";
@@ -135,22 +137,28 @@ pub struct Store {
 const VERSION: i32 = 1;
 
 const TABLES: &str = "
-    CREATE TABLE about (one INTEGER PRIMARY KEY CHECK (one = 1), chain BLOB NOT NULL, organisation TEXT NOT NULL, cursor INTEGER NOT NULL);
+    CREATE TABLE about (one INTEGER PRIMARY KEY CHECK (one = 1), chain BLOB NOT NULL, organisation \
+    TEXT NOT NULL, cursor INTEGER NOT NULL);
     -- Handles. `code` is the seed of an enrolment code, until a wallet is bound.
-    CREATE TABLE tie (patient TEXT PRIMARY KEY, handle BLOB NOT NULL UNIQUE, salt BLOB NOT NULL, code BLOB) WITHOUT ROWID;
+    CREATE TABLE tie (patient TEXT PRIMARY KEY, handle BLOB NOT NULL UNIQUE, salt BLOB NOT NULL, \
+    code BLOB) WITHOUT ROWID;
     -- Registered versions of which there is a copy. `schema` opens the digest on the ledger.
-    CREATE TABLE version (label TEXT NOT NULL, version INTEGER NOT NULL, fingerprint TEXT NOT NULL, schema TEXT NOT NULL, PRIMARY KEY (label, version)) WITHOUT ROWID;
+    CREATE TABLE version (label TEXT NOT NULL, version INTEGER NOT NULL, fingerprint TEXT NOT \
+    NULL, schema TEXT NOT NULL, PRIMARY KEY (label, version)) WITHOUT ROWID;
     -- What was seen last of a live source, and why nothing is released of it.
     CREATE TABLE source (label TEXT PRIMARY KEY, seen TEXT NOT NULL, fault TEXT) WITHOUT ROWID;
     CREATE TABLE job (
-        kind TEXT NOT NULL, id BLOB NOT NULL, version INTEGER NOT NULL, data TEXT NOT NULL, ended TEXT, waits TEXT, PRIMARY KEY (kind, id, version)
+        kind TEXT NOT NULL, id BLOB NOT NULL, version INTEGER NOT NULL, data TEXT NOT NULL, ended \
+        TEXT, waits TEXT, PRIMARY KEY (kind, id, version)
     ) WITHOUT ROWID;
     CREATE INDEX job_open ON job (kind) WHERE ended IS NULL;
     -- Who is in a version of a release. `recipient` and `dataset` tell which releases are compared.
     CREATE TABLE given (
-        release BLOB NOT NULL, version INTEGER NOT NULL, dataset BLOB NOT NULL, recipient TEXT NOT NULL, posted INTEGER NOT NULL, PRIMARY KEY (release, version)
+        release BLOB NOT NULL, version INTEGER NOT NULL, dataset BLOB NOT NULL, recipient TEXT NOT \
+        NULL, posted INTEGER NOT NULL, PRIMARY KEY (release, version)
     ) WITHOUT ROWID;
-    CREATE TABLE member (release BLOB NOT NULL, version INTEGER NOT NULL, patient TEXT NOT NULL, PRIMARY KEY (release, version, patient)) WITHOUT ROWID;
+    CREATE TABLE member (release BLOB NOT NULL, version INTEGER NOT NULL, patient TEXT NOT NULL, \
+    PRIMARY KEY (release, version, patient)) WITHOUT ROWID;
 ";
 
 impl Store {

@@ -271,7 +271,8 @@ mod tests {
         #[test]
         fn a_node_is_the_hash_of_its_parts(prefix: u8, left: [u8; 32], right: [u8; 32]) {
             let digest: [u8; 32] =
-                Sha256::new_with_prefix([prefix]).chain_update(left).chain_update(right).finalize().into();
+                Sha256::new_with_prefix([prefix]).chain_update(left).chain_update(right).finalize()
+                    .into();
             prop_assert_eq!(node(prefix, &left, &right), digest);
         }
     }

@@ -64,7 +64,8 @@ pub fn labelled_identifier(label: &str) -> Option<Kind> {
     crate::header_kind(label).filter(identifies)
 }
 
-/// Whether the cells of a column with this name say what the values beside them are: `test`, `项目`.
+/// Whether the cells of a column with this name say what the values beside them are: `test`,
+/// `项目`.
 pub fn names_values(header: &str) -> bool {
     const WORDS: &[&str] = &[
         "attribute",

@@ -288,7 +288,9 @@ fn empty_ragged_and_binary_input_is_taken() {
 
 proptest! {
     #[test]
-    fn findings_never_contain_a_value(cells in prop::collection::vec("[A-Z][a-zA-Z0-9]{9,20}", 1..40)) {
+    fn findings_never_contain_a_value(
+        cells in prop::collection::vec("[A-Z][a-zA-Z0-9]{9,20}", 1..40)
+    ) {
         let mut scanner = TableScanner::new(&["mrn"], Options::default());
         cells.iter().for_each(|cell| scanner.row(&[cell]));
         let debug = format!("{scanner:?}");
@@ -304,7 +306,9 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_taken_and_spans_lie_on_character_boundaries(text in "\\PC{0,80}|[0-9+() .@/:年月日号张医生A-Za-z-]{0,60}") {
+    fn any_text_is_taken_and_spans_lie_on_character_boundaries(
+        text in "\\PC{0,80}|[0-9+() .@/:年月日号张医生A-Za-z-]{0,60}"
+    ) {
         let _ = detect_value(&text);
         let mut last = 0;
         for span in find_spans(&text) {

@@ -78,7 +78,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         let ours = images as f64 / (processor_seconds()? - before);
         println!(
-            "dicognito {dicognito:.0}, pydicom {pydicom:.0}, medveil {ours:.0} images a processor second: {:.1} and {:.1} times",
+            "dicognito {dicognito:.0}, pydicom {pydicom:.0}, medveil {ours:.0} images a processor \
+             second: {:.1} and {:.1} times",
             ours / dicognito,
             ours / pydicom
         );

@@ -29,7 +29,8 @@ pub enum Place {
 /// A text that names no attribute.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "`{0}`: a keyword, a tag such as (0010,0020), or (0019,\"CREATOR\",0C) for a private attribute is expected"
+    "`{0}`: a keyword, a tag such as (0010,0020), or (0019,\"CREATOR\",0C) for a private attribute \
+     is expected"
 )]
 pub struct PlaceError(String);
 

@@ -50,8 +50,11 @@ fn a_data_set_that_is_packed_as_a_whole_leaves_packed() {
 
 proptest! {
     #[test]
-    fn changed_bytes_never_panic(changes in prop::collection::vec((0usize..600, any::<u8>()), 1..6)) {
-        let sequence = element(0x0040_a730, "SQ", &item(&[element(0x0040_a160, "UT", b"text")], true));
+    fn changed_bytes_never_panic(
+        changes in prop::collection::vec((0usize..600, any::<u8>()), 1..6)
+    ) {
+        let sequence =
+            element(0x0040_a730, "SQ", &item(&[element(0x0040_a160, "UT", b"text")], true));
         let mut image = file(EXPLICIT, &[patient().concat(), sequence].concat());
         for (at, byte) in changes {
             let at = 132 + at % (image.len() - 132);

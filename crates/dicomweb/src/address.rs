@@ -52,12 +52,14 @@ const KEYS: [(&str, &str); 3] = [
 pub enum AddressError {
     /// Something else than the URL of a service.
     #[error(
-        "a PACS is written as `dicomweb:https://HOST/PATH`, without a name, a password or a query; these follow after `;`"
+        "a PACS is written as `dicomweb:https://HOST/PATH`, without a name, a password or a query; \
+         these follow after `;`"
     )]
     Url,
     /// A part that is not understood.
     #[error(
-        "the address of the PACS: part {number} is none of `StudyDate=`, `ModalitiesInStudy=`, `StudyInstanceUID=`, `user=`, `password=`, `token=`, or stands twice"
+        "the address of the PACS: part {number} is none of `StudyDate=`, `ModalitiesInStudy=`, \
+         `StudyInstanceUID=`, `user=`, `password=`, `token=`, or stands twice"
     )]
     Part {
         /// Its place, from 1.
@@ -73,7 +75,8 @@ pub enum AddressError {
     },
     /// A secret in the address.
     #[error(
-        "`{name}` holds a secret, which others can read in the list of processes and in histories; write where it is: `{name}=env:VARIABLE` or `{name}=file:PATH`"
+        "`{name}` holds a secret, which others can read in the list of processes and in histories; \
+         write where it is: `{name}=env:VARIABLE` or `{name}=file:PATH`"
     )]
     Secret {
         /// The part.

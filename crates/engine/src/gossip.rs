@@ -226,7 +226,9 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
                 Admission::Admitted(info) => match self.core.mempool.lock().insert(info, bytes) {
                     Ok(_) => taken += 1,
                     Err(NotQueued::Full | NotQueued::AccountFull) => {
-                        debug!(peer = %from, "the mempool is full: transactions of a peer are dropped");
+                        debug!(
+                            peer = %from, "the mempool is full: transactions of a peer are dropped"
+                        );
                     }
                     Err(_) => {}
                 },
@@ -238,7 +240,10 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
                 Admission::Forged(refusal) => {
                     // Whoever passes on a transaction must verify it first, and this one fails on
                     // every node.
-                    warn!(peer = %from, %refusal, "a peer passed on a transaction that does not verify");
+                    warn!(
+                        peer = %from, %refusal,
+                        "a peer passed on a transaction that does not verify"
+                    );
                     self.blocker.block(from);
                     break;
                 }

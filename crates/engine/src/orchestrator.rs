@@ -175,7 +175,8 @@ where
                 if self.settings.core.genesis.is_last_of_epoch(block.height().get())
                     && block.inner().header().epoch == active.epoch
                 {
-                    let Some(next) = self.enter_next_epoch(block.inner(), &mut muxes).await else { break };
+                    let Some(next) =
+                        self.enter_next_epoch(block.inner(), &mut muxes).await else { break };
                     let past = active.epoch;
                     active = next;
                     acknowledgement.acknowledge();
@@ -255,7 +256,8 @@ where
         if settings.core.abstains() {
             warn!(
                 epoch,
-                "this node may have forgotten votes of this epoch: it follows, and votes from the next one on"
+                "this node may have forgotten votes of this epoch: it follows, and votes from the \
+                 next one on"
             );
         }
         let Timeouts { leader, votes: quorum, silent_leader, fetch } = settings.timeouts;

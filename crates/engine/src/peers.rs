@@ -90,7 +90,9 @@ impl<M: AddressableManager<PublicKey = PublicKey>> Peers<M> {
         let addresses = connected.into_iter().filter_map(|peer| match address(&peer.address) {
             Some(address) => Some((peer.key.clone(), address)),
             None => {
-                warn!(peer = %peer.key, address = peer.address, "the peer's address is not host:port");
+                warn!(
+                    peer = %peer.key, address = peer.address, "the peer's address is not host:port"
+                );
                 None
             }
         });

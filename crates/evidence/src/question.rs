@@ -117,7 +117,13 @@ impl Reading {
                 history.is_complete().then_some(Answer::Trail(&history.versions))
             }
             Question::Transaction(wanted) => {
-                let found = |statement: &&Statement| matches!(statement, Statement::Transaction { id, body: Some(_), outcome: Some(_), .. } if id == wanted);
+                let found = |statement: &&Statement| {
+                    matches!(
+                        statement,
+                        Statement::Transaction { id, body: Some(_), outcome: Some(_), .. }
+                        if id == wanted
+                    )
+                };
                 self.statements.iter().find(found).map(Answer::Transaction)
             }
             Question::Event { height, index: wanted } => {

@@ -52,7 +52,8 @@ macro_rules! ids {
 }
 
 ids! {
-    AccessId AccountId CertificateId ChallengeId ConsentId ContractId CustodyId DatasetId Digest IncidentId IssuerId ReleaseId RequestId ValidatorKey
+    AccessId AccountId CertificateId ChallengeId ConsentId ContractId CustodyId DatasetId Digest
+        IncidentId IssuerId ReleaseId RequestId ValidatorKey
 }
 
 impl Id for u64 {
@@ -100,7 +101,12 @@ impl Id for ObjectRef {
 macro_rules! subjects {
     (
         many { $($(#[doc = $doc:literal])+ $kind:ident($id:ty) = $name:literal, $record:path;)* }
-        single { $($(#[doc = $single_doc:literal])+ $single:ident = $single_name:literal, $single_record:path;)* }
+        single {
+            $(
+                $(#[doc = $single_doc:literal])+ $single:ident = $single_name:literal,
+                    $single_record:path;
+            )*
+        }
     ) => {
         /// An object of the ledger's state.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -138,7 +144,8 @@ macro_rules! subjects {
                     $(Subject::$kind(id) => of::<$record>(id, form),)*
                     $(Subject::$single => of::<$single_record>(&(), form),)*
                     Subject::Nonce(id) => (form == Form::Plain).then(|| state::key::nonce(id)),
-                    Subject::ProposalCount => (form == Form::Plain).then(state::key::proposal_count),
+                    Subject::ProposalCount => (form == Form::Plain)
+                        .then(state::key::proposal_count),
                 }
             }
         }
@@ -151,7 +158,11 @@ macro_rules! subjects {
                 bytes: &[u8],
             ) -> Option<Result<Versioned<Value>, DecodeError>> {
                 Some(match subject {
-                    $(Subject::$kind(_) => decode::<$record>(bytes, |value| Value::$kind(Box::new(value))),)*
+                    $(
+                        Subject::$kind(_) => decode::<$record>(
+                            bytes, |value| Value::$kind(Box::new(value))
+                        ),
+                    )*
                     $(Subject::$single => {
                         decode::<$single_record>(bytes, |value| Value::$single(Box::new(value)))
                     })*
@@ -364,7 +375,8 @@ fn certificate_is(
 /// The reason why a text does not name a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "expected KIND/ID such as `dataset/HEX`, `organisation/NAME`, `proposal/NUMBER` or `trail/KIND/ID`, or `parameters`, `validators`, `roster`, `charter`"
+    "expected KIND/ID such as `dataset/HEX`, `organisation/NAME`, `proposal/NUMBER` or \
+     `trail/KIND/ID`, or `parameters`, `validators`, `roster`, `charter`"
 )]
 pub struct SubjectError;
 
@@ -458,7 +470,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_a_key_in_one_way_or_not_at_all(bytes in proptest::collection::vec(any::<u8>(), 0..48), domain in 0u8..40, form in 0u8..4) {
+        fn any_bytes_are_a_key_in_one_way_or_not_at_all(
+            bytes in proptest::collection::vec(any::<u8>(), 0..48), domain in 0u8..40,
+            form in 0u8..4
+        ) {
             let mut bytes = bytes;
             if bytes.len() >= 2 {
                 bytes[0] = domain;

@@ -319,11 +319,13 @@ impl Value {
                 };
                 words(
                     format!(
-                        "`{asker}` asked, for {purpose}, whether `{hospital}` has signed {question} of the patient in the commitment {subject}: {}",
+                        "`{asker}` asked, for {purpose}, whether `{hospital}` has signed \
+                         {question} of the patient in the commitment {subject}: {}",
                         answer.en
                     ),
                     format!(
-                        "`{asker}` 为{}之目的，询问承诺 {subject} 所指患者是否有 `{hospital}` 签署的 {question}：{}",
+                        "`{asker}` 为{}之目的，询问承诺 {subject} 所指患者是否有 `{hospital}` \
+                         签署的 {question}：{}",
                         purpose.chinese(),
                         answer.zh
                     ),

@@ -85,7 +85,8 @@ pub enum QuestionError {
     Count,
     /// Neither a diagnosis nor a comparison, or too long.
     #[error(
-        "expected a line of at most {MAX_BYTES} bytes such as `diagnosis E10-E14` or `HbA1c >= 6.5 %`"
+        "expected a line of at most {MAX_BYTES} bytes such as `diagnosis E10-E14` or `HbA1c >= 6.5 \
+         %`"
     )]
     Form,
     /// The codes cannot be read.

@@ -80,28 +80,40 @@ impl Answer {
             }
             (Results(&self.variants).findings())
             p { (say(
-                "Each hospital encrypted its counts under a key that the members made for this job, with proofs of their range. A quorum decrypted only the sums over all hospitals, for the one that applied the rules.",
-                "各医院用成员为本任务生成的密钥加密其计数，并附范围证明。达到法定数的成员只解密全部医院的合计，且仅交给执行披露规则的汇总方。",
+                "Each hospital encrypted its counts under a key that the members made for this \
+                 job, with proofs of their range. A quorum decrypted only the sums over all \
+                 hospitals, for the one that applied the rules.",
+                "各医院用成员为本任务生成的密钥加密其计数，并附范围证明。\
+                 达到法定数的成员只解密全部医院的合计，且仅交给执行披露规则的汇总方。",
             )) }
             h2 { (say("Rules of disclosure", "披露规则")) }
             p { (say(
-                &format!("Rules `{preset}`: each count is of at least {fewest} patients, taken as two alleles each. Variants hidden for that reason: {few}. Not decrypted, since a hospital has no calls: {untyped}."),
-                &format!("规则 `{preset}`：每个计数至少对应 {fewest} 名患者（按每人两个等位基因计）。因此隐藏的变异：{few} 个。因有医院无分型结果而未解密的变异：{untyped} 个。"),
+                &format!("Rules `{preset}`: each count is of at least {fewest} patients, taken as \
+                          two alleles each. Variants hidden for that reason: {few}. Not decrypted, \
+                          since a hospital has no calls: {untyped}."),
+                &format!("规则 `{preset}`：每个计数至少对应 {fewest} \
+                          名患者（按每人两个等位基因计）。因此隐藏的变异：{few} 个。\
+                          因有医院无分型结果而未解密的变异：{untyped} 个。"),
             )) }
             @if let Some(strength) = &self.strength { (strength.to_html()) }
             @if round > 1 {
                 p { (say(
-                    &format!("Counts are rounded to multiples of {round}, and the tests use the rounded counts."),
+                    &format!("Counts are rounded to multiples of {round}, and the tests use the \
+                              rounded counts."),
                     &format!("计数已取整为 {round} 的倍数，检验使用取整后的计数。"),
                 )) }
             }
             @match self.noise {
                 Some(Noise { epsilon, hospital_sd, .. }) => p { (say(
-                    &format!("Each hospital added discrete Laplace noise with a standard deviation of {hospital_sd:.1} to each count, for epsilon = {epsilon}. Tests and intervals allow for it approximately."),
-                    &format!("各医院对每个计数加入标准差为 {hospital_sd:.1} 的离散拉普拉斯噪声，epsilon = {epsilon}。检验和区间已近似计入该噪声。"),
+                    &format!("Each hospital added discrete Laplace noise with a standard deviation \
+                              of {hospital_sd:.1} to each count, for epsilon = {epsilon}. Tests \
+                              and intervals allow for it approximately."),
+                    &format!("各医院对每个计数加入标准差为 {hospital_sd:.1} 的离散拉普拉斯噪声，\
+                              epsilon = {epsilon}。检验和区间已近似计入该噪声。"),
                 )) },
                 None => p { (say(
-                    "The counts have no noise. Together with a person's genome, the counts of many variants can tell whether that person took part.",
+                    "The counts have no noise. Together with a person's genome, the counts of many \
+                     variants can tell whether that person took part.",
                     "计数未加噪声。结合某人的基因组，大量变异的计数可推断其是否参与。",
                 )) },
             }

@@ -96,15 +96,18 @@ impl Fault {
             }
             Self::Few(cases, controls, fewest) => (
                 format!(
-                    "{cases} samples are cases and {controls} are controls, {fewest} of each are needed; check the samples' names, `--case` and `--control`"
+                    "{cases} samples are cases and {controls} are controls, {fewest} of each are \
+                     needed; check the samples' names, `--case` and `--control`"
                 ),
                 format!(
-                    "样本中有 {cases} 个病例、{controls} 个对照，各需至少 {fewest} 个；请检查样本名称、`--case` 和 `--control`"
+                    "样本中有 {cases} 个病例、{controls} 个对照，各需至少 {fewest} 个；\
+                     请检查样本名称、`--case` 和 `--control`"
                 ),
             ),
             Self::Absent(count) => (
                 format!(
-                    "{count} of the study's variants are absent; check the reference genome, and say what that means with `--absent`"
+                    "{count} of the study's variants are absent; check the reference genome, and \
+                     say what that means with `--absent`"
                 ),
                 format!("缺少研究的 {count} 个变异；请核对参考基因组，并用 `--absent` 说明其含义"),
             ),

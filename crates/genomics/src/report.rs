@@ -51,24 +51,39 @@ impl Report {
                 p .kicker { (say("Genomic association", "基因关联分析")) }
                 h1 { (name(&self.study)) }
                 p { (say(
-                    &format!("Not decrypted, since fewer than three hospitals have typed them: {closed} variants."),
+                    &format!("Not decrypted, since fewer than three hospitals have typed them: \
+                              {closed} variants."),
                     &format!("{closed} 个变异的分型医院不足三家，未予解密。"),
                 )) }
             }
             (Results(&self.variants).findings())
             p { (say(
-                "Each hospital encrypted its counts under the members' key, with proofs of their range. A quorum decrypted only sums of at least three hospitals. The sums are exact: with a person's genome they can tell whether that person took part. Keep them as confidential as the study's contract asks.",
-                "各医院用成员共同持有的密钥加密其计数，并附范围证明。达到法定数的成员只解密至少三家医院的合计。合计是精确值：结合某人的基因组可推断其是否参与，请按研究合同的要求保密。",
+                "Each hospital encrypted its counts under the members' key, with proofs of their \
+                 range. A quorum decrypted only sums of at least three hospitals. The sums are \
+                 exact: with a person's genome they can tell whether that person took part. Keep \
+                 them as confidential as the study's contract asks.",
+                "各医院用成员共同持有的密钥加密其计数，并附范围证明。\
+                 达到法定数的成员只解密至少三家医院的合计。合计是精确值：\
+                 结合某人的基因组可推断其是否参与，请按研究合同的要求保密。",
             )) }
             h2 { (say("Evidence", "凭据")) }
             p { (say(
-                &format!("The ledger fixed these files at height {} (event study.finalised).", self.height),
+                &format!(
+                    "The ledger fixed these files at height {} (event study.finalised).",
+                    self.height
+                ),
                 &format!("账本在高度 {} 确定了以下文件（事件 study.finalised）。", self.height),
             )) }
             table {
-                tr { th { (say("hospital", "医院")) } th .n { (say("people", "人数")) } th { "SHA-256" } }
+                tr {
+                    th { (say("hospital", "医院")) } th .n { (say("people", "人数")) }
+                    th { "SHA-256" }
+                }
                 @for it in &self.contributors {
-                    tr { td { (name(&it.hospital)) } td .n { (it.people) } td { span .hash { (it.sha256) } } }
+                    tr {
+                        td { (name(&it.hospital)) } td .n { (it.people) }
+                        td { span .hash { (it.sha256) } }
+                    }
                 }
             }
         };

@@ -79,7 +79,10 @@ impl<'a> Results<'a> {
 
     /// All variants as CSV. What is not defined is empty.
     pub(crate) fn to_csv(&self) -> String {
-        let mut text = "chromosome,position,name,reference,alternative,hospitals,case_alt,case_other,control_alt,control_other,chi_square,p,odds_ratio,lower_95,upper_95\n".to_owned();
+        let mut text =
+            "chromosome,position,name,reference,alternative,hospitals,case_alt,case_other,\
+             control_alt,control_other,chi_square,p,odds_ratio,lower_95,upper_95\n"
+                .to_owned();
         for Row { variant, name, hospitals, association, .. } in self.0 {
             let Variant { chromosome, position, reference, alternative } = variant;
             text +=
@@ -103,8 +106,10 @@ impl<'a> Results<'a> {
         let short = |value: Option<f64>| value.map_or("–".to_owned(), |it| format!("{it:.2}"));
         html! {
             p { (say(
-                &format!("Variants tested: {tested} of {all}. Below Bonferroni's limit of {limit:.1e}: {below}."),
-                &format!("{all} 个变异中检验了 {tested} 个，其中 {below} 个的 p 值低于 Bonferroni 界值 {limit:.1e}。"),
+                &format!("Variants tested: {tested} of {all}. Below Bonferroni's limit of \
+                          {limit:.1e}: {below}."),
+                &format!("{all} 个变异中检验了 {tested} 个，其中 {below} 个的 p 值低于 Bonferroni \
+                          界值 {limit:.1e}。"),
             )) }
             (self.chart())
             p .note { (say(
@@ -132,7 +137,9 @@ impl<'a> Results<'a> {
                             td .n { (format!("{:.3}", c / (c + d))) }
                             td .n {
                                 (short(it.odds_ratio))
-                                @if let Some([lower, upper]) = it.interval { (format!(" ({lower:.2}–{upper:.2})")) }
+                                @if let Some([lower, upper]) = it.interval {
+                                    (format!(" ({lower:.2}–{upper:.2})"))
+                                }
                             }
                             td .n { (short(it.chi_square)) }
                             td .n { (format!("{p:.1e}")) }
@@ -142,8 +149,11 @@ impl<'a> Results<'a> {
             }
             h2 { (say("Method", "方法")) }
             p { (say(
-                "Pearson's test of allele counts, with Woolf's interval. The counts of all hospitals are pooled: nothing corrects for ancestry, relatives, hospitals or people who are counted twice.",
-                "对等位基因计数作 Pearson 检验，区间按 Woolf 法计算。各医院的计数直接合并：未校正祖源、亲缘关系、医院差异及重复计入的个人。",
+                "Pearson's test of allele counts, with Woolf's interval. The counts of all \
+                 hospitals are pooled: nothing corrects for ancestry, relatives, hospitals or \
+                 people who are counted twice.",
+                "对等位基因计数作 Pearson 检验，区间按 Woolf 法计算。各医院的计数直接合并：\
+                 未校正祖源、亲缘关系、医院差异及重复计入的个人。",
             )) }
         }
     }
@@ -157,14 +167,17 @@ impl<'a> Results<'a> {
         let x =
             |at: usize| format!("{:.1}", 36.0 + 680.0 * (at as f64 + 0.5) / self.0.len() as f64);
         html! {
-            svg viewBox="0 0 720 210" width="100%" aria-hidden="true" fill="currentColor" font-size="11" {
+            svg viewBox="0 0 720 210" width="100%" aria-hidden="true" fill="currentColor"
+                font-size="11" {
                 text x="28" y="14" text-anchor="end" { (top) }
                 text x="28" y="204" text-anchor="end" { "0" }
                 path d="M34 10V200H718" fill="none" stroke="currentColor" {}
-                line x1="34" x2="718" y1=(y(limit)) y2=(y(limit)) stroke="currentColor" stroke-dasharray="4" {}
+                line x1="34" x2="718" y1=(y(limit)) y2=(y(limit)) stroke="currentColor"
+                    stroke-dasharray="4" {}
                 @for (at, row) in self.0.iter().enumerate() {
                     @if let Some(p) = row.p() {
-                        circle cx=(x(at)) cy=(y(p)) r="2.5" opacity=(if p < limit { "1" } else { "0.35" }) {}
+                        circle cx=(x(at)) cy=(y(p)) r="2.5"
+                            opacity=(if p < limit { "1" } else { "0.35" }) {}
                     }
                 }
             }

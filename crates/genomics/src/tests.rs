@@ -67,7 +67,8 @@ fn gzip(text: &str) -> Vec<u8> {
 
 #[test]
 fn every_spelling_of_a_site_and_a_call_is_counted_as_it_is_meant() {
-    let list = "#CHROM POS ID REF ALT\n1 100 rs1 A G,T\n1 200 . CA C\n2 5 . A C\nX 7 . G A\n3 9 . T C\n3 20 . T C\n4 1 . A C\n";
+    let list = "#CHROM POS ID REF ALT\n1 100 rs1 A G,T\n1 200 . CA C\n2 5 . A C\nX 7 . G A\n\
+                3 9 . T C\n3 20 . T C\n4 1 . A C\n";
     let text = vcf(&[
         "chr1 100 A T,G PASS 1/2 2|2 ./. ./1 . 0/1 0/0 0/0 0/0 0/0 2/2",
         "chr1 200 CAA CAAA,CA . 0/2 1/2",

@@ -75,7 +75,8 @@ pub enum FileError {
     },
     /// A trailer with a wrong number of messages.
     #[error(
-        "line {line}: BTS-1 counts {said} messages, and the batch has {found}: it may have been cut short"
+        "line {line}: BTS-1 counts {said} messages, and the batch has {found}: it may have been \
+         cut short"
     )]
     Count {
         /// From 1.

@@ -97,8 +97,8 @@ mod tests {
 
     #[test]
     fn patients_families_and_physicians_are_named() {
-        let text = "MSH|^~\\&|||||||ADT^A01|1|P|2.5\rPID|1||P7^^^H~9901^^^H||张^建国||19800304|||||||\rNK1|1|Novak^Ann\r\
-                    PV1|1|I|||||77^李^明";
+        let text = "MSH|^~\\&|||||||ADT^A01|1|P|2.5\rPID|1||P7^^^H~9901^^^H||张^建国||19800304|||||\
+                    ||\rNK1|1|Novak^Ann\rPV1|1|I|||||77^李^明";
         let mut lines = Vec::new();
         let message =
             Message::open(text.as_bytes(), None, &mut lines).map_err(|_| "no message").unwrap();

@@ -78,7 +78,8 @@ proptest! {
                 continue;
             }
             let again = executor.message(&out, &record, &mut executor.scratch(), &mut next);
-            let unread = |error: MessageError| !matches!(error.fault, Fault::Refused(_) | Fault::Untold);
+            let unread =
+                |error: MessageError| !matches!(error.fault, Fault::Refused(_) | Fault::Untold);
             prop_assert!(!again.is_err_and(unread), "what was released is no message");
             prop_assert!(!keeps_all || bytes.ends_with(&out) || scratch.tally().unmatched > 0);
         }
@@ -93,8 +94,12 @@ proptest! {
         let small = run(&plan.0, &file, &job(1, 1));
         let large = run(&plan.0, &file, &job(3, 256 << 20));
         match (small, large) {
-            (Ok(small), Ok(large)) => prop_assert!(small.out == large.out && small.outcome.tally == large.outcome.tally),
-            (small, large) => prop_assert_eq!(small.err().map(|e| e.to_string()), large.err().map(|e| e.to_string())),
+            (Ok(small), Ok(large)) => prop_assert!(
+                small.out == large.out && small.outcome.tally == large.outcome.tally
+            ),
+            (small, large) => prop_assert_eq!(
+                small.err().map(|e| e.to_string()), large.err().map(|e| e.to_string())
+            ),
         }
     }
 }

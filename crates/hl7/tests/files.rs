@@ -13,7 +13,8 @@ fn keep() -> Plan {
 
 fn message(id: usize) -> String {
     format!(
-        "MSH|^~\\&|LAB|H|||20240105||ADT^A01|{id}|P|2.5\rPID|1||P{id}^^^H^PI||DOE^JANE||19{:02}0102|F\r",
+        "MSH|^~\\&|LAB|H|||20240105||ADT^A01|{id}|P|2.5\rPID|1||P{id}^^^H^PI||DOE^JANE||\
+         19{:02}0102|F\r",
         id % 90 + 10
     )
 }

@@ -287,7 +287,12 @@ fn is_visible_ascii(bytes: &[u8]) -> bool {
 
 /// Whether normalising would change nothing.
 fn is_normal(text: &str) -> bool {
-    let settled = |c: char| matches!(c, '!'..='~' | '\u{4e00}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' | '\u{3001}' | '\u{3002}');
+    let settled = |c: char| {
+        matches!(
+            c,
+            '!'..='~' | '\u{4e00}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}' | '\u{3001}' | '\u{3002}'
+        )
+    };
     if text.chars().all(|c| settled(c) || c == ' ') {
         return !text.contains("  ");
     }
@@ -336,9 +341,12 @@ fn is_invisible(c: char) -> bool {
             c.is_control()
                 || matches!(
                     c,
-                    '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}'
-                        | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}'
-                        | '\u{2060}'..='\u{206f}' | '\u{3164}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}' | '\u{ffa0}'
+                    '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}'
+                        | '\u{17b5}'
+                        | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}'
+                        | '\u{202a}'..='\u{202e}'
+                        | '\u{2060}'..='\u{206f}' | '\u{3164}' | '\u{fe00}'..='\u{fe0f}'
+                        | '\u{feff}' | '\u{ffa0}'
                         | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e0fff}'
                 )
         }
@@ -348,7 +356,11 @@ fn is_invisible(c: char) -> bool {
 /// Whether a character is a raised, lowered or fraction digit. NFKC would turn it into a normal
 /// one, but `10²` is not 102.
 fn is_small(c: char) -> bool {
-    matches!(c, '\u{b2}' | '\u{b3}' | '\u{b9}' | '\u{bc}'..='\u{be}' | '\u{2070}'..='\u{208e}' | '\u{2150}'..='\u{215f}' | '\u{2189}')
+    matches!(
+        c,
+        '\u{b2}' | '\u{b3}' | '\u{b9}' | '\u{bc}'..='\u{be}' | '\u{2070}'..='\u{208e}'
+            | '\u{2150}'..='\u{215f}' | '\u{2189}'
+    )
 }
 
 /// The text without the characters by which spreadsheets keep a number as text.
@@ -515,14 +527,20 @@ mod tests {
 
     proptest! {
         #[test]
-        fn reading_twice_is_reading_once(cell in "\\PC{0,12}|[ '\"=`\\t\u{a0}\u{200b}\u{301}a1，１]{0,12}") {
+        fn reading_twice_is_reading_once(
+            cell in "\\PC{0,12}|[ '\"=`\\t\u{a0}\u{200b}\u{301}a1，１]{0,12}"
+        ) {
             let once = text(&cell).into_owned();
             prop_assert_eq!(&text(&once), &once);
         }
 
         #[test]
-        fn words_of_bytes_tell_what_single_bytes_tell(cell in "[!-~]{0,20}[\\x00-\u{ff}]?[!-~]{0,20}") {
-            prop_assert_eq!(is_visible_ascii(cell.as_bytes()), cell.bytes().all(|b| b.is_ascii_graphic()));
+        fn words_of_bytes_tell_what_single_bytes_tell(
+            cell in "[!-~]{0,20}[\\x00-\u{ff}]?[!-~]{0,20}"
+        ) {
+            prop_assert_eq!(
+                is_visible_ascii(cell.as_bytes()), cell.bytes().all(|b| b.is_ascii_graphic())
+            );
         }
 
         #[test]

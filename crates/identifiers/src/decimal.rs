@@ -299,7 +299,10 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read_the_same(mantissa in -1_000_000_000_000_000_000i128..1_000_000_000_000_000_000, scale in 0..=18u32) {
+        fn what_is_written_is_read_the_same(
+            mantissa in -1_000_000_000_000_000_000i128..1_000_000_000_000_000_000,
+            scale in 0..=18u32
+        ) {
             let written = Decimal { mantissa, scale }.to_string();
             let read = decimal(&written);
             prop_assert_eq!((read.mantissa, read.scale), (mantissa, scale));

@@ -1,8 +1,8 @@
 //! Recognises names of persons in the scripts and spellings of hospitals.
 //!
 //! A Chinese name is a common surname (single or compound) with one or two more characters. Parents
-//! choose these from a small part of the script, which separates 张建国 from 黄芪 or 白内障. A Western name
-//! has a known given name or surname, and the form of a name.
+//! choose these from a small part of the script, which separates 张建国 from 黄芪 or 白内障. A
+//! Western name has a known given name or surname, and the form of a name.
 //!
 //! People write other words around a name, and these are allowed: a title, a relative, other names,
 //! or the mother of a newborn.
@@ -274,8 +274,8 @@ pub fn chinese_prefix(text: &str) -> Option<usize> {
     }
 }
 
-/// Whether a text consists only of words in Tibetan, Mongolian, Uyghur and Kazakh names: 扎西顿珠, 其其格,
-/// 买买提.
+/// Whether a text consists only of words in Tibetan, Mongolian, Uyghur and Kazakh names: 扎西顿珠,
+/// 其其格, 买买提.
 fn of_parts(value: &str) -> bool {
     let parts = &tables().parts_zh;
     let mut ends: Vec<usize> = value.char_indices().map(|(at, _)| at).collect();
@@ -293,8 +293,8 @@ fn of_parts(value: &str) -> bool {
     reached[ends.len() - 1]
 }
 
-/// Whether a text is a Japanese name: 山田太郎, ヤマダ タロウ. Kanji need a listed surname. Kana need a space
-/// between the names, because drugs are written in kana, too.
+/// Whether a text is a Japanese name: 山田太郎, ヤマダ タロウ. Kanji need a listed surname. Kana
+/// need a space between the names, because drugs are written in kana, too.
 fn japanese(value: &str) -> Option<Strength> {
     if value.chars().all(|c| is_kana(c) || c == ' ') {
         let words: Vec<usize> = value.split(' ').map(|word| word.chars().count()).collect();
@@ -312,10 +312,14 @@ fn japanese(value: &str) -> Option<Strength> {
     ((1..=4).contains(&given.chars().count()) && sound).then_some(Strength::Pattern)
 }
 
-const JAPANESE_GIVEN: &str = "子郎美一太二三花恵惠健介助佳真由奈菜树翔大辅雄夫男彦直正和明弘浩博幸裕之智哉也拓海阳斗莲葵结衣爱莉沙织里恭平隆志诚刚勇亮翼俊英敏朗光秀治修实进胜悟学丰义纪典久雅洋千代春夏秋冬枝江绘理华纯静节文宏昭孝忠武利晴信章贤茂良康德荣哲伸祐佑悠优希未来咲凛桃枫香樹輔陽蓮結愛織誠剛実進勝豊義紀絵華純節賢徳栄優楓";
+const JAPANESE_GIVEN: &str = "子郎美一太二三花恵惠健介助佳真由奈菜树翔大辅雄夫男彦直正和明弘浩博幸\
+                              裕之智哉也拓海阳斗莲葵结衣爱莉沙织里恭平隆志诚刚勇亮翼俊英敏朗光秀治\
+                              修实进胜悟学丰义纪典久雅洋千代春夏秋冬枝江绘理华纯静节文宏昭孝忠武利\
+                              晴信章贤茂良康德荣哲伸祐佑悠优希未来咲凛桃枫香樹輔陽蓮結愛織誠剛実進\
+                              勝豊義紀絵華純節賢徳栄優楓";
 
-/// Whether a text is a Korean name, such as 김민수 or 남궁 민. It has a surname, and one or two syllables
-/// that are usual in given names.
+/// Whether a text is a Korean name, such as 김민수 or 남궁 민. It has a surname, and one or two
+/// syllables that are usual in given names.
 fn korean(value: &str) -> Option<Strength> {
     let compact = value.replace(' ', "");
     let compact = compact.trim_end_matches(['님', '씨']);
@@ -337,8 +341,13 @@ fn korean(value: &str) -> Option<Strength> {
     }
 }
 
-const KOREAN_SURNAMES: &str = "김이박최정강조윤장임한오서신권황안송류유홍전고문양손배백허남심노하곽성차주우구민진지엄채원천방공현함변염여추도소석선설마길연위표명기반왕금옥육인맹제모탁국어은편용";
-const KOREAN_GIVEN: &str = "민서준지현우진영수연희은정미경숙순자옥호철원재승태동상기용훈석규윤아유나예림린주혜선화란애분례남길춘식종근환범건빈찬율솔별슬람다인도시온후혁욱섭택권만복덕명광학창홍일삼봉금말점귀필국문배병대치형탁균열엽완익숭세성하소이보신월";
+const KOREAN_SURNAMES: &str = "김이박최정강조윤장임한오서신권황안송류유홍전고문양손배백허남심노하곽\
+                               성차주우구민진지엄채원천방공현함변염여추도소석선설마길연위표명기반왕\
+                               금옥육인맹제모탁국어은편용";
+const KOREAN_GIVEN: &str = "민서준지현우진영수연희은정미경숙순자옥호철원재승태동상기용훈석규윤아유\
+                            나예림린주혜선화란애분례남길춘식종근환범건빈찬율솔별슬람다인도시온후혁\
+                            욱섭택권만복덕명광학창홍일삼봉금말점귀필국문배병대치형탁균열엽완익숭세\
+                            성하소이보신월";
 
 fn western(value: &str) -> Option<Strength> {
     let listed =
@@ -400,7 +409,10 @@ fn is_slavic(word: &str) -> bool {
     } || known()
 }
 
-const CYRILLIC_GIVEN: &str = "иван анна мария александр александра сергей елена ольга татьяна наталья ирина андрей алексей дмитрий михаил николай владимир екатерина светлана галина людмила виктор павел олег игорь юрий роман максим денис юлия оксана тарас петр пётр";
+const CYRILLIC_GIVEN: &str = "иван анна мария александр александра сергей елена ольга татьяна \
+                              наталья ирина андрей алексей дмитрий михаил николай владимир \
+                              екатерина светлана галина людмила виктор павел олег игорь юрий роман \
+                              максим денис юлия оксана тарас петр пётр";
 
 /// Whether a word is a common given name or surname, in any case.
 pub fn is_western_name(word: &str) -> bool {

@@ -213,10 +213,15 @@ fn shifted(whole: &str, fraction: &str, exponent: i32) -> Option<String> {
 /// Whether a text is a known unit. Unknown text could be anything, and would be released together
 /// with the number.
 fn is_unit(text: &str) -> bool {
-    const UNITS: &str = " % ‰ mmol/l umol/l µmol/l μmol/l nmol/l pmol/l mol/l mmol/mol g/l g/dl mg/l mg/dl ug/l µg/l μg/l ug/dl µg/dl ug/ml µg/ml ng/l ng/dl \
-        ng/ml pg/ml u/l u/ml iu/l iu/ml miu/l miu/ml uiu/ml µiu/ml ku/l meq/l mg/g mg/mmol kg g mg ug µg μg ng pg fl t lb lbs st m cm mm um µm in ft km m2 m² kg/m2 kg/m² \
-        ml l dl ul µl ml/min ml/min/1.73m2 ml/min/1.73m² l/min ml/h ml/kg mg/kg mmhg kpa cmh2o bpm /min 次/分 次/min 次 °c ℃ c °f s sec min h hr hrs d ms hz kcal kj \
-        10^9/l 10^12/l x10^9/l x10^12/l ×10^9/l ×10^12/l 10*9/l 10*12/l /ul /µl /hpf /hp cells/ul copies/ml iu u mm/h mm/hr 元 万元 rmb cny usd eur € $ £ ¥ ↑ ↓ ";
+    const UNITS: &str = " % ‰ mmol/l umol/l µmol/l μmol/l nmol/l pmol/l mol/l mmol/mol g/l g/dl \
+                         mg/l mg/dl ug/l µg/l μg/l ug/dl µg/dl ug/ml µg/ml ng/l ng/dl ng/ml pg/ml \
+                         u/l u/ml iu/l iu/ml miu/l miu/ml uiu/ml µiu/ml ku/l meq/l mg/g mg/mmol kg \
+                         g mg ug µg μg ng pg fl t lb lbs st m cm mm um µm in ft km m2 m² kg/m2 \
+                         kg/m² ml l dl ul µl ml/min ml/min/1.73m2 ml/min/1.73m² l/min ml/h ml/kg \
+                         mg/kg mmhg kpa cmh2o bpm /min 次/分 次/min 次 °c ℃ c °f s sec min h hr \
+                         hrs d ms hz kcal kj 10^9/l 10^12/l x10^9/l x10^12/l ×10^9/l ×10^12/l \
+                         10*9/l 10*12/l /ul /µl /hpf /hp cells/ul copies/ml iu u mm/h mm/hr 元 \
+                         万元 rmb cny usd eur € $ £ ¥ ↑ ↓ ";
     let text = text.trim_matches(['(', ')', '[', ']']).trim();
     text.is_empty()
         || text.len() <= 16
@@ -335,7 +340,10 @@ mod tests {
         fn no_text_panics(text in "\\PC{0,20}|[-+¥ ]?[0-9., 'eE+-]{0,20}[a-z%/]{0,6}") {
             for mark in [Mark::Unknown, Mark::Point, Mark::Comma] {
                 if let Some(number) = Dressed::read(&text, mark) {
-                    prop_assert!(!matches!(Decimal::parse(number.plain()), Err(DecimalError::NotANumber)), "{}", number.plain());
+                    prop_assert!(
+                        !matches!(Decimal::parse(number.plain()), Err(DecimalError::NotANumber)),
+                        "{}", number.plain()
+                    );
                 }
             }
             let _ = Mark::of(&text);

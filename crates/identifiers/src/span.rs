@@ -2,8 +2,8 @@
 //!
 //! The search goes once from left to right. At each place where a token can begin, it tries the
 //! matchers from the most certain to the least. The first match takes its bytes. Weak forms, such
-//! as a run of digits, need a word before them that names their kind: `tel`, `住院号`. Names are found
-//! by titles, labels and lists, which find most of them, but not all.
+//! as a run of digits, need a word before them that names their kind: `tel`, `住院号`. Names are
+//! found by titles, labels and lists, which find most of them, but not all.
 
 use std::borrow::Cow;
 
@@ -672,7 +672,8 @@ mod tests {
     fn identifiers_in_english_notes_are_found() {
         assert_eq!(
             found(
-                "Mr. Zzyzx (DOB 03/04/1957, MRN: 00123456) lives at 12 Baker Street, call 555-234-5678 or mail z.z@example.org."
+                "Mr. Zzyzx (DOB 03/04/1957, MRN: 00123456) lives at 12 Baker Street, call \
+                 555-234-5678 or mail z.z@example.org."
             ),
             [
                 (Kind::PersonName, "Zzyzx"),
@@ -685,7 +686,8 @@ mod tests {
         );
         assert_eq!(
             found(
-                "see https://a.example/x?y=1, host 10.0.0.7, card 4111 1111 1111 1111, IBAN GB82WEST12345698765432"
+                "see https://a.example/x?y=1, host 10.0.0.7, card 4111 1111 1111 1111, IBAN \
+                 GB82WEST12345698765432"
             ),
             [
                 (Kind::Url, "https://a.example/x?y=1"),

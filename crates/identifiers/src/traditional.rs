@@ -1,4 +1,5 @@
-//! Converts traditional Chinese characters to the simplified ones of the lists: 張 to 张, 電話 to 电话.
+//! Converts traditional Chinese characters to the simplified ones of the lists: 張 to 张, 電話 to
+//! 电话.
 
 use std::borrow::Cow;
 use std::sync::OnceLock;

@@ -72,19 +72,23 @@ impl Emergency {
     pub const fn story(self) -> Text {
         match self {
             Emergency::StolenKey => Text {
-                en: "Somebody without permission may have got the key of an account on the platform on which we share medical data.",
+                en: "Somebody without permission may have got the key of an account on the \
+                     platform on which we share medical data.",
                 zh: "我们用于共享医疗数据的平台上，有一个账户的密钥可能已被无权人员获得。",
             },
             Emergency::BreachedMember => Text {
-                en: "Somebody without permission may have entered the systems of an organisation on the platform on which we share medical data.",
+                en: "Somebody without permission may have entered the systems of an organisation \
+                     on the platform on which we share medical data.",
                 zh: "我们用于共享医疗数据的平台上，有一家机构的系统可能已遭无权人员侵入。",
             },
             Emergency::LeakedRelease => Text {
-                en: "A copy of medical data that were prepared for sharing may have reached people without permission.",
+                en: "A copy of medical data that were prepared for sharing may have reached people \
+                     without permission.",
                 zh: "一份为共享而制作的医疗数据可能已泄露给无权人员。",
             },
             Emergency::FaultyContract => Text {
-                en: "A contract for sharing medical data had a fault, so it may have allowed uses that it should not have allowed.",
+                en: "A contract for sharing medical data had a fault, so it may have allowed uses \
+                     that it should not have allowed.",
                 zh: "一份医疗数据共享合同存在缺陷，可能允许了本不应允许的使用。",
             },
         }
@@ -157,19 +161,24 @@ medveil_words::reasons! {
         Format {
             /// Its format.
             found: u32,
-        } = "case.format", "the case has format {found}, which this version does not read", "事件陈述的格式为 {found}，本版本无法读取";
+        } = "case.format", "the case has format {found}, which this version does not read",
+            "事件陈述的格式为 {found}，本版本无法读取";
         /// The object does not fit the kind of emergency.
         Object {
             /// The object.
             object: ObjectRef,
-        } = "case.object", "this kind of emergency is not about `{object}`", "此类紧急情况不针对 `{object}`";
+        } = "case.object",
+            "this kind of emergency is not about `{object}`", "此类紧急情况不针对 `{object}`";
         /// It began after it was discovered.
-        Times {} = "case.times", "it cannot have begun after it was discovered", "开始时间不能晚于发现时间";
+        Times {} = "case.times",
+            "it cannot have begun after it was discovered", "开始时间不能晚于发现时间";
         /// A text is too long, or not plain.
         Text {
             /// The limit.
             max: usize,
-        } = "case.text", "description and contact have at most {max} characters each, and no control characters", "情况说明与联系方式各不得超过 {max} 个字符，且不得含控制字符";
+        } = "case.text",
+            "description and contact have at most {max} characters each, and no control characters",
+            "情况说明与联系方式各不得超过 {max} 个字符，且不得含控制字符";
     }
 }
 

@@ -73,14 +73,21 @@ medveil_words::reasons! {
         /// No evidence shows the incident.
         NoIncident {} = "report.no_incident", "no exhibit shows the incident", "没有证据显示该事件";
         /// No evidence shows the digest of the case.
-        NotStated {} = "report.not_stated", "no exhibit shows that the statement is the one on the ledger", "没有证据显示该陈述与账本上的摘要一致";
+        NotStated {} = "report.not_stated",
+            "no exhibit shows that the statement is the one on the ledger",
+            "没有证据显示该陈述与账本上的摘要一致";
         /// The page says something else than its evidence.
-        Changed {} = "report.changed", "the page is not the one that follows from its evidence: it was changed", "页面与其证据得出的内容不符：页面已被改动";
+        Changed {} = "report.changed",
+            "the page is not the one that follows from its evidence: it was changed",
+            "页面与其证据得出的内容不符：页面已被改动";
         /// The evidence holds, but this version writes other pages.
         OtherVersion {
             /// The version that the page names.
             engine: String,
-        } = "report.other_version", "the exhibits hold, but the words of the page were NOT checked: it says that version {engine:?} wrote it", "各项证据成立，但页面文字未经核验：页面称其由版本 {engine:?} 生成";
+        } = "report.other_version",
+            "the exhibits hold, but the words of the page were NOT checked: it says that version \
+             {engine:?} wrote it",
+            "各项证据成立，但页面文字未经核验：页面称其由版本 {engine:?} 生成";
     }
 }
 

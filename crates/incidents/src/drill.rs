@@ -77,7 +77,9 @@ medveil_words::reasons! {
             max: u64,
         } = "drill.range", "`{key}` is from {min} to {max}", "`{key}` 应在 {min} 至 {max} 之间";
         /// `leaked-by` does not fit the emergency.
-        LeakedBy {} = "drill.leaked_by", "`leaked-by` is needed for `leaked-release`, and for nothing else", "`leaked-release` 必须设置 `leaked-by`，其他情况不得设置";
+        LeakedBy {} = "drill.leaked_by",
+            "`leaked-by` is needed for `leaked-release`, and for nothing else",
+            "`leaked-release` 必须设置 `leaked-by`，其他情况不得设置";
     }
 }
 

@@ -125,7 +125,8 @@ fn china(is_critical: bool, discovered_ms: u64, affected: &Affected) -> [Duty; 5
         false => (
             text("the province's cyberspace administration", "属地省级网信部门"),
             text(
-                "promptly, within 4 hours; units directly under central state organs within 2, to their own",
+                "promptly, within 4 hours; units directly under central state organs within 2, to \
+                 their own",
                 "及时，至迟 4 小时内；中央和国家机关直属单位 2 小时内向本部门网信工作机构报告",
             ),
             4,

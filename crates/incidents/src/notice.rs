@@ -120,7 +120,8 @@ impl Draft<'_> {
     /// The part for the sender: who must get the notice, and when.
     fn instructions(&self) -> String {
         let mut lines = vec![self.say(
-            "DRAFT, not legal advice. Check it, fill in what is in [brackets], and remove all down to the line.",
+            "DRAFT, not legal advice. Check it, fill in what is in [brackets], and remove all down \
+             to the line.",
             "草稿，不构成法律意见。请核对内容，补全 [方括号] 部分，并删除横线及以上内容。",
         )];
         let duties = duties(&self.case.laws, self.case.discovered_ms, self.affected);
@@ -191,7 +192,8 @@ impl Draft<'_> {
         }
         if !affected.datasets.is_empty() || !affected.objects.is_empty() {
             lines.push(self.say(
-                "The organisation's own records: [which kinds; whether with names and identity numbers].",
+                "The organisation's own records: [which kinds; whether with names and identity \
+                 numbers].",
                 "本机构自有的记录：[信息种类；是否含姓名、证件号码]。",
             ));
         }
@@ -225,13 +227,21 @@ impl Draft<'_> {
             return self.say("None to patients is known.", "目前未发现对患者的危害。");
         }
         let harm = self.say(
-            "Others could learn about a patient's health, and use that for fraud or discrimination.",
+            "Others could learn about a patient's health, and use that for fraud or \
+             discrimination.",
             "他人可能得知患者的健康状况，并用于诈骗或歧视。",
         );
         let before = match self.affected.risk_ppm().map(percent) {
             Some(risk) => self.say(
-                format!("The data were de-identified. The chance that somebody picks out a person's record was measured as at most {risk}; it is higher for whoever knows more about the person. "),
-                format!("数据已经去标识化。经测算，他人认出某人记录的概率至多为 {risk}；掌握更多背景信息者概率更高。"),
+                format!(
+                    "The data were de-identified. The chance that somebody picks out a person's \
+                     record was measured as at most {risk}; it is higher for whoever knows more \
+                     about the person. "
+                ),
+                format!(
+                    "数据已经去标识化。经测算，他人认出某人记录的概率至多为 {risk}；\
+                     掌握更多背景信息者概率更高。"
+                ),
             ),
             None => self.say("The data may show who the patients are. ", "数据可能显示患者身份。"),
         };
@@ -261,7 +271,8 @@ impl Draft<'_> {
     fn advice(&self) -> Vec<String> {
         vec![
             self.say(
-                "- Distrust calls and messages that mention your health and ask for money, passwords or codes.",
+                "- Distrust calls and messages that mention your health and ask for money, \
+                 passwords or codes.",
                 "- 对提及您的健康状况并索要钱款、密码或验证码的来电和信息保持警惕。",
             ),
             self.say(
@@ -269,7 +280,8 @@ impl Draft<'_> {
                 "- 核对医保和保险记录，留意并非本人接受的诊疗。",
             ),
             self.say(
-                "- Look at your consents in your wallet, or ask us. You can withdraw them at any time.",
+                "- Look at your consents in your wallet, or ask us. You can withdraw them at any \
+                 time.",
                 "- 在钱包中查看您的授权，或向我们查询。您可以随时撤回授权。",
             ),
         ]

@@ -140,21 +140,34 @@ fn head(checked: &Checked, incident: Option<&Incident>) -> Markup {
             }
             @if let Some(act) = opened { (fact("Opened", "立案时间", words(&moment(act.time_ms)))) }
             @if let Some(reading) = newest {
-                (fact("Ledger", "账本", html! { (name(&reading.chain)) ", " (say("height ", "高度 ")) (reading.at.height) }))
+                (fact(
+                    "Ledger", "账本",
+                    html! {
+                        (name(&reading.chain)) ", " (say("height ", "高度 ")) (reading.at.height)
+                    }
+                ))
                 (fact("As of", "截至", words(&moment(reading.at.time_ms))))
             }
         }
         @if let (Some(id), Some(incident)) = (dossier.incident, incident) {
             div .verdict { div {
-                p .say { (say("The ledger names as answerable: ", "账本认定的责任机构：")) (organisation(checked, incident.liable)) }
+                p .say {
+                    (say("The ledger names as answerable: ", "账本认定的责任机构："))
+                    (organisation(checked, incident.liable))
+                }
                 p {
-                    (text(cause(incident.cause))) (say(". ", "。")) (text(ground(incident.cause))) " "
-                    (say("The record in question dates from height ", "相关记录形成于高度 ")) (incident.act_at)
+                    (text(cause(incident.cause))) (say(". ", "。")) (text(ground(incident.cause)))
+                    " "
+                    (say("The record in question dates from height ", "相关记录形成于高度 "))
+                    (incident.act_at)
                     " (" (see(records.exhibit(Subject::Incident(id)))) ")" (say(".", "。"))
                 }
                 p .note { (say(
-                    "The rules of the consortium derive the organisation from the reported cause and object. They tell whose act is in question, not whether the report is true or anybody is at fault in law.",
-                    "责任机构由联盟规则依所报告的原因和对象得出。它只说明涉及谁的行为，不判断报告是否属实，也不认定法律上的过错。",
+                    "The rules of the consortium derive the organisation from the reported cause \
+                     and object. They tell whose act is in question, not whether the report is \
+                     true or anybody is at fault in law.",
+                    "责任机构由联盟规则依所报告的原因和对象得出。它只说明涉及谁的行为，\
+                     不判断报告是否属实，也不认定法律上的过错。",
                 )) }
             } }
         }
@@ -172,7 +185,8 @@ fn statement(checked: &Checked, case: &Case) -> Markup {
         h2 { (say("What the organisation states", "机构陈述")) }
         p .note {
             (say(
-                "The ledger proves who stated this and when, not that it is true. The digest of the statement is in ",
+                "The ledger proves who stated this and when, not that it is true. The digest of \
+                 the statement is in ",
                 "账本可证明陈述者和陈述时间，不能证明其内容属实。陈述的摘要见 ",
             ))
             (see(checked.stated.as_ref().map(|act| act.exhibit))) (say(".", "。"))
@@ -210,10 +224,20 @@ fn affected(checked: &Checked) -> Markup {
             td { (name(exposure.owner.as_str())) }
             td { (name(exposure.recipient.as_str())) }
             td { @for (version, patients) in &exposure.versions {
-                div { (patients) " " span .note { (say(&format!("in version {version}"), &format!("第 {version} 版"))) } }
+                div {
+                    (patients) " " span .note {
+                        (say(&format!("in version {version}"), &format!("第 {version} 版")))
+                    }
+                }
             } }
             td { (exposure.records) }
-            td { @if exposure.one_patient { (say("one patient", "单个患者")) } @else { (percent(exposure.risk_ppm)) } }
+            td {
+                @if exposure.one_patient {
+                    (say("one patient", "单个患者"))
+                } @else {
+                    (percent(exposure.risk_ppm))
+                }
+            }
             td { (see(records.exhibit(Subject::Release(exposure.release)))) }
         } }
         @for held in &affected.datasets { tr {
@@ -231,14 +255,23 @@ fn affected(checked: &Checked) -> Markup {
     html! { section {
         h2 { (say("Data that are affected", "受影响的数据")) }
         @if affected.owners().is_empty() {
-            p { (say("No exhibit shows an access to patients' data.", "没有证据显示患者数据被访问。")) }
+            p {
+                (say(
+                    "No exhibit shows an access to patients' data.", "没有证据显示患者数据被访问。"
+                ))
+            }
         } @else {
             (table(&columns, rows))
         }
         @if !affected.releases.is_empty() {
-            p { (say("Classes of data that were asked for: ", "申请的数据类别：")) (words(&affected.classes())) (say(".", "。")) }
+            p {
+                (say("Classes of data that were asked for: ", "申请的数据类别："))
+                (words(&affected.classes())) (say(".", "。"))
+            }
             p .note { (say(
-                "The figures are those that each owner signed. The risk is that of re-identification. Only the owner knows who the patients are, and who is in several releases.",
+                "The figures are those that each owner signed. The risk is that of \
+                 re-identification. Only the owner knows who the patients are, and who is in \
+                 several releases.",
                 "各项数字由数据方签署。患者是谁、哪些人同时出现在多份发布中，只有数据方知道。",
             )) }
         }
@@ -308,18 +341,26 @@ fn time_line(checked: &Checked) -> Markup {
     let row = |act: &Act| {
         let account = checked.records.account(act.body.account);
         html! { tr {
-            td { span .tag { (clock(act.time_ms)) } small { (say("height ", "高度 ")) (act.height) } }
+            td {
+                span .tag { (clock(act.time_ms)) } small { (say("height ", "高度 ")) (act.height) }
+            }
             td {
                 @if let Some(account) = account { span .tag { (account.organisation.as_str()) } }
                 small .tag {
                     "K" (keys[&(act.body.account, act.body.signer)])
-                    @if let Some(account) = account { ", " (say(account.capacity.name(), account.capacity.chinese())) }
+                    @if let Some(account) = account {
+                        ", " (say(account.capacity.name(), account.capacity.chinese()))
+                    }
                 }
             }
-            td { (text(act.body.action.spec().doc)) small { (name(&particulars(&act.body.action))) } }
+            td {
+                (text(act.body.action.spec().doc)) small { (name(&particulars(&act.body.action))) }
+            }
             td { @match &act.outcome {
                 Outcome::Applied => span .tag { (say("carried out", "已执行")) },
-                Outcome::Refused(refusal) => { b { (say("refused", "被拒绝")) } small { (name(&refusal.name)) } },
+                Outcome::Refused(refusal) => {
+                    b { (say("refused", "被拒绝")) } small { (name(&refusal.name)) }
+                },
             } }
             td { (see(Some(act.exhibit))) }
         } }
@@ -349,12 +390,17 @@ fn signers(checked: &Checked) -> Markup {
         td { @match checked.records.account(id) {
             Some(account) => {
                 (organisation(checked, account.organisation))
-                small { (say(account.capacity.name(), account.capacity.chinese())) ", " (see(checked.records.exhibit(Subject::Account(id)))) }
+                small {
+                    (say(account.capacity.name(), account.capacity.chinese())) ", "
+                    (see(checked.records.exhibit(Subject::Account(id))))
+                }
             },
             None => (say("not shown", "未示明")),
         } }
         td { (hash(id)) small { (hash(key)) } }
-        td { @for act in checked.records.acts().filter(|act| (act.body.account, act.body.signer) == (id, key)) {
+        td { @for act in checked.records.acts().filter(
+            |act| (act.body.account, act.body.signer) == (id, key)
+        ) {
             (see(Some(act.exhibit))) " "
         } }
     } } };
@@ -371,8 +417,11 @@ fn notices(checked: &Checked, case: &Case) -> Markup {
     html! { section {
         h2 { (say("Duties to notify", "通知义务")) }
         p .note { (say(
-            "Counted from the stated time of discovery, for all affected data together. Whether a duty holds is for lawyers to say. This report does not show whether a notice was sent.",
-            "自所陈述的发现时间起算，按全部受影响的数据合计。义务是否成立应由法律专业人员判断。本报告不证明通知是否已发出。",
+            "Counted from the stated time of discovery, for all affected data together. Whether a \
+             duty holds is for lawyers to say. This report does not show whether a notice was \
+             sent.",
+            "自所陈述的发现时间起算，按全部受影响的数据合计。义务是否成立应由法律专业人员判断。\
+             本报告不证明通知是否已发出。",
         )) }
         (table(&columns, rows))
     } }
@@ -383,27 +432,53 @@ fn method(checked: &Checked) -> Markup {
     html! { section .evidence {
         h2 { (say("How to check this report", "核验方法")) }
         p { (say(
-            "This file contains its exhibits. Each is a part of the ledger with the signatures of more than two thirds of the validators. The command below needs no network. It checks every exhibit, writes this page again from them, and fails if one character differs. A printed copy cannot be checked: hand over the file with it.",
-            "本文件内含全部证据。每份证据都是账本的一部分，附有三分之二以上验证者的签名。下列命令无须联网：它逐一核验证据，据此重新生成本页，只要有一个字符不同即告失败。打印件无法核验，请连同本文件一并提交。",
+            "This file contains its exhibits. Each is a part of the ledger with the signatures of \
+             more than two thirds of the validators. The command below needs no network. It checks \
+             every exhibit, writes this page again from them, and fails if one character differs. \
+             A printed copy cannot be checked: hand over the file with it.",
+            "本文件内含全部证据。每份证据都是账本的一部分，附有三分之二以上验证者的签名。\
+             下列命令无须联网：它逐一核验证据，据此重新生成本页，只要有一个字符不同即告失败。\
+             打印件无法核验，请连同本文件一并提交。",
         )) }
         p { code { "medveil verify FILE --genesis genesis.toml" } }
         dl {
             @if let Some(reading) = checked.readings.first() {
-                dt { (say("The chain. Get its genesis file from several members.", "链标识。请向多个成员索取其创世文件。")) }
+                dt {
+                    (say(
+                        "The chain. Get its genesis file from several members.",
+                        "链标识。请向多个成员索取其创世文件。"
+                    ))
+                }
                 dd { (hash(reading.chain_id)) }
             }
             dt { (say("Made with", "生成软件")) }
             dd {
                 "Medveil " (name(checked.dossier.engine())) ", "
-                a href={ (DOSSIER) (STANDARD.encode(dossier)) } download="dossier.json" { "dossier.json" }
+                a href={ (DOSSIER) (STANDARD.encode(dossier)) }
+                download="dossier.json" { "dossier.json" }
             }
         }
         h3 { (say("What it does not prove", "本报告不能证明的事项")) }
         ul .warnings {
-            li { (say("That there are no other acts. The choice of exhibits is that of whoever made the report; any member's node gives the whole trail.", "不存在其他行为。证据由报告制作者选取；完整的审计记录可向任一成员的节点查询。")) }
-            li { (say("Which person used a key. A signature shows the key alone.", "使用密钥的是何人。签名只能表明所用的密钥。")) }
-            li { (say("What happened outside the ledger, such as the copying of data.", "账本之外发生的事，例如数据被复制。")) }
-            li { (say("The exact time. It is that of the block, which the validators found close to their clocks.", "精确的时间。所列时间为区块时间，验证者已确认其与各自的时钟相近。")) }
+            li { (say("That there are no other acts. The choice of exhibits is that of whoever \
+                       made the report; any member's node gives the whole trail.",
+                      "不存在其他行为。证据由报告制作者选取；\
+                       完整的审计记录可向任一成员的节点查询。")) }
+            li {
+                (say(
+                    "Which person used a key. A signature shows the key alone.",
+                    "使用密钥的是何人。签名只能表明所用的密钥。"
+                ))
+            }
+            li {
+                (say(
+                    "What happened outside the ledger, such as the copying of data.",
+                    "账本之外发生的事，例如数据被复制。"
+                ))
+            }
+            li { (say("The exact time. It is that of the block, which the validators found close \
+                       to their clocks.",
+                      "精确的时间。所列时间为区块时间，验证者已确认其与各自的时钟相近。")) }
         }
     } }
 }
@@ -423,9 +498,13 @@ fn exhibits(checked: &Checked) -> Markup {
     let all = checked.dossier.exhibits.iter().zip(&checked.readings).zip(1..);
     let rows = html! { @for ((bytes, reading), number) in all { tr {
         th scope="row" {
-            a href={ (EXHIBIT) (STANDARD.encode(bytes)) } download={ "E" (number) ".evidence" } { (see(Some(number))) }
+            a href={ (EXHIBIT) (STANDARD.encode(bytes)) }
+            download={ "E" (number) ".evidence" } { (see(Some(number))) }
         }
-        td { @for statement in &reading.statements { div { (hash(subject(statement))) } } small { (hash(sha256(bytes))) } }
+        td {
+            @for statement in &reading.statements { div { (hash(subject(statement))) } }
+            small { (hash(sha256(bytes))) }
+        }
         td { (reading.at.height) }
     } } };
     html! { section { h2 { (say("Exhibits", "证据清单")) } (table(&columns, rows)) } }
@@ -434,6 +513,8 @@ fn exhibits(checked: &Checked) -> Markup {
 fn signatures() -> Markup {
     let columns = [("Role", "角色"), ("Name", "姓名"), ("Signature", "签名"), ("Date", "日期")];
     let roles = [("Made the report", "报告制作人"), ("Checked it with the command", "核验人")];
-    let rows = html! { @for (en, zh) in roles { tr { th scope="row" { (say(en, zh)) } td {} td {} td {} } } };
+    let rows = html! {
+        @for (en, zh) in roles { tr { th scope="row" { (say(en, zh)) } td {} td {} td {} } }
+    };
     html! { section .sign { h2 { (say("Sign-off", "签署")) } (table(&columns, rows)) } }
 }

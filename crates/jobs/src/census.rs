@@ -14,9 +14,14 @@ const MOST_COEFFICIENTS: f64 = 0.33;
 pub(crate) const FEW: &str = "too few patients have all these values";
 pub(crate) const EARLIER: &str =
     "beside an earlier answer to the same recipient, it would tell about too few patients";
-pub(crate) const FEW_APART: &str = "too few patients differ from the others: nearly all have an amount of 0, 1 or a limit of its `range`, or are in a release to the recipient";
-pub(crate) const SMALL_GROUP: &str = "a group has too few patients: join it with others by `bands` or `first`, or leave it out by a condition";
-pub(crate) const SMALL_PREDICTOR: &str = "a group of a predictor has too few patients: join it with others by `bands` or `first`, or leave it out by a condition";
+pub(crate) const FEW_APART: &str = "too few patients differ from the others: nearly all have an \
+                                    amount of 0, 1 or a limit of its `range`, or are in a release \
+                                    to the recipient";
+pub(crate) const SMALL_GROUP: &str = "a group has too few patients: join it with others by `bands` \
+                                      or `first`, or leave it out by a condition";
+pub(crate) const SMALL_PREDICTOR: &str = "a group of a predictor has too few patients: join it \
+                                          with others by `bands` or `first`, or leave it out by a \
+                                          condition";
 
 /// The counts of some observations.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]

@@ -35,7 +35,10 @@ pub enum JobError {
         files: String,
     },
     /// The table does not have the column.
-    #[error("table `{table}` has no column `{column}`{}", near.as_ref().map(|near| format!("; did you mean `{near}`?")).unwrap_or_default())]
+    #[error(
+        "table `{table}` has no column `{column}`{}",
+        near.as_ref().map(|near| format!("; did you mean `{near}`?")).unwrap_or_default()
+    )]
     NoColumn {
         /// The table.
         table: String,
@@ -52,7 +55,8 @@ pub enum JobError {
     },
     /// The question would look up persons.
     #[error(
-        "column `{column}` identifies people or has free text; a question may not ask for its values"
+        "column `{column}` identifies people or has free text; a question may not ask for its \
+         values"
     )]
     Identifies {
         /// The column.
@@ -68,7 +72,8 @@ pub enum JobError {
     },
     /// There would be more cells than anybody reads.
     #[error(
-        "the question has {cells} cells, at most {most} are allowed; use `bands`, `first` or fewer groups"
+        "the question has {cells} cells, at most {most} are allowed; use `bands`, `first` or fewer \
+         groups"
     )]
     TooManyCells {
         /// The number of cells.
@@ -78,7 +83,8 @@ pub enum JobError {
     },
     /// The records that the question selects do not fit into memory.
     #[error(
-        "the question needs more than {megabytes} MB for a table; select fewer records or columns, or raise `--memory`"
+        "the question needs more than {megabytes} MB for a table; select fewer records or columns, \
+         or raise `--memory`"
     )]
     Memory {
         /// The limit.
@@ -89,7 +95,8 @@ pub enum JobError {
     Disclosure(&'static str),
     /// The regression has no solution.
     #[error(
-        "the regression has no solution: a predictor follows from the others, or decides the outcome"
+        "the regression has no solution: a predictor follows from the others, or decides the \
+         outcome"
     )]
     Singular,
     /// An amount is too large for a sum, or is no number.

@@ -71,7 +71,8 @@ pub(crate) fn check(shares: &[f64]) -> Result<(), &'static str> {
     match shares.iter().all(is_known) && shares.is_sorted_by(|one, next| one < next) {
         true => Ok(()),
         false => Err(
-            "`quantiles` rise, and are 0.01, 0.025, 0.975, 0.99 or multiples of 0.05 from 0.05 to 0.95",
+            "`quantiles` rise, and are 0.01, 0.025, 0.975, 0.99 or multiples of 0.05 from 0.05 to \
+             0.95",
         ),
     }
 }

@@ -40,14 +40,22 @@ impl Answer {
             @if let Some(noise) = &self.noise { (noise.to_html(question)) }
             h2 { (say("Rules", "规则")) }
             @if self.noise.is_none() { p { (self.rules()) } } @else { p { (say(
-                &format!("A figure is hidden if its count with noise is below {}.", self.rules.fewest),
+                &format!(
+                    "A figure is hidden if its count with noise is below {}.", self.rules.fewest
+                ),
                 &format!("加噪后的人数少于 {} 的数字不予公开。", self.rules.fewest),
             )) } }
             p .note { (name(self.rules.source)) }
             (self.case())
             h2 { (say("Evidence", "凭据")) }
-            p { (say("SHA-256 of the question:", "问题的 SHA-256：")) " " span .hash { (self.question) } }
-            p { (say("SHA-256 of answer.json:", "answer.json 的 SHA-256：")) " " span .hash { (self.digest()) } }
+            p {
+                (say("SHA-256 of the question:", "问题的 SHA-256：")) " "
+                span .hash { (self.question) }
+            }
+            p {
+                (say("SHA-256 of answer.json:", "answer.json 的 SHA-256：")) " "
+                span .hash { (self.digest()) }
+            }
         };
         document(&self.title, &body, first)
     }
@@ -64,7 +72,8 @@ impl Answer {
             }
             @if let Some(strength) = &self.strength { (strength.to_html()) }
             @if earlier > 0 { p { (say(
-                &format!("Figures that are hidden because of the recipient's earlier answers: {earlier}."),
+                &format!("Figures that are hidden because of the recipient's earlier answers: \
+                          {earlier}."),
                 &format!("因接收方此前已获得的答复而不予公开的数字：{earlier} 项。"),
             )) } }
         }
@@ -75,7 +84,8 @@ impl Answer {
             (self.rules.fewest, self.rules.round, 100.0 * self.rules.largest_share);
         let (mut en, mut zh) = (
             format!(
-                "A cell has at least {fewest} patients. No patient has more than {share} % of a sum."
+                "A cell has at least {fewest} patients. No patient has more than {share} % of a \
+                 sum."
             ),
             format!("每个单元格至少 {fewest} 名患者；单个患者在合计中占比不超过 {share} %。"),
         );
@@ -94,8 +104,10 @@ impl Joint {
             h2 { (say("Hospitals", "参与医院")) }
             p { (name(&self.hospitals.join(", "))) }
             p { (say(
-                &format!("{all} hospitals sent masked sums in {rounds} rounds. No record left a hospital. A patient of two hospitals counts twice."),
-                &format!("{all} 家医院分 {rounds} 轮发送了加掩码的合计，记录未离开医院。在两家医院就诊的患者计两次。"),
+                &format!("{all} hospitals sent masked sums in {rounds} rounds. No record left a \
+                          hospital. A patient of two hospitals counts twice."),
+                &format!("{all} 家医院分 {rounds} 轮发送了加掩码的合计，记录未离开医院。\
+                          在两家医院就诊的患者计两次。"),
             )) }
             @if !self.left.is_empty() {
                 p { (say("Left before the end:", "中途退出：")) " " (name(&self.left.join(", "))) }
@@ -115,14 +127,20 @@ impl Noise {
         html! {
             h2 { (say("Noise", "噪声")) }
             p { (say(
-                &format!("The answer is differentially private for each patient of a hospital, with epsilon = {epsilon} and delta = {delta}."),
-                &format!("本答复对每家医院的每名患者满足差分隐私，epsilon = {epsilon}，delta = {delta}。"),
+                &format!("The answer is differentially private for each patient of a hospital, \
+                          with epsilon = {epsilon} and delta = {delta}."),
+                &format!("本答复对每家医院的每名患者满足差分隐私，epsilon = {epsilon}，\
+                          delta = {delta}。"),
             )) " " (name(self.mechanism)) }
             p { @if question.outcome.is_none() { (say(
-                &format!("The noise in the patients of a cell has a standard deviation of {sd}. Totals add up the noise of their cells. A patient counts in one cell, with at most {records} records."),
-                &format!("单元格患者数的噪声标准差为 {sd}，合计包含其各单元格的噪声。每名患者只计入一个单元格，至多计 {records} 条记录。"),
+                &format!("The noise in the patients of a cell has a standard deviation of {sd}. \
+                          Totals add up the noise of their cells. A patient counts in one cell, \
+                          with at most {records} records."),
+                &format!("单元格患者数的噪声标准差为 {sd}，合计包含其各单元格的噪声。\
+                          每名患者只计入一个单元格，至多计 {records} 条记录。"),
             )) } @else { (say(
-                "Each patient's gradient was clipped in every round. The loss and the number of patients have noise too.",
+                "Each patient's gradient was clipped in every round. The loss and the number of \
+                 patients have noise too.",
                 "每轮都对每名患者的梯度作了裁剪。损失和患者数也含噪声。",
             )) } }
         }
@@ -143,12 +161,18 @@ impl Model {
             |at: &usize| (at + 1).is_multiple_of(rounds.div_ceil(10)) || at + 1 == rounds;
         html! {
             p { (name(&self.model)) ": " (say(
-                &format!("{parameters} parameters, trained in {rounds} rounds on {} patients. The weights are in answer.json.", self.patients),
-                &format!("{parameters} 个参数，以 {} 名患者训练 {rounds} 轮。权重见 answer.json。", self.patients),
+                &format!("{parameters} parameters, trained in {rounds} rounds on {} patients. The \
+                          weights are in answer.json.", self.patients),
+                &format!(
+                    "{parameters} 个参数，以 {} 名患者训练 {rounds} 轮。权重见 answer.json。",
+                    self.patients
+                ),
             )) }
             svg viewBox=(format!("-4 -4 {} {}", SIZE.0 + 8.0, SIZE.1 + 8.0)) aria-hidden="true" {
-                path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor" opacity="0.4" {}
-                polyline points=(points.join(" ")) fill="none" stroke="currentColor" stroke-width="2" {}
+                path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor"
+                    opacity="0.4" {}
+                polyline points=(points.join(" ")) fill="none" stroke="currentColor"
+                    stroke-width="2" {}
             }
             div .scroll { table {
                 thead { tr {
@@ -163,7 +187,8 @@ impl Model {
                 } } }
             } }
             p .note { (say(
-                "Gradient descent with momentum, over all patients in every round. The loss is that of the training data: test the model on others.",
+                "Gradient descent with momentum, over all patients in every round. The loss is \
+                 that of the training data: test the model on others.",
                 "带动量的梯度下降，每轮使用全部患者。损失来自训练数据，请另用其他数据检验模型。",
             )) }
         }
@@ -187,9 +212,12 @@ impl Table {
             svg viewBox=(format!("0 0 {} {}", SIZE.0, bars.len() * 24)) aria-hidden="true" {
                 @for (at, (group, patients)) in bars.iter().enumerate() {
                     @let width = patients * 400 / most;
-                    text x="152" y=(at * 24 + 16) text-anchor="end" font-size="12" fill="currentColor" { (group) }
-                    rect x="160" y=(at * 24 + 3) width=(width) height="18" fill="currentColor" opacity="0.5" {}
-                    text x=(width + 166) y=(at * 24 + 16) font-size="12" fill="currentColor" { (patients) }
+                    text x="152" y=(at * 24 + 16) text-anchor="end" font-size="12"
+                        fill="currentColor" { (group) }
+                    rect x="160" y=(at * 24 + 3) width=(width) height="18" fill="currentColor"
+                        opacity="0.5" {}
+                    text x=(width + 166) y=(at * 24 + 16) font-size="12"
+                        fill="currentColor" { (patients) }
                 }
             }
         } }
@@ -206,7 +234,9 @@ impl Table {
                 td .n { (shown.records) }
                 @for column in &measures {
                     td .n { @match shown.measures.get(*column) {
-                        Some(Measured::Shown { mean, sd, .. }) => { (short(*mean)) " ± " (short(*sd)) }
+                        Some(Measured::Shown { mean, sd, .. }) => {
+                            (short(*mean)) " ± " (short(*sd))
+                        }
                         Some(Measured::Hidden { hidden }) => (reason(*hidden)),
                         None => "–",
                     } }
@@ -226,8 +256,12 @@ impl Table {
                     @for column in &self.groups { th scope="col" { (name(column)) } }
                     th .n scope="col" { (say("Patients", "患者")) }
                     th .n scope="col" { (say("Records", "记录")) }
-                    @for column in &measures { th .n scope="col" { (name(column)) " " (say("mean ± sd", "均值 ± 标准差")) } }
-                    @for (column, _, share) in &quantiles { th .n scope="col" { (name(column)) " " (share) } }
+                    @for column in &measures {
+                        th .n scope="col" { (name(column)) " " (say("mean ± sd", "均值 ± 标准差")) }
+                    }
+                    @for (column, _, share) in &quantiles {
+                        th .n scope="col" { (name(column)) " " (share) }
+                    }
                 } }
                 tbody { @for cell in &self.cells { tr {
                     @for group in &cell.by { th scope="row" { @match group.as_deref() {
@@ -238,15 +272,18 @@ impl Table {
                     (figures(cell))
                 } } }
             } }
-            @for (column, unnamed) in self.groups.iter().zip(&self.unnamed).filter(|(_, unnamed)| **unnamed > 0) {
+            @for (column, unnamed) in self.groups.iter().zip(&self.unnamed)
+                .filter(|(_, unnamed)| **unnamed > 0) {
                 p .note { (name(column)) ": " (say(
                     &format!("{unnamed} more groups have too few patients to be named"),
                     &format!("另有 {unnamed} 个分组因患者过少而不列出"),
                 )) }
             }
             @if !quantiles.is_empty() { p .note { (say(
-                "p50 is the median. In a quantile each patient counts once, with the mean of their amounts, to three significant digits. It needs enough patients on both sides.",
-                "p50 为中位数。分位数中每名患者以其各次数值的均值计一次，保留三位有效数字；两侧都须有足够多的患者。",
+                "p50 is the median. In a quantile each patient counts once, with the mean of their \
+                 amounts, to three significant digits. It needs enough patients on both sides.",
+                "p50 为中位数。分位数中每名患者以其各次数值的均值计一次，保留三位有效数字；\
+                 两侧都须有足够多的患者。",
             )) } }
             @if self.nobody > 0 { p .note { (say(
                 &format!("{} records name no patient and were left out", self.nobody),
@@ -267,7 +304,8 @@ impl Table {
                     "若公开，可与合计一起推算出其他未公开的单元格",
                 ),
                 Hidden::Earlier => say(
-                    "beside an earlier answer or release to the same recipient it would tell about too few patients",
+                    "beside an earlier answer or release to the same recipient it would tell about \
+                     too few patients",
                     "与此前给同一接收方的答复或发布的数据对照，会泄露极少数患者的信息",
                 ),
                 Hidden::Dominated => say(
@@ -284,15 +322,21 @@ impl Regression {
         let logistic = self.model == "logistic";
         html! {
             p { (say(
-                &format!("{} regression of {} records of {} patients", self.model, self.records, self.patients),
+                &format!(
+                    "{} regression of {} records of {} patients", self.model, self.records,
+                    self.patients
+                ),
                 &format!(
                     "{}回归，{} 名患者的 {} 条记录",
                     if logistic { "逻辑" } else { "线性" }, self.patients, self.records
                 ),
             )) }
-            (coefficients(&self.outcome, &self.coefficients, logistic.then_some(("Odds ratio", "比值比"))))
+            (coefficients(
+                &self.outcome, &self.coefficients, logistic.then_some(("Odds ratio", "比值比"))
+            ))
             p .note { (say(
-                "Each record counts as one observation. Records in which a value is missing are left out.",
+                "Each record counts as one observation. Records in which a value is missing are \
+                 left out.",
                 "每条记录计为一个观测；任一取值缺失的记录不计入。",
             )) }
         }
@@ -309,7 +353,9 @@ impl Survival {
             (chart(&self.curves))
             div .scroll { table {
                 thead { tr {
-                    th scope="col" { @match &self.group { Some(group) => (name(group)), None => "" } }
+                    th scope="col" {
+                        @match &self.group { Some(group) => (name(group)), None => "" }
+                    }
                     th .n scope="col" { (say("Time", "时间")) }
                     th .n scope="col" { (say("Without the event", "未发生事件")) }
                     th .n scope="col" { (say("Still followed, about", "仍在随访（约）")) }
@@ -329,7 +375,8 @@ impl Survival {
             } }
             @if let Some(LogRank { chi_square, degrees }) = &self.log_rank {
                 p { (say(
-                    &format!("Log-rank test of the groups: chi-square {} with {degrees} degrees of freedom", short(*chi_square)),
+                    &format!("Log-rank test of the groups: chi-square {} with {degrees} degrees of \
+                              freedom", short(*chi_square)),
                     &format!("各组对数秩检验：χ² = {}，自由度 {degrees}", short(*chi_square)),
                 )) }
             }
@@ -337,8 +384,10 @@ impl Survival {
                 (coefficients(&self.event, &self.hazards, Some(("Hazard ratio", "风险比"))))
             }
             p .note { (say(
-                "Each patient counts once. Records in which a value is missing are left out. A point is shown where enough patients had the event since the last one.",
-                "每名患者计一次；任一取值缺失的记录不计入。仅在距上一点已有足够多患者发生事件时显示该点。",
+                "Each patient counts once. Records in which a value is missing are left out. A \
+                 point is shown where enough patients had the event since the last one.",
+                "每名患者计一次；任一取值缺失的记录不计入。\
+                 仅在距上一点已有足够多患者发生事件时显示该点。",
             )) }
         }
     }
@@ -359,7 +408,8 @@ fn chart(curves: &[Curve]) -> Markup {
     };
     html! { @if end > 0.0 {
         svg viewBox=(format!("-4 -4 {} {}", SIZE.0 + 8.0, SIZE.1 + 8.0)) aria-hidden="true" {
-            path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor" opacity="0.4" {}
+            path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor"
+                opacity="0.4" {}
             @for (at, curve) in curves.iter().enumerate() {
                 path d=(path(curve)) fill="none" stroke="currentColor" stroke-width="2"
                     stroke-dasharray=(["none", "8 4", "2 3", "12 3 2 3"][at % 4]) {}
@@ -386,10 +436,12 @@ fn forest(all: &[Coefficient]) -> Markup {
     html! { @if terms.len() <= 40 && (high - low).is_normal() {
         svg viewBox=(format!("0 0 {} {}", SIZE.0, bottom + 20)) aria-hidden="true" {
             path d=(format!("M{} 0 V{bottom}", x(0.0))) stroke="currentColor" opacity="0.4" {}
-            text x=(x(0.0)) y=(bottom + 14) text-anchor="middle" font-size="12" fill="currentColor" { "0" }
+            text x=(x(0.0)) y=(bottom + 14) text-anchor="middle" font-size="12"
+                fill="currentColor" { "0" }
             @for (at, of) in terms.iter().enumerate() {
                 @let (y, [from, to]) = (at * 24 + 12, ends(of).map(x));
-                text x="200" y=(y + 4) text-anchor="end" font-size="12" fill="currentColor" { (label(of)) }
+                text x="200" y=(y + 4) text-anchor="end" font-size="12"
+                    fill="currentColor" { (label(of)) }
                 path d=(format!("M{from} {y} H{to}")) stroke="currentColor" stroke-width="2" {}
                 circle cx=(x(of.estimate)) cy=(y) r="4" fill="currentColor" {}
             }
@@ -397,7 +449,8 @@ fn forest(all: &[Coefficient]) -> Markup {
     } }
 }
 
-/// Coefficients with their intervals. `ratio` is the name of their exponential, if it has a meaning.
+/// Coefficients with their intervals. `ratio` is the name of their exponential, if it has a
+/// meaning.
 fn coefficients(outcome: &str, all: &[Coefficient], ratio: Option<(&str, &str)>) -> Markup {
     html! {
         (forest(all))
@@ -410,9 +463,15 @@ fn coefficients(outcome: &str, all: &[Coefficient], ratio: Option<(&str, &str)>)
             } }
             tbody { @for of in all { tr {
                 th scope="row" {
-                    @if of.column.is_empty() { (say("constant", "常数项")) } @else { (name(&of.column)) }
+                    @if of.column.is_empty() {
+                        (say("constant", "常数项"))
+                    } @else {
+                        (name(&of.column))
+                    }
                     @if let Some((group, reference)) = &of.group {
-                        ": " (name(group)) small { (say("compared with", "对照")) " " (name(reference)) }
+                        ": " (name(group)) small {
+                            (say("compared with", "对照")) " " (name(reference))
+                        }
                     }
                 }
                 @let half = NORMAL_95 * of.standard_error;

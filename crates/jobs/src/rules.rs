@@ -28,7 +28,8 @@ pub const PRESETS: [Rules; 4] = [
         zero: false,
         round: 5,
         largest_share: 0.5,
-        source: "OpenSAFELY, Statistical disclosure control: redact counts up to 7, then round to the nearest 5",
+        source: "OpenSAFELY, Statistical disclosure control: redact counts up to 7, then round to \
+                 the nearest 5",
     },
     Rules {
         name: "cms",
@@ -36,7 +37,8 @@ pub const PRESETS: [Rules; 4] = [
         zero: true,
         round: 1,
         largest_share: 0.5,
-        source: "Centers for Medicare & Medicaid Services, Cell Size Suppression Policy: no cell of 1 to 10, nor a figure from which it follows",
+        source: "Centers for Medicare & Medicaid Services, Cell Size Suppression Policy: no cell \
+                 of 1 to 10, nor a figure from which it follows",
     },
     Rules {
         name: "essnet",
@@ -44,7 +46,8 @@ pub const PRESETS: [Rules; 4] = [
         zero: true,
         round: 1,
         largest_share: 0.5,
-        source: "ESSnet SDC, Guidelines for the checking of output based on microdata research: at least 10 units, no contribution above 50 %",
+        source: "ESSnet SDC, Guidelines for the checking of output based on microdata research: at \
+                 least 10 units, no contribution above 50 %",
     },
     Rules {
         name: "datashield",

@@ -29,8 +29,8 @@ const HELD: usize = 16;
 /// so the result serves this question only.
 ///
 /// # Errors
-/// A table or column that is missing, a column that identifies people, an input that cannot be read,
-/// and columns that take more than 16 times the memory of `job`.
+/// A table or column that is missing, a column that identifies people, an input that cannot be
+/// read, and columns that take more than 16 times the memory of `job`.
 pub fn read(
     question: &Question,
     inputs: &[PathBuf],

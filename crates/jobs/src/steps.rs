@@ -1,5 +1,6 @@
 //! The models that a question can name. **Add a step of your own here**: implement [`Step`] as
-//! [`Hinge`] does, and give it a line in [`OWN`]. Every command and custodian of that build knows it.
+//! [`Hinge`] does, and give it a line in [`OWN`]. Every command and custodian of that build knows
+//! it.
 
 use std::sync::Arc;
 

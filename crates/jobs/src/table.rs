@@ -19,7 +19,8 @@ pub struct Table {
     pub groups: Vec<String>,
     /// The cells, totals first.
     pub cells: Vec<Cell>,
-    /// For each column, the number of groups that are not named, because they have too few patients.
+    /// For each column, the number of groups that are not named, because they have too few
+    /// patients.
     pub unnamed: Vec<usize>,
     /// The number of records that name no patient, unless they are few. They are left out.
     #[serde(skip_serializing_if = "is_zero")]
@@ -352,7 +353,8 @@ impl Check<'_> {
         let size = |key: &Key| people(key).map_or(0, |people| people.count);
         let apart = |key: &Key, at: usize| people(key).map_or(0, |people| people.apart[at]);
         let few = 1..self.rules.fewest;
-        // Mostly all patients are apart in some way, or none is. Then it adds nothing to their number.
+        // Mostly all patients are apart in some way, or none is. Then it adds nothing to their
+        // number.
         let matters = |at: &usize| {
             self.keys.iter().any(|key| apart(key, *at) > 0)
                 && self.keys.iter().any(|key| apart(key, *at) < size(key))

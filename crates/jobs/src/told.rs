@@ -198,8 +198,8 @@ impl Told {
         if self.is_full { Err(JobError::ToldTooMuch { most: MOST_GROUPS / 2 }) } else { Ok(()) }
     }
 
-    /// Whether a figure of this hospital alone would tell about fewer than `fewest` patients, beside
-    /// earlier ones. `of` is the measured column, or nothing for counts.
+    /// Whether a figure of this hospital alone would tell about fewer than `fewest` patients,
+    /// beside earlier ones. `of` is the measured column, or nothing for counts.
     pub(crate) fn tells(&self, of: &str, people: &People, fewest: u64) -> bool {
         let nearness = self.nearness(of, people, fewest);
         nearness.is_near || nearness.is_fragile && nearness.is_foreign

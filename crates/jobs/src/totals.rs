@@ -235,8 +235,11 @@ mod tests {
             prop_assert!(solved.is_empty() || all.len() == sizes.len(), "{:?}", solved);
             for sum in sums(&groups).iter().filter(|sum| !all.contains(&sum.total)) {
                 let parts: Vec<u64> =
-                    sum.parts.iter().filter(|part| all.contains(*part)).map(|part| sizes[part]).collect();
-                prop_assert!(parts.is_empty() || parts.len() > 1 && parts.iter().sum::<u64>() >= 11);
+                    sum.parts.iter().filter(|part| all.contains(*part)).map(|part| sizes[part])
+                        .collect();
+                prop_assert!(
+                    parts.is_empty() || parts.len() > 1 && parts.iter().sum::<u64>() >= 11
+                );
             }
         }
     }

@@ -37,7 +37,8 @@ impl Question {
                 let Learning { model, rounds, .. } = self.learning.clone().unwrap_or_default();
                 (
                     format!(
-                        "Trains the model `{model}` in {rounds} rounds to tell {outcome} from {}, in the records of {}",
+                        "Trains the model `{model}` in {rounds} rounds to tell {outcome} from {}, \
+                         in the records of {}",
                         joined(&all, " and ", |words| &words.en),
                         self.from
                     ),
@@ -185,7 +186,8 @@ mod tests {
         let words = Question::parse(TEMPLATES[0].1).unwrap().in_words();
         assert_eq!(
             words.en,
-            "Counts the patients and records of visits where diagnosis_code begins with E10 or E11; by sex and age in bands; with the mean of hba1c."
+            "Counts the patients and records of visits where diagnosis_code begins with E10 or \
+             E11; by sex and age in bands; with the mean of hba1c."
         );
         assert!(words.zh.ends_with("并计算 hba1c 的均值。"));
     }

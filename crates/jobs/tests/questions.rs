@@ -251,7 +251,8 @@ fn a_regression_finds_the_line_behind_the_data() {
     let text = format!("patient_id,sex,age,cost\n{}", rows.collect::<String>());
     let data = Data::new(&[("visits.csv", text)]);
     let question = regression(
-        "outcome = { column = \"cost\" }\npredictors = [{ column = \"age\" }, { column = \"sex\" }]",
+        "outcome = { column = \"cost\" }\n\
+         predictors = [{ column = \"age\" }, { column = \"sex\" }]",
     );
     let answer = data.answer(&question, "cms", &Told::default()).unwrap();
     let Found::Regression(model) = &answer.found else { panic!("no regression") };

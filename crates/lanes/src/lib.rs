@@ -487,7 +487,9 @@ mod tests {
         fn messages_under_several_keys_are_hashed_as_one_by_one(
             keys: [[u8; 32]; 2],
             lead in prop::collection::vec(any::<u8>(), 0..150),
-            bodies in prop::collection::vec((any::<bool>(), prop::collection::vec(any::<u8>(), 0..400)), 0..20),
+            bodies in prop::collection::vec(
+                (any::<bool>(), prop::collection::vec(any::<u8>(), 0..400)), 0..20
+            ),
         ) {
             for (function, lanes) in all() {
                 let keys = keys.map(|key| std::array::from_fn(|i| *key.get(i).unwrap_or(&0)));
@@ -508,7 +510,9 @@ mod tests {
         }
 
         #[test]
-        fn nodes_are_the_hashes_of_their_parts(prefix: u8, below in prop::collection::vec(any::<[Digest; 2]>(), 0..20)) {
+        fn nodes_are_the_hashes_of_their_parts(
+            prefix: u8, below in prop::collection::vec(any::<[Digest; 2]>(), 0..20)
+        ) {
             for (function, lanes) in all() {
                 let mut found = vec![[0; 32]; below.len()];
                 lanes.nodes(prefix, &below, &mut found);

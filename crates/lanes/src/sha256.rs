@@ -37,7 +37,12 @@ pub(crate) fn compress<S: Simd>(simd: S, states: &mut [Words; 8], words: &[Words
         }
         // The variables are written out by name, since a loop would keep them in memory.
         macro_rules! rounds {
-            ($($i:literal $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident $h:ident;)*) => { $(
+            (
+                $(
+                    $i:literal $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident
+                        $h:ident;
+                )*
+            ) => { $(
                 let choice = $g ^ ($e & ($f ^ $g));
                 let majority = ($a & $b) | ($c & ($a | $b));
                 let t1 = $h + (w[$i] + u32x8::splat(simd, K[t * 16 + $i])) + choice

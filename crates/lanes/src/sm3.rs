@@ -34,7 +34,10 @@ pub(crate) fn compress<S: Simd>(simd: S, states: &mut [Words; 8], words: &[Words
     let start = states.map(|word| u32x8::from_slice(simd, &word.0));
     let [mut a, mut b, mut c, mut d, mut e, mut f, mut g, mut h] = start;
     macro_rules! round {
-        ($j:expr, $first:ident, $second:ident, $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident $h:ident) => {
+        (
+            $j:expr, $first:ident, $second:ident,
+            $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident $h:ident
+        ) => {
             let turned = left($a, 12);
             let one = left(turned + $e + u32x8::splat(simd, T[$j]), 7);
             $d = $first($a, $b, $c) + $d + (one ^ turned) + (w[$j] ^ w[$j + 4]);

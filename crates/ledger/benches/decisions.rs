@@ -49,7 +49,8 @@ fn main() {
         spent.sort_unstable();
         let each = |ns: u64| ns / BLOCK as u64;
         println!(
-            "{what}: {} ns of a processor each, {} a core-second (median of {REPEATS} blocks of {BLOCK}; {} to {} ns)",
+            "{what}: {} ns of a processor each, {} a core-second (median of {REPEATS} blocks of \
+             {BLOCK}; {} to {} ns)",
             each(spent[REPEATS / 2]),
             BLOCK as u64 * 1_000_000_000 / spent[REPEATS / 2],
             each(spent[0]),

@@ -39,13 +39,15 @@ refusals! {
     pub enum DecisionRefusal in "decision" {
         /// DEC-2: other terms hold by now.
         Revision { asked: u64, current: u64 } = "revision",
-            "asked under revision {asked} of the contract, the current is {current}", "合同已有新版条款";
+            "asked under revision {asked} of the contract, the current is {current}",
+            "合同已有新版条款";
         /// DEC-2: an owner has not countersigned.
         Awaiting { contract: ContractId, organisation: OrganisationId } = "awaiting",
             "the contract `{contract}` waits for `{organisation}`", "合同尚待会签";
         /// DEC-2: the contract is frozen or closed.
         Standing { contract: ContractId, standing: Standing, since: u64 } = "standing",
-            "the contract `{contract}` has been `{standing}` since height {since}", "合同已冻结或终止";
+            "the contract `{contract}` has been `{standing}` since height {since}",
+            "合同已冻结或终止";
         /// DEC-2: contract or dataset was frozen by a vote.
         Frozen { object: ObjectRef, since: u64 } = "frozen",
             "`{object}` has been frozen since height {since}", "对象已被表决冻结";
@@ -57,7 +59,8 @@ refusals! {
             "the contract or its sandbox ended at {until_ms}, it is {now_ms}", "合同或沙盒已到期";
         /// DEC-3: the organisation is no recipient.
         Recipient { organisation: OrganisationId, role: Role } = "recipient",
-            "`{organisation}`, a `{role}`, is no recipient under the contract", "该机构不是合同约定的接收方";
+            "`{organisation}`, a `{role}`, is no recipient under the contract",
+            "该机构不是合同约定的接收方";
         /// DEC-3: the purpose is outside of the contract.
         Purpose { purpose: Purpose } = "purpose",
             "the purpose `{purpose}` is not within the contract's", "用途超出合同范围";
@@ -81,7 +84,8 @@ refusals! {
             "the contract is for one patient at a time: {one_patient}", "申请对象与合同类型不符";
         /// DEC-4: the patient is another hospital's.
         OtherHospital { patient: AccountId, organisation: OrganisationId } = "other_hospital",
-            "the patient `{patient}` is none of `{organisation}`, whose dataset is asked for", "患者与数据集不属于同一医院";
+            "the patient `{patient}` is none of `{organisation}`, whose dataset is asked for",
+            "患者与数据集不属于同一医院";
         /// DEC-4: the patient has not permitted it.
         NoConsent { patient: AccountId } = "no_consent",
             "no consent in force of the patient `{patient}` covers the use", "患者未授权该用途";
@@ -90,34 +94,46 @@ refusals! {
             "the patient `{patient}` denies the use", "患者已拒绝该用途";
         /// DEC-5: too few consents for a cohort.
         Coverage { organisation: OrganisationId, permits: u64, least: u64 } = "coverage",
-            "at most {permits} consents of `{organisation}` can permit it, {least} are needed", "授权人数不足";
+            "at most {permits} consents of `{organisation}` can permit it, {least} are needed",
+            "授权人数不足";
         /// DEC-6: more privacy loss than a request may have.
         Epsilon { asked: u64, allowed: u64 } = "epsilon",
-            "{asked} millionths of epsilon, {allowed} are allowed for a request", "隐私预算超出单次上限";
+            "{asked} millionths of epsilon, {allowed} are allowed for a request",
+            "隐私预算超出单次上限";
         /// DEC-6: a budget is exhausted.
         Budget { of: ObjectRef, spent: u64, asked: u64, total: u64 } = "budget",
-            "{spent} of {total} millionths of epsilon of `{of}` are spent, {asked} are asked for", "隐私预算不足";
+            "{spent} of {total} millionths of epsilon of `{of}` are spent, {asked} are asked for",
+            "隐私预算不足";
         /// DEC-7: asked too often.
         Rate { of: ObjectRef, limit: u32, window_ms: u64 } = "rate",
-            "`{of}` has asked {limit} times in a window of {window_ms} milliseconds", "申请过于频繁";
+            "`{of}` has asked {limit} times in a window of {window_ms} milliseconds",
+            "申请过于频繁";
         /// DEC-8: another request for the dataset is under way.
         Overlap { dataset: DatasetId, request: RequestId } = "overlap",
-            "the request `{request}` of the organisation for the dataset `{dataset}` is under way", "该机构对同一数据集已有未结申请";
+            "the request `{request}` of the organisation for the dataset `{dataset}` is under way",
+            "该机构对同一数据集已有未结申请";
         /// DEC-9: the sandbox has its participants.
         Participants { limit: u32 } = "participants",
-            "{limit} organisations take part in the sandbox, no more are allowed", "监管沙盒参与机构已满";
+            "{limit} organisations take part in the sandbox, no more are allowed",
+            "监管沙盒参与机构已满";
         /// REQ-3: the committee is against it.
         Committee { against: u64, members: u64 } = "committee",
-            "{against} of {members} organisations of the committee are against it", "审批委员会已否决";
+            "{against} of {members} organisations of the committee are against it",
+            "审批委员会已否决";
         /// DEC-10: policies of the contract forbid it.
         Policy { dataset: DatasetId, policies: String, because: String } = "policy",
-            "of the dataset `{dataset}`, the contract's policies forbid it: `{policies}` ({because})", "合同策略禁止";
+            "of the dataset `{dataset}`, the contract's policies forbid it: `{policies}` \
+             ({because})",
+            "合同策略禁止";
         /// DEC-10: the contract has policies that permit, and none of them applies.
         PolicyPermits { dataset: DatasetId, policies: String } = "policy_permits",
-            "of the dataset `{dataset}`, none of the contract's policies that permit applies: `{policies}`", "合同策略均未许可";
+            "of the dataset `{dataset}`, none of the contract's policies that permit applies: \
+             `{policies}`",
+            "合同策略均未许可";
         /// DEC-10: policies of the contract cannot be evaluated.
         PolicyFailed { dataset: DatasetId, policies: String } = "policy_failed",
-            "of the dataset `{dataset}`, the contract's policies cannot be evaluated: `{policies}`", "合同策略无法求值";
+            "of the dataset `{dataset}`, the contract's policies cannot be evaluated: `{policies}`",
+            "合同策略无法求值";
     }
 }
 

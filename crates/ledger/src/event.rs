@@ -64,9 +64,13 @@ kinds! {
     "organisation.suspended" "an organisation was suspended" "机构已暂停";
     "organisation.reinstated" "an organisation was reinstated" "机构已恢复";
     "organisation.removed" "an organisation was removed" "机构已移除";
-    "validator.seated" "an organisation's validator begins with the next epoch" "机构验证者将于下一纪元生效";
-    "validator.unseated" "an organisation's validator ends with the epoch" "机构验证者将于本纪元末退出";
-    "validator.rotated" "an organisation's validator has another key or address from the next epoch on" "机构验证者将于下一纪元更换密钥或地址";
+    "validator.seated"
+        "an organisation's validator begins with the next epoch" "机构验证者将于下一纪元生效";
+    "validator.unseated"
+        "an organisation's validator ends with the epoch" "机构验证者将于本纪元末退出";
+    "validator.rotated"
+        "an organisation's validator has another key or address from the next epoch on"
+        "机构验证者将于下一纪元更换密钥或地址";
     "validators.chosen" "the validators of the next epoch" "下一纪元验证者集合";
     "parameters.changed" "parameters change with the next block" "参数自下一区块起更改";
     "freeze.frozen" "something was frozen" "已冻结";
@@ -80,7 +84,8 @@ kinds! {
     "audit.notarised" "an entry was appended to a trail" "审计记录已追加";
     "patient.invited" "a hospital made a handle for a patient" "已建立患者标识";
     "patient.enrolled" "a wallet was bound to a patient's handle" "患者已绑定钱包";
-    "patient.recovery-asked" "a hospital asked for another key for a patient" "医院已申请更换患者密钥";
+    "patient.recovery-asked"
+        "a hospital asked for another key for a patient" "医院已申请更换患者密钥";
     "patient.recovery-stopped" "a patient objected to another key" "患者已阻止更换密钥";
     "patient.reenrolled" "a patient has another key" "患者密钥已更换";
     "patient.guardians-set" "a patient named guardians" "患者已指定监护人";
@@ -133,7 +138,8 @@ kinds! {
     "destruction.attested" "an organisation attested that it has destroyed something" "已证明销毁";
     "incident.opened" "an incident was reported, and who is liable" "事件已立案并定责";
     "incident.notified" "a hospital told its patients of an incident" "医院已向患者通知事件";
-    "custody.retired" "versions of an object in custody are to be replaced and destroyed" "托管对象的版本已废止";
+    "custody.retired"
+        "versions of an object in custody are to be replaced and destroyed" "托管对象的版本已废止";
     "custody.registered" "an object, or a version of it, is in custody" "托管对象已登记";
     "custody.key-requested" "an owner asked for the key of its object" "已申请托管对象密钥";
     "custody.partial-posted" "a member gave its partial key" "密钥分片已提交";
@@ -143,19 +149,24 @@ kinds! {
     "study.approved" "a hospital approved the terms of a study" "医院已批准研究条款";
     "study.granted" "all hospitals have approved a study's quotas" "研究配额已获全部医院批准";
     "study.ceremony-begun" "a study's key is shared again" "开始重新分发研究密钥";
-    "study.dealer-caught" "a member dealt a bad piece of a study's key" "有成员分发了错误的研究密钥份额";
+    "study.dealer-caught"
+        "a member dealt a bad piece of a study's key" "有成员分发了错误的研究密钥份额";
     "study.key-shared" "the members hold a study's key" "成员已共同持有研究密钥";
-    "study.ceremony-failed" "too few members took part in a study's ceremony" "参与成员不足，研究密钥未能分发";
+    "study.ceremony-failed"
+        "too few members took part in a study's ceremony" "参与成员不足，研究密钥未能分发";
     "study.evaluation-granted" "a hospital took evaluations from its quota" "医院已使用研究配额";
     "study.contributed" "a hospital committed to its encrypted counts" "医院已登记加密计数";
     "study.finalised" "the counts whose sum is decrypted were fixed" "参与合计的计数已确定";
-    "study.reader-named" "the sponsor named a key that opens a study's sums" "发起机构已指定可打开合计的密钥";
+    "study.reader-named"
+        "the sponsor named a key that opens a study's sums" "发起机构已指定可打开合计的密钥";
     "study.closed" "a study was closed" "研究已关闭";
     "certificate.registered" "the certificate of an SM2 key was registered" "已登记 SM2 密钥证书";
     "certificate.revoked" "a certificate was revoked" "证书已吊销";
     "credential.key-published" "a hospital published its key for credentials" "医院已发布凭证密钥";
-    "credential.revoked" "a hospital revoked the credentials of a patient" "医院已吊销一名患者的凭证";
-    "proof.offered" "the proof of a fact about a patient was asked for" "已请求证明有关一名患者的事实";
+    "credential.revoked"
+        "a hospital revoked the credentials of a patient" "医院已吊销一名患者的凭证";
+    "proof.offered"
+        "the proof of a fact about a patient was asked for" "已请求证明有关一名患者的事实";
     "proof.accepted" "a fact was proven without the record" "事实已获证明，未出示病历";
     "proof.rejected" "a proof does not hold" "证明不成立";
     "issuer.admitted" "a certification authority was admitted" "已接纳证书签发机构";

@@ -95,10 +95,12 @@ refusals! {
             "{bytes} bytes, at most {limit} are allowed", "交易超过大小上限";
         /// TX-3: its last height is past.
         Expired { expires: u64, height: u64 } = "expired",
-            "the transaction could be included until height {expires}, this is {height}", "交易已过期";
+            "the transaction could be included until height {expires}, this is {height}",
+            "交易已过期";
         /// TX-3: its last height is too far away.
         ExpiryTooFar { expires: u64, limit: u64 } = "expiry_too_far",
-            "the transaction expires at height {expires}, at most {limit} is allowed now", "交易有效期过长";
+            "the transaction expires at height {expires}, at most {limit} is allowed now",
+            "交易有效期过长";
         /// TX-5: there is no such account.
         UnknownAccount { account: AccountId } = "unknown_account",
             "there is no account `{account}`", "账户不存在";
@@ -113,13 +115,15 @@ refusals! {
             "nonce {got} of `{account}` is not the next, which is {next}", "交易序号不连续";
         /// TX-12: members do not allow the passkey's origin.
         PasskeyOrigin { allowed: u64 } = "passkey_origin",
-            "the passkey's origin is none of the {allowed} that members allow", "通行密钥的来源未获成员允许";
+            "the passkey's origin is none of the {allowed} that members allow",
+            "通行密钥的来源未获成员允许";
         /// TX-13: members do not allow passkeys of RSA.
         RsaPasskey {} = "rsa_passkey",
             "members do not allow passkeys that sign with RSA", "成员未允许 RSA 通行密钥";
         /// TX-14: the action belongs to rules that members have not adopted.
         LaterRules { needed: u64, rules: u64 } = "later_rules",
-            "members have not voted for `rules` = {needed} yet, it is {rules}", "成员尚未表决采用更新的规则";
+            "members have not voted for `rules` = {needed} yet, it is {rules}",
+            "成员尚未表决采用更新的规则";
     }
 }
 
@@ -178,7 +182,8 @@ pub enum ExecuteError {
     },
     /// The block belongs to another chain or epoch than the state. This is a mistake of the caller.
     #[error(
-        "the block is of chain {chain} and epoch {epoch}, the state of chain {state_chain} and epoch {state_epoch}"
+        "the block is of chain {chain} and epoch {epoch}, the state of chain {state_chain} and \
+         epoch {state_epoch}"
     )]
     Context {
         /// The block's chain.

@@ -105,11 +105,14 @@ refusals! {
         NoAdministrator { organisation: OrganisationId } = "no_administrator",
             "`{organisation}` has no administrator", "机构没有管理员";
         /// GEN-2: too many accounts.
-        TooManyAccounts { organisation: OrganisationId, accounts: u64, max: u64 } = "too_many_accounts",
+        TooManyAccounts {
+            organisation: OrganisationId, accounts: u64, max: u64
+        } = "too_many_accounts",
             "`{organisation}` has {accounts} accounts, at most {max} are allowed", "账户过多";
         /// GEN-2: patients come later.
         Patient { organisation: OrganisationId } = "patient",
-            "`{organisation}` has a patient's account: patients are enrolled on the chain", "创世文件不含患者账户";
+            "`{organisation}` has a patient's account: patients are enrolled on the chain",
+            "创世文件不含患者账户";
         /// GEN-2: the key is no point.
         InvalidKey { organisation: OrganisationId, key: PublicKey } = "invalid_key",
             "`{key}` of `{organisation}` is no valid public key", "公钥无效";
@@ -117,10 +120,15 @@ refusals! {
         DuplicateKey { organisation: OrganisationId, key: PublicKey } = "duplicate_key",
             "`{key}` of `{organisation}` is another account's key", "公钥重复";
         /// GEN-3: the validator's key is no point.
-        InvalidValidatorKey { organisation: OrganisationId, key: ValidatorKey } = "invalid_validator_key",
-            "the validator key `{key}` of `{organisation}` is no valid Ed25519 key", "验证者公钥无效";
+        InvalidValidatorKey {
+            organisation: OrganisationId, key: ValidatorKey
+        } = "invalid_validator_key",
+            "the validator key `{key}` of `{organisation}` is no valid Ed25519 key",
+            "验证者公钥无效";
         /// GEN-3: one validator's key twice.
-        DuplicateValidatorKey { organisation: OrganisationId, key: ValidatorKey } = "duplicate_validator_key",
+        DuplicateValidatorKey {
+            organisation: OrganisationId, key: ValidatorKey
+        } = "duplicate_validator_key",
             "the validator key `{key}` of `{organisation}` is another member's", "验证者公钥重复";
         /// GEN-3: two validators at one address.
         DuplicateAddress { organisation: OrganisationId, address: String } = "duplicate_address",
@@ -133,7 +141,8 @@ refusals! {
             "{validators} validators, at most {max} are allowed", "验证者过多";
         /// GEN-4: a threshold that a minority meets, or nobody can meet.
         Threshold { class: &'static str, threshold: String, above: &'static str } = "threshold",
-            "the threshold `{class} = {threshold}` is not more than {above} and at most all", "表决阈值不当";
+            "the threshold `{class} = {threshold}` is not more than {above} and at most all",
+            "表决阈值不当";
         /// GEN-5: a parameter is out of bounds.
         Parameters { reason: String } = "parameters",
             "{reason}", "参数不当";
@@ -154,7 +163,8 @@ refusals! {
             "{issuers} certification authorities, at most {max} are allowed", "证书签发机构过多";
         /// GEN-7: one authority twice, or not in the order of the ids.
         IssuerOrder { issuer: IssuerId } = "issuer_order",
-            "the certification authority `{issuer}` stands twice or out of order", "证书签发机构重复或未排序";
+            "the certification authority `{issuer}` stands twice or out of order",
+            "证书签发机构重复或未排序";
         /// GEN-7: the certificate is not that of an authority, or not valid when the chain begins.
         Issuer { issuer: IssuerId, reason: String } = "issuer",
             "the certification authority `{issuer}`: {reason}", "证书签发机构的证书不当";

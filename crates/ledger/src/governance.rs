@@ -22,7 +22,8 @@ refusals! {
             "`{organisation}` is not one of the {voters} voters", "该机构没有表决权";
         /// GOV-5: the organisation has voted.
         AlreadyVoted { proposal: u64, organisation: OrganisationId, at: u64 } = "already_voted",
-            "`{organisation}` voted on proposal {proposal} at height {at}: a vote is final", "该机构已表决，表决不可更改";
+            "`{organisation}` voted on proposal {proposal} at height {at}: a vote is final",
+            "该机构已表决，表决不可更改";
         /// GOV-3: there is no such proposal.
         UnknownProposal { proposal: u64, proposals: u64 } = "unknown_proposal",
             "there is no proposal {proposal}, only {proposals} were made", "提案不存在";
@@ -31,7 +32,8 @@ refusals! {
             "proposal {proposal} is {status}", "提案已有结果";
         /// GOV-7: the proposal has expired.
         Expired { proposal: u64, expires: u64, height: u64 } = "expired",
-            "proposal {proposal} could be voted on until height {expires}, this is {height}", "提案已过期";
+            "proposal {proposal} could be voted on until height {expires}, this is {height}",
+            "提案已过期";
     }
 }
 

@@ -16,7 +16,8 @@ macro_rules! bytes32 {
     ($(#[$meta:meta])* $name:ident) => {
         $(#[$meta])*
         #[derive(
-            Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, borsh::BorshSerialize, borsh::BorshDeserialize,
+            Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, borsh::BorshSerialize,
+            borsh::BorshDeserialize,
         )]
         pub struct $name(pub [u8; 32]);
 
@@ -241,7 +242,8 @@ pub enum NameError {
     },
     /// A character that slugs do not have.
     #[error(
-        "expected lowercase letters, digits and single hyphens inside; the fault is at character {at}"
+        "expected lowercase letters, digits and single hyphens inside; the fault is at character \
+         {at}"
     )]
     Character {
         /// The position, counted from 1.

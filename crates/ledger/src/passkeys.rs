@@ -33,7 +33,8 @@ pub struct Origin(String);
 /// The text is not an origin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "expected `https://HOST`, perhaps with a port, or `android:apk-key-hash:` and 43 letters of base64url"
+    "expected `https://HOST`, perhaps with a port, or `android:apk-key-hash:` and 43 letters of \
+     base64url"
 )]
 pub struct OriginError;
 
@@ -88,7 +89,8 @@ refusals! {
     pub enum OriginRefusal in "origins" {
         /// PAR-4: the origin is no app, and no page of the relying party's domain.
         Foreign { origin: String, id: String } = "foreign",
-            "`{origin}` is no app and no page of `{id}` or below it", "来源既不是应用，也不属于依赖方域名";
+            "`{origin}` is no app and no page of `{id}` or below it",
+            "来源既不是应用，也不属于依赖方域名";
         /// PAR-4: the number of origins.
         TooMany { origins: u64, max: u64 } = "too_many",
             "{origins} origins, at most {max} are allowed", "来源数量过多";

@@ -29,10 +29,14 @@ refusals! {
             "a policy of {bytes} bytes, at most {limit} are allowed", "策略文本超出大小上限";
         /// CTR-7: it is nested too deep.
         Depth { depth: u64, limit: u64, line: u64, column: u64 } = "policy_depth",
-            "the policy is nested {depth} deep at line {line}, column {column}, at most {limit} are allowed", "策略嵌套过深";
+            "the policy is nested {depth} deep at line {line}, column {column}, at most {limit} \
+             are allowed",
+            "策略嵌套过深";
         /// CTR-7: it has too many expressions.
         Expressions { limit: u64, line: u64, column: u64 } = "policy_expressions",
-            "the {limit} expressions that a policy may have end before line {line}, column {column}", "策略表达式过多";
+            "the {limit} expressions that a policy may have end before line {line}, column \
+             {column}",
+            "策略表达式过多";
         /// CTR-7: there are no policies in the text, or too many.
         Count { policies: u64, limit: u64 } = "policy_count",
             "{policies} policies, from 1 to {limit} are needed", "策略条数不当";
@@ -41,10 +45,12 @@ refusals! {
             "the policy cannot be read from line {line}, column {column} on", "策略语法错误";
         /// CTR-7: it uses of Cedar what is not admitted.
         NotAdmitted { line: u64, column: u64 } = "policy_not_admitted",
-            "what stands at line {line}, column {column} is not admitted in a policy", "策略使用了不允许的语言成分";
+            "what stands at line {line}, column {column} is not admitted in a policy",
+            "策略使用了不允许的语言成分";
         /// CTR-7: an annotation is none that is known, or its text is none.
         Annotation { line: u64, column: u64 } = "policy_annotation",
-            "the annotation at line {line}, column {column} is no `@id` used once or `@reason`", "策略注解不当";
+            "the annotation at line {line}, column {column} is no `@id` used once or `@reason`",
+            "策略注解不当";
         /// CTR-7: it does not fit the schema.
         Type { line: u64, column: u64 } = "policy_type",
             "what stands at line {line}, column {column} does not fit the schema", "策略与模式不符";

@@ -220,7 +220,8 @@ macro_rules! refusals {
         pub enum $enum:ident in $module:literal {
             $(
                 $(#[doc = $doc:literal])+
-                $variant:ident { $($field:ident: $type:ty),* $(,)? } = $name:literal, $en:literal, $zh:literal;
+                $variant:ident { $($field:ident: $type:ty),* $(,)? } = $name:literal,
+                    $en:literal, $zh:literal;
             )*
         }
     ) => {

@@ -3,7 +3,14 @@
 use crate::refusal::{FactValue, refusals};
 
 macro_rules! vocabulary {
-    ($(#[$meta:meta])* $name:ident { $($(#[doc = $doc:literal])+ $variant:ident = $number:literal, $text:literal, $zh:literal;)* }) => {
+    (
+        $(#[$meta:meta])* $name:ident {
+            $(
+                $(#[doc = $doc:literal])+ $variant:ident = $number:literal,
+                    $text:literal, $zh:literal;
+            )*
+        }
+    ) => {
         $(#[$meta])*
         #[derive(
             Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord,
@@ -106,10 +113,12 @@ refusals! {
     pub enum AuthorityRefusal in "authority" {
         /// ACC-4: the account's capacity is not one of the action's.
         Capacity { capacity: Capacity, allowed: String } = "capacity",
-            "an account of capacity `{capacity}` may not do this, only {allowed}", "账户身份无权执行此操作";
+            "an account of capacity `{capacity}` may not do this, only {allowed}",
+            "账户身份无权执行此操作";
         /// ACC-4: the organisation's role is not one of the action's.
         Role { role: Role, allowed: String } = "role",
-            "an organisation of role `{role}` may not do this, only {allowed}", "机构角色无权执行此操作";
+            "an organisation of role `{role}` may not do this, only {allowed}",
+            "机构角色无权执行此操作";
         /// ACC-3: the key may not sign the action.
         Key { found: KeyUse, needed: KeyUse } = "key",
             "signed by a key for `{found}` use, a `{needed}` key is needed", "该密钥无权签署此操作";

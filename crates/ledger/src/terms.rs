@@ -211,43 +211,56 @@ refusals! {
     pub enum TermsRefusal in "contract" {
         /// CTR-4: the term is none, or over.
         Term { from_ms: u64, until_ms: u64, now_ms: u64 } = "term",
-            "a term from {from_ms} until {until_ms} at {now_ms}: it must end after it begins, and in the future", "合同期限不当";
+            "a term from {from_ms} until {until_ms} at {now_ms}: it must end after it begins, and \
+             in the future",
+            "合同期限不当";
         /// CTR-4: grants that do not last, or outlast the contract.
         AccessTime { access_ms: u64, term_ms: u64 } = "access_time",
-            "grants of {access_ms} milliseconds under a contract of {term_ms}", "授权时长与合同期限矛盾";
+            "grants of {access_ms} milliseconds under a contract of {term_ms}",
+            "授权时长与合同期限矛盾";
         /// CTR-4: commercial purposes without commercial use.
         CommercialPurpose { purpose: Purpose } = "commercial_purpose",
-            "`{purpose}` is commercial, and commercial uses are not allowed", "商业目的与非商业条款矛盾";
+            "`{purpose}` is commercial, and commercial uses are not allowed",
+            "商业目的与非商业条款矛盾";
         /// CTR-4: two terms exclude each other.
         Condition { condition: Condition, term: String } = "condition",
             "the condition `{condition}` contradicts {term}", "附加条件与其他条款矛盾";
         /// CTR-4: a waiver is not for gain.
         CommercialWaiver {} = "commercial_waiver",
-            "data of those who were not asked are not for commercial use", "豁免知情同意的数据不得商用";
+            "data of those who were not asked are not for commercial use",
+            "豁免知情同意的数据不得商用";
         /// CTR-4: what is public cannot be destroyed, limited or taken back.
         PublicRelease { term: String } = "public_release",
             "a public release contradicts {term}", "公开发布与其他条款矛盾";
         /// CTR-4: the highest risk.
         Risk { max_risk_ppm: u32, limit_ppm: u32, release: ReleaseModel } = "risk",
-            "a risk of {max_risk_ppm} parts per million, at most {limit_ppm} are allowed for `{release}`", "风险阈值超出发布方式的上限";
+            "a risk of {max_risk_ppm} parts per million, at most {limit_ppm} are allowed for \
+             `{release}`",
+            "风险阈值超出发布方式的上限";
         /// CTR-4: cohorts too small to hide in.
         Cohort { min_cohort: u32, least: u32 } = "cohort",
             "a cohort of {min_cohort}, at least {least} are asked for", "最小人群规模过小";
         /// CTR-4: one request could spend more than all.
         Epsilon { per_request: u64, total: u64, per_recipient: u64 } = "epsilon",
-            "{per_request} millionths of epsilon for a request, {total} for all, {per_recipient} for a recipient", "隐私预算条款矛盾";
+            "{per_request} millionths of epsilon for a request, {total} for all, {per_recipient} \
+             for a recipient",
+            "隐私预算条款矛盾";
         /// CTR-4: shares that do not add up.
         Split { sum: u64, expected: u64 } = "split",
             "the shares are {sum} parts of ten thousand, expected {expected}", "收益分配比例不符";
         /// CTR-4: no request could ever be taken.
         Rate { per_account: u32, per_organisation: u32, window_ms: u64 } = "rate",
-            "{per_account} requests of an account and {per_organisation} of an organisation in {window_ms} milliseconds", "频率限制不当";
+            "{per_account} requests of an account and {per_organisation} of an organisation in \
+             {window_ms} milliseconds",
+            "频率限制不当";
         /// CTR-4: more approvals than voters.
         Committee { needed: u64, members: u64 } = "committee",
             "{needed} approvals of {members} organisations", "审批人数与委员会不符";
         /// CTR-4: a sandbox without room.
         Sandbox { participants: u32, records: u64, until_ms: u64, now_ms: u64 } = "sandbox",
-            "a sandbox of {participants} participants and {records} records until {until_ms} at {now_ms}", "监管沙盒条款不当";
+            "a sandbox of {participants} participants and {records} records until {until_ms} at \
+             {now_ms}",
+            "监管沙盒条款不当";
         /// CTR-5: a term that the template fixes.
         Template { template: Template, term: String } = "template",
             "the template `{template}` fixes {term}", "与合同模板的固定条款不符";

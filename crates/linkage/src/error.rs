@@ -29,7 +29,8 @@ pub enum LinkageError {
     NoSubject,
     /// No patient can be recognised in another hospital.
     #[error(
-        "no patient has a valid identity number, or a name and a birth date; name the columns with `--id`, `--name` and `--born`"
+        "no patient has a valid identity number, or a name and a birth date; name the columns with \
+         `--id`, `--name` and `--born`"
     )]
     NoIdentity,
     /// The plan would not use the codes.
@@ -63,7 +64,9 @@ impl LinkageError {
             Self::Column { file, column } => format!("{file}：没有 `{column}` 列"),
             Self::NoSubject => "没有标识患者的列；请用 `--subject` 指定".into(),
             Self::NoIdentity => {
-                "没有患者具备有效的身份证号，或姓名与出生日期；请用 `--id`、`--name`、`--born` 指定相应的列".into()
+                "没有患者具备有效的身份证号，或姓名与出生日期；请用 `--id`、`--name`、\
+                 `--born` 指定相应的列"
+                    .into()
             }
             Self::Rule(column) => {
                 format!("方案须以 `pseudonymize = {{ linkage = \"consortium\" }}` 处理 `{column}`")

@@ -129,7 +129,8 @@ fn a_released_pseudonym_stays_when_the_number_becomes_known() {
 #[test]
 fn two_identity_numbers_under_one_patient_number_link_to_nobody() {
     let folder = tempfile::tempdir().unwrap();
-    let rows = "A1,110105198002030019,李伟,\nA1,110105198002030035,李伟,\nA1,,李伟,1980-02-03\n,,赵敏,\nA2,11010519491231002X,,\n";
+    let rows = "A1,110105198002030019,李伟,\nA1,110105198002030035,李伟,\nA1,,李伟,1980-02-03\n\
+                ,,赵敏,\nA2,11010519491231002X,,\n";
     let register = register(folder.path(), rows).unwrap();
     assert!(register.patients["A1"].is_contradictory);
     assert_eq!((register.inputs().len(), register.unnamed), (1, 1));
@@ -161,7 +162,8 @@ fn what_would_link_nobody_is_refused() {
 fn lenient() -> Plan {
     let rule = |path: &str| {
         format!(
-            "[[rule]]\nmatch = {{ fhir = \"{path}\" }}\naction = {{ pseudonymize = {{ linkage = \"consortium\" }} }}\n"
+            "[[rule]]\nmatch = {{ fhir = \"{path}\" }}\n\
+             action = {{ pseudonymize = {{ linkage = \"consortium\" }} }}\n"
         )
     };
     let head = PLAN.replace("unmatched", "invalid = \"redact\"\nunmatched");

@@ -84,7 +84,8 @@ mod tests {
             for (number, stay) in [(1, keys.len()), (2, keys.len() - 1)] {
                 let parties: Vec<_> = keys[..stay].iter().map(Key::public).collect();
                 let round = Round::new(b"test", number, &parties).unwrap();
-                let mask = |at: usize| keys[at].mask(&round, &lists[at], &mut memories[at]).unwrap();
+                let mask =
+                    |at: usize| keys[at].mask(&round, &lists[at], &mut memories[at]).unwrap();
                 let messages: Vec<Vec<u8>> = (0..stay).map(mask).collect();
                 let Added::Sum(sum) = added(&round, 3, &messages) else { panic!("no sum") };
                 let plain = |at: usize| lists[..stay].iter().map(|list| list[at]).sum::<i128>();

@@ -125,7 +125,9 @@ impl AccountKey {
         let content: Content = toml::from_str(&text).map_err(|error| Refusal::KeyDamaged {
             path: name.clone(),
             line: error.span().map_or(1, |span| line_at(&text, span.start)),
-            fault: "a key file that names a token says kind, suite, public, perhaps account, and in [token] library, label, key and perhaps pin-file".into(),
+            fault: "a key file that names a token says kind, suite, public, perhaps account, and \
+                    in [token] library, label, key and perhaps pin-file"
+                .into(),
         })?;
         if content.kind != Kind::Account {
             return Err(Refusal::KeyKind {
@@ -240,8 +242,9 @@ impl TokenPlace {
         // A JSON string is also a valid TOML string.
         let quoted = |text: &str| serde_json::Value::String(text.to_owned()).to_string();
         let mut text = format!(
-            "# The key of an account, which is in a token: this file says where.\n# 账户密钥位于令牌中，此文件说明其位置。\n\
-             kind = \"account\"\nsuite = \"ed25519\"\npublic = \"{public}\"\n{account}\n[token]\nlibrary = {}\nlabel = {}\nkey = {}\n",
+            "# The key of an account, which is in a token: this file says where.\n\
+             # 账户密钥位于令牌中，此文件说明其位置。\nkind = \"account\"\nsuite = \"ed25519\"\n\
+             public = \"{public}\"\n{account}\n[token]\nlibrary = {}\nlabel = {}\nkey = {}\n",
             quoted(&self.library.display().to_string()),
             quoted(&self.label),
             quoted(&self.key),
@@ -302,7 +305,8 @@ mod tests {
     fn what_keeps_a_token_from_signing_is_named() {
         let public = SigningKey::ed25519([7; 32]).public();
         let text = format!(
-            "kind = \"account\"\nsuite = \"ed25519\"\npublic = \"{public}\"\n[token]\nlibrary = \"/none.so\"\nlabel = \"t\"\nkey = \"k\"\npin-file = \"pin\"\n"
+            "kind = \"account\"\nsuite = \"ed25519\"\npublic = \"{public}\"\n[token]\n\
+             library = \"/none.so\"\nlabel = \"t\"\nkey = \"k\"\npin-file = \"pin\"\n"
         );
         let open = |text: &str, pin: Option<(&str, u32)>| {
             let (folder, path) = written(text);

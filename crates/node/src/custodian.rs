@@ -290,15 +290,23 @@ fn work<V: Vault>(settings: &Settings, agent: &Agent, ledger: &NodeLedger, vault
             Some(custodian) => custodian.turn().map(|turn| {
                 monitor.with_sources(|known| sources::note(known, &turn.faulty, now_ms()));
                 for (step, took) in &turn.steps {
-                    tracing::info!(step, ms = took.as_millis() as u64, "the custodian has done a step");
+                    tracing::info!(
+                        step,
+                        ms = took.as_millis() as u64,
+                        "the custodian has done a step"
+                    );
                 }
                 for (kind, id, version, how) in &turn.ended {
-                    tracing::info!(job = ?kind, %id, version, how, "the custodian has finished a job");
+                    tracing::info!(
+                        job = ?kind, %id, version, how, "the custodian has finished a job"
+                    );
                 }
             }),
-            None => Custodian::open(settings.clone(), ledger.clone(), vault.clone()).map(|opened| {
-                custodian = Some(opened);
-            }),
+            None => {
+                Custodian::open(settings.clone(), ledger.clone(), vault.clone()).map(|opened| {
+                    custodian = Some(opened);
+                })
+            }
         };
         let pause = match turned {
             Ok(()) => SOURCE_INTERVAL,

@@ -201,8 +201,9 @@ impl KeyFile {
         let account =
             self.account.map(|account| format!("account = \"{account}\"\n")).unwrap_or_default();
         Zeroizing::new(format!(
-            "# {says}\n# Keep it, keep a copy in a safe, and show it to nobody.\n# {zh}请妥善保管并离线备份，切勿出示给任何人。\n\
-             kind = \"{}\"\nsuite = \"{}\"\npublic = \"{}\"\nsecret = \"{}\"\n{account}",
+            "# {says}\n# Keep it, keep a copy in a safe, and show it to nobody.\n\
+             # {zh}请妥善保管并离线备份，切勿出示给任何人。\nkind = \"{}\"\nsuite = \"{}\"\n\
+             public = \"{}\"\nsecret = \"{}\"\n{account}",
             self.kind.name(),
             self.suite,
             self.public,
@@ -260,7 +261,8 @@ impl KeyFileError {
     fn at(&self, path: &str, line: usize) -> Refusal {
         let fault = match self {
             KeyFileError::Content => {
-                "a key file says kind (node, account or authority), suite, public and secret, each once, and nothing else"
+                "a key file says kind (node, account or authority), suite, public and secret, each \
+                 once, and nothing else"
             }
             KeyFileError::Suite => {
                 "a key of a node is `ed25519`, one of an authority `sm2`, one of an account either"

@@ -439,8 +439,10 @@ fn listen(address: Option<&Address>) -> SocketAddr {
 
 fn genesis_comment(genesis: &Genesis) -> String {
     format!(
-        "# How the chain `{}` begins. All members have this file, and whoever checks evidence; its digest is the chain's id:\n# {}\n\
-         # Never change it: another genesis is another chain. 请勿修改：不同的创世文件即不同的链。\n\n",
+        "# How the chain `{}` begins. All members have this file, and whoever checks evidence; its \
+         digest is the chain's id:\n# {}\n\
+         # Never change it: another genesis is another chain. 请勿修改：\
+         不同的创世文件即不同的链。\n\n",
         genesis.chain,
         genesis.chain_id(),
     )
@@ -617,7 +619,9 @@ min-validators = 3
         assert!(!folder.node_key_file().exists() && !folder.administrator_key_file().exists());
         let refusal = folder.open(NOW).unwrap_err();
         assert!(
-            matches!(refusal, Refusal::NotAFolder { ref missing, .. } if missing == "keys/node.key"),
+            matches!(
+                refusal, Refusal::NotAFolder { ref missing, .. } if missing == "keys/node.key"
+            ),
             "{refusal}"
         );
         own.write(&folder.node_key_file()).unwrap();

@@ -21,7 +21,8 @@ reasons! {
     pub enum Unready {
         /// The engine has ended, since the disk is full or its execution differs from a final
         /// block.
-        Halted {} = "node.halted", "the node has stopped; its log says why", "节点已停止，原因见日志";
+        Halted {} = "node.halted",
+            "the node has stopped; its log says why", "节点已停止，原因见日志";
         /// The read model has halted.
         IndexHalted {
             /// The reason.
@@ -33,14 +34,16 @@ reasons! {
         Starting {
             /// The height of its data.
             height: u64
-        } = "node.starting", "no new block since the node started, at height {height}", "节点启动后尚无新区块，当前高度 {height}";
+        } = "node.starting", "no new block since the node started, at height {height}",
+            "节点启动后尚无新区块，当前高度 {height}";
         /// Peers are ahead.
         Behind {
             /// This node's height.
             height: u64,
             /// The greatest height that a peer reported.
             best: u64
-        } = "node.behind", "the node is at height {height}, a peer at {best}", "节点落后：当前高度 {height}，其他节点为 {best}";
+        } = "node.behind", "the node is at height {height}, a peer at {best}",
+            "节点落后：当前高度 {height}，其他节点为 {best}";
         /// The node hears too few validators for another block.
         NoQuorum {
             /// The number of validators that it hears, including this node if it is one.
@@ -49,7 +52,8 @@ reasons! {
             validators: u64,
             /// The number of validators that are needed.
             needed: u64
-        } = "node.no_quorum", "{heard} of {validators} validators are heard, {needed} are needed", "{validators} 个验证者中可联系到 {heard} 个，需要 {needed} 个";
+        } = "node.no_quorum", "{heard} of {validators} validators are heard, {needed} are needed",
+            "{validators} 个验证者中可联系到 {heard} 个，需要 {needed} 个";
         /// The node hears enough validators, but no block comes.
         Stalled {
             /// The milliseconds since the last block.
@@ -61,7 +65,8 @@ reasons! {
             index: u64,
             /// The height of the chain.
             height: u64
-        } = "node.index_behind", "the read model is at height {index}, the chain at {height}", "读模型高度为 {index}，链高度为 {height}";
+        } = "node.index_behind", "the read model is at height {index}, the chain at {height}",
+            "读模型高度为 {index}，链高度为 {height}";
         /// No block comes, and the clocks of the validators differ too much for one.
         Clocks {
             /// The number of validators whose clock differs too much from this machine's.
@@ -70,14 +75,21 @@ reasons! {
             heard: u64,
             /// The greatest difference, in milliseconds.
             widest_ms: u64
-        } = "node.clocks", "the clocks of {far} of {heard} validators are up to {widest_ms} ms from this machine's, so that no block gets enough votes: compare the clocks", "{heard} 个验证者中有 {far} 个的时钟与本机相差最多 {widest_ms} 毫秒，区块得不到足够票数：请核对各方时钟";
+        } = "node.clocks", "the clocks of {far} of {heard} validators are up to {widest_ms} ms \
+                            from this machine's, so that no block gets enough votes: compare the \
+                            clocks", "{heard} 个验证者中有 {far} 个的时钟与本机相差最多 \
+                                      {widest_ms} 毫秒，区块得不到足够票数：请核对各方时钟";
         /// This machine's clock differs from those of the validators.
         Clock {
             /// The difference in milliseconds. It is positive if this clock is slow.
             off_by_ms: i64,
             /// The greatest allowed difference.
             drift_ms: u64
-        } = "node.clock", "this machine's clock is {off_by_ms} ms behind the validators' (ahead of them, if negative), more than {drift_ms} ms: set the clock", "本机时钟比验证者慢 {off_by_ms} 毫秒（负值表示快），超过允许的 {drift_ms} 毫秒：请校准时钟";
+        } = "node.clock",
+            "this machine's clock is {off_by_ms} ms behind the validators' (ahead of them, if \
+             negative), more than {drift_ms} ms: set the clock",
+            "本机时钟比验证者慢 {off_by_ms} 毫秒（负值表示快），\
+             超过允许的 {drift_ms} 毫秒：请校准时钟";
     }
 }
 
@@ -255,7 +267,8 @@ async fn keep_watch(watch: Weak<Watch>, engine: Engine, index: Index) {
                     reason = "node.clock",
                     off_by_ms,
                     drift = ?watch.drift,
-                    "this machine's clock is wrong: a quorum of validators makes blocks with another time; set the clock"
+                    "this machine's clock is wrong: a quorum of validators makes blocks with \
+                     another time; set the clock"
                 );
                 told = Some(Instant::now());
             }

@@ -56,7 +56,8 @@ pub(crate) fn count(
     let next = Starts { chain, key, starts: starts(&of_data).max(starts(&of_key)) + 1, forgot_ms };
     let text = toml::to_string(&next).expect("numbers and texts have a form in TOML");
     let text = format!(
-        "# Stands in data/{FILE} and beside the node's key, and tells when data were lost. Never change it.\n{text}"
+        "# Stands in data/{FILE} and beside the node's key, and tells when data were lost. Never \
+         change it.\n{text}"
     );
     // The data are written first. After a crash in between, their count is higher, which does no
     // harm.

@@ -126,7 +126,8 @@ impl Opened {
         let found: KeysFile = toml::from_str(&text).map_err(|error| {
             let (line, _) = toml_fault(&text, &error);
             // The parser's message may quote the line, which contains secrets.
-            let fault = "a file of access keys says access-key-id and secret-access-key, and session-token if there is one";
+            let fault = "a file of access keys says access-key-id and secret-access-key, and \
+                         session-token if there is one";
             Refusal::KeyDamaged { path: path.display().to_string(), line, fault: fault.to_owned() }
         })?;
         Ok(AccessKeys {

@@ -43,28 +43,37 @@ reasons! {
             days: u64,
             /// The free megabytes.
             free_mb: u64
-        } = "disk.fills_up", "the disk of {path} is full in {days} days if it goes on as lately; {free_mb} MB are free", "{path} 所在磁盘按近期增速将在 {days} 天内写满，剩余 {free_mb} MB";
+        } = "disk.fills_up",
+            "the disk of {path} is full in {days} days if it goes on as lately; {free_mb} MB are \
+             free",
+            "{path} 所在磁盘按近期增速将在 {days} 天内写满，剩余 {free_mb} MB";
         /// A disk has little free space.
         DiskShort {
             /// A folder on it.
             path: String,
             /// The free megabytes.
             free_mb: u64
-        } = "disk.short", "only {free_mb} MB are free on the disk of {path}: the node stops when it is full", "{path} 所在磁盘仅剩 {free_mb} MB：写满后节点将停止";
+        } = "disk.short",
+            "only {free_mb} MB are free on the disk of {path}: the node stops when it is full",
+            "{path} 所在磁盘仅剩 {free_mb} MB：写满后节点将停止";
         /// The number of open files is close to the limit.
         OpenFiles {
             /// The number of open files.
             open: u64,
             /// The limit.
             limit: u64
-        } = "node.open_files", "{open} files are open, {limit} may be: raise the limit (LimitNOFILE, ulimit -n)", "已打开 {open} 个文件，上限为 {limit}：请提高上限（LimitNOFILE、ulimit -n）";
+        } = "node.open_files",
+            "{open} files are open, {limit} may be: raise the limit (LimitNOFILE, ulimit -n)",
+            "已打开 {open} 个文件，上限为 {limit}：请提高上限（LimitNOFILE、ulimit -n）";
         /// The certificate for HTTP will soon end.
         CertificateEnds {
             /// The file.
             path: String,
             /// The days until it ends, or 0 if it has ended.
             days: u64
-        } = "tls.certificate_ends", "the certificate {path} ends in {days} days: put the next one in its place", "证书 {path} 将在 {days} 天后到期：请更换";
+        } = "tls.certificate_ends",
+            "the certificate {path} ends in {days} days: put the next one in its place",
+            "证书 {path} 将在 {days} 天后到期：请更换";
         /// Certificates of the organisation's accounts will soon end.
         AccountCertificatesEnd {
             /// The number of these certificates.
@@ -73,19 +82,29 @@ reasons! {
             account: String,
             /// The days until the first one ends, or 0 if it has ended.
             days: u64
-        } = "certificate.ends", "{count} certificates of this organisation's keys end soon, the first in {days} days, that of account/{account}: register the next ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} 天后（account/{account}）：请登记新证书";
+        } = "certificate.ends", "{count} certificates of this organisation's keys end soon, the \
+                                 first in {days} days, that of account/{account}: register the \
+                                 next ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} \
+                     天后（account/{account}）：请登记新证书";
         /// The node has a seat but does not vote.
-        VotesMissing {} = "node.votes_missing", "the data were lost or are older than the last votes: this node follows without a vote until the next epoch begins, so as not to vote twice", "数据曾丢失或早于最近的投票：为避免重复投票，本节点在下一纪元开始前仅跟随、不投票";
+        VotesMissing {} = "node.votes_missing",
+        "the data were lost or are older than the last votes: this node follows without a vote \
+         until the next epoch begins, so as not to vote twice",
+        "数据曾丢失或早于最近的投票：为避免重复投票，本节点在下一纪元开始前仅跟随、不投票";
         /// A service of the node has ended by a fault.
         ServiceEnded {
             /// Its name.
             service: String
-        } = "node.service_ended", "the service `{service}` has ended by a fault, which the log tells: restart the node", "服务 `{service}` 因故障终止，原因见日志：请重启节点";
+        } = "node.service_ended",
+            "the service `{service}` has ended by a fault, which the log tells: restart the node",
+            "服务 `{service}` 因故障终止，原因见日志：请重启节点";
         /// The custodian cannot release from some of its sources.
         SourcesFaulty {
             /// The number of these sources.
             count: u64
-        } = "custodian.sources", "nothing can be released from {count} sources: the page /sources names them", "有 {count} 个数据源无法用于发布：详见 /sources 页面";
+        } = "custodian.sources",
+            "nothing can be released from {count} sources: the page /sources names them",
+            "有 {count} 个数据源无法用于发布：详见 /sources 页面";
         /// Some validators are silent or far behind.
         MembersAway {
             /// The names of their organisations.
@@ -94,7 +113,10 @@ reasons! {
             away: u64,
             /// The number of others that may fail before no more blocks are made.
             spare: u64
-        } = "members.away", "{away} validators are away or far behind: {members}; blocks are made while at most {spare} others fail", "{away} 个验证者失联或严重落后：{members}；再有超过 {spare} 个故障时将无法产生区块";
+        } = "members.away",
+            "{away} validators are away or far behind: {members}; blocks are made while at most \
+             {spare} others fail",
+            "{away} 个验证者失联或严重落后：{members}；再有超过 {spare} 个故障时将无法产生区块";
     }
 }
 

@@ -70,7 +70,8 @@ pub enum CorpusError {
     },
     /// A label that says nothing to us.
     #[error(
-        "note {note}: unknown kind `{kind}`; kinds are those of plans, such as `person-name` or `phone`"
+        "note {note}: unknown kind `{kind}`; kinds are those of plans, such as `person-name` or \
+         `phone`"
     )]
     Kind {
         /// Which, from 1.

@@ -89,8 +89,8 @@ pub(crate) fn is_medicine(text: &str) -> bool {
     !text.is_empty() && medicine_at(text) == text.len()
 }
 
-/// The length in bytes of the word of medicine with which a text begins, or of the person after whom
-/// medicine names things; 0 where there is none.
+/// The length in bytes of the word of medicine with which a text begins, or of the person after
+/// whom medicine names things; 0 where there is none.
 pub(crate) fn medicine_at(text: &str) -> usize {
     let lists = lists();
     let found = lists.words.find(Input::new(text).anchored(Anchored::Yes));
@@ -224,24 +224,36 @@ fn lists() -> &'static Lists {
 /// People after whom diseases, signs, scores and instruments are named, written down from general
 /// knowledge. Those whose names are frequent surnames (Wilson, Graves) are left to the model, which
 /// reads what follows: `Wilson disease`, `Mr. Wilson`.
-const EPONYMS: &str = "帕金森 霍奇金 阿尔茨海默 克罗恩 库欣 艾迪生 桥本 川崎病 格雷夫斯 格林巴利 吉兰巴雷 吉兰-巴雷 梅尼埃 美尼尔 白塞 贝赫切特 \
-    雷诺 舍格伦 斯蒂尔 马方 唐氏 特纳 克莱恩费尔特 亨廷顿 柯萨奇 幽门螺杆 墨菲 麦氏点 麦克伯尼 巴宾斯基 巴氏 布鲁津斯基 布氏 克尼格 \
-    克氏 戈登 奥本海姆 霍夫曼 罗姆伯格 拉赛格 托马斯征 弗利 福莱 哈特曼 惠普尔 毕罗 格拉斯哥 阿普加 高尔斯 巴雷特 卡波西 伯基特 尤因 \
-    威尔姆斯 佩吉特 佩吉特氏 \
-    parkinson alzheimer hodgkin crohn cushing addison hashimoto kawasaki guillain barré barre ménière meniere behçet behcet raynaud \
-    sjögren sjogren takayasu marfan klinefelter huntington coxsackie murphy's mcburney babinski brudzinski kernig hoffmann romberg \
-    foley hartmann whipple billroth glasgow apgar gleason braden barthel ranson kussmaul cheyne stokes ganz holter doppler bethesda \
-    fuhrman breslow burkitt ewing kaposi wilms paget barrett's barrett zenker meckel colles lachman tinel phalen trendelenburg rovsing \
-    homans valsalva wernicke korsakoff creutzfeldt jakob tourette asperger charcot dupuytren osgood perthes ehlers danlos peutz jeghers \
-    zollinger gaucher hirschsprung schonlein henoch wegener sheehan conn's bartholin douglas bence jones gram ziehl neelsen papanicolaou \
-    mantoux schirmer rinne weber snellen hickman tenckhoff kocher pfannenstiel yankauer ambu bowie luer ringer ringer's";
+const EPONYMS: &str = "帕金森 霍奇金 阿尔茨海默 克罗恩 库欣 艾迪生 桥本 川崎病 格雷夫斯 格林巴利 \
+                       吉兰巴雷 吉兰-巴雷 梅尼埃 美尼尔 白塞 贝赫切特 雷诺 舍格伦 斯蒂尔 马方 唐氏 \
+                       特纳 克莱恩费尔特 亨廷顿 柯萨奇 幽门螺杆 墨菲 麦氏点 麦克伯尼 巴宾斯基 巴氏 \
+                       布鲁津斯基 布氏 克尼格 克氏 戈登 奥本海姆 霍夫曼 罗姆伯格 拉赛格 托马斯征 \
+                       弗利 福莱 哈特曼 惠普尔 毕罗 格拉斯哥 阿普加 高尔斯 巴雷特 卡波西 伯基特 \
+                       尤因 威尔姆斯 佩吉特 佩吉特氏 parkinson alzheimer hodgkin crohn cushing \
+                       addison hashimoto kawasaki guillain barré barre ménière meniere behçet \
+                       behcet raynaud sjögren sjogren takayasu marfan klinefelter huntington \
+                       coxsackie murphy's mcburney babinski brudzinski kernig hoffmann romberg \
+                       foley hartmann whipple billroth glasgow apgar gleason braden barthel ranson \
+                       kussmaul cheyne stokes ganz holter doppler bethesda fuhrman breslow burkitt \
+                       ewing kaposi wilms paget barrett's barrett zenker meckel colles lachman \
+                       tinel phalen trendelenburg rovsing homans valsalva wernicke korsakoff \
+                       creutzfeldt jakob tourette asperger charcot dupuytren osgood perthes ehlers \
+                       danlos peutz jeghers zollinger gaucher hirschsprung schonlein henoch \
+                       wegener sheehan conn's bartholin douglas bence jones gram ziehl neelsen \
+                       papanicolaou mantoux schirmer rinne weber snellen hickman tenckhoff kocher \
+                       pfannenstiel yankauer ambu bowie luer ringer ringer's";
 
 /// Words of notes that begin with a surname.
-const LIKE_NAMES: &str = "陈旧性 高血压 高血脂 高热 高流量 康复 金黄色葡萄球菌 金葡菌 白细胞 白蛋白 白带 白班 黄疸 黄体 黄斑 黄染 黄芪 马来酸 马尾 石膏 石淋巴结 \
-    安静 安全 安返 平卧 平稳 平素 平扫 平车 常规 常见 方案 方法 时有 时间 时而 周围 周期 周身 施行 施术 于我院 于本院 单纯 单侧 严密 严格 严重 \
-    全身 全麻 全腹 全程 任何 任意 程度 关节 关注 关腹 明显 明确 易激惹 向心 向患者 向家属 和缓 元气 成形 成功 应用 应予 计划 计数 管型 管腔 \
-    包块 包膜 包扎 左侧 左肺 左室 左上 左下 左手 左膝 右侧 温水 温度 温和 水肿 水样 沙眼 沙丁胺醇 利尿 利多卡因 利福平 万古霉素 万托林 \
-    钟摆 连续 连接 季节 宁心 强化 强心 强直 游离 牛奶 毛细 皮肤 皮疹 皮试 孔径 甘油 甘露醇 甘精 阳性 阴性 终末 曲张 许可 华法林 双侧 双肺 双下肢";
+const LIKE_NAMES: &str = "陈旧性 高血压 高血脂 高热 高流量 康复 金黄色葡萄球菌 金葡菌 白细胞 \
+                          白蛋白 白带 白班 黄疸 黄体 黄斑 黄染 黄芪 马来酸 马尾 石膏 石淋巴结 安静 \
+                          安全 安返 平卧 平稳 平素 平扫 平车 常规 常见 方案 方法 时有 时间 时而 \
+                          周围 周期 周身 施行 施术 于我院 于本院 单纯 单侧 严密 严格 严重 全身 \
+                          全麻 全腹 全程 任何 任意 程度 关节 关注 关腹 明显 明确 易激惹 向心 \
+                          向患者 向家属 和缓 元气 成形 成功 应用 应予 计划 计数 管型 管腔 包块 \
+                          包膜 包扎 左侧 左肺 左室 左上 左下 左手 左膝 右侧 温水 温度 温和 水肿 \
+                          水样 沙眼 沙丁胺醇 利尿 利多卡因 利福平 万古霉素 万托林 钟摆 连续 连接 \
+                          季节 宁心 强化 强心 强直 游离 牛奶 毛细 皮肤 皮疹 皮试 孔径 甘油 甘露醇 \
+                          甘精 阳性 阴性 终末 曲张 许可 华法林 双侧 双肺 双下肢";
 
 #[cfg(test)]
 mod tests {

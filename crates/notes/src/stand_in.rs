@@ -244,7 +244,8 @@ impl Surrogates<'_> {
     }
 }
 
-const SURNAMES: &str = "王 李 张 刘 陈 杨 赵 黄 周 吴 徐 孙 胡 朱 高 林 何 郭 马 罗 梁 宋 郑 谢 韩 唐 冯 于 董 萧 程 曹 袁 邓 许 傅 沈 曾 彭 吕";
+const SURNAMES: &str = "王 李 张 刘 陈 杨 赵 黄 周 吴 徐 孙 胡 朱 高 林 何 郭 马 罗 梁 宋 郑 谢 韩 \
+                        唐 冯 于 董 萧 程 曹 袁 邓 许 傅 沈 曾 彭 吕";
 const MEN: &str = "伟强磊军勇杰涛明超刚平辉鹏华飞鑫波斌宇浩凯健俊帆志建国文博海峰龙东毅旭";
 const WOMEN: &str =
     "芳娜敏静丽娟艳秀英霞燕红玲桂兰梅琴芬洁婷雪颖莉倩璐菲媛欣怡诗涵萱瑶琳珍凤玉萍蓉";
@@ -252,10 +253,14 @@ const STREETS_ZH: &str =
     "梧桐路 长宁路 学院路 湖滨路 和平路 建业路 青年路 文昌路 临江路 翠竹路 光华路 东升路";
 const BRANDS: &str = "康宁 仁和 同济民 华安 博远 新城 东湖 南山 宏达 嘉禾 金桥 长青";
 const STREETS_EN: &str = "Oak Maple Cedar Elm Park Lake Hill Mill Church River Forest Garden";
-const PLACES_EN: &str = "Fairview Riverton Oakdale Milford Ashland Brookside Westfield Lakeside Hillcrest Northgate Eastbrook Maplewood";
-const MEN_EN: &str = "James John Robert Michael David Thomas Daniel Paul Mark Peter Steven Andrew Kevin Brian George Edward Simon Henry Adam Luke";
-const WOMEN_EN: &str = "Mary Linda Susan Karen Nancy Lisa Helen Sandra Donna Carol Ruth Laura Sarah Anna Emma Alice Julia Rachel Diana Clara";
-const FAMILIES: &str = "Miller Carter Harris Walker Turner Parker Evans Collins Morris Rogers Cooper Bailey Howard Foster Hughes Palmer Mason Porter Barker Lawson";
+const PLACES_EN: &str = "Fairview Riverton Oakdale Milford Ashland Brookside Westfield Lakeside \
+                         Hillcrest Northgate Eastbrook Maplewood";
+const MEN_EN: &str = "James John Robert Michael David Thomas Daniel Paul Mark Peter Steven Andrew \
+                      Kevin Brian George Edward Simon Henry Adam Luke";
+const WOMEN_EN: &str = "Mary Linda Susan Karen Nancy Lisa Helen Sandra Donna Carol Ruth Laura \
+                        Sarah Anna Emma Alice Julia Rachel Diana Clara";
+const FAMILIES: &str = "Miller Carter Harris Walker Turner Parker Evans Collins Morris Rogers \
+                        Cooper Bailey Howard Foster Hughes Palmer Mason Porter Barker Lawson";
 
 #[cfg(test)]
 mod tests {

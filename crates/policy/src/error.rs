@@ -78,7 +78,8 @@ pub enum PolicyError {
     },
     /// An annotation is not one of Medveil's, or its text is invalid.
     #[error(
-        "{at}: expected `@id`, of 1 to {MAX_ID} letters, digits and `-_.`, used once, or `@reason`, of 1 to {MAX_REASON} characters"
+        "{at}: expected `@id`, of 1 to {MAX_ID} letters, digits and `-_.`, used once, or \
+         `@reason`, of 1 to {MAX_REASON} characters"
     )]
     Annotation {
         /// The place of the fault.

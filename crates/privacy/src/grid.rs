@@ -230,7 +230,10 @@ mod tests {
         fn every_number_of_steps_round_trips(steps in any::<i64>(), decimals in 0..=18u8) {
             let text = grid(decimals).text(steps);
             prop_assert_eq!(grid(decimals).parse(&text), Ok(steps));
-            prop_assert_eq!(text.split_once('.').map_or(0, |(_, fraction)| fraction.len()), usize::from(decimals));
+            prop_assert_eq!(
+                text.split_once('.').map_or(0, |(_, fraction)| fraction.len()),
+                usize::from(decimals)
+            );
         }
 
         #[test]

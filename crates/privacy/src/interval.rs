@@ -49,7 +49,8 @@ pub enum IntervalError {
     Empty,
     /// The range has more steps than the samplers allow.
     #[error(
-        "range of {steps} grid steps is too wide: at most {}; use fewer decimals or a narrower range",
+        "range of {steps} grid steps is too wide: at most {}; use fewer decimals or a narrower \
+         range",
         Interval::MAX_STEPS
     )]
     TooWide {

@@ -31,7 +31,8 @@ pub enum Fault {
     Password,
     /// It is incomplete.
     #[error(
-        "the workbook is damaged or was cut off ({0}); open it in Excel or LibreOffice and save it again"
+        "the workbook is damaged or was cut off ({0}); open it in Excel or LibreOffice and save it \
+         again"
     )]
     Damaged(&'static str),
     /// Its format is not supported.
@@ -49,7 +50,8 @@ pub enum Fault {
     },
     /// A small file unpacks to a very large one.
     #[error(
-        "the workbook holds more than {ratio} times its size in text, as no table of patients does; it is not read"
+        "the workbook holds more than {ratio} times its size in text, as no table of patients \
+         does; it is not read"
     )]
     Swollen {
         /// The limit.
@@ -57,17 +59,21 @@ pub enum Fault {
     },
     /// An id is kept as a number, and may have lost digits.
     #[error(
-        "a whole number of 15 or more digits, such as an id; spreadsheets keep only the first 15 digits after leading zeros, and the rest is lost; give the column the format `Text` and fill it from the source again"
+        "a whole number of 15 or more digits, such as an id; spreadsheets keep only the first 15 \
+         digits after leading zeros, and the rest is lost; give the column the format `Text` and \
+         fill it from the source again"
     )]
     LongNumber,
     /// A date that no spreadsheet can represent.
     #[error(
-        "a date before 1900 or after 9999 that is kept as a number; write it as text, such as `1899-12-31`"
+        "a date before 1900 or after 9999 that is kept as a number; write it as text, such as \
+         `1899-12-31`"
     )]
     Date,
     /// A formula that was saved without its value, as some libraries do.
     #[error(
-        "a formula that was saved without its value; open the workbook in Excel or LibreOffice and save it again"
+        "a formula that was saved without its value; open the workbook in Excel or LibreOffice and \
+         save it again"
     )]
     Uncalculated,
     /// A table that is larger than a sheet.
@@ -78,7 +84,8 @@ pub enum Fault {
     Below,
     /// A table beside another one.
     #[error(
-        "a second table begins here, beside another one; give each table a sheet of its own, or delete the blank column between them"
+        "a second table begins here, beside another one; give each table a sheet of its own, or \
+         delete the blank column between them"
     )]
     Beside,
 }

@@ -140,7 +140,8 @@ impl Parts {
         cells += "</sheetData></worksheet>";
         let reference = |kind: &str, target: &str| {
             format!(
-                "<Relationships><Relationship Id=\"r\" Type=\"/relationships/{kind}\" Target=\"{target}\"/></Relationships>"
+                "<Relationships><Relationship Id=\"r\" Type=\"/relationships/{kind}\" \
+                 Target=\"{target}\"/></Relationships>"
             )
         };
         let mut zip = ZipWriter::new(Cursor::new(Vec::new()));

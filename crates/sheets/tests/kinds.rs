@@ -11,7 +11,8 @@ use zip::{CompressionMethod, ZipWriter};
 
 /// `visits.xls` was written by xlwt 1.3: four visits, with dates as formatted numbers.
 const XLS: &[u8] = include_bytes!("visits.xls");
-const VISITS: &str = "patient_id,visit_date,glucose\nP1,2024-01-01,5.1\nP2,2024-01-02,5.2\nP3,2024-01-03,5.3\nP4,2024-01-04,5.4\n";
+const VISITS: &str = "patient_id,visit_date,glucose\nP1,2024-01-01,5.1\nP2,2024-01-02,5.2\n\
+                      P3,2024-01-03,5.3\nP4,2024-01-04,5.4\n";
 
 /// The texts of all visible sheets.
 fn read(book: &[u8]) -> Result<Vec<String>, SheetError> {
@@ -172,7 +173,9 @@ fn cell() -> impl Strategy<Value = String> {
         1 => plain(r#"c t="str"><f>A1&amp;"x"</f><v> a&amp;b </v></c"#),
         1 => plain(r#"c t="str"><v></v></c"#),
         1 => plain(r#"c t="inlineStr"><is><t> x &lt; "y", z </t></is></c"#),
-        1 => plain(r#"c t="inlineStr"><is><r><rPr><b/></rPr><t xml:space="preserve">a </t></r><r><t>b</t></r></is></c"#),
+        1 => plain(
+            r#"c t="inlineStr"><is><r><rPr><b/></rPr><t xml:space="preserve">a </t></r><r><t>b</t></r></is></c"#
+        ),
         1 => plain(r#"c t="inlineStr"><is><t>_x0041_&#10;b</t></is></c"#),
         1 => plain(r#"c s="1"/"#),
         1 => plain("c><v>1.5E-3</v></c"),
@@ -180,7 +183,11 @@ fn cell() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
+    #![
+        proptest_config(
+            ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() }
+        )
+    ]
 
     #[test]
     fn the_quick_way_of_reading_gives_what_the_other_gives(
@@ -191,7 +198,8 @@ proptest! {
         let book = |before: &str| {
             let mut parts = excel();
             let sheet = format!("<worksheet><sheetData>{before}{rows}</sheetData></worksheet>");
-            parts.iter_mut().find(|(name, _)| name.ends_with("sheet1.xml")).unwrap().1 = sheet.into_bytes();
+            parts.iter_mut().find(|(name, _)| name.ends_with("sheet1.xml"))
+                .unwrap().1 = sheet.into_bytes();
             read(&packed(&parts)).map_err(|error| error.to_string())
         };
         // No program writes a comment there, so this forces the slow reader.
@@ -200,7 +208,11 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
+    #![
+        proptest_config(
+            ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() }
+        )
+    ]
 
     #[test]
     fn a_damaged_workbook_is_read_or_refused_without_a_value(

@@ -39,7 +39,11 @@ fn field(cell: &str, alone: bool) -> String {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
+    #![
+        proptest_config(
+            ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() }
+        )
+    ]
 
     #[test]
     fn any_table_comes_back(
@@ -55,7 +59,8 @@ proptest! {
         }),
     ) {
         let width = rows.first().map_or(2, Vec::len);
-        let mut table: String = (0..width).map(|n| format!("c{n}")).collect::<Vec<_>>().join(",") + "\n";
+        let mut table: String =
+            (0..width).map(|n| format!("c{n}")).collect::<Vec<_>>().join(",") + "\n";
         for row in &rows {
             table += &row.iter().map(|cell| field(cell, width == 1)).collect::<Vec<_>>().join(",");
             table += "\n";

@@ -114,7 +114,8 @@ mod tests {
     fn the_answer_names_the_message_and_its_sender() {
         assert_eq!(
             answer(["", ""], Answer::Accepted).unwrap(),
-            "MSH|^~\\&|||HIS|A\\F\\B|20261224180500+0800||ACK^A01^ACK|7|P|2.3||||||UNICODE UTF-8\rMSA|AA|7\r"
+            "MSH|^~\\&|||HIS|A\\F\\B|20261224180500+0800||ACK^A01^ACK|7|P|2.3||||||UNICODE \
+             UTF-8\rMSA|AA|7\r"
         );
         let fault = answer(["", ""], Answer::Fault("no time")).unwrap();
         assert!(fault.contains("MSA|AE|7|no time\rERR|||207"));

@@ -246,7 +246,11 @@ mod tests {
                 "period": { "start": "2026-12-24T09:30:00Z" } } },
             { "resource": { "resourceType": "Patient", "identifier": [{ "value": "7" }],
                 "address": [{ "city": "Leeds" }] } },
-            { "resource": { "resourceType": "Condition", "code": { "coding": [{ "code": "A09.9" }] } } },
+            {
+                "resource": {
+                    "resourceType": "Condition", "code": { "coding": [{ "code": "A09.9" }] }
+                }
+            },
         ] });
         let Ok(Content::Visit(visit)) = read_fhir(&bundle, now()) else { panic!("no visit") };
         assert_eq!(

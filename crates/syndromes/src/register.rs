@@ -65,7 +65,8 @@ pub enum RegisterError {
     Version,
     /// Fewer patients than before would be told together.
     #[error(
-        "these counts were told in groups of {was}: a smaller number would tell about single patients"
+        "these counts were told in groups of {was}: a smaller number would tell about single \
+         patients"
     )]
     Fewer {
         /// The number so far.
@@ -159,7 +160,8 @@ impl Register {
         // Committed data are on the disk, and nobody else writes.
         database
             .execute_batch(
-                "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;",
+                "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = \
+                 FULL;",
             )
             .and_then(|()| database.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} COMMIT;")))
             .map_err(in_use)?;
@@ -194,7 +196,8 @@ impl Register {
                 "INSERT OR IGNORE INTO seen (day, syndrome, patient) VALUES (?1, ?2, ?3)",
             )?;
             let mut waiting = transaction.prepare_cached(
-                "INSERT OR IGNORE INTO waiting (district, syndrome, hour, patient) VALUES (?1, ?2, ?3, ?4)",
+                "INSERT OR IGNORE INTO waiting (district, syndrome, hour, patient) VALUES (?1, ?2, \
+                 ?3, ?4)",
             )?;
             for visit in visits {
                 let tag = self.key.tag(&[visit.patient.as_bytes()]);

@@ -107,7 +107,8 @@ pub const DEFINITIONS: [Definition; 8] = [
         codes: &[("J09", "J22")],
         symptoms: &[],
         admitted: true,
-        source: "Robert Koch-Institut, SARI-Hospitalisierungsinzidenz (doi:10.5281/zenodo.23387480)",
+        source: "Robert Koch-Institut, SARI-Hospitalisierungsinzidenz \
+                 (doi:10.5281/zenodo.23387480)",
     },
     Definition {
         syndrome: Syndrome::Gastrointestinal,
@@ -116,8 +117,8 @@ pub const DEFINITIONS: [Definition; 8] = [
         codes: &[("A00", "A09")],
         symptoms: &[&[Diarrhoea, Vomiting, Nausea]],
         admitted: false,
-        source: "Baum et al., Establishing and validating syndromic surveillance of gastrointestinal \
-                 infections (doi:10.1038/s41598-025-13675-z)",
+        source: "Baum et al., Establishing and validating syndromic surveillance of \
+                 gastrointestinal infections (doi:10.1038/s41598-025-13675-z)",
     },
     Definition {
         syndrome: Syndrome::Rash,

@@ -177,8 +177,8 @@ impl Address {
     }
 }
 
-/// One name for the spellings of a district: `海淀区`, `北京海淀区` and `110108` are 北京市海淀区. Other
-/// texts stay as they are.
+/// One name for the spellings of a district: `海淀区`, `北京海淀区` and `110108` are 北京市海淀区.
+/// Other texts stay as they are.
 pub fn one_name(text: &str) -> String {
     let text = text.trim();
     let by_code = || division::full_name(text.parse().ok()?);

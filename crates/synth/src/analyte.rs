@@ -41,11 +41,15 @@ impl Analyte {
 }
 
 macro_rules! analytes {
-    ($($id:ident: $loinc:literal $display:literal $name:literal $unit:literal $ucum:literal $decimals:literal
+    ($(
+        $id:ident: $loinc:literal $display:literal $name:literal $unit:literal $ucum:literal
+            $decimals:literal
        [$lm:expr, $lf:expr] [$hm:expr, $hf:expr] $bounds:tt $vital:literal;)*) => {
         $(pub(crate) static $id: Analyte = Analyte {
-            loinc: $loinc, display: $display, name: $name, unit: $unit, ucum: $ucum, decimals: $decimals,
-            low: [limit($lm), limit($lf)], high: [limit($hm), limit($hf)], bounds: $bounds, vital_sign: $vital,
+            loinc: $loinc, display: $display, name: $name, unit: $unit, ucum: $ucum,
+            decimals: $decimals,
+            low: [limit($lm), limit($lf)], high: [limit($hm), limit($hf)], bounds: $bounds,
+            vital_sign: $vital,
         };)*
         /// Every analyte.
         pub(crate) static ALL: &[&Analyte] = &[$(&$id),*];
@@ -60,51 +64,78 @@ const fn limit(value: i32) -> Option<i32> {
 }
 
 analytes! {
-    SYSTOLIC: "8480-6" "Systolic blood pressure" "收缩压" "mmHg" "mm[Hg]" 0 [90, 90] [139, 139] (70, 250) true;
-    DIASTOLIC: "8462-4" "Diastolic blood pressure" "舒张压" "mmHg" "mm[Hg]" 0 [60, 60] [89, 89] (40, 150) true;
+    SYSTOLIC: "8480-6"
+        "Systolic blood pressure" "收缩压" "mmHg" "mm[Hg]" 0 [90, 90] [139, 139] (70, 250) true;
+    DIASTOLIC: "8462-4"
+        "Diastolic blood pressure" "舒张压" "mmHg" "mm[Hg]" 0 [60, 60] [89, 89] (40, 150) true;
     PULSE: "8867-4" "Heart rate" "脉搏" "次/分" "/min" 0 [60, 60] [100, 100] (40, 190) true;
-    TEMPERATURE: "8310-5" "Body temperature" "体温" "℃" "Cel" 1 [360, 360] [372, 372] (350, 415) true;
-    RESPIRATION: "9279-1" "Respiratory rate" "呼吸" "次/分" "/min" 0 [12, 12] [20, 20] (10, 60) true;
-    SATURATION: "2708-6" "Oxygen saturation in Arterial blood" "血氧饱和度" "%" "%" 0 [95, 95] [NONE, NONE] (75, 100) true;
+    TEMPERATURE: "8310-5"
+        "Body temperature" "体温" "℃" "Cel" 1 [360, 360] [372, 372] (350, 415) true;
+    RESPIRATION: "9279-1"
+        "Respiratory rate" "呼吸" "次/分" "/min" 0 [12, 12] [20, 20] (10, 60) true;
+    SATURATION: "2708-6" "Oxygen saturation in Arterial blood"
+        "血氧饱和度" "%" "%" 0 [95, 95] [NONE, NONE] (75, 100) true;
     HEIGHT: "8302-2" "Body height" "身高" "cm" "cm" 0 [NONE, NONE] [NONE, NONE] (45, 205) true;
     WEIGHT: "29463-7" "Body weight" "体重" "kg" "kg" 1 [NONE, NONE] [NONE, NONE] (25, 1800) true;
-    BMI: "39156-5" "Body mass index (BMI) [Ratio]" "体质指数" "kg/m2" "kg/m2" 1 [185, 185] [239, 239] (110, 480) true;
-    GLUCOSE: "14771-0" "Fasting glucose [Moles/volume] in Serum or Plasma" "空腹血糖" "mmol/L" "mmol/L" 2
+    BMI: "39156-5" "Body mass index (BMI) [Ratio]"
+        "体质指数" "kg/m2" "kg/m2" 1 [185, 185] [239, 239] (110, 480) true;
+    GLUCOSE: "14771-0" "Fasting glucose [Moles/volume] in Serum or Plasma" "空腹血糖" "mmol/L"
+        "mmol/L" 2
         [390, 390] [610, 610] (250, 3200) false;
-    HBA1C: "4548-4" "Hemoglobin A1c/Hemoglobin.total in Blood" "糖化血红蛋白" "%" "%" 1 [40, 40] [60, 60] (38, 160) false;
-    WBC: "6690-2" "Leukocytes [#/volume] in Blood by Automated count" "白细胞计数" "10^9/L" "10*9/L" 2
+    HBA1C: "4548-4" "Hemoglobin A1c/Hemoglobin.total in Blood"
+        "糖化血红蛋白" "%" "%" 1 [40, 40] [60, 60] (38, 160) false;
+    WBC: "6690-2" "Leukocytes [#/volume] in Blood by Automated count" "白细胞计数" "10^9/L" "10*9/L"
+        2
         [350, 350] [950, 950] (80, 4500) false;
-    NEUTROPHILS: "770-8" "Neutrophils/100 leukocytes in Blood by Automated count" "中性粒细胞百分比" "%" "%" 1
+    NEUTROPHILS: "770-8" "Neutrophils/100 leukocytes in Blood by Automated count" "中性粒细胞百分比"
+        "%" "%" 1
         [400, 400] [750, 750] (150, 970) false;
-    HAEMOGLOBIN: "718-7" "Hemoglobin [Mass/volume] in Blood" "血红蛋白" "g/L" "g/L" 0 [130, 115] [175, 150] (40, 215) false;
-    PLATELETS: "777-3" "Platelets [#/volume] in Blood by Automated count" "血小板计数" "10^9/L" "10*9/L" 0
+    HAEMOGLOBIN: "718-7" "Hemoglobin [Mass/volume] in Blood"
+        "血红蛋白" "g/L" "g/L" 0 [130, 115] [175, 150] (40, 215) false;
+    PLATELETS: "777-3" "Platelets [#/volume] in Blood by Automated count" "血小板计数" "10^9/L"
+        "10*9/L" 0
         [125, 125] [350, 350] (15, 900) false;
     CREATININE: "14682-9" "Creatinine [Moles/volume] in Serum or Plasma" "肌酐" "μmol/L" "umol/L" 0
         [57, 41] [97, 73] (14, 1400) false;
-    EGFR: "98979-8" "Glomerular filtration rate/1.73 sq M.predicted [Volume Rate/Area] in Serum, Plasma or Blood by Creatinine-based formula (CKD-EPI 2021)"
-        "估算肾小球滤过率" "mL/min/1.73m2" "mL/min/{1.73_m2}" 0 [90, 90] [NONE, NONE] (2, 180) false;
-    UREA: "22664-7" "Urea [Moles/volume] in Serum or Plasma" "尿素" "mmol/L" "mmol/L" 1 [31, 26] [80, 75] (10, 500) false;
-    URATE: "14933-6" "Urate [Moles/volume] in Serum or Plasma" "尿酸" "μmol/L" "umol/L" 0 [208, 155] [428, 357] (80, 1000) false;
-    CHOLESTEROL: "14647-2" "Cholesterol [Moles/volume] in Serum or Plasma" "总胆固醇" "mmol/L" "mmol/L" 2
+    EGFR: "98979-8" "Glomerular filtration rate/1.73 sq M.predicted [Volume Rate/Area] in Serum, \
+                     Plasma or Blood by Creatinine-based formula (CKD-EPI 2021)"
+        "估算肾小球滤过率"
+            "mL/min/1.73m2" "mL/min/{1.73_m2}" 0 [90, 90] [NONE, NONE] (2, 180) false;
+    UREA: "22664-7" "Urea [Moles/volume] in Serum or Plasma"
+        "尿素" "mmol/L" "mmol/L" 1 [31, 26] [80, 75] (10, 500) false;
+    URATE: "14933-6" "Urate [Moles/volume] in Serum or Plasma"
+        "尿酸" "μmol/L" "umol/L" 0 [208, 155] [428, 357] (80, 1000) false;
+    CHOLESTEROL: "14647-2" "Cholesterol [Moles/volume] in Serum or Plasma" "总胆固醇" "mmol/L"
+        "mmol/L" 2
         [NONE, NONE] [518, 518] (180, 1500) false;
-    TRIGLYCERIDES: "14927-8" "Triglyceride [Moles/volume] in Serum or Plasma" "甘油三酯" "mmol/L" "mmol/L" 2
+    TRIGLYCERIDES: "14927-8" "Triglyceride [Moles/volume] in Serum or Plasma" "甘油三酯" "mmol/L"
+        "mmol/L" 2
         [NONE, NONE] [170, 170] (30, 2000) false;
-    HDL: "14646-4" "Cholesterol in HDL [Moles/volume] in Serum or Plasma" "高密度脂蛋白胆固醇" "mmol/L" "mmol/L" 2
+    HDL: "14646-4" "Cholesterol in HDL [Moles/volume] in Serum or Plasma" "高密度脂蛋白胆固醇"
+        "mmol/L" "mmol/L" 2
         [104, 104] [NONE, NONE] (40, 300) false;
-    LDL: "22748-8" "Cholesterol in LDL [Moles/volume] in Serum or Plasma" "低密度脂蛋白胆固醇" "mmol/L" "mmol/L" 2
+    LDL: "22748-8" "Cholesterol in LDL [Moles/volume] in Serum or Plasma" "低密度脂蛋白胆固醇"
+        "mmol/L" "mmol/L" 2
         [NONE, NONE] [337, 337] (60, 1100) false;
-    ALT: "1742-6" "Alanine aminotransferase [Enzymatic activity/volume] in Serum or Plasma" "丙氨酸氨基转移酶" "U/L" "U/L" 0
+    ALT: "1742-6" "Alanine aminotransferase [Enzymatic activity/volume] in Serum or Plasma"
+        "丙氨酸氨基转移酶" "U/L" "U/L" 0
         [9, 7] [50, 40] (4, 2500) false;
-    AST: "1920-8" "Aspartate aminotransferase [Enzymatic activity/volume] in Serum or Plasma" "天门冬氨酸氨基转移酶" "U/L" "U/L" 0
+    AST: "1920-8" "Aspartate aminotransferase [Enzymatic activity/volume] in Serum or Plasma"
+        "天门冬氨酸氨基转移酶" "U/L" "U/L" 0
         [15, 13] [40, 35] (6, 2500) false;
-    BILIRUBIN: "14631-6" "Bilirubin.total [Moles/volume] in Serum or Plasma" "总胆红素" "μmol/L" "umol/L" 1
+    BILIRUBIN: "14631-6" "Bilirubin.total [Moles/volume] in Serum or Plasma" "总胆红素" "μmol/L"
+        "umol/L" 1
         [NONE, NONE] [260, 210] (20, 5000) false;
-    ALBUMIN: "1751-7" "Albumin [Mass/volume] in Serum or Plasma" "白蛋白" "g/L" "g/L" 1 [400, 400] [550, 550] (150, 600) false;
-    POTASSIUM: "2823-3" "Potassium [Moles/volume] in Serum or Plasma" "钾" "mmol/L" "mmol/L" 2 [350, 350] [530, 530] (220, 750) false;
-    SODIUM: "2951-2" "Sodium [Moles/volume] in Serum or Plasma" "钠" "mmol/L" "mmol/L" 0 [137, 137] [147, 147] (110, 165) false;
+    ALBUMIN: "1751-7" "Albumin [Mass/volume] in Serum or Plasma"
+        "白蛋白" "g/L" "g/L" 1 [400, 400] [550, 550] (150, 600) false;
+    POTASSIUM: "2823-3" "Potassium [Moles/volume] in Serum or Plasma"
+        "钾" "mmol/L" "mmol/L" 2 [350, 350] [530, 530] (220, 750) false;
+    SODIUM: "2951-2" "Sodium [Moles/volume] in Serum or Plasma"
+        "钠" "mmol/L" "mmol/L" 0 [137, 137] [147, 147] (110, 165) false;
     CRP: "1988-5" "C reactive protein [Mass/volume] in Serum or Plasma" "C反应蛋白" "mg/L" "mg/L" 1
         [NONE, NONE] [100, 100] (1, 3500) false;
-    TSH: "3016-3" "Thyrotropin [Units/volume] in Serum or Plasma" "促甲状腺激素" "mIU/L" "m[IU]/L" 2 [27, 27] [420, 420] (1, 10000) false;
+    TSH: "3016-3" "Thyrotropin [Units/volume] in Serum or Plasma"
+        "促甲状腺激素" "mIU/L" "m[IU]/L" 2 [27, 27] [420, 420] (1, 10000) false;
 }
 
 /// The filtration rate in mL/min/1.73 m² from creatinine in μmol/L, for adults. It uses the CKD-EPI

@@ -71,26 +71,30 @@ pub fn visits_sized(seed: u64, bytes: u64, writer: &mut impl Write) -> io::Resul
 const TABLES: [(&str, &str); 5] = [
     (
         "patients.csv",
-        "patient_id,record_no,name,sex,birth_date,resident_id,phone,email,address,postcode,district_code,insurance_no,\
-         insurance_type,ethnicity,marital_status,occupation,employer,contact_name,contact_relation,contact_phone\n",
+        "patient_id,record_no,name,sex,birth_date,resident_id,phone,email,address,postcode,\
+         district_code,insurance_no,insurance_type,ethnicity,marital_status,occupation,employer,\
+         contact_name,contact_relation,contact_phone\n",
     ),
     (
         "visits.csv",
-        "visit_id,patient_id,name,resident_id,sex,birth_date,age,phone,address,postcode,district_code,insurance_no,\
-         department,admit_date,discharge_date,diagnosis_code,diagnosis,glucose,hba1c,cost\n",
+        "visit_id,patient_id,name,resident_id,sex,birth_date,age,phone,address,postcode,\
+         district_code,insurance_no,department,admit_date,discharge_date,diagnosis_code,diagnosis,\
+         glucose,hba1c,cost\n",
     ),
     (
         "diagnoses.csv",
-        "diagnosis_id,visit_id,patient_id,visit_type,department,doctor,rank,diagnosis_code,diagnosis,onset_date,\
-         recorded_date,note\n",
+        "diagnosis_id,visit_id,patient_id,visit_type,department,doctor,rank,diagnosis_code,\
+         diagnosis,onset_date,recorded_date,note\n",
     ),
     (
         "labs.csv",
-        "lab_id,visit_id,patient_id,category,loinc,item,value,unit,reference_low,reference_high,flag,collected_date\n",
+        "lab_id,visit_id,patient_id,category,loinc,item,value,unit,reference_low,reference_high,\
+         flag,collected_date\n",
     ),
     (
         "medications.csv",
-        "medication_id,visit_id,patient_id,atc,drug,dose,dose_unit,frequency,route,days,prescribed_date,diagnosis_code\n",
+        "medication_id,visit_id,patient_id,atc,drug,dose,dose_unit,frequency,route,days,\
+         prescribed_date,diagnosis_code\n",
     ),
 ];
 

@@ -89,10 +89,13 @@ pub(crate) fn age_band(age: u32) -> usize {
 }
 
 macro_rules! diseases {
-    ($($code:literal $name:literal $department:literal $kind:ident $frequency:tt $by_sex:tt $inpatient:literal
+    ($(
+        $code:literal $name:literal $department:literal $kind:ident $frequency:tt $by_sex:tt
+            $inpatient:literal
        $complaints:tt $drugs:tt;)*) => {
         &[$(Disease {
-            code: $code, name: $name, department: $department, kind: Kind::$kind, frequency: $frequency, by_sex: $by_sex,
+            code: $code, name: $name, department: $department, kind: Kind::$kind,
+            frequency: $frequency, by_sex: $by_sex,
             inpatient: $inpatient, complaints: &$complaints, drugs: diseases!(@drugs $drugs),
         }),*]
     };
@@ -113,16 +116,23 @@ pub(crate) static CHRONIC: &[Disease] = diseases! {
     "E78.500" "高脂血症" "心血管内科" Lipids [4, 60, 120, 190, 230, 220, 190] [105, 96] 10
         ["体检发现血脂升高", "头昏、乏力"] [ATORVASTATIN, ROSUVASTATIN, FENOFIBRATE];
     "N18.900" "慢性肾脏病" "肾内科" Kidney [1, 5, 11, 20, 35, 60, 95] [105, 96] 260
-        ["双下肢水肿", "泡沫尿", "夜尿增多", "乏力、食欲减退", "血肌酐升高"] [IRBESARTAN, FUROSEMIDE, EPOETIN, CALCIUM];
-    "I25.103" "冠状动脉粥样硬化性心脏病" "心血管内科" Vascular [0, 2, 11, 40, 90, 165, 240] [122, 80] 300
+        [
+            "双下肢水肿", "泡沫尿", "夜尿增多", "乏力、食欲减退", "血肌酐升高"
+        ] [IRBESARTAN, FUROSEMIDE, EPOETIN, CALCIUM];
+    "I25.103" "冠状动脉粥样硬化性心脏病" "心血管内科"
+    Vascular [0, 2, 11, 40, 90, 165, 240] [122, 80] 300
         ["胸闷、胸痛", "活动后心前区不适", "心悸、气短", "胸骨后压榨样疼痛"]
         [ASPIRIN, ATORVASTATIN, METOPROLOL, CLOPIDOGREL, ISOSORBIDE];
     "I63.900" "脑梗死" "神经内科" Vascular [0, 1, 6, 24, 55, 105, 160] [115, 85] 480
-        ["右侧肢体无力", "言语不清", "口角歪斜", "突发头晕伴行走不稳", "左侧肢体麻木"] [ASPIRIN, CLOPIDOGREL, ATORVASTATIN];
+        [
+            "右侧肢体无力", "言语不清", "口角歪斜", "突发头晕伴行走不稳", "左侧肢体麻木"
+        ] [ASPIRIN, CLOPIDOGREL, ATORVASTATIN];
     "I48.900" "心房颤动" "心血管内科" Vascular [0, 1, 3, 9, 22, 50, 95] [108, 92] 250
         ["阵发性心悸", "心慌、胸闷"] [METOPROLOL, RIVAROXABAN, WARFARIN];
     "I50.900" "心力衰竭" "心血管内科" Vascular [0, 1, 3, 8, 20, 45, 90] [105, 95] 520
-        ["活动后气促", "夜间阵发性呼吸困难", "双下肢水肿伴气短"] [FUROSEMIDE, SPIRONOLACTONE, METOPROLOL];
+        [
+            "活动后气促", "夜间阵发性呼吸困难", "双下肢水肿伴气短"
+        ] [FUROSEMIDE, SPIRONOLACTONE, METOPROLOL];
     "D50.900" "缺铁性贫血" "血液内科" Anaemia [25, 40, 48, 40, 25, 32, 45] [35, 165] 80
         ["面色苍白、乏力", "头晕、活动后心悸", "体检发现血红蛋白降低"] [IRON, FOLIC_ACID];
     "M10.900" "痛风" "风湿免疫科" Gout [0, 12, 26, 36, 42, 42, 36] [180, 22] 50
@@ -140,7 +150,9 @@ pub(crate) static CHRONIC: &[Disease] = diseases! {
     "E03.900" "甲状腺功能减退症" "内分泌科" Hypothyroid [3, 12, 19, 24, 26, 28, 28] [38, 162] 30
         ["怕冷、乏力", "颜面水肿、便秘"] [LEVOTHYROXINE];
     "K29.500" "慢性胃炎" "消化内科" Other [10, 80, 110, 130, 140, 130, 120] [96, 104] 25
-        ["上腹部隐痛", "反酸、嗳气", "餐后上腹饱胀", "食欲减退"] [OMEPRAZOLE, RABEPRAZOLE, MOSAPRIDE];
+        [
+            "上腹部隐痛", "反酸、嗳气", "餐后上腹饱胀", "食欲减退"
+        ] [OMEPRAZOLE, RABEPRAZOLE, MOSAPRIDE];
     "M81.900" "骨质疏松症" "骨科" Other [0, 1, 4, 25, 75, 130, 190] [42, 158] 40
         ["腰背部疼痛", "全身骨痛"] [CALCIUM, ALENDRONATE];
     "N40.x00" "前列腺增生" "泌尿外科" Other [0, 0, 10, 60, 170, 280, 350] [100, 0] 130
@@ -178,7 +190,9 @@ pub(crate) static CHRONIC: &[Disease] = diseases! {
 /// Acute diseases.
 pub(crate) static ACUTE: &[Disease] = diseases! {
     "J06.900" "急性上呼吸道感染" "呼吸内科" Infection [260, 130, 90, 70, 60, 50, 45] [100, 100] 8
-        ["发热、咽痛", "鼻塞、流涕", "咳嗽、咽痒", "发热伴全身酸痛"] [ACETAMINOPHEN, IBUPROFEN_DROPS, AMBROXOL];
+        [
+            "发热、咽痛", "鼻塞、流涕", "咳嗽、咽痒", "发热伴全身酸痛"
+        ] [ACETAMINOPHEN, IBUPROFEN_DROPS, AMBROXOL];
     "J20.900" "急性支气管炎" "呼吸内科" Infection [110, 45, 40, 40, 45, 50, 55] [100, 100] 60
         ["咳嗽、咳痰", "发热伴咳嗽"] [AMBROXOL, AZITHROMYCIN, CEFUROXIME];
     "J18.900" "肺炎" "呼吸内科" Infection [60, 12, 14, 18, 30, 50, 90] [106, 94] 560

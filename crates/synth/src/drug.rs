@@ -75,9 +75,15 @@ impl Drug {
 }
 
 macro_rules! drugs {
-    ($($id:ident: $atc:literal $name:literal [$($dose:literal),+] $unit:ident $daily:literal $route:literal $days:literal;)*) => {
+    (
+        $(
+            $id:ident: $atc:literal $name:literal [$($dose:literal),+] $unit:ident $daily:literal
+                $route:literal $days:literal;
+        )*
+    ) => {
         $(pub(crate) static $id: Drug = Drug {
-            atc: $atc, name: $name, doses: &[$($dose),+], unit: Unit::$unit, daily: $daily, route: $route, days: $days,
+            atc: $atc, name: $name, doses: &[$($dose),+], unit: Unit::$unit, daily: $daily,
+            route: $route, days: $days,
         };)*
         /// Every drug.
         pub(crate) static ALL: &[&Drug] = &[$(&$id),*];
@@ -90,7 +96,8 @@ drugs! {
     GLIMEPIRIDE: "A10BB12" "格列美脲片" [1_000, 2_000, 4_000] Milligram 1 "口服" 30;
     SITAGLIPTIN: "A10BH01" "西格列汀片" [100_000] Milligram 1 "口服" 28;
     DAPAGLIFLOZIN: "A10BK01" "达格列净片" [5_000, 10_000] Milligram 1 "口服" 28;
-    GLARGINE: "A10AE04" "甘精胰岛素注射液" [10_000, 14_000, 18_000, 24_000] International 1 "皮下注射" 30;
+    GLARGINE: "A10AE04"
+        "甘精胰岛素注射液" [10_000, 14_000, 18_000, 24_000] International 1 "皮下注射" 30;
     ASPART: "A10AB05" "门冬胰岛素注射液" [4_000, 6_000, 8_000] International 3 "皮下注射" 30;
     AMLODIPINE: "C08CA01" "氨氯地平片" [5_000, 10_000] Milligram 1 "口服" 28;
     VALSARTAN: "C09CA03" "缬沙坦胶囊" [80_000, 160_000] Milligram 1 "口服" 28;
@@ -118,7 +125,8 @@ drugs! {
     SALBUTAMOL: "R03AC02" "沙丁胺醇气雾剂" [100_000] Microgram 3 "吸入" 14;
     MONTELUKAST: "R03DC03" "孟鲁司特钠片" [10_000] Milligram 1 "口服" 28;
     AMBROXOL: "R05CB06" "氨溴索片" [30_000] Milligram 3 "口服" 7;
-    LEVOTHYROXINE: "H03AA01" "左甲状腺素钠片" [25_000, 50_000, 75_000, 100_000] Microgram 1 "口服" 28;
+    LEVOTHYROXINE: "H03AA01"
+        "左甲状腺素钠片" [25_000, 50_000, 75_000, 100_000] Microgram 1 "口服" 28;
     METHIMAZOLE: "H03BB02" "甲巯咪唑片" [5_000, 10_000] Milligram 1 "口服" 28;
     OMEPRAZOLE: "A02BC01" "奥美拉唑肠溶胶囊" [20_000] Milligram 2 "口服" 14;
     RABEPRAZOLE: "A02BC04" "雷贝拉唑钠肠溶片" [10_000, 20_000] Milligram 1 "口服" 14;

@@ -339,14 +339,17 @@ fn put_patient(hospital: &Hospital, patient: &Patient, out: &mut Vec<u8>) {
     out.put(EXTENSIONS);
     out.put("district-code\",\"valueCode\":\"");
     out.put_padded(address.place.code.into(), 6);
-    out.put("\"}]}],\"maritalStatus\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/v3-MaritalStatus\",\"code\":\"");
+    out.put(
+        "\"}]}],\"maritalStatus\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/\
+         v3-MaritalStatus\",\"code\":\"",
+    );
     out.put(social.marital.code());
     out.put("\"}],\"text\":");
     out.put_json(social.marital.text());
     let contact = &social.contact;
     out.put(
-        "},\"contact\":[{\"relationship\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/v2-0131\",\
-         \"code\":\"C\",\"display\":\"Emergency Contact\"}],\"text\":",
+        "},\"contact\":[{\"relationship\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/\
+         CodeSystem/v2-0131\",\"code\":\"C\",\"display\":\"Emergency Contact\"}],\"text\":",
     );
     out.put_json(contact.relation);
     out.put("}],\"name\":{");
@@ -380,7 +383,10 @@ fn put_encounter(hospital: &Hospital, patient: &Patient, visit: &Visit, out: &mu
     out.put(",\"currency\":\"CNY\"}}],\"identifier\":[");
     put_identifier("official", "VN", "Visit number", VISIT_NO, out);
     Id::Visit(patient.number, visit.number).put(out);
-    out.put("\"}],\"status\":\"finished\",\"class\":{\"system\":\"http://terminology.hl7.org/CodeSystem/v3-ActCode\",");
+    out.put(
+        "\"}],\"status\":\"finished\",\"class\":{\"system\":\"http://terminology.hl7.org/\
+         CodeSystem/v3-ActCode\",",
+    );
     out.put(if visit.inpatient {
         "\"code\":\"IMP\",\"display\":\"inpatient encounter\"}"
     } else {
@@ -405,7 +411,8 @@ fn put_encounter(hospital: &Hospital, patient: &Patient, visit: &Visit, out: &mu
         });
         put_path(Id::Diagnosis(patient.number, visit.number, n), out);
         out.put(
-            "\"},\"use\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/diagnosis-role\",",
+            "\"},\"use\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/\
+             diagnosis-role\",",
         );
         out.put(if n == 1 { "\"code\":\"CC\"" } else { "\"code\":\"CM\"" });
         out.put("}]},\"rank\":");
@@ -415,8 +422,9 @@ fn put_encounter(hospital: &Hospital, patient: &Patient, visit: &Visit, out: &mu
     out.push(b']');
     if visit.inpatient {
         out.put(
-            ",\"hospitalization\":{\"dischargeDisposition\":{\"coding\":[{\"system\":\
-             \"http://terminology.hl7.org/CodeSystem/discharge-disposition\",\"code\":\"home\",\"display\":\"Home\"}]}}",
+            ",\"hospitalization\":{\"dischargeDisposition\":{\"coding\":[{\"system\":\"http://\
+             terminology.hl7.org/CodeSystem/discharge-disposition\",\"code\":\"home\",\
+             \"display\":\"Home\"}]}}",
         );
     }
     out.put(",\"serviceProvider\":{\"display\":");
@@ -433,13 +441,17 @@ fn put_condition(
 ) {
     let disease = diagnosis.disease;
     let lasting = patient.conditions.iter().any(|condition| condition.disease.code == disease.code);
-    out.put("\"clinicalStatus\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/condition-clinical\",\"code\":\"");
+    out.put(
+        "\"clinicalStatus\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/\
+         condition-clinical\",\"code\":\"",
+    );
     out.put(if lasting { "active" } else { "resolved" });
     out.put(
-        "\"}]},\"verificationStatus\":{\"coding\":[{\"system\":\
-         \"http://terminology.hl7.org/CodeSystem/condition-ver-status\",\"code\":\"confirmed\"}]},\
-         \"category\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/condition-category\",\
-         \"code\":\"encounter-diagnosis\"}]}],\"code\":{\"coding\":[{\"system\":\"http://hl7.org/fhir/sid/icd-10\",\"code\":\"",
+        "\"}]},\"verificationStatus\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/\
+         CodeSystem/condition-ver-status\",\"code\":\"confirmed\"}]},\
+         \"category\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/\
+         condition-category\",\"code\":\"encounter-diagnosis\"}]}],\
+         \"code\":{\"coding\":[{\"system\":\"http://hl7.org/fhir/sid/icd-10\",\"code\":\"",
     );
     out.put(disease.international());
     out.put("\"},{\"system\":\"urn:oid:2.16.156.10011.2.3.3.11\",\"code\":\"");
@@ -468,7 +480,10 @@ fn put_observation(
     out: &mut Vec<u8>,
 ) {
     let analyte = measurement.analyte;
-    out.put("\"status\":\"final\",\"category\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/observation-category\",\"code\":\"");
+    out.put(
+        "\"status\":\"final\",\"category\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/\
+         CodeSystem/observation-category\",\"code\":\"",
+    );
     out.put(if analyte.vital_sign { "vital-signs" } else { "laboratory" });
     out.put("\"}]}],");
     let diastolic = next.filter(|next| std::ptr::eq(next.analyte, &analyte::DIASTOLIC));
@@ -514,7 +529,10 @@ fn put_value(measurement: &Measurement, sex: Sex, out: &mut Vec<u8>) {
     }
     let flag = measurement.flag(sex);
     if flag != Flag::Normal {
-        out.put(",\"interpretation\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/v3-ObservationInterpretation\",\"code\":\"");
+        out.put(
+            ",\"interpretation\":[{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/\
+             v3-ObservationInterpretation\",\"code\":\"",
+        );
         out.put(flag.code());
         out.put("\"}]}]");
     }
@@ -534,7 +552,10 @@ fn put_value(measurement: &Measurement, sex: Sex, out: &mut Vec<u8>) {
 
 fn put_request(patient: &Patient, visit: &Visit, prescription: &Prescription, out: &mut Vec<u8>) {
     let drug = prescription.drug;
-    out.put("\"status\":\"completed\",\"intent\":\"order\",\"medicationCodeableConcept\":{\"coding\":[{\"system\":\"http://www.whocc.no/atc\",\"code\":\"");
+    out.put(
+        "\"status\":\"completed\",\"intent\":\"order\",\"medicationCodeableConcept\":{\"coding\":[{\
+         \"system\":\"http://www.whocc.no/atc\",\"code\":\"",
+    );
     out.put(drug.atc);
     out.put("\"}],\"text\":");
     out.put_json(drug.name);
@@ -582,7 +603,8 @@ fn put_identifier(usage: &str, code: &str, display: &str, system: &str, out: &mu
     for part in [
         "{\"use\":\"",
         usage,
-        "\",\"type\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/v2-0203\",\"code\":\"",
+        "\",\"type\":{\"coding\":[{\"system\":\"http://terminology.hl7.org/CodeSystem/v2-0203\",\
+         \"code\":\"",
         code,
         "\",\"display\":\"",
         display,

@@ -130,7 +130,10 @@ const PLANNED: &[&str] = &[];
 
 /// A name that does not belong to a [`Format`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{} `{name}` (formats: csv, fhir, hl7v2, dicom, ultrasound, notes)", if *.planned { "this version does not write" } else { "unknown format" })]
+#[error(
+    "{} `{name}` (formats: csv, fhir, hl7v2, dicom, ultrasound, notes)",
+    if *.planned { "this version does not write" } else { "unknown format" }
+)]
 pub struct UnknownFormat {
     /// The name.
     pub name: String,

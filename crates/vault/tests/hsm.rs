@@ -60,7 +60,9 @@ fn within_a_process_that_has_the_configuration() {
     assert!(matches!(error, HsmError::NoLibrary { .. }), "{error}");
     let error = open("hospital-3", "123456").unwrap_err();
     assert!(
-        matches!(&error, HsmError::NoToken { found, .. } if found.contains(&"hospital-1".to_owned())),
+        matches!(
+            &error, HsmError::NoToken { found, .. } if found.contains(&"hospital-1".to_owned())
+        ),
         "{error}"
     );
     let error = open("twin", "123456").unwrap_err();

@@ -172,7 +172,8 @@ impl Intake<'_> {
     fn note(&mut self, device: Option<&Device>, trouble: Trouble) -> rusqlite::Result<()> {
         let name = device.map_or("", |device| device.name.as_str());
         self.run(
-            "INSERT INTO troubles VALUES (?1, ?2, 1, 0) ON CONFLICT DO UPDATE SET count = count + 1",
+            "INSERT INTO troubles VALUES (?1, ?2, 1, 0) ON CONFLICT DO UPDATE SET count = count + \
+             1",
             params![name, trouble.name()],
         )?;
         let is_news = self.run(

@@ -385,7 +385,9 @@ mod tests {
     proptest! {
         #[test]
         fn any_bytes_give_the_same_packets_however_they_are_cut(
-            bytes in prop::collection::vec(prop::sample::select(&[0, 1, 2, 3, 5, 0x20, 0x30, 0x32, 0x90, 0xd0][..]), 0..40),
+            bytes in prop::collection::vec(
+                prop::sample::select(&[0, 1, 2, 3, 5, 0x20, 0x30, 0x32, 0x90, 0xd0][..]), 0..40
+            ),
         ) {
             prop_assert_eq!(cut(&bytes, 1).ok(), cut(&bytes, 64).ok());
         }

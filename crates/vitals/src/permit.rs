@@ -47,15 +47,21 @@ reasons! {
     /// Why a viewing does not begin, pauses or ends.
     pub enum ViewingRefusal {
         /// The ticket cannot be read, is not signed, or is too old.
-        Ticket {} = "vitals.ticket", "the ticket is wrong or too old: ask for a new viewing", "凭证有误或已过期：请重新申请查看";
+        Ticket {} = "vitals.ticket", "the ticket is wrong or too old: ask for a new viewing",
+            "凭证有误或已过期：请重新申请查看";
         /// The gateway's node does not have the access.
         Unknown {} = "vitals.access_unknown", "the ledger has no such access", "账本上没有该访问";
         /// The access has had its viewing.
-        Used {} = "vitals.used", "this viewing has been opened before: ask for a new one", "本次查看已打开过：请重新申请";
+        Used {} = "vitals.used", "this viewing has been opened before: ask for a new one",
+            "本次查看已打开过：请重新申请";
         /// The key is none of the account's.
-        Key {} = "vitals.key", "the key is none of the account that was granted the access", "密钥不属于获准访问的账户";
+        Key {} = "vitals.key", "the key is none of the account that was granted the access",
+            "密钥不属于获准访问的账户";
         /// The request is about something else.
-        Scope {} = "vitals.scope", "the request must be for the care of one patient, under a contract that needs consent, and name the class `vital-signs` and this gateway's dataset", "申请须针对一名患者的诊疗，依据须经患者同意的合同，并列明 `vital-signs` 类别和本网关的数据集";
+        Scope {} = "vitals.scope",
+    "the request must be for the care of one patient, under a contract that needs consent, and \
+     name the class `vital-signs` and this gateway's dataset",
+    "申请须针对一名患者的诊疗，依据须经患者同意的合同，并列明 `vital-signs` 类别和本网关的数据集";
         /// The patient has ended it.
         Withdrawn {} = "vitals.withdrawn", "the patient no longer permits it", "患者已不再授权";
         /// The grant is over.
@@ -64,21 +70,28 @@ reasons! {
         Refused {
             /// The name of its reason.
             reason: String
-        } = "vitals.refused", "the ledger no longer allows it: `{reason}`", "账本不再允许：`{reason}`";
+        } = "vitals.refused",
+            "the ledger no longer allows it: `{reason}`", "账本不再允许：`{reason}`";
         /// The gateway cannot apply the contract's plan.
-        Plan {} = "vitals.plan", "the gateway does not have the contract's plan, or the plan adds noise to vital signs", "网关没有合同规定的方案，或该方案对生命体征加噪";
+        Plan {} = "vitals.plan",
+            "the gateway does not have the contract's plan, or the plan adds noise to vital signs",
+            "网关没有合同规定的方案，或该方案对生命体征加噪";
         /// Nobody knows whether the ledger allows it.
         CannotTell {
             /// The node's message. It is for the operator alone.
             why: String
-        } = "vitals.cannot_tell", "the hospital's node cannot tell whether the patient still permits it", "医院节点无法确认患者是否仍然授权";
+        } = "vitals.cannot_tell",
+            "the hospital's node cannot tell whether the patient still permits it",
+            "医院节点无法确认患者是否仍然授权";
         /// Too many viewings are open.
         Full {
             /// The limit.
             most: usize
-        } = "vitals.full", "{most} viewings are open, no more are allowed", "已有 {most} 个查看正在进行，不能再多";
+        } = "vitals.full",
+            "{most} viewings are open, no more are allowed", "已有 {most} 个查看正在进行，不能再多";
         /// The doctor's program takes nothing.
-        Slow {} = "vitals.slow", "the readings were not fetched for half a minute", "半分钟内未取走读数";
+        Slow {} = "vitals.slow",
+            "the readings were not fetched for half a minute", "半分钟内未取走读数";
         /// The gateway ends.
         Stopped {} = "vitals.stopped", "the hospital has stopped the gateway", "医院已停止网关";
     }

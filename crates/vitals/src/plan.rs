@@ -74,8 +74,9 @@ mod tests {
 
     fn with(action: &str) -> Plan {
         let text = format!(
-            "[plan]\nname = \"own\"\nversion = 1\nrelease-model = \"enclave\"\nunmatched = \"keep\"\n\
-             [[rule]]\nmatch = {{ fhir = \"nodesByType('Quantity').value\" }}\naction = {action}\n"
+            "[plan]\nname = \"own\"\nversion = 1\nrelease-model = \"enclave\"\n\
+             unmatched = \"keep\"\n[[rule]]\n\
+             match = {{ fhir = \"nodesByType('Quantity').value\" }}\naction = {action}\n"
         );
         Plan::read(text.as_bytes()).unwrap()
     }

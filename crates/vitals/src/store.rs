@@ -153,7 +153,8 @@ impl Store {
         let Device { name, patient, secret, by_broker, every_ms, since_ms } = device;
         let added = self.database.execute(
             &format!(
-                "INSERT OR IGNORE INTO devices ({DEVICE}, heard) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?6)"
+                "INSERT OR IGNORE INTO devices ({DEVICE}, heard) VALUES (?1, ?2, ?3, ?4, ?5, ?6, \
+                 ?6)"
             ),
             params![name.as_str(), patient.0, secret, by_broker, every_ms, since_ms],
         )?;

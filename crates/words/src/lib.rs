@@ -99,7 +99,9 @@ macro_rules! reasons {
         pub enum $enum:ident {
             $(
                 $(#[$doc:meta])*
-                $variant:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty),* $(,)? } = $name:expr, $en:literal, $zh:literal;
+                $variant:ident {
+                    $($(#[$field_doc:meta])* $field:ident: $type:ty),* $(,)?
+                } = $name:expr, $en:literal, $zh:literal;
             )*
         }
     ) => {

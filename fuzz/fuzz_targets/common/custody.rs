@@ -31,7 +31,8 @@ pub fn object() -> Object {
     Object { text, key, manifest, shards }
 }
 
-/// Four members, and their ceremony at the beginning of each of its phases; the last is one that can be finished.
+/// Four members, and their ceremony at the beginning of each of its phases; the last is one that
+/// can be finished.
 pub struct Ceremonies {
     pub seats: Vec<Seat>,
     pub at: Vec<Ceremony>,

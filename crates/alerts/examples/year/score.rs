@@ -82,7 +82,8 @@ impl Score {
         let found = self.misuses.iter().filter(|(_, found)| found.is_some()).count();
         let (first, third) = self.delays(None);
         format!(
-            "{found} of {} found, median delay {} from the first act, {} from the third; {:.2} false alarms a week; {} events",
+            "{found} of {} found, median delay {} from the first act, {} from the third; {:.2} \
+             false alarms a week; {} events",
             self.misuses.len(),
             minutes(first),
             minutes(third),

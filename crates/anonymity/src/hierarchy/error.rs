@@ -15,7 +15,10 @@ pub enum HierarchyError {
         row: usize,
     },
     /// A row with fewer or more columns than the first.
-    #[error("row {row} of the hierarchy has {found} columns where the first row has {expected}: {}", ragged(*row, *found, *expected))]
+    #[error(
+        "row {row} of the hierarchy has {found} columns where the first row has {expected}: {}",
+        ragged(*row, *found, *expected)
+    )]
     Ragged {
         /// The row.
         row: usize,
@@ -35,8 +38,8 @@ pub enum HierarchyError {
     /// Two rows share a label at one level, but have two labels at the next. Generalising further
     /// would separate them again.
     #[error(
-        "rows {first} and {row} of the hierarchy have one label at level {level} (column {}) and two at level {} (column {}): \
-         what is one at a level must be one at every level above",
+        "rows {first} and {row} of the hierarchy have one label at level {level} (column {}) and \
+         two at level {} (column {}): what is one at a level must be one at every level above",
         level + 1, level + 1, level + 2
     )]
     NotMonotone {

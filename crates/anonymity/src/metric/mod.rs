@@ -81,7 +81,8 @@ impl Metric {
 /// There is no metric with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "no metric is called `{0}`; metrics are loss, loss-geometric, precision, entropy, discernibility, average-class-size"
+    "no metric is called `{0}`; metrics are loss, loss-geometric, precision, entropy, \
+     discernibility, average-class-size"
 )]
 pub struct UnknownMetric(pub String);
 

@@ -226,9 +226,11 @@ pub const MODELS: &[ModelEntry] = &[
     },
     ModelEntry {
         name: "population-uniques",
-        takes: "a share above 0, the population's size and, if not by the rule of Dankar et al., the method (pitman, zayatz, snb)",
+        takes: "a share above 0, the population's size and, if not by the rule of Dankar et al., \
+                the method (pitman, zayatz, snb)",
         example: "population-uniques=0.01,1000000",
-        guarantee: "at most this share of the population is unique, by a published estimator (an estimate, not a proof)",
+        guarantee: "at most this share of the population is unique, by a published estimator (an \
+                    estimate, not a proof)",
         guarantee_zh: "按已发表的估计方法，总体中唯一个体的比例不超过该值（是估计，不是证明）",
         source: "Hoshino 2001; Zayatz 1991; Chen and Keller-McNulty 1998; Dankar et al. 2012",
         read: |text| PopulationUniques::read(text).map(ModelKind::PopulationUniques),
@@ -237,7 +239,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "delta-presence",
         takes: "two shares, the lower first, and a population table",
         example: "delta-presence=0,0.2",
-        guarantee: "that a person of the population is in the table can be told with a probability within the bounds only",
+        guarantee: "that a person of the population is in the table can be told with a probability \
+                    within the bounds only",
         guarantee_zh: "推断总体中某人是否在表中的概率被限制在给定范围内",
         source: "Nergiz, Atzori and Clifton 2007, definition 3",
         read: |text| {
@@ -267,7 +270,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "recursive-cl",
         takes: "a factor c and a whole number l",
         example: "recursive-cl=4,3",
-        guarantee: "the most frequent value of each class is rarer than c times the sum of those from the l-th on",
+        guarantee: "the most frequent value of each class is rarer than c times the sum of those \
+                    from the l-th on",
         guarantee_zh: "每个等价类中最常见的值少于第 l 常见及其后各值之和的 c 倍",
         source: "Machanavajjhala et al. 2007, definition 4.2",
         read: |text| {
@@ -279,7 +283,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "t",
         takes: "a distance from 0 to 1",
         example: "t=0.2",
-        guarantee: "the distribution in each class is within t of the table's, all values equally far apart",
+        guarantee: "the distribution in each class is within t of the table's, all values equally \
+                    far apart",
         guarantee_zh: "每个等价类的分布与全表分布的距离不超过 t（各值等距）",
         source: "Li, Li and Venkatasubramanian 2007, section 4.1",
         read: |text| closeness(text, Distance::Equal),
@@ -288,7 +293,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "ordered-t",
         takes: "a distance from 0 to 1",
         example: "ordered-t=0.2",
-        guarantee: "the distribution in each class is within t of the table's, values as far apart as their ranks",
+        guarantee: "the distribution in each class is within t of the table's, values as far apart \
+                    as their ranks",
         guarantee_zh: "每个等价类的分布与全表分布的距离不超过 t（按值的顺序计距）",
         source: "Li, Li and Venkatasubramanian 2007, section 4.2",
         read: |text| closeness(text, Distance::Ordered),
@@ -297,7 +303,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "hierarchical-t",
         takes: "a distance from 0 to 1, and a hierarchy of the sensitive attribute",
         example: "hierarchical-t=0.2",
-        guarantee: "the distribution in each class is within t of the table's, values as far apart as in their hierarchy",
+        guarantee: "the distribution in each class is within t of the table's, values as far apart \
+                    as in their hierarchy",
         guarantee_zh: "每个等价类的分布与全表分布的距离不超过 t（按层级计距）",
         source: "Li, Li and Venkatasubramanian 2007, section 4.3",
         read: |text| closeness(text, Distance::Hierarchical),
@@ -306,7 +313,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "beta-likeness",
         takes: "a number above 0",
         example: "beta-likeness=1.5",
-        guarantee: "no value's frequency in a class exceeds its frequency in the table by more than the factor 1 + beta",
+        guarantee: "no value's frequency in a class exceeds its frequency in the table by more \
+                    than the factor 1 + beta",
         guarantee_zh: "任何值在等价类中的频率超出全表频率的比例不超过 beta",
         source: "Cao and Karras 2012, definition 2",
         read: |text| number(text).and_then(BetaLikeness::basic).map(ModelKind::BetaLikeness),
@@ -315,7 +323,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "enhanced-beta-likeness",
         takes: "a number above 0",
         example: "enhanced-beta-likeness=1.5",
-        guarantee: "as beta-likeness, and frequent values gain less: at most -ln of their frequency",
+        guarantee: "as beta-likeness, and frequent values gain less: at most -ln of their \
+                    frequency",
         guarantee_zh: "同 beta-likeness，且常见值的增幅更小：不超过其频率的负对数",
         source: "Cao and Karras 2012, definition 3",
         read: |text| number(text).and_then(BetaLikeness::enhanced).map(ModelKind::BetaLikeness),
@@ -324,14 +333,17 @@ pub const MODELS: &[ModelEntry] = &[
         name: "delta-disclosure",
         takes: "a number above 0",
         example: "delta-disclosure=1.5",
-        guarantee: "the frequency of each value that a class has differs from the table's by less than the factor 2^delta",
+        guarantee: "the frequency of each value that a class has differs from the table's by less \
+                    than the factor 2^delta",
         guarantee_zh: "等价类中出现的每个值，其频率与全表频率之比在 2^delta 倍以内",
         source: "Brickell and Shmatikov 2008, definition 3 (base 2, values present, as in ARX)",
         read: |text| number(text).and_then(DeltaDisclosure::new).map(ModelKind::DeltaDisclosure),
     },
 ];
 
-const NAMES: &str = "k, k-map, max-risk, average-risk, population-uniques, delta-presence, distinct-l, entropy-l, recursive-cl, t, ordered-t, hierarchical-t, beta-likeness, enhanced-beta-likeness, delta-disclosure";
+const NAMES: &str = "k, k-map, max-risk, average-risk, population-uniques, delta-presence, \
+                     distinct-l, entropy-l, recursive-cl, t, ordered-t, hierarchical-t, \
+                     beta-likeness, enhanced-beta-likeness, delta-disclosure";
 
 impl Model {
     /// A model for all sensitive attributes, or for none.

@@ -298,8 +298,9 @@ fn trial(
         *ratio /= f64::from(given);
     }
     println!(
-        "{name:16} N={:6} uniques {uniques:.3} f={fraction:4}  estimate/truth (intervals that held of {repeats}): \
-         Pitman {:.2} ({})  Zayatz {:.2} ({})  SNB {:.2} ({})  rule {:.2} ({})  matches {:.2} ({})",
+        "{name:16} N={:6} uniques {uniques:.3} f={fraction:4}  estimate/truth (intervals that held \
+         of {repeats}): Pitman {:.2} ({})  Zayatz {:.2} ({})  SNB {:.2} ({})  rule {:.2} ({})  \
+         matches {:.2} ({})",
         people.len(),
         trial.ratio[PIT],
         trial.held[PIT],
@@ -369,11 +370,14 @@ proptest! {
         factor in 1.0_f64..2000.0,
     ) {
         let records: u64 = sizes.iter().map(|(size, n)| size * n).sum();
-        let sample = Sample::new(&sizes, Population::Size((records as f64 * factor) as u64)).unwrap();
+        let sample =
+            Sample::new(&sizes, Population::Size((records as f64 * factor) as u64)).unwrap();
         let risk = population_risk(&sample);
         let matches = &risk.matches;
         let shares = risk.methods.iter().filter_map(|outcome| outcome.share);
-        for share in shares.chain([risk.uniques.share, matches.marketer, matches.journalist.average]) {
+        for share in shares.chain(
+            [risk.uniques.share, matches.marketer, matches.journalist.average]
+        ) {
             prop_assert!((0.0..=1.0).contains(&share.value), "{share:?}");
             if let (Some(low), Some(high)) = (share.low, share.high) {
                 prop_assert!(low <= share.value && share.value <= high, "{share:?}");

@@ -155,16 +155,21 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_was_packed_is_unpacked(domains in prop::collection::vec(1_usize..70_000, 1..8), seed in any::<u64>()) {
+        fn what_was_packed_is_unpacked(
+            domains in prop::collection::vec(1_usize..70_000, 1..8), seed in any::<u64>()
+        ) {
             let layout = Layout::new(domains.iter().copied()).unwrap();
-            let codes: Vec<u32> = (0_u64..).zip(&domains).map(|(i, d)| (seed.rotate_left(i as u32 * 7) % *d as u64) as u32).collect();
+            let codes: Vec<u32> = (0_u64..).zip(&domains).map(
+                |(i, d)| (seed.rotate_left(i as u32 * 7) % *d as u64) as u32
+            ).collect();
             let wide: u128 = layout.pack(codes.iter().copied());
             let unpacked: Vec<u32> = layout.fields.iter().map(|field| wide.code(*field)).collect();
             prop_assert_eq!(&unpacked, &codes);
             if layout.bits <= 64 {
                 let narrow: u64 = layout.pack(codes.iter().copied());
                 prop_assert_eq!(u128::from(narrow), wide);
-                let unpacked: Vec<u32> = layout.fields.iter().map(|field| narrow.code(*field)).collect();
+                let unpacked: Vec<u32> =
+                    layout.fields.iter().map(|field| narrow.code(*field)).collect();
                 prop_assert_eq!(unpacked, codes);
             }
         }

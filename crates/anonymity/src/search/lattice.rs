@@ -123,8 +123,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_node_covers_another_if_it_does_in_every_attribute(pairs in prop::collection::vec((1_u8..9, any::<u8>(), any::<u8>()), 1..20)) {
-            let lattice = Lattice::new(pairs.iter().map(|(levels, _, _)| usize::from(*levels))).unwrap();
+        fn a_node_covers_another_if_it_does_in_every_attribute(
+            pairs in prop::collection::vec((1_u8..9, any::<u8>(), any::<u8>()), 1..20)
+        ) {
+            let lattice =
+                Lattice::new(pairs.iter().map(|(levels, _, _)| usize::from(*levels))).unwrap();
             let above: Vec<u8> = pairs.iter().map(|(levels, a, _)| a % levels).collect();
             let below: Vec<u8> = pairs.iter().map(|(levels, _, b)| b % levels).collect();
             let expected = above.iter().zip(&below).all(|(a, b)| a >= b);

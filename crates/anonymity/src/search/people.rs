@@ -135,17 +135,25 @@ mod tests {
             let up = people.roll_up(&to, 5);
             let top = up.roll_up(&then, 3);
             let naive = |class: &dyn Fn(u64) -> u32, classes: u32| -> Vec<u32> {
-                let seen: BTreeSet<(u32, u64)> = records.iter().map(|(patient, tuple)| (class(*tuple), *patient)).collect();
-                (0..classes).map(|class| seen.iter().filter(|(c, _)| *c == class).count() as u32).collect()
+                let seen: BTreeSet<(u32, u64)> =
+                    records.iter().map(|(patient, tuple)| (class(*tuple), *patient)).collect();
+                (0..classes).map(
+                    |class| seen.iter().filter(|(c, _)| *c == class).count() as u32
+                ).collect()
             };
             prop_assert_eq!(sizes(&people, 12), naive(&|tuple| tuple as u32, 12));
             prop_assert_eq!(sizes(&up, 5), naive(&|tuple| to[tuple as usize], 5));
             prop_assert_eq!(sizes(&top, 3), naive(&|tuple| then[to[tuple as usize] as usize], 3));
-            prop_assert_eq!(top.count(), records.iter().map(|(patient, _)| patient).collect::<BTreeSet<_>>().len() as u64);
+            prop_assert_eq!(
+                top.count(),
+                records.iter().map(|(patient, _)| patient).collect::<BTreeSet<_>>().len() as u64
+            );
             let (starts, roamers) = people.by_entry();
             for entry in 0..12_usize {
                 let of_entry = &roamers[starts[entry] as usize..starts[entry + 1] as usize];
-                let expected: Vec<u32> = (0..).zip(people.roamers()).filter(|(_, places)| places.contains(&(entry as u32))).map(|(n, _)| n).collect();
+                let expected: Vec<u32> = (0..).zip(people.roamers())
+                    .filter(|(_, places)| places.contains(&(entry as u32))).map(|(n, _)| n)
+                    .collect();
                 prop_assert_eq!(of_entry, &expected[..]);
             }
         }

@@ -62,7 +62,8 @@ impl Problem {
 pub enum ProblemError {
     /// The tuples are too wide.
     #[error(
-        "the quasi-identifiers and sensitive attributes need {bits} bits a record, and at most {most} are possible; use fewer of them, or coarser values"
+        "the quasi-identifiers and sensitive attributes need {bits} bits a record, and at most \
+         {most} are possible; use fewer of them, or coarser values"
     )]
     TooWide {
         /// The number of bits that all codes need.
@@ -130,7 +131,8 @@ pub enum ProblemError {
     },
     /// The hierarchies have more levels than a node can hold.
     #[error(
-        "the hierarchies of {attributes} quasi-identifiers have more levels together than are supported; use fewer"
+        "the hierarchies of {attributes} quasi-identifiers have more levels together than are \
+         supported; use fewer"
     )]
     TooManyLevels {
         /// The number of attributes.

@@ -101,7 +101,8 @@ pub struct WorkloadReport {
 pub enum WorkloadError {
     /// The text is no valid task.
     #[error(
-        "`{task}` is no task: write `target=COLUMN`, `associations`, `survival=TIME:EVENT=VALUE[:GROUP]` or `regression=OUTCOME~A+B`"
+        "`{task}` is no task: write `target=COLUMN`, `associations`, \
+         `survival=TIME:EVENT=VALUE[:GROUP]` or `regression=OUTCOME~A+B`"
     )]
     Task {
         /// The text.
@@ -141,7 +142,8 @@ pub enum WorkloadError {
     },
     /// Target and features have too many values for a meaningful model.
     #[error(
-        "predicting `{column}` from these columns takes {number} weights; name fewer or coarser columns"
+        "predicting `{column}` from these columns takes {number} weights; name fewer or coarser \
+         columns"
     )]
     Weights {
         /// The target.

@@ -122,7 +122,9 @@ proptest! {
     ) {
         let raw = sample(200, seed);
         let released = suppress(&raw, column, share);
-        let report = workload(&raw, &released, &Workload { tasks: tasks(), folds: 3, ..Workload::default() }).unwrap();
+        let report = workload(
+            &raw, &released, &Workload { tasks: tasks(), folds: 3, ..Workload::default() }
+        ).unwrap();
         for method in &report.classification[0].methods {
             prop_assert!((0.0..=1.0).contains(&method.released), "{method:?}");
         }

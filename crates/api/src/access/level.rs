@@ -116,15 +116,20 @@ levels! {
     /// Accounts of members.
     Member [Steward Committee Researcher Regulator Operator] "members" "成员机构";
     /// Accounts of members. Patients see what concerns their data.
-    Concerned [Steward Committee Researcher Regulator Operator] "members; patients what concerns them" "成员机构；患者仅限与本人有关的内容";
+    Concerned [Steward Committee Researcher Regulator Operator]
+        "members; patients what concerns them" "成员机构；患者仅限与本人有关的内容";
     /// Those who supervise or look after data. All others see what is about themselves.
-    Own [Steward Regulator Operator] "stewards, regulators, operators; others for themselves" "数据管理员、监管与运维人员；其他账户仅限本人";
+    Own [Steward Regulator Operator] "stewards, regulators, operators; others for themselves"
+        "数据管理员、监管与运维人员；其他账户仅限本人";
     /// Those who supervise or look after data.
-    Supervisor [Steward Regulator Operator] "stewards, regulators, operators" "数据管理员、监管与运维人员";
+    Supervisor [Steward Regulator Operator]
+        "stewards, regulators, operators" "数据管理员、监管与运维人员";
     /// Those who supervise, or run the node.
-    Watch [Regulator Operator] "regulators, operators of the node's member" "监管人员及节点所属成员的运维人员";
+    Watch [Regulator Operator]
+        "regulators, operators of the node's member" "监管人员及节点所属成员的运维人员";
     /// Whoever has signed the request itself.
-    Signed [Patient Steward Committee Researcher Regulator Operator] "who signs the request" "请求签名者";
+    Signed [Patient Steward Committee Researcher Regulator Operator]
+        "who signs the request" "请求签名者";
 }
 
 impl Level {

@@ -102,7 +102,8 @@ pub(crate) async fn begin(State(app): State<App>, request: Request) -> Result<Re
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         Problem::of("request.malformed").detail(format!(
-            "expected `challenge`, `key` or `account`, and `signature` or `passkey`; it breaks off at line {line}, column {column}"
+            "expected `challenge`, `key` or `account`, and `signature` or `passkey`; it breaks off \
+             at line {line}, column {column}"
         ))
     })?;
     let signature = match (&asked.signature, &asked.passkey) {

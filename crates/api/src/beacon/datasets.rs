@@ -114,7 +114,11 @@ fn uses(terms: &Terms) -> Vec<Value> {
         .map(|condition| json!({ "id": condition.duo(), "label": condition.name() }))
         .collect();
     let purposes = terms.purposes.iter().filter_map(|purpose| Some((purpose, purpose.duo()?)));
-    let one = |(purpose, term): (&Purpose, &str)| json!({ "id": term, "label": purpose.name(), "version": "2021-02-23", "modifiers": modifiers });
+    let one = |(purpose, term): (&Purpose, &str)| {
+        json!(
+            { "id": term, "label": purpose.name(), "version": "2021-02-23", "modifiers": modifiers }
+        )
+    };
     purposes.map(one).collect()
 }
 

@@ -19,7 +19,8 @@ pub(super) async fn info(State(app): State<App>, uri: Uri) -> Result<Response, P
             "apiVersion": API_VERSION,
             "environment": "prod",
             "organization": { "id": genesis.chain.as_str(), "name": genesis.chain.as_str() },
-            "description": "Datasets of a consortium, and the purposes for which contracts permit their use. There are no data about people.",
+            "description": "Datasets of a consortium, and the purposes for which contracts permit \
+                            their use. There are no data about people.",
             "version": env!("CARGO_PKG_VERSION"),
         },
     })))
@@ -31,7 +32,9 @@ pub(super) async fn service_info(State(app): State<App>, uri: Uri) -> Result<Res
     let genesis = app.node().rules().genesis();
     // The only address of the consortium that the ledger knows is that of the patients' wallet.
     let url = genesis.relying_party.origins.first().map(ToString::to_string);
-    let organization: Value = json!({ "name": genesis.chain.as_str(), "url": url.unwrap_or_else(|| "about:blank".to_owned()) });
+    let organization: Value = json!(
+        { "name": genesis.chain.as_str(), "url": url.unwrap_or_else(|| "about:blank".to_owned()) }
+    );
     Ok(reply::json(&json!({
         "id": beacon_id(&app),
         "name": NAME,

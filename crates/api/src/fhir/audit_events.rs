@@ -121,7 +121,9 @@ fn agents(row: &EventRow, ledger: &Value) -> Vec<Value> {
         }));
     }
     agents.push(json!({
-        "type": concept("http://terminology.hl7.org/CodeSystem/extra-security-role-type", "authserver"),
+        "type": concept(
+            "http://terminology.hl7.org/CodeSystem/extra-security-role-type", "authserver"
+        ),
         "who": ledger,
         "requestor": false,
     }));

@@ -43,7 +43,9 @@ impl Statement<'_> {
         json!({
             "status": if self.is_withdrawn { "inactive" } else { "active" },
             "identifier": [{ "system": "urn:medveil:consent", "value": self.id.to_string() }],
-            "scope": concept("http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"),
+            "scope": concept(
+                "http://terminology.hl7.org/CodeSystem/consentscope", "patient-privacy"
+            ),
             // Consent document.
             "category": [concept("http://loinc.org", "59284-0")],
             "patient": codes::patient(self.patient),
@@ -51,7 +53,9 @@ impl Statement<'_> {
             // A use is forbidden unless a provision permits it.
             "policyRule": concept("http://terminology.hl7.org/CodeSystem/v3-ActCode", "OPTIN"),
             "provision": { "provision": self.provisions.iter().map(provision).collect::<Vec<_>>() },
-            "extension": [{ "url": "urn:medveil:consent-form", "valueString": self.form.to_string() }],
+            "extension": [
+                { "url": "urn:medveil:consent-form", "valueString": self.form.to_string() }
+            ],
         })
     }
 }
@@ -102,7 +106,11 @@ fn actors(recipients: &Recipients) -> Vec<Value> {
     }
     let of = |system: &str, texts: Vec<String>| -> Vec<Value> {
         let role = concept("http://terminology.hl7.org/CodeSystem/v3-ParticipationType", "IRCP");
-        let actor = |text: &String| json!({ "role": role, "reference": logical(Some("Organization"), system, text) });
+        let actor = |text: &String| {
+            json!(
+                { "role": role, "reference": logical(Some("Organization"), system, text) }
+            )
+        };
         texts.iter().map(actor).collect()
     };
     let mut actors = of("urn:medveil:role", roles);

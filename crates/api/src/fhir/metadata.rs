@@ -24,7 +24,8 @@ pub(super) async fn get(
     let resource = |kind: &str, interactions: &[&str], parameters: &[(&str, &str)]| -> Value {
         let mut resource = json!({
             "type": kind,
-            "interaction": interactions.iter().map(|code| json!({ "code": code })).collect::<Vec<_>>(),
+            "interaction": interactions.iter().map(|code| json!({ "code": code }))
+                .collect::<Vec<_>>(),
             "versioning": "versioned",
             "readHistory": false,
         });
@@ -50,10 +51,17 @@ pub(super) async fn get(
         "format": ["json"],
         "rest": [{
             "mode": "server",
-            "documentation": "There are no patients' data. References are identifiers under `urn:medveil:`. A consent is created from a transaction that the patient has signed.",
+            "documentation": "There are no patients' data. References are identifiers under \
+                              `urn:medveil:`. A consent is created from a transaction that the \
+                              patient has signed.",
             "resource": [
-                resource("AuditEvent", &read, &[("patient", "reference"), ("date", "date"), ("entity", "reference")]),
-                resource("Consent", &["read", "search-type", "create"], &[("patient", "reference")]),
+                resource(
+                    "AuditEvent", &read,
+                    &[("patient", "reference"), ("date", "date"), ("entity", "reference")]
+                ),
+                resource(
+                    "Consent", &["read", "search-type", "create"], &[("patient", "reference")]
+                ),
                 resource("Provenance", &read, &[]),
             ],
         }],

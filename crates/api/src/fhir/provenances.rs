@@ -86,23 +86,33 @@ async fn resource(
         "target": [logical(None, "urn:medveil:release", &id.to_string())],
         // From the choice of the patients until the commitment on the ledger.
         "occurredPeriod": period,
-        "recorded": time_ms.and_then(instant).unwrap_or_else(|| "1970-01-01T00:00:00.000Z".to_owned()),
+        "recorded": time_ms.and_then(instant)
+            .unwrap_or_else(|| "1970-01-01T00:00:00.000Z".to_owned()),
         "policy": [format!("urn:medveil:plan:{}", figures.plan)],
-        "activity": concept("http://terminology.hl7.org/CodeSystem/iso-21089-lifecycle", "deidentify"),
+        "activity": concept(
+            "http://terminology.hl7.org/CodeSystem/iso-21089-lifecycle", "deidentify"
+        ),
         "agent": [
             {
-                "type": concept("http://terminology.hl7.org/CodeSystem/provenance-participant-type", "custodian"),
+                "type": concept(
+                    "http://terminology.hl7.org/CodeSystem/provenance-participant-type", "custodian"
+                ),
                 "who": codes::organisation(&release.organisation),
             },
             {
-                "type": concept("http://terminology.hl7.org/CodeSystem/provenance-participant-type", "assembler"),
+                "type": concept(
+                    "http://terminology.hl7.org/CodeSystem/provenance-participant-type", "assembler"
+                ),
                 "who": logical(Some("Device"), "urn:medveil:engine", figures.engine.as_str()),
             },
         ],
         "entity": [{ "role": "source", "what": dataset }],
         "extension": [
             { "url": "urn:medveil:merkle-root", "valueString": figures.root.to_string() },
-            { "url": "urn:medveil:dataset-version", "valueString": figures.dataset_version.to_string() },
+            {
+                "url": "urn:medveil:dataset-version",
+                "valueString": figures.dataset_version.to_string()
+            },
         ],
     });
     Ok(Resource { kind: "Provenance", id: id.to_string(), version: *number, time_ms, content })

@@ -54,7 +54,8 @@ async fn docs(uri: Uri) -> Result<Response, Problem> {
     static PAGE: OnceLock<String> = OnceLock::new();
     let page = PAGE.get_or_init(|| page::render(document()));
     // The page needs nothing but itself. So the browser need not run or load anything.
-    let policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+    let policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action \
+                  'none'; frame-ancestors 'none'";
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CONTENT_SECURITY_POLICY, policy),
@@ -83,7 +84,9 @@ fn document() -> &'static Value {
                 "description": DESCRIPTION.0,
                 "x-description-zh": DESCRIPTION.1,
                 "version": env!("CARGO_PKG_VERSION"),
-                "license": { "name": env!("CARGO_PKG_LICENSE"), "identifier": env!("CARGO_PKG_LICENSE") },
+                "license": {
+                    "name": env!("CARGO_PKG_LICENSE"), "identifier": env!("CARGO_PKG_LICENSE")
+                },
             },
             "servers": [{ "url": "/" }],
             "tags": TAGS.iter().map(|(name, en, zh)| json!({
@@ -94,14 +97,17 @@ fn document() -> &'static Value {
                 "schemas": records::schemas(),
                 "parameters": parameters::components(),
                 "securitySchemes": {
-                    "bearer": { "type": "http", "scheme": "bearer", "description": "The token of a session." },
+                    "bearer": {
+                        "type": "http", "scheme": "bearer", "description": "The token of a session."
+                    },
                     "session": {
                         "type": "apiKey", "in": "cookie", "name": "medveil-session",
                         "description": "The session of a browser.",
                     },
                     "signature": {
                         "type": "apiKey", "in": "header", "name": "medveil-request",
-                        "description": "A signature with the key of an account on the ledger, over chain, method, path, receiver, time, nonce and body.",
+                        "description": "A signature with the key of an account on the ledger, over \
+                                        chain, method, path, receiver, time, nonce and body.",
                     },
                 },
             },
@@ -113,7 +119,8 @@ const DESCRIPTION: (&str, &str) = (
     "Every member's node serves this API. An unknown parameter is refused, so a list that was not \
      narrowed as asked never looks as if it was. With `proof=1` an answer contains evidence that \
      anybody can check with the genesis alone.",
-    "每个成员的节点都提供同一套接口。未知参数一律拒绝。加 `proof=1` 的回答附带证据，任何人只凭创世文件即可核验。",
+    "每个成员的节点都提供同一套接口。未知参数一律拒绝。加 `proof=1` 的回答附带证据，\
+     任何人只凭创世文件即可核验。",
 );
 
 /// The groups of endpoints, with their descriptions.

@@ -119,7 +119,11 @@ fn form(schema: &Value) -> Markup {
         (Value::Number(least), _) => format!(" from {least}"),
         _ => String::new(),
     };
-    html! { (text(&schema["type"])) (limits) @if let Some(pattern) = schema["pattern"].as_str() { " " code { (pattern) } } }
+    html! {
+        (text(&schema["type"])) (limits) @if let Some(pattern) = schema["pattern"].as_str() {
+            " " code { (pattern) }
+        }
+    }
 }
 
 fn resolved<'a>(document: &'a Value, value: &'a Value) -> &'a Value {
@@ -139,10 +143,14 @@ fn members(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
     value.as_object().into_iter().flatten()
 }
 
-const STYLE: &str = "body{font:15px/1.5 system-ui,sans-serif;max-width:70rem;margin:2rem auto;padding:0 1rem;color:#1b2733;background:#fff}\
-code,pre{font:13px/1.5 ui-monospace,monospace}h2{margin-top:2.5rem;border-bottom:1px solid #ccd5dd}h3{margin:1.5rem 0 .2rem}\
-p{margin:.3rem 0}td{padding:.15rem .8rem .15rem 0;vertical-align:top}pre{overflow:auto;background:#f4f6f8;padding:.6rem}\
-span[lang]{color:#51606e}@media(prefers-color-scheme:dark){body{color:#dde5ec;background:#14191e}pre{background:#1d242b}a{color:#7db7f0}span[lang]{color:#9fb0bf}}";
+const STYLE: &str = "body{font:15px/1.5 system-ui,sans-serif;max-width:70rem;margin:2rem \
+                     auto;padding:0 1rem;color:#1b2733;background:#fff}code,pre{font:13px/1.5 \
+                     ui-monospace,monospace}h2{margin-top:2.5rem;border-bottom:1px solid \
+                     #ccd5dd}h3{margin:1.5rem 0 .2rem}p{margin:.3rem 0}td{padding:.15rem .8rem \
+                     .15rem 0;vertical-align:top}pre{overflow:auto;background:#f4f6f8;\
+                     padding:.6rem}span[lang]{color:#51606e}@media(prefers-color-scheme:dark){body{\
+                     color:#dde5ec;background:#14191e}pre{background:#1d242b}a{color:#7db7f0}span[l\
+                     ang]{color:#9fb0bf}}";
 
 #[cfg(test)]
 mod tests {

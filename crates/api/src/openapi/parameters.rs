@@ -32,7 +32,8 @@ fn all() -> Vec<Parameter> {
             "after",
             "after",
             height(),
-            "The highest height that the client has seen: the answer is not older, or `503 node.behind`",
+            "The highest height that the client has seen: the answer is not older, or `503 \
+             node.behind`",
             "客户端已见的最高高度：回答不会更旧",
         ),
         parameter("limit", "limit", limit, "The number of items in a page", "每页条数"),
@@ -95,7 +96,8 @@ fn all() -> Vec<Parameter> {
             "about",
             "about",
             any_object(),
-            "The object because of which something happened, also to other objects; neither `object` nor `account` beside it",
+            "The object because of which something happened, also to other objects; neither \
+             `object` nor `account` beside it",
             "相关对象，含由其引起的事件；不可与 `object` 或 `account` 同用",
         ),
         parameter(
@@ -162,7 +164,8 @@ fn all() -> Vec<Parameter> {
             "fhir-date",
             "date",
             matching(
-                "^(eq|ge|gt|le|lt)?[0-9]{4}(-[0-9]{2}(-[0-9]{2}(T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\\.[0-9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2}))?)?)?$",
+                "^(eq|ge|gt|le|lt)?[0-9]{4}(-[0-9]{2}(-[0-9]{2}(T[0-9]{2}:[0-9]{2}(:[0-9]{2}(\\.[0-\
+                 9]+)?)?(Z|[+-][0-9]{2}:[0-9]{2}))?)?)?$",
             ),
             "The time, with a prefix such as `ge`",
             "时间，可加 `ge` 等前缀",
@@ -216,7 +219,8 @@ fn all() -> Vec<Parameter> {
 pub(super) fn components() -> Map<String, Value> {
     let component = |Parameter { key, name, schema, doc }| {
         let value = json!({
-            "name": name, "in": "query", "schema": schema, "description": doc.en, "x-description-zh": doc.zh,
+            "name": name, "in": "query", "schema": schema, "description": doc.en,
+            "x-description-zh": doc.zh,
         });
         (String::from(key), value)
     };

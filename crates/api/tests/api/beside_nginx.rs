@@ -21,7 +21,8 @@ const TURNS: usize = 5;
 const TURN: Duration = Duration::from_secs(2);
 
 #[test]
-#[ignore = "measures, and needs nginx: MEDVEIL_NGINX=/usr/sbin/nginx cargo test --release -p medveil-api --test api -- --ignored --nocapture beside_nginx"]
+#[ignore = "measures, and needs nginx: MEDVEIL_NGINX=/usr/sbin/nginx cargo test --release -p \
+            medveil-api --test api -- --ignored --nocapture beside_nginx"]
 fn reading_beside_files_of_nginx() {
     let node = Process::node();
     let folder = tempfile::tempdir().unwrap();
@@ -53,7 +54,8 @@ fn reading_beside_files_of_nginx() {
 }
 
 #[test]
-#[ignore = "measures: MEDVEIL_MINUTES=10 cargo test --release -p medveil-api --test api -- --ignored --nocapture memory_while_reading"]
+#[ignore = "measures: MEDVEIL_MINUTES=10 cargo test --release -p medveil-api --test api -- \
+            --ignored --nocapture memory_while_reading"]
 fn memory_while_reading() {
     let minutes = std::env::var("MEDVEIL_MINUTES").map_or(1, |n| n.parse().unwrap());
     let node = Process::node();

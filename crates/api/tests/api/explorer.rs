@@ -20,7 +20,8 @@ const WRITERS: std::ops::RangeInclusive<u8> = 2..=8;
 const TIMES: usize = 200;
 
 #[test]
-#[ignore = "measures: MEDVEIL_TRANSACTIONS=1000000 cargo test --release --workspace --test api -- --ignored --nocapture explorer"]
+#[ignore = "measures: MEDVEIL_TRANSACTIONS=1000000 cargo test --release --workspace --test api -- \
+            --ignored --nocapture explorer"]
 fn explorer_answers_on_a_long_ledger() {
     let wanted = std::env::var("MEDVEIL_TRANSACTIONS").map_or(20_000, |n| n.parse().unwrap());
     let folder = tempfile::tempdir().unwrap();

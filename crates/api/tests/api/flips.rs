@@ -40,7 +40,8 @@ proptest! {
 
     #[test]
     fn a_changed_transaction_is_the_clients_fault(
-        at in 0usize..300, byte in any::<u8>(), cut in proptest::option::of(0usize..300), more in 0usize..4,
+        at in 0usize..300, byte in any::<u8>(), cut in proptest::option::of(0usize..300),
+        more in 0usize..4,
     ) {
         let server = Server::shared();
         let mut bytes = transaction(server);
@@ -58,7 +59,9 @@ proptest! {
     }
 
     #[test]
-    fn any_body_is_answered(body in proptest::collection::vec(any::<u8>(), 0..200), json in any::<bool>()) {
+    fn any_body_is_answered(
+        body in proptest::collection::vec(any::<u8>(), 0..200), json in any::<bool>()
+    ) {
         let server = Server::shared();
         let media_type = if json { "application/json" } else { "application/octet-stream" };
         let answer = server.post("/api/v1/transactions", media_type, &body);

@@ -92,7 +92,9 @@ fn pages_stay_as_they_are_while_blocks_come() {
     let newest_first: Vec<Value> = ids.into_iter().rev().collect();
     assert_eq!(seen, newest_first);
     // Events and the trail give the same result for an object.
-    let events = server.ok("/api/v1/events?kind=audit.notarised&limit=500&object=external/0303030303030303030303030303030303030303030303030303030303030303");
+    let events = server.ok("/api/v1/events?kind=audit.notarised&limit=500&\
+                            object=external/0303030303030303030303030303030303030303030303030303030\
+                            303030303");
     assert_eq!(events["items"].as_array().unwrap().len(), 31);
     let object = external(3);
     let trail = server.ok(&format!("/api/v1/audits/{object}?limit=4"));

@@ -30,7 +30,8 @@ const EVENTS: u8 = 50;
 type Seen = Mutex<(usize, Option<Instant>)>;
 
 #[test]
-#[ignore = "measures: cargo test --release -p medveil-api --test api -- --ignored --nocapture many_clients"]
+#[ignore = "measures: cargo test --release -p medveil-api --test api -- --ignored --nocapture \
+            many_clients"]
 fn a_thousand_clients_follow_live_events_while_others_read() {
     let node = Process::node();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -68,7 +69,8 @@ async fn measure(node: &Process) {
     spreads.sort();
     let [median, most] = [spreads[spreads.len() / 2], spreads[spreads.len() - 1]];
     println!(
-        "{EVENTS} events, from the first client to the last: median {} ms, at most {} ms; {cpu:.1} processor seconds",
+        "{EVENTS} events, from the first client to the last: median {} ms, at most {} ms; {cpu:.1} \
+         processor seconds",
         median.as_millis(),
         most.as_millis()
     );
@@ -84,7 +86,8 @@ async fn measure(node: &Process) {
 /// Follows the live events, and notes when those come that [`act`] causes.
 async fn follow(address: &str, begun: &AtomicUsize, seen: &Seen) {
     let mut stream = TcpStream::connect(address).await.unwrap();
-    let head = "GET /api/v1/events?kind=audit.notarised HTTP/1.1\r\nhost: localhost\r\naccept: text/event-stream\r\n\r\n";
+    let head = "GET /api/v1/events?kind=audit.notarised HTTP/1.1\r\nhost: localhost\r\n\
+                accept: text/event-stream\r\n\r\n";
     stream.write_all(head.as_bytes()).await.unwrap();
     let (mut buffer, mut has_begun) = (vec![0; 2048], false);
     loop {

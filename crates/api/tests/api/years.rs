@@ -93,7 +93,8 @@ fn memory_of_an_idle_node() {
 /// tests several validators together. The memory is that of the whole process, which contains all
 /// starts of the node.
 #[test]
-#[ignore = "measures: MEDVEIL_BLOCKS=1000000 cargo test --release --workspace --test api -- --ignored --nocapture ten_years"]
+#[ignore = "measures: MEDVEIL_BLOCKS=1000000 cargo test --release --workspace --test api -- \
+            --ignored --nocapture ten_years"]
 fn ten_years_of_a_network_take_no_more_files() {
     let blocks = blocks().max(30_000);
     let folder = tempfile::tempdir().unwrap();

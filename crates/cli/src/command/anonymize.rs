@@ -63,7 +63,8 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
     }
     if table.subject().is_none() {
         console.note(console.text(
-            "no column tells the patients: each record is taken for a person (--subject COLUMN names one)",
+            "no column tells the patients: each record is taken for a person (--subject COLUMN \
+             names one)",
             "没有可识别患者的列：每条记录视为一人（可用 --subject COLUMN 指定）",
         ));
     }
@@ -71,10 +72,12 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
         let names = table.unnamed().join(console.text(", ", "、"));
         console.note(match console.lang() {
             Lang::En => format!(
-                "left as they are, although people may be known by them: {names}; name them with --quasi-identifiers or --drop, or with --keep if that is meant"
+                "left as they are, although people may be known by them: {names}; name them with \
+                 --quasi-identifiers or --drop, or with --keep if that is meant"
             ),
             Lang::Zh => format!(
-                "原样保留，但他人可能据此认出患者：{names}；请用 --quasi-identifiers 或 --drop 指明，确需保留时用 --keep"
+                "原样保留，但他人可能据此认出患者：{names}；请用 --quasi-identifiers 或 --drop \
+                 指明，确需保留时用 --keep"
             ),
         });
     }
@@ -172,8 +175,9 @@ impl SearchOutput {
         if table.is_large() && args.deadline.is_none() {
             let nodes = table.problem.lattice_size();
             return Err(Failure::unusable(format!(
-                "the hierarchies span {nodes} combinations of levels, too many to search to the end; say --deadline SECONDS for the best \
-                 that is found by then, or use hierarchies with fewer levels"
+                "the hierarchies span {nodes} combinations of levels, too many to search to the \
+                 end; say --deadline SECONDS for the best that is found by then, or use \
+                 hierarchies with fewer levels"
             )));
         }
         let problem = &mut table.problem;
@@ -211,11 +215,14 @@ fn nothing_found(found: &SearchOutput, console: &Console) -> Failure {
     Failure::Refused(
         match proven {
             true => console.text(
-                "no generalisation satisfies the models within the suppression limit; ask for less, allow more suppression, or add levels to the hierarchies",
-                "在抑制上限内没有任何泛化方案满足隐私模型；请降低要求、放宽抑制上限，或为泛化层次增加级别",
+                "no generalisation satisfies the models within the suppression limit; ask for \
+                 less, allow more suppression, or add levels to the hierarchies",
+                "在抑制上限内没有任何泛化方案满足隐私模型；请降低要求、放宽抑制上限，\
+                 或为泛化层次增加级别",
             ),
             false => console.text(
-                "no generalisation that satisfies the models was found before the deadline; there may be one",
+                "no generalisation that satisfies the models was found before the deadline; there \
+                 may be one",
                 "在时限内没有找到满足隐私模型的泛化方案；但可能存在",
             ),
         }
@@ -252,7 +259,8 @@ impl Report<'_> {
             "metric": self.args.metric.name(),
             "suppressed_rows": self.recoded.suppressed_rows,
             "output_sha256": self.recoded.output_sha256_hex(),
-            "drafted_hierarchies": self.table.drafted.iter().cloned().collect::<std::collections::BTreeMap<_, _>>(),
+            "drafted_hierarchies": self.table.drafted.iter().cloned()
+                .collect::<std::collections::BTreeMap<_, _>>(),
         });
         if let Some(outcome) = &self.found.outcome {
             json["lattice_size"] = outcome.lattice_size.into();
@@ -287,7 +295,9 @@ impl Report<'_> {
         if let Some(explanation) = &self.found.explanation {
             json["explanation"] = json!({
                 "finer": self.by_name(explanation.finer.iter().map(|neighbour| json!(neighbour))),
-                "coarser": self.by_name(explanation.coarser.iter().map(|neighbour| json!(neighbour))),
+                "coarser": self.by_name(
+                    explanation.coarser.iter().map(|neighbour| json!(neighbour))
+                ),
                 "prices": self.by_name(explanation.prices.iter().map(|price| json!(price))),
             });
         }

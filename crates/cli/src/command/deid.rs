@@ -135,7 +135,8 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "utility": figures.utility,
             "steward_report": steward,
             "skipped": released.skipped,
-            "notes": released.notes.iter().map(|(file, notes)| (file.clone(), json!(notes))).collect::<serde_json::Map<_, _>>(),
+            "notes": released.notes.iter().map(|(file, notes)| (file.clone(), json!(notes)))
+                .collect::<serde_json::Map<_, _>>(),
             "warnings": released.report.files.iter().map(|file| {
                 let urgent = file.warnings.iter().filter(|warning| is_urgent(warning));
                 (file.path.clone(), json!(urgent.collect::<Vec<_>>()))
@@ -217,8 +218,10 @@ fn refused(reasons: &[String], report: &Report, args: &DeidArgs, console: &Conso
     match &args.refused_report {
         None => {
             message += console.text(
-                "generalise or drop more quasi-identifiers in the plan; --refused-report FILE writes a report on where the risk lies",
-                "请在方案中进一步泛化或删除准标识符；--refused-report FILE 可写出说明风险所在的报告",
+                "generalise or drop more quasi-identifiers in the plan; --refused-report FILE \
+                 writes a report on where the risk lies",
+                "请在方案中进一步泛化或删除准标识符；--refused-report FILE \
+                 可写出说明风险所在的报告",
             );
         }
         Some(path) => {
@@ -274,7 +277,8 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
             console.note(format_args!(
                 "  {}: {:.1} % / {:.1} %",
                 console.text(
-                    "found by a recipient who knows what the plan says, for certain / by best guess",
+                    "found by a recipient who knows what the plan says, for certain / by best \
+                     guess",
                     "掌握方案所述信息的接收方可找到的人：确定/最佳猜测"
                 ),
                 found.certain * 100.0,
@@ -310,10 +314,12 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
         console.note(match console.lang() {
             Lang::En => format!(
-                "pseudonyms of the consortium: {by_id} patients by identity number, {by_name} by name and birth date; {unidentified} have neither and match nobody elsewhere"
+                "pseudonyms of the consortium: {by_id} patients by identity number, {by_name} by \
+                 name and birth date; {unidentified} have neither and match nobody elsewhere"
             ),
             Lang::Zh => format!(
-                "联盟假名：{by_id} 名患者按身份证号，{by_name} 名按姓名与出生日期；{unidentified} 名两者皆无，与他院均不匹配"
+                "联盟假名：{by_id} 名患者按身份证号，{by_name} 名按姓名与出生日期；\
+                 {unidentified} 名两者皆无，与他院均不匹配"
             ),
         });
     }

@@ -35,14 +35,18 @@ pub enum JobCommand {
         json: bool,
     },
     /// Try a question over several hospitals on this machine: each DATA is one hospital
-    #[command(
-        after_help = "Example:\n  medveil job joint question.toml north/ south/ east/ --told university --key trial.key --out answer\n\nThe hospitals exchange masked sums, as in a consortium. Each has its own record in the folder of --told."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil job joint question.toml north/ south/ east/ --told \
+                            university --key trial.key --out answer\n\n\
+                            The hospitals exchange masked sums, as in a consortium. Each has its \
+                            own record in the folder of --told.")]
     Joint(Box<RunJobArgs>),
     /// Answer a question from data at hand, checked for disclosure
-    #[command(
-        after_help = "Example:\n  medveil job run question.toml hospital/ --told university --key hospital.key --out answer\n\nThe folder has answer.json, answer.csv and answer.html. Hand over only this folder."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil job run question.toml hospital/ --told university --key \
+                            hospital.key --out answer\n\n\
+                            The folder has answer.json, answer.csv and answer.html. Hand over only \
+                            this folder.")]
     Run(Box<RunJobArgs>),
     /// The commands for a consortium.
     #[command(flatten)]

@@ -31,7 +31,11 @@ pub fn run(args: &PlanArgs, console: &Console) -> Result<(), Failure> {
 fn list(json: bool, console: &Console) -> Result<(), Failure> {
     if json {
         let plans: Vec<_> = builtin::all()
-            .map(|plan| json!({ "name": plan.name, "title": plan.title.en, "title_zh": plan.title.zh }))
+            .map(|plan| {
+                json!(
+                    { "name": plan.name, "title": plan.title.en, "title_zh": plan.title.zh }
+                )
+            })
             .collect();
         return console.json(&json!({ "plans": plans }));
     }

@@ -48,7 +48,8 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
                 console.note(format_args!("{}", hierarchy.describe(folder, console)));
             }
             console.note(console.text(
-                "hierarchies hold values of the data: keep them as you keep the data, and read them before use",
+                "hierarchies hold values of the data: keep them as you keep the data, and read \
+                 them before use",
                 "泛化层次文件含有数据中的值：请与数据同等保管，使用前请审阅",
             ));
         }
@@ -158,8 +159,9 @@ fn write_hierarchies(
         let shown = column.escape_debug();
         let Some(values) = values else {
             return Err(Failure::unusable(format!(
-                "column `{shown}` has more than {MOST_VALUES} distinct values, too many for a hierarchy; name the other columns with \
-                 --quasi-identifiers, or make the column coarser first"
+                "column `{shown}` has more than {MOST_VALUES} distinct values, too many for a \
+                 hierarchy; name the other columns with --quasi-identifiers, or make the column \
+                 coarser first"
             )));
         };
         let Some(file) = hierarchy::file::file_name(column) else {
@@ -213,7 +215,8 @@ fn write_plan(
     ));
     if scanned.iter().any(|file| !file.is_table) {
         console.note(console.text(
-            "it has rules for tables only; for FHIR and HL7 v2, take those of a built-in plan (medveil plan show NAME)",
+            "it has rules for tables only; for FHIR and HL7 v2, take those of a built-in plan \
+             (medveil plan show NAME)",
             "其中仅有表格规则；FHIR 和 HL7 v2 请采用内置方案的规则（medveil plan show NAME）",
         ));
     }

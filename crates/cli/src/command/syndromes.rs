@@ -52,7 +52,10 @@ pub struct SyndromesArgs {
     #[command(flatten)]
     pub node: NodeArgs,
     /// The fewest patients that are told together
-    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u64).range(2..=1000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 5,
+        value_parser = clap::value_parser!(u64).range(2..=1000)
+    )]
     pub fewest: u64,
     /// Tell counts with noise in place of groups: the privacy loss of one patient's day
     #[arg(long, value_name = "E", requires = "districts", conflicts_with = "fewest")]
@@ -64,7 +67,10 @@ pub struct SyndromesArgs {
     #[arg(long, value_name = "N", default_value_t = 1, requires = "epsilon")]
     pub hours: u8,
     /// The minutes without a message after which a sender has stopped
-    #[arg(long, value_name = "MINUTES", default_value_t = 30, value_parser = clap::value_parser!(i64).range(1..=10_080))]
+    #[arg(
+        long, value_name = "MINUTES", default_value_t = 30,
+        value_parser = clap::value_parser!(i64).range(1..=10_080)
+    )]
     pub silence: i64,
     /// How tables are read.
     #[command(flatten)]

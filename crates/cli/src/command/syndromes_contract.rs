@@ -98,7 +98,8 @@ fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Optio
         ("the contract has ended, or not begun", "合同已到期或尚未生效")
     } else if epsilon.is_some_and(|epsilon| !is_within_budget(terms, epsilon)) {
         (
-            "--epsilon is more than the contract allows: for one request, or for all days of its term together",
+            "--epsilon is more than the contract allows: for one request, or for all days of its \
+             term together",
             "--epsilon 超出合同允许的范围：单次申请的上限，或合同期内各日之和的上限",
         )
     } else if epsilon.is_none() && u64::from(terms.min_cohort) > fewest {

@@ -56,7 +56,8 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         let formats: Vec<&str> = formats.iter().map(|format| format.name()).collect();
         return console.json(&json!({
-            "out": args.out, "patients": args.patients, "seed": args.seed, "formats": formats, "resources": resources,
+            "out": args.out, "patients": args.patients, "seed": args.seed, "formats": formats,
+            "resources": resources,
         }));
     }
     console.note(format_args!(

@@ -33,7 +33,8 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     #[cfg(not(feature = "node"))]
     if args.genesis.is_some() {
         let message = console.text(
-            "this build has no ledger and checks receipts only: evidence needs one with the feature `node`",
+            "this build has no ledger and checks receipts only: evidence needs one with the \
+             feature `node`",
             "此构建不含账本，只能核验回执：核验证据需要启用 `node` 特性的构建",
         );
         return Err(Failure::unusable(message));
@@ -75,10 +76,12 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
         (Some(true), _) => Ok(()),
         (None, Some(engine)) => Err(Failure::OtherVersion(match console.lang() {
             Lang::En => format!(
-                "all that was checked holds; whether the release is what the plan makes of the raw data was not: it was made under the rules of {engine}, and that version repeats it"
+                "all that was checked holds; whether the release is what the plan makes of the raw \
+                 data was not: it was made under the rules of {engine}, and that version repeats it"
             ),
             Lang::Zh => format!(
-                "已核验的各项均成立；但发布是否为该方案作用于原始数据的结果尚未核验：它依 {engine} 的规则生成，须由该版本重做"
+                "已核验的各项均成立；但发布是否为该方案作用于原始数据的结果尚未核验：\
+                 它依 {engine} 的规则生成，须由该版本重做"
             ),
         })),
         _ => Err(Failure::Refused(

@@ -15,9 +15,10 @@ use crate::failure::Failure;
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Run a whole consortium on this machine: five hospitals, two regulators
-    #[command(
-        after_help = "Examples:\n  medveil demo\n  medveil demo --tour --exit\n  medveil demo --dir trial --port 9000 --exit\n\nCtrl-C stops it. The next start continues the same chain; remove DIR to begin anew."
-    )]
+    #[command(after_help = "Examples:\n  medveil demo\n  medveil demo --tour --exit\
+                            \n  medveil demo --dir trial --port 9000 --exit\n\n\
+                            Ctrl-C stops it. The next start continues the same chain; remove DIR \
+                            to begin anew.")]
     Demo(demo::consortium::DemoArgs),
     /// Make the genesis of a consortium, and a folder for each member
     Network(network::NetworkArgs),
@@ -65,9 +66,19 @@ pub enum Command {
     Incident(incident::IncidentArgs),
     /// Respond to a stolen key, a breached member, a leaked release or a faulty contract, and draft
     /// the notices
-    #[command(
-        after_help = "Examples:\n  medveil emergency stolen-key researcher.key --since 2d --account administrator.key\n  medveil emergency breached-member hospital-3 --account administrator.key\n  medveil emergency leaked-release 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --by recipient --dir hospital-1 --account administrator.key\n  medveil emergency faulty-contract hospital-1/diabetes-2026 --dry-run --account administrator.key\n\nThis is no drill: replaced keys, a closed account and a destruction cannot be undone. Run it again to see what still waits; it repeats nothing."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil emergency stolen-key researcher.key --since 2d --account \
+                            administrator.key\
+                            \n  medveil emergency breached-member hospital-3 --account \
+                            administrator.key\
+                            \n  medveil emergency leaked-release \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --by \
+                            recipient --dir hospital-1 --account administrator.key\
+                            \n  medveil emergency faulty-contract hospital-1/diabetes-2026 \
+                            --dry-run --account administrator.key\n\n\
+                            This is no drill: replaced keys, a closed account and a destruction \
+                            cannot be undone. Run it again to see what still waits; it repeats \
+                            nothing.")]
     Emergency(Box<emergency::EmergencyArgs>),
     /// Exercise an emergency: timed, scored, and the score signed on the ledger
     Drill(drill::DrillArgs),

@@ -141,7 +141,9 @@ fn prepare(args: &DemoArgs, console: &Console) -> Result<bool, Failure> {
             .map_err(|refusal| refused(&refusal, console))?;
         members.create(&args.dir, clock::now_ms()).map_err(|refusal| refused(&refusal, console))?;
         // Its pages are those that visitors of the demo see, also as regulators.
-        let section = "\n# For visitors of the demo; otherwise only regulators' nodes watch. 供演示访客查看；其他情况下仅监管机构的节点默认开启。\n[alerts]\nwatch = true\n";
+        let section = "\n# For visitors of the demo; otherwise only regulators' nodes watch. \
+                       供演示访客查看；其他情况下仅监管机构的节点默认开启。\n[alerts]\n\
+                       watch = true\n";
         add_settings(&args.dir.join(MEMBERS[0].0), section)?;
     }
     let hospitals = MEMBERS.iter().filter(|(_, _, role)| *role == "hospital");
@@ -167,7 +169,11 @@ fn name_dataset(folder: &Path, console: &Console) -> Result<(), Failure> {
         crate::command::key::write(&key, false)?;
     }
     let section = format!(
-        "\n# The demo's dataset, of which the custodian of this node makes releases. 演示数据集，由本节点的托管程序生成发布。\n[releases]\nfolder = \"{CUSTODIAN}\"\nplans = \"plans\"\n\n[[releases.dataset]]\nlabel = \"{VISITS}\"\npath = \"{PATIENTS}/{TABLE}\"\nkey = \"{DATA_KEY}\"\npatient = \"patient_id\"\n\n[[releases.genotypes]]\ndataset = \"{VISITS}\"\npath = \"{PATIENTS}/{GENOTYPES}\"\n"
+        "\n# The demo's dataset, of which the custodian of this node makes releases. 演示数据集，\
+         由本节点的托管程序生成发布。\n[releases]\nfolder = \"{CUSTODIAN}\"\nplans = \"plans\"\n\n\
+         [[releases.dataset]]\nlabel = \"{VISITS}\"\npath = \"{PATIENTS}/{TABLE}\"\n\
+         key = \"{DATA_KEY}\"\npatient = \"patient_id\"\n\n[[releases.genotypes]]\n\
+         dataset = \"{VISITS}\"\npath = \"{PATIENTS}/{GENOTYPES}\"\n"
     );
     add_settings(folder, &section)
 }
@@ -188,12 +194,14 @@ fn members(http: u16, ports: &[u16]) -> String {
     let origins: Vec<String> =
         (http..http + 7).map(|port| format!("\"http://localhost:{port}\"")).collect();
     let mut list = format!(
-        "chain = \"demo\"\nepoch-length = 100\nrelying-party = {{ id = \"localhost\", origins = [{}] }}\n",
+        "chain = \"demo\"\nepoch-length = 100\n\
+         relying-party = {{ id = \"localhost\", origins = [{}] }}\n",
         origins.join(", ")
     );
     for (((organisation, name, role), port), http) in MEMBERS.iter().zip(ports).zip(http..) {
         list.push_str(&format!(
-            "\n[[member]]\norganisation = \"{organisation}\"\nname = \"{name}\"\nrole = \"{role}\"\naddress = \"127.0.0.1:{port}\"\nhttp = \"127.0.0.1:{http}\"\n"
+            "\n[[member]]\norganisation = \"{organisation}\"\nname = \"{name}\"\n\
+             role = \"{role}\"\naddress = \"127.0.0.1:{port}\"\nhttp = \"127.0.0.1:{http}\"\n"
         ));
     }
     list
@@ -285,14 +293,19 @@ fn summary(args: &DemoArgs, cluster: &Cluster, note: &Note, continued: bool) -> 
         .zip(&note.digests)
         .map(|(member, digest)| {
             json!({
-                "organisation": member.organisation, "folder": member.folder, "http": member.url(), "pid": member.pid(),
+                "organisation": member.organisation, "folder": member.folder, "http": member.url(),
+                "pid": member.pid(),
                 "height": note.height, "digest": digest,
             })
         })
         .collect();
     json!({
-        "dir": args.dir, "genesis": args.dir.join(Folder::GENESIS), "continued": continued, "members": members,
-        "transaction": { "id": note.id, "height": note.height, "index": note.index, "latency_ms": note.latency.as_millis() as u64 },
+        "dir": args.dir, "genesis": args.dir.join(Folder::GENESIS), "continued": continued,
+        "members": members,
+        "transaction": {
+            "id": note.id, "height": note.height, "index": note.index,
+            "latency_ms": note.latency.as_millis() as u64
+        },
     })
 }
 
@@ -343,8 +356,16 @@ fn show(
     console.print(table)?;
     let Note { id, height, latency, .. } = note;
     console.print(match console.lang() {
-        Lang::En => format!("hospital-1 noted that its extract was captured: transaction {id}\n  final at height {height} after {} ms, the same block on all seven nodes", latency.as_millis()),
-        Lang::Zh => format!("hospital-1 在账本上记录了数据采集：交易 {id}\n  {} 毫秒后于高度 {height} 最终确认，七个节点上的区块相同", latency.as_millis()),
+        Lang::En => format!(
+            "hospital-1 noted that its extract was captured: transaction {id}\
+             \n  final at height {height} after {} ms, the same block on all seven nodes",
+            latency.as_millis()
+        ),
+        Lang::Zh => format!(
+            "hospital-1 在账本上记录了数据采集：交易 {id}\
+             \n  {} 毫秒后于高度 {height} 最终确认，七个节点上的区块相同",
+            latency.as_millis()
+        ),
     })?;
     let first = &cluster.members[0];
     let url = first.url();
@@ -388,7 +409,9 @@ fn show(
     console
         .print(format_args!("\n{}\n{table}", console.text("Where things are", "各项内容的位置")))?;
     console.print(format_args!(
-        "\n{}\n  medveil verify {evidence} --genesis {genesis}\n  medveil node status --node {url}\n  medveil audit trail organisation/hospital-1 --node {url}\n  medveil governance propose --help   ({}: --account {administrator})",
+        "\n{}\n  medveil verify {evidence} --genesis {genesis}\n  medveil node status --node {url}\
+         \n  medveil audit trail organisation/hospital-1 --node {url}\
+         \n  medveil governance propose --help   ({}: --account {administrator})",
         console.text("Try", "可以尝试"),
         console.text("sign with", "签署用"),
     ))
@@ -415,9 +438,14 @@ fn stopped(mut cluster: Cluster, args: &DemoArgs, console: &Console) -> Result<(
         let (took, dir) = (start.elapsed().as_secs_f64(), args.dir.display());
         console.note(match console.lang() {
             Lang::En => {
-                format!("all nodes stopped in {took:.1} s; {dir} holds everything, remove it to begin anew")
+                format!(
+                    "all nodes stopped in {took:.1} s; {dir} holds everything, remove it to begin \
+                     anew"
+                )
             }
-            Lang::Zh => format!("全部节点已在 {took:.1} 秒内停止；所有内容均在 {dir} 中，删除后即可重新开始"),
+            Lang::Zh => format!(
+                "全部节点已在 {took:.1} 秒内停止；所有内容均在 {dir} 中，删除后即可重新开始"
+            ),
         });
     }
     Ok(())

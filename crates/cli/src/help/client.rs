@@ -17,7 +17,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("details_of", "详情文件，取其 SHA-256 摘要；内容若可被猜出，请先加入随机内容"),
             (
                 "cause",
-                "事由：request（本机构申请）、breach（违反规则）、compromise（密钥或节点失陷）、leak（数据泄露）、unavailable（长期不可用）或 order（主管机关命令）",
+                "事由：request（本机构申请）、breach（违反规则）、compromise（密钥或节点失陷）、\
+                 leak（数据泄露）、unavailable（长期不可用）或 order（主管机关命令）",
             ),
         ],
     ),
@@ -28,7 +29,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "生成账户密钥；管理员加 --capacity 可同时在账本上开立账户"),
             (
                 "after",
-                "示例：\n  medveil account new --out doctor.key\n  medveil account new --out doctor.key --suite sm2 --capacity staff --account administrator.key\n\n账户标识由其首个密钥决定。持有密钥者可以该账户的名义行事：请妥善保管。",
+                "示例：\n  medveil account new --out doctor.key\
+                 \n  medveil account new --out doctor.key --suite sm2 --capacity staff --account \
+                 administrator.key\n\n\
+                 账户标识由其首个密钥决定。持有密钥者可以该账户的名义行事：请妥善保管。",
             ),
             ("out", "写入此密钥文件"),
             ("suite", "签名算法"),
@@ -36,7 +40,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("suite=sm2", "国密 SM2（含 SM3）"),
             (
                 "capacity",
-                "账户在机构中的身份：administrator（管理员）、staff（工作人员）、custodian（托管节点）或 patient（患者）；给出时在账本上开立账户",
+                "账户在机构中的身份：administrator（管理员）、staff（工作人员）、\
+                 custodian（托管节点）或 patient（患者）；给出时在账本上开立账户",
             ),
             ("token_library", "经此 PKCS#11 库在令牌中生成密钥；密钥文件只说明其位置"),
             ("token", "令牌标签"),
@@ -51,7 +56,14 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "以新密钥替换账户密钥：签署所用的密钥，或同事账户的全部密钥"),
             (
                 "after",
-                "示例：\n  medveil account rotate --account doctor.key --out doctor-2026.key\n  medveil account rotate --account hospital-1/keys/custodian.key --out hospital-1/keys/custodian.next.key\n  medveil account rotate --of 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account administrator.key --out doctor-2026.key\n\n账户不变；旧密钥自下一笔交易起失效。节点托管账户的密钥被替换后，节点会自行启用 keys/custodian.next.key，无需停机。",
+                "示例：\n  medveil account rotate --account doctor.key --out doctor-2026.key\
+                 \n  medveil account rotate --account hospital-1/keys/custodian.key --out \
+                 hospital-1/keys/custodian.next.key\
+                 \n  medveil account rotate --of \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
+                 administrator.key --out doctor-2026.key\n\n\
+                 账户不变；旧密钥自下一笔交易起失效。节点托管账户的密钥被替换后，\
+                 节点会自行启用 keys/custodian.next.key，无需停机。",
             ),
             ("out", "写入此新密钥文件"),
             ("of", "账户标识；不是签署密钥所属账户时给出，其全部密钥将被替换"),
@@ -71,7 +83,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看账户：所属机构、身份、密钥"),
             (
                 "after",
-                "示例：\n  medveil account show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+                "示例：\
+                 \n  medveil account show \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
             ),
             ("id", "账户标识"),
         ],
@@ -83,7 +97,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "把数据集（或其下一版本）的指纹登记到账本"),
             (
                 "after",
-                "示例：\n  medveil dataset register extract/ --label visits-2025 --key hospital.key --account administrator.key\n\n数据只在本地读取，不会外传。账本只得到：带密钥叶子的树根、记录数、模式摘要和级别。\n日后证明某条记录属于该数据集需要此密钥：请妥善保管。",
+                "示例：\
+                 \n  medveil dataset register extract/ --label visits-2025 --key hospital.key \
+                 --account administrator.key\n\n\
+                 数据只在本地读取，不会外传。账本只得到：带密钥叶子的树根、记录数、\
+                 模式摘要和级别。\n日后证明某条记录属于该数据集需要此密钥：请妥善保管。",
             ),
             ("inputs", "文件或文件夹"),
             ("label", "数据集标签：a-z、0-9 和连字符。标签是公开的：只写数据种类，不写涉及何人"),
@@ -111,7 +129,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看数据集：所有者、最新版本或指定版本"),
             (
                 "after",
-                "示例：\n  medveil dataset show visits-2025 --organisation hospital-1\n  medveil dataset show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200",
+                "示例：\n  medveil dataset show visits-2025 --organisation hospital-1\
+                 \n  medveil dataset show \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200",
             ),
             ("dataset", "数据集标识；配合 --organisation 时可用标签"),
             ("organisation", "所有者；DATASET 为标签时需要"),
@@ -126,7 +146,12 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "把一项措施交付表决；提出者所在机构同时投赞成票"),
             (
                 "after",
-                "示例：\n  medveil governance propose suspend-organisation hospital-3 --cause breach --details-of report.pdf --account administrator.key\n  medveil governance propose change-parameters expiry-window=2000 --account administrator.key\n  medveil governance propose file measure.json --account administrator.key",
+                "示例：\
+                 \n  medveil governance propose suspend-organisation hospital-3 --cause breach \
+                 --details-of report.pdf --account administrator.key\
+                 \n  medveil governance propose change-parameters expiry-window=2000 --account \
+                 administrator.key\
+                 \n  medveil governance propose file measure.json --account administrator.key",
             ),
         ],
     ),
@@ -135,7 +160,8 @@ pub(super) const TEXTS: &[Texts] = &[
         &[
             (
                 "about",
-                "提出 JSON 或 TOML 文件所写的措施，如 {\"type\": \"unfreeze\", \"object\": \"dataset/HEX\"}",
+                "提出 JSON 或 TOML 文件所写的措施，如 {\"type\": \"unfreeze\", \"object\": \
+                 \"dataset/HEX\"}",
             ),
             ("file", "措施文件"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -149,7 +175,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("name", "机构名称"),
             (
                 "role",
-                "角色：hospital（医院）、regulator（监管机构）、research（研究机构）、public-health（公共卫生机构）、insurer（保险机构）或 operator（运营机构）",
+                "角色：hospital（医院）、regulator（监管机构）、research（研究机构）、\
+                 public-health（公共卫生机构）、insurer（保险机构）或 operator（运营机构）",
             ),
             ("administrator", "各管理员的首个公钥，写作 ed25519:HEX、sm2:HEX 或 webauthn:HEX"),
             ("claim", "其节点的席位申请（参与区块表决时需要，见 `medveil governance claim`）"),
@@ -264,11 +291,15 @@ pub(super) const TEXTS: &[Texts] = &[
         &[
             (
                 "about",
-                "为节点申请席位，由其密钥签署：用于 `propose seat-validator` 和 `admit-organisation`",
+                "为节点申请席位，由其密钥签署：用于 `propose seat-validator` 和 \
+                 `admit-organisation`",
             ),
             (
                 "after",
-                "示例：\n  medveil governance claim --organisation hospital-6 --node-key keys/node.key --address node.hospital-6.example:7001 --genesis genesis.toml --out claim.json\n\n节点密钥不离开本机；把申请文件交给提出议案的成员即可。",
+                "示例：\
+                 \n  medveil governance claim --organisation hospital-6 --node-key keys/node.key \
+                 --address node.hospital-6.example:7001 --genesis genesis.toml --out claim.json\n\n\
+                 节点密钥不离开本机；把申请文件交给提出议案的成员即可。",
             ),
             ("organisation", "席位所属机构"),
             ("node_key", "节点密钥文件"),
@@ -283,7 +314,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "更换本机构验证者的密钥或地址，自下一纪元起生效"),
             (
                 "after",
-                "示例：\n  medveil governance rotate-validator --claim claim.json --account administrator.key\n\n请在生效的纪元以新密钥启动节点，并随即销毁旧密钥。",
+                "示例：\
+                 \n  medveil governance rotate-validator --claim claim.json --account \
+                 administrator.key\n\n请在生效的纪元以新密钥启动节点，并随即销毁旧密钥。",
             ),
             ("claim", "新密钥的席位申请（见 `medveil governance claim`）"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -296,7 +329,17 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "向对象的审计记录追加一条"),
             (
                 "after",
-                "示例：\n  medveil audit notarise dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --step access --reason research --details-of log.json --account doctor.key\n\n步骤：capture（采集）、deidentify（去标识化）、authorise（授权）、access（访问）、result（结果）、export（导出）、correct（更正）、destroy（销毁）、incident（事件）。\n事由：treatment（诊疗）、payment（支付结算）、operations（运营管理）、research（科学研究）、public-health（公共卫生）、emergency（紧急情况）、person-request（本人请求）、legal（法定义务）、audit（审计）、maintenance（系统维护）。\n账本只得到详情的摘要，不得到详情本身。",
+                "示例：\
+                 \n  medveil audit notarise \
+                 dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --step \
+                 access --reason research --details-of log.json --account doctor.key\n\n\
+                 步骤：capture（采集）、deidentify（去标识化）、authorise（授权）、access（访问）、\
+                 result（结果）、export（导出）、correct（更正）、destroy（销毁）、\
+                 incident（事件）。\n\
+                 事由：treatment（诊疗）、payment（支付结算）、operations（运营管理）、\
+                 research（科学研究）、public-health（公共卫生）、emergency（紧急情况）、\
+                 person-request（本人请求）、legal（法定义务）、audit（审计）、\
+                 maintenance（系统维护）。\n账本只得到详情的摘要，不得到详情本身。",
             ),
             ("object", "对象：种类/标识；不在账本上的写作 external/HEX"),
             ("step", "做了什么"),
@@ -310,7 +353,15 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "按先后列出某对象及其所属内容的全部事件"),
             (
                 "after",
-                "示例：\n  medveil audit trail dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n  medveil audit trail patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n\n数据集：其版本、合同、申请、裁决、发布、访问、质询、事件。合同、申请或发布：自其以下的同样内容。账户（人员）：其所作所为。患者：\n授权，以及针对该患者的申请。机构：由其负责的一切。--notes 只列出 `medveil audit notarise` 的存证，其完整性可以证明。",
+                "示例：\
+                 \n  medveil audit trail dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd1\
+                 5d6c15b0f00a08\
+                 \n  medveil audit trail patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd1\
+                 5d6c15b0f00a08\n\n\
+                 数据集：其版本、合同、申请、裁决、发布、访问、质询、事件。合同、申请或发布：\
+                 自其以下的同样内容。账户（人员）：其所作所为。患者：\n\
+                 授权，以及针对该患者的申请。机构：由其负责的一切。\
+                 --notes 只列出 `medveil audit notarise` 的存证，其完整性可以证明。",
             ),
             ("object", "对象：种类/标识；patient/标识 即患者的账户"),
             ("notes", "只列出人工存证（`medveil audit notarise`）"),
@@ -323,12 +374,19 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "抽查发布中的记录，数据方须仅向质询方开启"),
             (
                 "after",
-                "示例：\n  medveil audit challenge 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --rows 300 --account administrator.key\n\n供监管机构和合同委员会成员使用。所抽记录由交易本身决定，数据方无法预知。开启的内容封装给一次性密钥，其私钥保存在文件中，\n直至作出结论：随后执行 `medveil audit check 质询`。",
+                "示例：\
+                 \n  medveil audit challenge \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --rows 300 \
+                 --account administrator.key\n\n\
+                 供监管机构和合同委员会成员使用。所抽记录由交易本身决定，数据方无法预知。\
+                 开启的内容封装给一次性密钥，其私钥保存在文件中，\n\
+                 直至作出结论：随后执行 `medveil audit check 质询`。",
             ),
             ("release", "发布标识"),
             (
                 "rows",
-                "开启多少条来源记录，并开启同样多的发布记录；300 条能以 95 % 的概率发现占 1 % 的错误记录",
+                "开启多少条来源记录，并开启同样多的发布记录；300 条能以 95 % 的概率发现占 1 % \
+                 的错误记录",
             ),
             ("secret", "一次性私钥文件，仅本人可读，保存至作出结论 [默认：challenge-标识.secret]"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -340,7 +398,17 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "对开启的记录重新执行合同方案并比对，提交结论"),
             (
                 "after",
-                "示例：\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --owner-node http://hospital-1.example:8080 --account administrator.key\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --openings opened.sealed --dry-run --account administrator.key\n\n结论：passed（通过）、dropped-rows（缺失记录）、invented-rows（虚构记录）、altered-value（篡改数值）、unmasked-field（字段未去标识）、foreign-noise（噪声不符）、other-plan（未按方案）、no-consent（未获授权）、no-answer（逾期未答复）。\n未通过的发布不得再使用，并立案由数据方负责；此时退出码为 1。报告只列出行与列，不含数值；其摘要记于账本。",
+                "示例：\
+                 \n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0\
+                 f00a08 --owner-node http://hospital-1.example:8080 --account administrator.key\
+                 \n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0\
+                 f00a08 --openings opened.sealed --dry-run --account administrator.key\n\n\
+                 结论：passed（通过）、dropped-rows（缺失记录）、invented-rows（虚构记录）、\
+                 altered-value（篡改数值）、unmasked-field（字段未去标识）、\
+                 foreign-noise（噪声不符）、other-plan（未按方案）、no-consent（未获授权）、\
+                 no-answer（逾期未答复）。\n\
+                 未通过的发布不得再使用，并立案由数据方负责；此时退出码为 1。报告只列出行与列，\
+                 不含数值；其摘要记于账本。",
             ),
             ("challenge", "质询标识"),
             ("secret", "该质询的一次性私钥文件 [默认：challenge-标识.secret]"),
@@ -358,7 +426,20 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "导出证据文件，任何人凭创世文件即可核验"),
             (
                 "after",
-                "示例：\n  medveil audit export dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200 --out dataset.evidence --genesis genesis.toml\n  medveil audit export trail/organisation/hospital-1 --out trail.evidence\n  medveil audit export event/1200/3 --out event.evidence\n\nOBJECT 可为 account/HEX、organisation/NAME、patient/HEX、consent/HEX、dataset/HEX、contract/HEX、request/HEX、release/HEX、access/HEX、challenge/HEX、incident/HEX、offer/HEX、\nbudget/KIND/ID、destruction/KIND/ID、custody/HEX、key-request/HEX、partial/HEX、certificate/HEX、issuer/HEX、proposal/N、parameters、validators、validators/EPOCH、trail/KIND/ID、transaction/HEX、event/HEIGHT/INDEX。\n对象不存在时，导出其不存在的证明。`medveil verify FILE --genesis genesis.toml` 可说明文件证明了什么。",
+                "示例：\
+                 \n  medveil audit export \
+                 dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at \
+                 1200 --out dataset.evidence --genesis genesis.toml\
+                 \n  medveil audit export trail/organisation/hospital-1 --out trail.evidence\
+                 \n  medveil audit export event/1200/3 --out event.evidence\n\n\
+                 OBJECT 可为 account/HEX、organisation/NAME、patient/HEX、consent/HEX、\
+                 dataset/HEX、contract/HEX、request/HEX、release/HEX、access/HEX、challenge/HEX、\
+                 incident/HEX、offer/HEX、\n\
+                 budget/KIND/ID、destruction/KIND/ID、custody/HEX、key-request/HEX、partial/HEX、\
+                 certificate/HEX、issuer/HEX、proposal/N、parameters、validators、\
+                 validators/EPOCH、trail/KIND/ID、transaction/HEX、event/HEIGHT/INDEX。\n\
+                 对象不存在时，导出其不存在的证明。`medveil verify FILE --genesis genesis.toml` \
+                 可说明文件证明了什么。",
             ),
             ("object", "要证明的对象"),
             ("out", "写入此证据文件"),
@@ -373,7 +454,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "在本机运行由多个节点进程组成的网络，测试负载与故障"),
             (
                 "after",
-                "示例：\n  medveil bench ledger\n  medveil bench ledger --nodes 7 --seconds 60\n  medveil bench ledger --suite sm2\n  medveil bench ledger --scenario crash\n\n交易预先签名；每个节点校验每个签名；全部经由节点的 HTTP 接口。",
+                "示例：\n  medveil bench ledger\n  medveil bench ledger --nodes 7 --seconds 60\
+                 \n  medveil bench ledger --suite sm2\n  medveil bench ledger --scenario crash\n\n\
+                 交易预先签名；每个节点校验每个签名；全部经由节点的 HTTP 接口。",
             ),
             ("scenario", "测试场景"),
             ("scenario=load", "以固定速率发送交易，随后测量证据文件"),
@@ -399,7 +482,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "测试从提交申请到解密发布首个字节的用时（七个节点进程）"),
             (
                 "after",
-                "示例：\n  medveil bench release\n  medveil bench release --patients 50000\n\n发布由数据方的托管程序生成并交付托管，申请方凭法定数量的密钥分片取出；并列出每一步的占比。",
+                "示例：\n  medveil bench release\n  medveil bench release --patients 50000\n\n\
+                 发布由数据方的托管程序生成并交付托管，申请方凭法定数量的密钥分片取出；\
+                 并列出每一步的占比。",
             ),
             ("patients", "发布涉及的患者人数"),
             ("dir", "存放该网络的文件夹，测试后删除 [默认：系统临时文件夹]"),
@@ -410,11 +495,13 @@ pub(super) const TEXTS: &[Texts] = &[
         &[
             (
                 "about",
-                "让七个节点在混合负载下长时间运行，期间逐一强制终止、断开、拖慢节点，或使其磁盘写满",
+                "让七个节点在混合负载下长时间运行，期间逐一强制终止、断开、拖慢节点，\
+                 或使其磁盘写满",
             ),
             (
                 "after",
-                "示例：\n  medveil bench soak\n  medveil bench soak --minutes 600 --seed 7\n\n若已确认受理的交易丢失、链出现分叉或有成员未能自行恢复，退出码为 1。",
+                "示例：\n  medveil bench soak\n  medveil bench soak --minutes 600 --seed 7\n\n\
+                 若已确认受理的交易丢失、链出现分叉或有成员未能自行恢复，退出码为 1。",
             ),
             ("minutes", "运行的分钟数"),
             ("nodes", "节点数"),
@@ -430,7 +517,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "测试七个成员的对象存取、委员会密钥，以及七个节点进程释放密钥的速度"),
             (
                 "after",
-                "示例：\n  medveil bench vault\n  medveil bench vault --only stores --size 3GB\n  medveil bench vault --only network --requests 100\n\n存储为磁盘上的文件夹，读写所用代码与节点相同；stores 部分单线程运行。有成员停机时的密钥仪式须等待空闲链的若干高度，耗时数分钟。",
+                "示例：\n  medveil bench vault\n  medveil bench vault --only stores --size 3GB\
+                 \n  medveil bench vault --only network --requests 100\n\n\
+                 存储为磁盘上的文件夹，读写所用代码与节点相同；stores 部分单线程运行。\
+                 有成员停机时的密钥仪式须等待空闲链的若干高度，耗时数分钟。",
             ),
             ("only", "只测试这些部分，以逗号分隔 [默认：全部]"),
             ("only=stores", "磁盘上七个成员存储中的对象"),

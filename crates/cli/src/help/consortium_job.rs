@@ -10,7 +10,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "向合同中的各医院提问；记录留在院内"),
             (
                 "after",
-                "示例：\n  medveil job submit question.toml --contract hospital-1/joint --ethics-of approval.pdf --account researcher.key\n\n问题将保存在账本上，所有成员都能读到。委员会用 `medveil request vote` 审批；`medveil request cancel` 可撤销任务。",
+                "示例：\
+                 \n  medveil job submit question.toml --contract hospital-1/joint --ethics-of \
+                 approval.pdf --account researcher.key\n\n\
+                 问题将保存在账本上，所有成员都能读到。委员会用 `medveil request vote` 审批；\
+                 `medveil request cancel` 可撤销任务。",
             ),
             ("question", "问题，TOML 或 JSON 格式"),
             ("contract", "合同：机构/标签 或其标识"),
@@ -39,7 +43,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "显示任务：所问内容、适用规则和进度"),
             (
                 "after",
-                "示例：\n  medveil job show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+                "示例：\
+                 \n  medveil job show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00\
+                 a08",
             ),
             ("job", "任务标识"),
         ],
@@ -50,7 +56,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "取得任务的结果，连同报告和证据"),
             (
                 "after",
-                "示例：\n  medveil job fetch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out answer --wait 10m --account researcher.key\n\n文件夹中有 answer.json、answer.csv、answer.html、check.json、digests.json 和 job.evidence。",
+                "示例：\
+                 \n  medveil job fetch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f0\
+                 0a08 --out answer --wait 10m --account researcher.key\n\n\
+                 文件夹中有 answer.json、answer.csv、answer.html、check.json、\
+                 digests.json 和 job.evidence。",
             ),
             ("job", "任务标识"),
             ("out", "存放结果的文件夹"),

@@ -11,7 +11,24 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "发布数据使用合同，或修订其条款"),
             (
                 "after",
-                "示例：\n  medveil contract publish --label diabetes-2026 --template diabetes-study --dataset hospital-1/visits --plan diabetes-research \\\n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon 8 --epsilon-total 40 --account administrator.key\n  medveil contract publish --label pooled --template multi-centre-study --study hospital-1/sepsis --dataset hospital-1/visits hospital-2/visits --plan plan.toml --dry-run > terms.toml\n  medveil contract publish --label pooled --terms terms.toml --account administrator.key\n  medveil contract publish --label licensed --template insurance-licence --dataset hospital-1/check-ups --plan diabetes-research \\\n      --ethics-of approval.pdf --policy policy.cedar --dry-run\n\n模板给出起始条款，并固定其中几项。--dry-run 输出全部条款，可阅读、修改后用 --terms 提交。\n相互矛盾的条款会被拒绝并说明理由。其他数据方会签之前，不会批准任何申请。\n策略以 Cedar 书写，只能在条款允许的范围内再作禁止，不能放宽；有误时指明行号和列号。",
+                "示例：\
+                 \n  medveil contract publish --label diabetes-2026 --template diabetes-study \
+                 --dataset hospital-1/visits --plan diabetes-research \\\
+                 \n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon 8 \
+                 --epsilon-total 40 --account administrator.key\
+                 \n  medveil contract publish --label pooled --template multi-centre-study --study \
+                 hospital-1/sepsis --dataset hospital-1/visits hospital-2/visits --plan plan.toml \
+                 --dry-run > terms.toml\
+                 \n  medveil contract publish --label pooled --terms terms.toml --account \
+                 administrator.key\
+                 \n  medveil contract publish --label licensed --template insurance-licence \
+                 --dataset hospital-1/check-ups --plan diabetes-research \\\
+                 \n      --ethics-of approval.pdf --policy policy.cedar --dry-run\n\n\
+                 模板给出起始条款，并固定其中几项。--dry-run 输出全部条款，可阅读、\
+                 修改后用 --terms 提交。\n\
+                 相互矛盾的条款会被拒绝并说明理由。其他数据方会签之前，不会批准任何申请。\n\
+                 策略以 Cedar 书写，只能在条款允许的范围内再作禁止，不能放宽；\
+                 有误时指明行号和列号。",
             ),
             ("label", "合同标签：a-z、0-9 和连字符。标签是公开的"),
             ("template", "给出起始条款的模板（见 `medveil contract templates`）"),
@@ -21,7 +38,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ),
             (
                 "policy",
-                "以 Cedar 书写的策略文件，在条款允许的范围内再作禁止；条款文件中也可写作 `policy`，或以 `policy-file` 指明文件",
+                "以 Cedar 书写的策略文件，在条款允许的范围内再作禁止；条款文件中也可写作 `policy`，\
+                 或以 `policy-file` 指明文件",
             ),
             ("dataset", "数据集，写作 机构/标签 或标识；其他数据方须会签"),
             ("plan", "去标识化方案：文件，或内置方案的名称；账本只得到其摘要"),
@@ -43,7 +61,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("on_withdrawal", "授权撤回后发布如何处理：refresh（重新发布）或 destroy（销毁）"),
             (
                 "release",
-                "发布方式：public（完全公开共享）、controlled（受控公开共享）、enclave（领地公开共享）或 view-only（仅供查看）",
+                "发布方式：public（完全公开共享）、controlled（受控公开共享）、\
+                 enclave（领地公开共享）或 view-only（仅供查看）",
             ),
             ("max_risk", "最高重标识风险，如 0.09"),
             ("min_cohort", "每次发布最少涉及多少患者"),
@@ -86,7 +105,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "作为数据方会签合同条款"),
             (
                 "after",
-                "示例：\n  medveil contract countersign hospital-1/pooled --account administrator.key\n\n请先阅读条款：`medveil contract show hospital-1/pooled`。",
+                "示例：\
+                 \n  medveil contract countersign hospital-1/pooled --account administrator.key\n\n\
+                 请先阅读条款：`medveil contract show hospital-1/pooled`。",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             ("revision", "所会签的条款版本 [默认：最新]"),
@@ -99,7 +120,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "立即冻结合同：不再批准、发布或访问"),
             (
                 "after",
-                "示例：\n  medveil contract freeze hospital-1/diabetes-2026 --account administrator.key",
+                "示例：\
+                 \n  medveil contract freeze hospital-1/diabetes-2026 --account administrator.key",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -111,7 +133,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "标明合同涉及的疾病类别，便于监管机构查找其申请"),
             (
                 "after",
-                "示例：\n  medveil contract classify hospital-1/diabetes-2026 metabolism circulation --account administrator.key\n\n所有成员均可见：一旦得知某患者在发布中，也就知道了这一点。",
+                "示例：\
+                 \n  medveil contract classify hospital-1/diabetes-2026 metabolism circulation \
+                 --account administrator.key\n\n\
+                 所有成员均可见：一旦得知某患者在发布中，也就知道了这一点。",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             (
@@ -127,7 +152,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "解除合同的冻结；只有冻结它的机构可以解除"),
             (
                 "after",
-                "示例：\n  medveil contract reopen hospital-1/diabetes-2026 --account administrator.key",
+                "示例：\
+                 \n  medveil contract reopen hospital-1/diabetes-2026 --account administrator.key",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -139,7 +165,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "永久终止合同；只有发布机构可以终止"),
             (
                 "after",
-                "示例：\n  medveil contract close hospital-1/diabetes-2026 --account administrator.key",
+                "示例：\
+                 \n  medveil contract close hospital-1/diabetes-2026 --account administrator.key",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -152,7 +179,14 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "按合同申请数据；在收录它的区块内裁决，或待委员会批准后裁决"),
             (
                 "after",
-                "示例：\n  medveil request submit hospital-1/diabetes-2026 --ethics-of approval.pdf --epsilon 1 --account researcher.key\n  medveil request submit hospital-1/consultation --patient 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account doctor.key\n\n未说明之处取合同所允许的全部：数据集、用途和类别。被拒绝时会说明理由及所比较的值，并记录在账本上。",
+                "示例：\
+                 \n  medveil request submit hospital-1/diabetes-2026 --ethics-of approval.pdf \
+                 --epsilon 1 --account researcher.key\
+                 \n  medveil request submit hospital-1/consultation --patient \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
+                 doctor.key\n\n\
+                 未说明之处取合同所允许的全部：数据集、用途和类别。被拒绝时会说明理由及所比较的值，\
+                 并记录在账本上。",
             ),
             ("contract", "合同：机构/标签 或其标识"),
             ("dataset", "数据集，写作 机构/标签 或标识 [默认：合同所列]"),
@@ -166,7 +200,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("salt", "患者与医院共有的盐值，适用于只针对某一研究的授权"),
             (
                 "query_of",
-                "查询文件：条件、列、计算；其 SHA-256 上链，请在其中加入随机内容 [默认：合同给出的全部]",
+                "查询文件：条件、列、计算；其 SHA-256 上链，请在其中加入随机内容 [默认：\
+                 合同给出的全部]",
             ),
             ("epsilon", "申请的隐私损失"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -186,7 +221,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看申请：内容、审批情况、裁决"),
             (
                 "after",
-                "示例：\n  medveil request show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+                "示例：\
+                 \n  medveil request show \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
             ),
             ("request", "申请标识"),
         ],
@@ -197,7 +234,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "作为合同委员会成员审批申请"),
             (
                 "after",
-                "示例：\n  medveil request vote 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --approve --account administrator.key",
+                "示例：\
+                 \n  medveil request vote \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --approve \
+                 --account administrator.key",
             ),
             ("request", "申请标识"),
             ("approve", "投赞成票"),
@@ -211,7 +251,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "撤销申请"),
             (
                 "after",
-                "示例：\n  medveil request cancel 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account researcher.key\n\n只有尚未发布任何内容时，已占用的隐私预算才会退回。",
+                "示例：\
+                 \n  medveil request cancel \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
+                 researcher.key\n\n只有尚未发布任何内容时，已占用的隐私预算才会退回。",
             ),
             ("request", "申请标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -224,7 +267,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "设定数据集隐私预算的上限，所有合同与接收方合计"),
             (
                 "after",
-                "示例：\n  medveil budget set hospital-1/visits --epsilon 20 --account administrator.key\n\n已用去的不会恢复：上限低于已用值时，不再批准任何申请。",
+                "示例：\
+                 \n  medveil budget set hospital-1/visits --epsilon 20 --account \
+                 administrator.key\n\n已用去的不会恢复：上限低于已用值时，不再批准任何申请。",
             ),
             ("dataset", "数据集：机构/标签 或其标识"),
             ("epsilon", "上限"),
@@ -262,7 +307,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看发布：各项数值、根、方案，以及是否未通过质询"),
             (
                 "after",
-                "示例：\n  medveil release show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
+                "示例：\
+                 \n  medveil release show \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08",
             ),
             ("release", "发布标识"),
         ],
@@ -273,7 +320,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "申请使用发布：重新裁决并记录"),
             (
                 "after",
-                "示例：\n  medveil release access 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account researcher.key\n\n用于以托管以外方式交付的发布；每次使用都是一次单独的访问。",
+                "示例：\
+                 \n  medveil release access \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
+                 researcher.key\n\n用于以托管以外方式交付的发布；每次使用都是一次单独的访问。",
             ),
             ("release", "发布标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -285,7 +335,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "取得托管中的发布：申请访问，以成员的密钥分片解开并展开"),
             (
                 "after",
-                "示例：\n  medveil release fetch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out release --account researcher.key\n\n访问将重新裁决并记录。中断后重新执行同一命令即可继续。",
+                "示例：\
+                 \n  medveil release fetch \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out release \
+                 --account researcher.key\n\n\
+                 访问将重新裁决并记录。中断后重新执行同一命令即可继续。",
             ),
             ("release", "发布标识"),
             ("out", "写入此文件夹，须尚不存在"),
@@ -298,7 +352,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "以 FHIR Bulk Data 方式向本机其他程序提供发布"),
             (
                 "after",
-                "示例：\n  medveil release serve --account researcher.key\n\n用于含 FHIR 资源的发布。输出的地址含有密钥：请只交给读取数据的程序。每次导出都是一次单独的访问，重新裁决并记录。",
+                "示例：\n  medveil release serve --account researcher.key\n\n\
+                 用于含 FHIR 资源的发布。输出的地址含有密钥：请只交给读取数据的程序。\
+                 每次导出都是一次单独的访问，重新裁决并记录。",
             ),
             ("port", "本机端口"),
             ("dir", "文件删除前存放于此文件夹 [默认：系统临时文件夹]"),

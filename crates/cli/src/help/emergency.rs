@@ -10,16 +10,28 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "处置密钥被盗、成员遭入侵、发布泄露或合同缺陷，并起草通知"),
             (
                 "after",
-                "示例：\n  medveil emergency stolen-key researcher.key --since 2d --account administrator.key\n  medveil emergency breached-member hospital-3 --account administrator.key\n  medveil emergency leaked-release 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --by recipient --dir hospital-1 --account administrator.key\n  medveil emergency faulty-contract hospital-1/diabetes-2026 --dry-run --account administrator.key\n\n这不是演练：更换密钥、关闭账户和销毁均无法撤销。再次运行可查看尚待办理的事项，不会重复已完成的步骤。",
+                "示例：\
+                 \n  medveil emergency stolen-key researcher.key --since 2d --account \
+                 administrator.key\
+                 \n  medveil emergency breached-member hospital-3 --account administrator.key\
+                 \n  medveil emergency leaked-release \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --by recipient \
+                 --dir hospital-1 --account administrator.key\
+                 \n  medveil emergency faulty-contract hospital-1/diabetes-2026 --dry-run \
+                 --account administrator.key\n\n\
+                 这不是演练：更换密钥、关闭账户和销毁均无法撤销。再次运行可查看尚待办理的事项，\
+                 不会重复已完成的步骤。",
             ),
             (
                 "emergency",
-                "发生了什么：stolen-key（密钥被盗）、breached-member（成员遭入侵）、leaked-release（发布泄露）或 faulty-contract（合同缺陷）",
+                "发生了什么：stolen-key（密钥被盗）、breached-member（成员遭入侵）、\
+                 leaked-release（发布泄露）或 faulty-contract（合同缺陷）",
             ),
             ("object", "涉及的账户（标识或其密钥文件的副本）、成员、发布或合同"),
             (
                 "by",
-                "泄露时：哪一方的副本外泄，owner（数据方）或 recipient（接收方）；账本将认定其为责任机构",
+                "泄露时：哪一方的副本外泄，owner（数据方）或 recipient（接收方）；\
+                 账本将认定其为责任机构",
             ),
             ("keep", "泄露时：保留该发布作为证据，冻结其合同而不销毁"),
             ("notify", "通过钱包通知本院受影响的患者；不可撤回"),
@@ -43,7 +55,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "生成事件报告：事实、时间线、签署者，内含可离线核验的证据"),
             (
                 "after",
-                "示例：\n  medveil incident export 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out report.html\n  medveil verify report.html --genesis genesis.toml",
+                "示例：\
+                 \n  medveil incident export \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out report.html\
+                 \n  medveil verify report.html --genesis genesis.toml",
             ),
             ("incident", "事件标识"),
             ("out", "报告，一个 HTML 页面"),
@@ -58,11 +73,15 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "在本机的独立联盟上演练，或在真实联盟上进行带标记的演练"),
             (
                 "after",
-                "示例：\n  medveil drill run stolen-key\n  medveil drill run ours.toml --on hospital-3 --account administrator.key\n\n使用 --on 时不会冻结、更换或立案：唯一的交易是写入本次演练专属记录的存证。不足 100 分时退出码为 1。",
+                "示例：\n  medveil drill run stolen-key\
+                 \n  medveil drill run ours.toml --on hospital-3 --account administrator.key\n\n\
+                 使用 --on 时不会冻结、更换或立案：唯一的交易是写入本次演练专属记录的存证。\
+                 不足 100 分时退出码为 1。",
             ),
             (
                 "file",
-                "演练文件，或现成的演练：stolen-key、breached-member、leaked-release 或 faulty-contract",
+                "演练文件，或现成的演练：stolen-key、breached-member、\
+                 leaked-release 或 faulty-contract",
             ),
             ("on", "在真实联盟上，以此账户、成员、发布或合同为对象演练"),
             ("dir", "与 --on 同用：本机构节点的文件夹，用于统计其托管程序能列出的患者人数"),

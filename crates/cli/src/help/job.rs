@@ -34,7 +34,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "在本机上试算跨多家医院的问题：每个 DATA 是一家医院"),
             (
                 "after",
-                "示例：\n  medveil job joint question.toml north/ south/ east/ --told university --key trial.key --out answer\n\n各医院像在联盟中一样交换加掩码的合计。每家医院在 --told 文件夹中有各自的记录。",
+                "示例：\
+                 \n  medveil job joint question.toml north/ south/ east/ --told university --key \
+                 trial.key --out answer\n\n\
+                 各医院像在联盟中一样交换加掩码的合计。每家医院在 --told 文件夹中有各自的记录。",
             ),
             ("question", "问题，TOML 或 JSON 格式"),
             ("data", "包含所需表的文件或文件夹"),
@@ -56,7 +59,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "用手头的数据回答问题，并检查是否会泄露个人信息"),
             (
                 "after",
-                "示例：\n  medveil job run question.toml hospital/ --told university --key hospital.key --out answer\n\n文件夹中有 answer.json、answer.csv 和 answer.html。只交付此文件夹。",
+                "示例：\
+                 \n  medveil job run question.toml hospital/ --told university --key hospital.key \
+                 --out answer\n\n\
+                 文件夹中有 answer.json、answer.csv 和 answer.html。只交付此文件夹。",
             ),
             ("question", "问题，TOML 或 JSON 格式"),
             ("data", "包含所需表的文件或文件夹"),

@@ -11,7 +11,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "在各地区各症候群的计数中查找暴发信号"),
             (
                 "after",
-                "示例：\n  medveil outbreaks counts.csv --out signals\n  medveil outbreaks counts.csv --known outbreaks.csv\n\n表中每行一个计数（日期、地区、症候群、病例数），或每行一个病例。",
+                "示例：\n  medveil outbreaks counts.csv --out signals\
+                 \n  medveil outbreaks counts.csv --known outbreaks.csv\n\n\
+                 表中每行一个计数（日期、地区、症候群、病例数），或每行一个病例。",
             ),
             ("inputs", "含计数的文件或文件夹；多家医院的计数会相加"),
             ("known", "已知暴发的表（from、to、district、syndrome）：说明各方法当时的表现"),
@@ -30,7 +32,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "统计医院消息中的症候群，供疾控部门使用"),
             (
                 "after",
-                "示例：\n  medveil syndromes --listen 127.0.0.1:2575 --out syndromes\n\n文件夹 syndromes/office 可以交出，syndromes/hospital 须留在医院。",
+                "示例：\n  medveil syndromes --listen 127.0.0.1:2575 --out syndromes\n\n\
+                 文件夹 syndromes/office 可以交出，syndromes/hospital 须留在医院。",
             ),
             ("listen", "接收 HL7 v2 消息（MLLP）的地址"),
             ("fhir", "接收 FHIR 消息（HTTP）的地址"),
@@ -39,7 +42,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("map", "各地区的边界（GeoJSON）：页面将为每种症候群绘制地图"),
             (
                 "contract",
-                "公共卫生合同：分组不小于其最小人群规模，噪声不超出其隐私预算，合同无效期间不公布新的计数",
+                "公共卫生合同：分组不小于其最小人群规模，噪声不超出其隐私预算，\
+                 合同无效期间不公布新的计数",
             ),
             ("fewest", "至少多少名患者才一并计入"),
             ("epsilon", "以加噪声代替分组：一名患者一天的隐私损失"),

@@ -11,7 +11,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "让账本对有价格的合同按次计费"),
             (
                 "after",
-                "示例：\n  medveil tariff set hospital-1/licence --clearer operator-1 --access 0.50 --account administrator.key\n\n此后仅可更改信用额度。",
+                "示例：\
+                 \n  medveil tariff set hospital-1/licence --clearer operator-1 --access 0.50 \
+                 --account administrator.key\n\n此后仅可更改信用额度。",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("clearer", "清算机构：以其银行账户收付款项"),
@@ -28,7 +30,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "更改每个接收方的信用额度"),
             (
                 "after",
-                "示例：\n  medveil tariff credit hospital-1/licence 20000 --account administrator.key",
+                "示例：\
+                 \n  medveil tariff credit hospital-1/licence 20000 --account administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("credit", "信用额度（元）"),
@@ -41,7 +44,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "由清算机构登记接收方的入账或退款"),
             (
                 "after",
-                "示例：\n  medveil tariff receive hospital-1/licence 10050.00 --payer insurer-1 --reference 20260301-0417 --account administrator.key",
+                "示例：\
+                 \n  medveil tariff receive hospital-1/licence 10050.00 --payer insurer-1 \
+                 --reference 20260301-0417 --account administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("amount", "金额（元）"),
@@ -74,7 +79,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "结算合同的当前结算期，确定各方应得金额"),
             (
                 "after",
-                "示例：\n  medveil settlement close hospital-1/licence 1 --account administrator.key\n\n指明序号后，重复执行不会造成重复结算。序号可用 `medveil tariff show` 查看。",
+                "示例：\
+                 \n  medveil settlement close hospital-1/licence 1 --account administrator.key\n\n\
+                 指明序号后，重复执行不会造成重复结算。序号可用 `medveil tariff show` 查看。",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("period", "结算期序号"),
@@ -87,7 +94,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "将结算导出为 CSV：银行付款文件、医院发放清单或抵扣券清单"),
             (
                 "after",
-                "示例：\n  medveil settlement export hospital-1/licence 1 --for payroll --dir hospital-1 --out payroll.csv",
+                "示例：\
+                 \n  medveil settlement export hospital-1/licence 1 --for payroll --dir hospital-1 \
+                 --out payroll.csv",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("period", "结算期序号"),
@@ -102,7 +111,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "由清算机构登记结算已由银行支付"),
             (
                 "after",
-                "示例：\n  medveil settlement pay hospital-1/licence 1 --reference 20260402-0031 --account administrator.key",
+                "示例：\
+                 \n  medveil settlement pay hospital-1/licence 1 --reference 20260402-0031 \
+                 --account administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("period", "结算期序号"),
@@ -133,7 +144,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看患者的收益；须访问患者所在医院的节点"),
             (
                 "after",
-                "示例：\n  medveil settlement earnings 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account wallet.key",
+                "示例：\
+                 \n  medveil settlement earnings \
+                 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
+                 wallet.key",
             ),
             ("patient", "患者标识"),
         ],
@@ -144,7 +158,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "对大量使用计费并结算，生成发放清单与付款文件（单线程，状态在内存中）"),
             (
                 "after",
-                "示例：\n  medveil bench settlement\n  medveil bench settlement --uses 100000 --patients 5000\n\n若金额有一分之差，退出码为 1。",
+                "示例：\n  medveil bench settlement\
+                 \n  medveil bench settlement --uses 100000 --patients 5000\n\n\
+                 若金额有一分之差，退出码为 1。",
             ),
             ("uses", "使用次数"),
             ("patients", "每次发布的患者人数"),
@@ -157,7 +173,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "将带有沙盒限制的合同纳入监管"),
             (
                 "after",
-                "示例：\n  medveil sandbox open hospital-1/trial --plan-of trial.pdf --account administrator.key\n\n此后仅已准入的机构可以参与。",
+                "示例：\
+                 \n  medveil sandbox open hospital-1/trial --plan-of trial.pdf --account \
+                 administrator.key\n\n此后仅已准入的机构可以参与。",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("plan_of", "试行方案；其 SHA-256 上链"),
@@ -170,7 +188,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "将机构加入或移出沙盒"),
             (
                 "after",
-                "示例：\n  medveil sandbox enrol hospital-1/trial institute-1 --account administrator.key",
+                "示例：\
+                 \n  medveil sandbox enrol hospital-1/trial institute-1 --account \
+                 administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("organisation", "机构"),
@@ -200,7 +220,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "生成沙盒报告：限额使用情况、拒绝、审计与安全事件"),
             (
                 "after",
-                "示例：\n  medveil sandbox report hospital-1/trial --out report.md --account administrator.key",
+                "示例：\
+                 \n  medveil sandbox report hospital-1/trial --out report.md --account \
+                 administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("out", "报告（Markdown），须尚不存在"),
@@ -212,7 +234,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "结束沙盒并作出结论；此后沙盒内不得再使用数据"),
             (
                 "after",
-                "示例：\n  medveil sandbox end hospital-1/trial --finding passed --report-of report.md --account administrator.key",
+                "示例：\
+                 \n  medveil sandbox end hospital-1/trial --finding passed --report-of report.md \
+                 --account administrator.key",
             ),
             ("contract", "合同：所有者/标签，或其标识"),
             ("finding", "passed（通过，合同可解除沙盒限制）或 failed（未通过）"),
@@ -227,7 +251,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "由监管机构设定数据出境规则，或补充其名单"),
             (
                 "after",
-                "示例：\n  medveil export rule --abroad university-1 --critical hospital-2 --account administrator.key\n\n门槛可以低于法定标准，但不得高于法定标准。",
+                "示例：\
+                 \n  medveil export rule --abroad university-1 --critical hospital-2 --account \
+                 administrator.key\n\n门槛可以低于法定标准，但不得高于法定标准。",
             ),
             ("abroad", "境外成员：其所有申请均属数据出境"),
             ("critical", "关键信息基础设施运营者"),
@@ -245,12 +271,16 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "提交本机构向境外接收方提供数据的材料"),
             (
                 "after",
-                "示例：\n  medveil export file university-1 --route standard-contract --paper-of contract.pdf --impact-of impact.pdf --until 2027-12-31 --account administrator.key\n\n新材料取代此前的材料，经监管机构确认后生效。",
+                "示例：\
+                 \n  medveil export file university-1 --route standard-contract --paper-of \
+                 contract.pdf --impact-of impact.pdf --until 2027-12-31 --account \
+                 administrator.key\n\n新材料取代此前的材料，经监管机构确认后生效。",
             ),
             ("recipient", "境外接收方"),
             (
                 "route",
-                "exempt（豁免）、standard-contract（标准合同）、certification（认证）或 security-assessment（安全评估）",
+                "exempt（豁免）、standard-contract（标准合同）、\
+                 certification（认证）或 security-assessment（安全评估）",
             ),
             ("paper_of", "该途径的材料；其 SHA-256 上链"),
             ("impact_of", "个人信息保护影响评估报告；其 SHA-256 上链"),
@@ -264,7 +294,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "由监管机构确认已审阅的材料"),
             (
                 "after",
-                "示例：\n  medveil export confirm hospital-1 university-1 --paper-of contract.pdf --impact-of impact.pdf --account administrator.key",
+                "示例：\
+                 \n  medveil export confirm hospital-1 university-1 --paper-of contract.pdf \
+                 --impact-of impact.pdf --account administrator.key",
             ),
             ("exporter", "数据方"),
             ("recipient", "境外接收方"),
@@ -279,7 +311,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "由监管机构撤销材料：其后的访问即被拒绝"),
             (
                 "after",
-                "示例：\n  medveil export revoke hospital-1 university-1 --account administrator.key",
+                "示例：\
+                 \n  medveil export revoke hospital-1 university-1 --account administrator.key",
             ),
             ("exporter", "数据方"),
             ("recipient", "境外接收方"),

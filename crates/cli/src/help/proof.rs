@@ -17,7 +17,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "医院：发布用于签署凭证的密钥"),
             (
                 "after",
-                "示例：\n  medveil proof publish-key --key credentials.key --account administrator.key",
+                "示例：\
+                 \n  medveil proof publish-key --key credentials.key --account administrator.key",
             ),
             ("key", "医院的凭证密钥文件；不存在则生成"),
             ("replace", "更换已发布的密钥，其下的凭证全部失效"),
@@ -30,7 +31,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "患者：向医院申请只有本人钱包才能使用的凭证"),
             (
                 "after",
-                "示例：\n  medveil proof request hospital-1 --wallet patient.key --out request.json",
+                "示例：\
+                 \n  medveil proof request hospital-1 --wallet patient.key --out request.json",
             ),
             ("hospital", "保存病历的医院"),
             WALLET,
@@ -43,7 +45,13 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "医院：从本院的表中签署一名患者的诊断和检验结果"),
             (
                 "after",
-                "示例：\n  medveil proof issue diagnoses.csv labs.csv --patient P0000017 --request request.json --key credentials.key --out credentials.json --account administrator.key\n  medveil proof issue visits.csv --measure hba1c=% --patient P0000017 --key credentials.key --out credentials.json --account administrator.key\n\n请核实申请人的身份。任何能读取凭证文件的人都能得知其中的记录。",
+                "示例：\
+                 \n  medveil proof issue diagnoses.csv labs.csv --patient P0000017 --request \
+                 request.json --key credentials.key --out credentials.json --account \
+                 administrator.key\
+                 \n  medveil proof issue visits.csv --measure hba1c=% --patient P0000017 --key \
+                 credentials.key --out credentials.json --account administrator.key\n\n\
+                 请核实申请人的身份。任何能读取凭证文件的人都能得知其中的记录。",
             ),
             ("inputs", "诊断或检验结果的表，或其所在的文件夹"),
             ("patient", "患者在表中的编号"),
@@ -66,7 +74,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "医院：吊销一名患者的全部凭证"),
             (
                 "after",
-                "示例：\n  medveil proof revoke --patient P0000017 --key credentials.key --account administrator.key",
+                "示例：\
+                 \n  medveil proof revoke --patient P0000017 --key credentials.key --account \
+                 administrator.key",
             ),
             ("patient", "患者编号，与 `proof issue --patient` 所用的相同"),
             KEY,
@@ -80,7 +90,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "请求证明有关一名患者的事实"),
             (
                 "after",
-                "示例：\n  medveil proof offer --hospital hospital-1 --patient P0000017 --fact 'diagnosis E10-E14' --fact 'HbA1c >= 6.5 %' --purpose health-research --out offer.json --account researcher.key\n\n所有成员都能读到问题，但不知所指何人。文件载明了患者，只能交给其本人。",
+                "示例：\
+                 \n  medveil proof offer --hospital hospital-1 --patient P0000017 --fact \
+                 'diagnosis E10-E14' --fact 'HbA1c >= 6.5 %' --purpose health-research --out \
+                 offer.json --account researcher.key\n\n\
+                 所有成员都能读到问题，但不知所指何人。文件载明了患者，只能交给其本人。",
             ),
             ("hospital", "以哪家医院的记录为准"),
             ("patient", "凭证中指称该患者的号码；账本不会得到它"),
@@ -108,7 +122,12 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "患者或医院：生成证明以答复请求；不访问节点"),
             (
                 "after",
-                "示例：\n  medveil proof make offer.json --credentials credentials.json --wallet patient.key --out proof.json\n  medveil proof make offer.json --credentials credentials.json --key credentials.key --out proof.json\n\n无法证明时退出码为 1。本命令不发送任何内容；得到证明的人即知答案为“是”。",
+                "示例：\
+                 \n  medveil proof make offer.json --credentials credentials.json --wallet \
+                 patient.key --out proof.json\
+                 \n  medveil proof make offer.json --credentials credentials.json --key \
+                 credentials.key --out proof.json\n\n\
+                 无法证明时退出码为 1。本命令不发送任何内容；得到证明的人即知答案为“是”。",
             ),
             OFFER,
             ("credentials", "患者的凭证"),
@@ -123,7 +142,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "请每个节点核验针对本机构请求的证明"),
             (
                 "after",
-                "示例：\n  medveil proof verify offer.json proof.json --out result --account researcher.key\n\n证明不成立时退出码为 1。",
+                "示例：\
+                 \n  medveil proof verify offer.json proof.json --out result --account \
+                 researcher.key\n\n证明不成立时退出码为 1。",
             ),
             OFFER,
             ("proof", "证明文件"),
@@ -137,7 +158,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "查看请求是否已获证明，以及是否确指文件所载的患者"),
             (
                 "after",
-                "示例：\n  medveil proof show offer.json --out result --account researcher.key\n  medveil proof show offer.json --evidence result/offer.evidence --genesis genesis.toml\n\n未获证明，或所指患者与文件不符时，退出码为 1。",
+                "示例：\n  medveil proof show offer.json --out result --account researcher.key\
+                 \n  medveil proof show offer.json --evidence result/offer.evidence --genesis \
+                 genesis.toml\n\n未获证明，或所指患者与文件不符时，退出码为 1。",
             ),
             OFFER,
             ("evidence", "不访问节点，改为核验此证据文件"),
@@ -151,7 +174,8 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "单项事实证明的大小，以及生成与核验的用时"),
             (
                 "after",
-                "示例：\n  medveil bench proof\n  medveil bench proof --revocations 1000\n\n单线程，不含网络与账本。",
+                "示例：\n  medveil bench proof\n  medveil bench proof --revocations 1000\n\n\
+                 单线程，不含网络与账本。",
             ),
             ("proofs", "证明的个数；报告其中位数"),
             ("revocations", "凭证签发之后被吊销的其他患者人数"),

@@ -14,7 +14,11 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "提出本机构的研究，或其新条款"),
             (
                 "after",
-                "示例：\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\n每名患者的假名需一次求值，`linkage make` 需两次。每次求值都可用来查找一个人，因此只申请所需的数量。",
+                "示例：\
+                 \n  medveil study propose diabetes --quota hospital-1=40000 --quota \
+                 hospital-2=90000 --account administrator.key\n\n\
+                 每名患者的假名需一次求值，`linkage make` 需两次。每次求值都可用来查找一个人，\
+                 因此只申请所需的数量。",
             ),
             ("label", "研究的标签：a-z、0-9 和连字符；标签是公开的"),
             ("quota", "一家医院及其合计最多可申请的求值次数；每家医院给出一次"),
@@ -29,7 +33,9 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "代表本医院批准所提条款"),
             (
                 "after",
-                "示例：\n  medveil study approve hospital-1/diabetes --revision 1 --account administrator.key",
+                "示例：\
+                 \n  medveil study approve hospital-1/diabetes --revision 1 --account \
+                 administrator.key",
             ),
             STUDY,
             ("revision", "已用 `study show` 读过的条款版本号"),
@@ -83,7 +89,13 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "向成员取得本院患者在该研究中的假名；成员看不到任何患者"),
             (
                 "after",
-                "示例：\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\n方案须以 `pseudonymize = { linkage = \"consortium\" }` 处理患者编号。对同一个表再次执行不扣除配额。",
+                "示例：\
+                 \n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key \
+                 hospital.key --out links.csv --account administrator.key\
+                 \n  medveil deid extract/ --plan plan.toml --key hospital.key --study \
+                 hospital-1/diabetes --out release\n\n\
+                 方案须以 `pseudonymize = { linkage = \"consortium\" }` 处理患者编号。\
+                 对同一个表再次执行不扣除配额。",
             ),
             STUDY,
             ("input", "列有该研究患者的表"),
@@ -114,7 +126,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "统计本院病例与对照的等位基因，加密后交给发起机构"),
             (
                 "after",
-                "示例：\n  medveil genomics contribute research-1/t2d cohort.vcf.gz --variants variants.vcf --phenotypes status.csv --out hospital-1.counts --account administrator.key",
+                "示例：\
+                 \n  medveil genomics contribute research-1/t2d cohort.vcf.gz --variants \
+                 variants.vcf --phenotypes status.csv --out hospital-1.counts --account \
+                 administrator.key",
             ),
             STUDY,
             ("inputs", "含本院样本的 VCF 文件，可经 gzip 或 bgzip 压缩"),
@@ -137,7 +152,10 @@ pub(super) const TEXTS: &[Texts] = &[
             ("about", "核验各医院的计数，请成员解密其合计，并写出报告"),
             (
                 "after",
-                "示例：\n  medveil genomics finalise research-1/t2d hospital-*.counts --variants variants.vcf --out result --account administrator.key\n\n一项研究只能定案一次：此后不能再增减医院。",
+                "示例：\
+                 \n  medveil genomics finalise research-1/t2d hospital-*.counts --variants \
+                 variants.vcf --out result --account administrator.key\n\n\
+                 一项研究只能定案一次：此后不能再增减医院。",
             ),
             STUDY,
             ("inputs", "该研究全部医院的文件"),

@@ -49,9 +49,8 @@ fn alerts_reach_the_webhook_and_are_dismissed_or_settled_by_one_signed_freeze() 
     network.home.write("visits.csv", "patient_id,age\np1,30\n");
     network.home.ok(&["key", "new", "--out", "k.key"]);
     ok("dataset register visits.csv --label visits --key k.key");
-    ok(
-        "contract publish --label study --template clinical-research --dataset hospital-1/visits --plan diabetes-research",
-    );
+    ok("contract publish --label study --template clinical-research --dataset hospital-1/visits \
+        --plan diabetes-research");
     let [(harmless, _), (misuse, about)] = ["a.key", "b.key"].map(|key| {
         ok(&format!("account new --out {key} --capacity staff"));
         for purpose in ["insurance", "operations", "ancestry-research", "method-development"] {

@@ -93,7 +93,9 @@ impl Trial {
             let listed = self.network.get(1, "/api/v1/datasets")?;
             (!listed["items"].as_array()?.is_empty()).then_some(())
         });
-        let publish = "contract publish --label research --template clinical-research --dataset hospital-1/tumours --plan tumours.toml --consent opt-out --min-cohort 5 --committee hospital-4 --approvals 1 --epsilon 1";
+        let publish = "contract publish --label research --template clinical-research --dataset \
+                       hospital-1/tumours --plan tumours.toml --consent opt-out --min-cohort 5 \
+                       --committee hospital-4 --approvals 1 --epsilon 1";
         self.ok(0, &publish.split(' ').collect::<Vec<_>>());
         let submit = "request submit hospital-1/research --ethics-of approval.txt --epsilon 1";
         let asked = self.ok(RESEARCHER, &submit.split(' ').collect::<Vec<_>>());
@@ -157,7 +159,8 @@ fn it_is_fetched_by_who_asked_through_any_node(trial: &Trial, release: &str) {
     let said = trial.run(1, &["release", "fetch", release, "--out", "stolen"]);
     assert!(said.code == Some(1) && said.stderr.contains("access.not_yours"), "{}", said.all());
     let object =
-        trial.network.get(1, &format!("/api/v1/releases/{release}")).unwrap()["value"]["figures"]["custody"]
+        trial.network.get(1, &format!("/api/v1/releases/{release}"))
+            .unwrap()["value"]["figures"]["custody"]
             .as_str()
             .unwrap()
             .to_owned();

@@ -238,7 +238,8 @@ fn faults_in_json_are_named_by_line_and_byte() {
     refuses(
         "t.json",
         format!(
-            "{{\"resourceType\":\"Bundle\",\"entry\":[{{\"resource\":{{\"resourceType\":\"Patient\",\"id\":\"{MARK}\",\"id\":\"b\"}}}}]}}"
+            "{{\"resourceType\":\"Bundle\",\"entry\":[{{\"resource\":{{\"resourceType\":\"Patient\"\
+             ,\"id\":\"{MARK}\",\"id\":\"b\"}}}}]}}"
         ),
         &["Bundle.entry[0].resource.id: duplicate key"],
     );

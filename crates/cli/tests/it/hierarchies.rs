@@ -161,7 +161,8 @@ fn a_faulty_hierarchy_in_a_plan_is_told_with_its_place() {
     let home = home(TABLE);
     home.write(
         "bad.toml",
-        "[plan]\nname = \"x\"\nversion = 1\nrelease-model = \"public\"\n[privacy.hierarchies]\nage = { intervals = { widths = [5, 12] } }\n",
+        "[plan]\nname = \"x\"\nversion = 1\nrelease-model = \"public\"\n[privacy.hierarchies]\n\
+         age = { intervals = { widths = [5, 12] } }\n",
     );
     refused(
         &home.run(&["plan", "check", "bad.toml"]),

@@ -51,7 +51,9 @@ fn three_hospitals_answer_together_and_only_the_requester_can_read_it() {
     };
     ok(
         0,
-        "contract publish --label joint --template clinical-research --dataset hospital-1/tumours hospital-2/tumours hospital-3/tumours --answers cms --consent opt-out --min-cohort 5 --committee hospital-2 --approvals 1",
+        "contract publish --label joint --template clinical-research --dataset hospital-1/tumours \
+         hospital-2/tumours hospital-3/tumours --answers cms --consent opt-out --min-cohort 5 \
+         --committee hospital-2 --approvals 1",
     );
     (1..ASKER).for_each(|member| drop(ok(member, "contract countersign hospital-1/joint")));
     let submit = "job submit question.toml --contract hospital-1/joint --ethics-of approval.txt";

@@ -33,7 +33,9 @@ impl Network {
         home.write(
             "members.toml",
             format!(
-                "chain = \"alone\"\n{top}[parameters]\nmin-validators = 1\n[[member]]\norganisation = \"hospital-1\"\nname = \"第一医院\"\nrole = \"hospital\"\naddress = \"127.0.0.1:{peers}\"\nhttp = \"127.0.0.1:{http}\"\n{members}"
+                "chain = \"alone\"\n{top}[parameters]\nmin-validators = 1\n[[member]]\n\
+                 organisation = \"hospital-1\"\nname = \"第一医院\"\nrole = \"hospital\"\n\
+                 address = \"127.0.0.1:{peers}\"\nhttp = \"127.0.0.1:{http}\"\n{members}"
             ),
         );
         home.ok(&["network", "new", "--members", "members.toml", "--out", "net"]);

@@ -186,7 +186,8 @@ fn a_key_is_private_and_never_overwritten_by_accident() {
 fn what_is_kept_leaves_byte_for_byte() {
     let home = Home::new();
     // GB 18030: 姓名 and 张伟, with a quoted comma, doubled quotes and CRLF.
-    let gb = b"patient_id,\xd0\xd5\xc3\xfb,code\r\nP1,\xd5\xc5\xce\xb0,\"a,\"\"b\"\"\"\r\nP2,\xd5\xc5\xce\xb0,007\r\n";
+    let gb = b"patient_id,\xd0\xd5\xc3\xfb,code\r\nP1,\xd5\xc5\xce\xb0,\"a,\"\"b\"\"\"\r\n\
+              P2,\xd5\xc5\xce\xb0,007\r\n";
     let utf8 =
         "\u{feff}patient_id;\"n\";code;day\nP1;\"0001.50\";\" x \";2020-1-2\nP2;+1e3;\"\"\"\";\n";
     home.write("gb.csv", gb);
@@ -259,8 +260,9 @@ fn a_release_that_cannot_be_private_enough_is_refused_with_code_1() {
     home.write("t.csv", "age,sex,diagnosis\n30,F,J06\n41,M,I10\n52,F,E11\n");
     home.write(
         "strict.toml",
-        "[plan]\nname = \"strict\"\nversion = 1\nrelease-model = \"public\"\nunmatched = \"keep\"\n\n[privacy]\n\
-         quasi-identifiers = [\"age\", \"sex\"]\nmodels = [\"k=2\"]\nsuppression = 0.0\nmetric = \"loss\"\nmax-risk = 0.2\n",
+        "[plan]\nname = \"strict\"\nversion = 1\nrelease-model = \"public\"\n\
+         unmatched = \"keep\"\n\n[privacy]\nquasi-identifiers = [\"age\", \"sex\"]\n\
+         models = [\"k=2\"]\nsuppression = 0.0\nmetric = \"loss\"\nmax-risk = 0.2\n",
     );
     let said = home.run(&["deid", "t.csv", "--plan", "strict.toml", "--out", "out"]);
     assert_eq!(said.code, Some(1), "{}", said.all());

@@ -83,7 +83,9 @@ fn custodians_and_deid_give_a_patient_the_same_pseudonym_and_the_auditor_checks_
     for member in 0..2 {
         ok(member, &format!("study approve {STUDY} --revision 1"));
     }
-    let terms = "--template multi-centre-study --dataset hospital-1/tumours hospital-2/tumours --plan plan.toml --max-risk 0.2 --consent opt-out --min-cohort 5 --committee hospital-4 --approvals 1";
+    let terms = "--template multi-centre-study --dataset hospital-1/tumours hospital-2/tumours \
+                 --plan plan.toml --max-risk 0.2 --consent opt-out --min-cohort 5 --committee \
+                 hospital-4 --approvals 1";
     let without = trial.run(0, &words(&format!("contract publish --label pooled {terms}")));
     assert!(without.code == Some(2) && without.stderr.contains("--study"), "{}", without.all());
     ok(0, &format!("contract publish --label pooled --study {STUDY} {terms}"));

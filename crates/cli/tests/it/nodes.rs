@@ -61,7 +61,8 @@ impl Network {
             let Member { name, port, http } = member;
             let role = if name.starts_with("insurer") { "insurer" } else { "hospital" };
             list += &format!(
-                "[[member]]\norganisation = \"{name}\"\nname = \"{name}\"\nrole = \"{role}\"\nhttp = \"127.0.0.1:{http}\"\n"
+                "[[member]]\norganisation = \"{name}\"\nname = \"{name}\"\nrole = \"{role}\"\n\
+                 http = \"127.0.0.1:{http}\"\n"
             );
             if index < seats {
                 list += &format!("address = \"127.0.0.1:{port}\"\n");

@@ -125,8 +125,8 @@ impl Drop for Receiver {
 fn visit(patient: usize, diagnosis: &str) -> String {
     let now = chrono::Local::now().format("%Y%m%d%H%M%S");
     format!(
-        "MSH|^~\\&|HIS|X|||{now}||ADT^A04|{patient}|P|2.5\rPID|1||{patient}^^^X^PI||DOE^JANE||||||x^^Leeds\r\
-         PV1|1|E\rDG1|1||{diagnosis}\r"
+        "MSH|^~\\&|HIS|X|||{now}||ADT^A04|{patient}|P|2.5\rPID|1||{patient}^^^X^PI||DOE^JANE||||||\
+         x^^Leeds\rPV1|1|E\rDG1|1||{diagnosis}\r"
     )
 }
 
@@ -221,7 +221,8 @@ fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it
     home.write("visits.csv", "patient_id,age\np1,30\n");
     network.ok(&words("dataset register visits.csv --label visits --key k.key"));
     network.ok(&words(
-        "contract publish --label report --template public-health-report --dataset hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8",
+        "contract publish --label report --template public-health-report --dataset \
+         hospital-1/visits --plan diabetes-research --ethics-of visits.csv --min-cohort 8",
     ));
     let receive = [&RECEIVE[..], &["--contract", "hospital-1/report"]].concat();
     let said = network.run(&[&receive[..], &words("--epsilon 1.5 --districts Leeds")].concat());
@@ -235,7 +236,11 @@ fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it
             { "resource": { "resourceType": "Encounter", "period": { "start": start } } },
             { "resource": { "resourceType": "Patient", "address": [{ "city": "Leeds" }],
                 "identifier": [{ "value": patient.to_string() }] } },
-            { "resource": { "resourceType": "Condition", "code": { "coding": [{ "code": "A09" }] } } },
+            {
+                "resource": {
+                    "resourceType": "Condition", "code": { "coding": [{ "code": "A09" }] }
+                }
+            },
         ] });
         ureq::post(format!("http://{fhir}/$process-message")).send(bundle.to_string())
     };

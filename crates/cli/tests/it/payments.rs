@@ -41,7 +41,8 @@ fn uses_are_paid_once_and_to_the_fen_though_every_node_is_killed() {
     let mut terms = ok(
         &trial,
         0,
-        "contract publish --label paid --template clinical-research --dataset hospital-1/tumours --plan tumours.toml --consent opt-out --min-cohort 5 --max-risk 0.2 --dry-run",
+        "contract publish --label paid --template clinical-research --dataset hospital-1/tumours \
+         --plan tumours.toml --consent opt-out --min-cohort 5 --max-risk 0.2 --dry-run",
     );
     let organisations = json!({ "hospital-1": 2_500, "hospital-2": 500 });
     terms["price"] = json!({ "fen": 100_001, "organisations": organisations, "patients": 7_000 });
@@ -126,7 +127,8 @@ fn patients_who_agreed_get_vouchers_for_a_premium_which_no_file_offers_as_cash()
     });
     ok(
         0,
-        "contract publish --label licence --template insurance-licence --dataset hospital-1/tumours --plan tumours.toml --min-cohort 5 --max-risk 0.2",
+        "contract publish --label licence --template insurance-licence --dataset \
+         hospital-1/tumours --plan tumours.toml --min-cohort 5 --max-risk 0.2",
     );
     let tariff = "tariff set hospital-1/licence --clearer hospital-2 --access 0.01 --period 0s";
     ok(0, &format!("{tariff} --reward premium-discount"));
@@ -187,7 +189,8 @@ fn a_regulator_runs_a_sandbox_for_a_use_abroad() {
     ok("hospital-1", "dataset register visits.csv --label visits --key k.key");
     let mut terms = ok(
         "hospital-1",
-        "contract publish --label trial --template custom --dataset hospital-1/visits --plan diabetes-research --consent opt-out --condition time-limit --dry-run",
+        "contract publish --label trial --template custom --dataset hospital-1/visits --plan \
+         diabetes-research --consent opt-out --condition time-limit --dry-run",
     );
     let until_ms = terms["term"]["until-ms"].clone();
     terms["sandbox"] = json!({ "participants": 1, "records": 9, "until-ms": until_ms });

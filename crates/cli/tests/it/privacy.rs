@@ -8,9 +8,11 @@ use super::Home;
 /// `privacy` is added to its section `[privacy]`.
 fn plan(privacy: &str) -> String {
     format!(
-        "[plan]\nname = \"toy\"\nversion = 1\nrelease-model = \"controlled\"\nunmatched = \"keep\"\nsubject = \"patient_id\"\n\n\
-         [[rule]]\nmatch = {{ column = \"patient_id\" }}\naction = \"pseudonymize\"\n\n\
-         [[rule]]\nmatch = {{ column = \"dose\" }}\naction = {{ laplace = {{ epsilon = 0.5, lower = 0.0, upper = 9.0, decimals = 1 }} }}\n\n\
+        "[plan]\nname = \"toy\"\nversion = 1\nrelease-model = \"controlled\"\n\
+         unmatched = \"keep\"\nsubject = \"patient_id\"\n\n[[rule]]\n\
+         match = {{ column = \"patient_id\" }}\naction = \"pseudonymize\"\n\n[[rule]]\n\
+         match = {{ column = \"dose\" }}\n\
+         action = {{ laplace = {{ epsilon = 0.5, lower = 0.0, upper = 9.0, decimals = 1 }} }}\n\n\
          [privacy]\nmodels = [\"k=2\"]\n{privacy}"
     )
 }
@@ -133,7 +135,8 @@ fn a_patient_who_stands_out_by_two_tables_together_is_not_released() {
     let said =
         release(&home, &["patients.csv", "visits.csv"], "out", &["--refused-report", "why.html"]);
     assert_eq!(said.code, Some(1), "{}", said.all());
-    let wanted = "linked: joined over patients.csv, visits.csv, the smallest class has 1 patients and 4 of 4";
+    let wanted = "linked: joined over patients.csv, visits.csv, the smallest class has 1 patients \
+                  and 4 of 4";
     assert!(said.stderr.contains(wanted) && !home.path("out").exists(), "{}", said.stderr);
     assert!(home.text("why.html").contains("联表（linked）"));
 
@@ -210,7 +213,8 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
         assert_eq!(release(&home, &["t.csv"], "alone", &["--study", "february"]).code, Some(0));
         let said = release(&home, &["t.csv"], "out", &february);
         assert_eq!(said.code, Some(1), "{}", said.all());
-        let wanted = "earlier: together with 1 earlier releases, the smallest class has 1 patients and 1 of 7";
+        let wanted = "earlier: together with 1 earlier releases, the smallest class has 1 patients \
+                      and 1 of 7";
         assert!(said.stderr.contains(wanted) && !home.path("out").exists(), "{}", said.stderr);
 
         // It also reveals who has left, in the same study and in another one.

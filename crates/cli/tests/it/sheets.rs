@@ -7,7 +7,8 @@ use rust_xlsxwriter::Workbook;
 
 use super::Home;
 
-const CSV: &str = "patient_id,sex,visit_date,glucose\nP1,F,2024-01-25,5\nP2,M,2024-02-05,7\nP1,F,2024-03-09,6\nP3,M,2024-04-11,8\n";
+const CSV: &str = "patient_id,sex,visit_date,glucose\nP1,F,2024-01-25,5\nP2,M,2024-02-05,7\n\
+                   P1,F,2024-03-09,6\nP3,M,2024-04-11,8\n";
 
 /// Writes the table as a sheet of a workbook, beside a sheet that only explains it.
 fn workbook(home: &Home, name: &str) {

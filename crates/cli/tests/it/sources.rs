@@ -73,10 +73,22 @@ fn extract(folder: &Path) {
             "resourceType": "Bundle",
             "type": "collection",
             "entry": [
-                { "resource": { "resourceType": "Patient", "id": id, "name": [{ "text": format!("王某{number}") }] } },
-                { "resource": { "resourceType": "Condition", "subject": { "reference": format!("Patient/{id}") }, "code": { "text": "C34" } } },
+                {
+                    "resource": {
+                        "resourceType": "Patient", "id": id,
+                        "name": [{ "text": format!("王某{number}") }]
+                    }
+                },
+                {
+                    "resource": {
+                        "resourceType": "Condition",
+                        "subject": { "reference": format!("Patient/{id}") },
+                        "code": { "text": "C34" }
+                    }
+                },
                 { "resource": {
-                    "resourceType": "Observation", "status": "final", "subject": { "reference": format!("Patient/{id}") },
+                    "resourceType": "Observation", "status": "final",
+                    "subject": { "reference": format!("Patient/{id}") },
                     "valueQuantity": { "value": f64::from(40 + number % 90) / 10.0 },
                 } },
             ],

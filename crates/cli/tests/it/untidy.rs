@@ -3,12 +3,14 @@
 
 use super::Home;
 
-const TIDY: &str = "patient_id,sex,visit_date,glucose\nP1,F,2024-01-25,5\nP2,M,2024-02-05,7\nP1,F,2024-03-09,6\nP3,M,2024-04-11,8\n";
+const TIDY: &str = "patient_id,sex,visit_date,glucose\nP1,F,2024-01-25,5\nP2,M,2024-02-05,7\n\
+                    P1,F,2024-03-09,6\nP3,M,2024-04-11,8\n";
 
 /// The same table as a spreadsheet may export it: with another encoding and delimiter, a title,
 /// blank rows and a total.
 fn untidy() -> Vec<u8> {
-    let text = "Besuche Köln;;;\n\npatient_id;sex;visit_date;glucose\nP1;F;25.01.2024;5\n;;;\nP2;M;05.02.2024;7\nP1;F;09.03.2024;6\nP3;M;11.04.2024;8\nSumme;;;26\n";
+    let text = "Besuche Köln;;;\n\npatient_id;sex;visit_date;glucose\nP1;F;25.01.2024;5\n;;;\n\
+                P2;M;05.02.2024;7\nP1;F;09.03.2024;6\nP3;M;11.04.2024;8\nSumme;;;26\n";
     encoding_rs::WINDOWS_1252.encode(text).0.into_owned()
 }
 
@@ -95,7 +97,8 @@ fn numbers_that_a_spreadsheet_rounded_stop_every_command_that_counts_patients() 
     let home = Home::new();
     home.write(
         "t.csv",
-        "patient_id,sex,visit_date,glucose\n2.02401E+13,F,2024-01-25,5\n2.02401E+13,M,2024-02-05,7\n",
+        "patient_id,sex,visit_date,glucose\n2.02401E+13,F,2024-01-25,5\n\
+         2.02401E+13,M,2024-02-05,7\n",
     );
     let deid =
         ["deid", "t.csv", "--plan", "plan.toml", "--key", "k.key", "--study", "s", "--out", "out"];

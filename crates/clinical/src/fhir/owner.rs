@@ -161,7 +161,11 @@ mod tests {
                 "{element}"
             );
         }
-        assert!(patient(br#"{"resourceType":"Account","subject":[{"reference":"Patient/a"},{"reference":"Patient/b"}]}"#).is_err());
+        assert!(
+            patient(
+                br#"{"resourceType":"Account","subject":[{"reference":"Patient/a"},{"reference":"Patient/b"}]}"#
+            ).is_err()
+        );
     }
 
     fn bundle(entries: &[&str]) -> String {

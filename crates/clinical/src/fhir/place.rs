@@ -67,7 +67,8 @@ mod tests {
 
     #[test]
     fn a_byte_is_placed_without_its_value() {
-        let text = br#"{"resourceType":"Patient","name":[{"given":["A"]},{"given":["B","CC"]}],"Zhang San":{"x":1}}"#;
+        let text =
+            br#"{"resourceType":"Patient","name":[{"given":["A"]},{"given":["B","CC"]}],"Zhang San":{"x":1}}"#;
         let at = |needle: &str| {
             let text = std::str::from_utf8(text).unwrap();
             path(text.as_bytes(), text.find(needle).unwrap())

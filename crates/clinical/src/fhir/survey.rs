@@ -120,7 +120,8 @@ mod tests {
         let mut text = String::new();
         for i in 0..50 {
             text += &format!(
-                "{{\"resourceType\":\"Patient\",\"gender\":\"male\",\"telecom\":[{{\"value\":\"1381234{:04}\"}}]}}\n",
+                "{{\"resourceType\":\"Patient\",\"gender\":\"male\",\
+                 \"telecom\":[{{\"value\":\"1381234{:04}\"}}]}}\n",
                 i * 7919 % 10_000
             );
         }

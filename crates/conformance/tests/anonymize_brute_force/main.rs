@@ -255,7 +255,8 @@ proptest! {
         compare(&case, &outcome)?;
         // The result does not depend on the number of threads or on the memory for grouped tables.
         let again = with_effort(4, 0, |effort| solve(&problem, effort)).unwrap();
-        let candidate = |outcome: &Outcome| outcome.solution.as_ref().map(|solution| solution.candidate.clone());
+        let candidate = |outcome: &Outcome| outcome.solution.as_ref()
+            .map(|solution| solution.candidate.clone());
         prop_assert_eq!(candidate(&outcome), candidate(&again));
         prop_assert!(again.proven);
     }
@@ -275,7 +276,8 @@ proptest! {
             }
             // There is no result only if the most general release is not a solution.
             None => {
-                let top: Vec<usize> = case.attributes.iter().map(|attr| attr.levels() - 1).collect();
+                let top: Vec<usize> =
+                    case.attributes.iter().map(|attr| attr.levels() - 1).collect();
                 let allowed = (case.suppression * case.records.len() as f64).floor() as usize;
                 prop_assert!(case.at(&top).is_none_or(|top| top.suppressed > allowed));
             }
@@ -319,7 +321,9 @@ proptest! {
         }
         let problem = problem(&case);
         compare(&case, &with_effort(2, 1 << 20, |effort| solve(&problem, effort)).unwrap())?;
-        if let Some(local) = with_effort(2, 1 << 20, |effort| solve_locally(&problem, effort)).unwrap() {
+        if let Some(local) = with_effort(
+            2, 1 << 20, |effort| solve_locally(&problem, effort)
+        ).unwrap() {
             holds_locally(&case, &local)?;
         }
     }

@@ -46,8 +46,8 @@ impl Consortium {
         use std::fmt::Write as _;
         let mut text = format!(
             "chain = \"simulation\"\ntime-ms = {GENESIS_MS}\nepoch-length = {epoch_length}\n\
-             [parameters]\nrules = {rules}\n\
-             [relying-party]\nid = \"wallet.example.cn\"\norigins = [\"https://wallet.example.cn\"]\n"
+             [parameters]\nrules = {rules}\n[relying-party]\nid = \"wallet.example.cn\"\n\
+             origins = [\"https://wallet.example.cn\"]\n"
         );
         for member in 0..size {
             let (seat, key) = (node_key(member).public(), account_key(member).public());
@@ -55,8 +55,10 @@ impl Consortium {
             let role = if member == REGULATOR { "regulator" } else { "hospital" };
             write!(
                 text,
-                "[[member]]\norganisation = \"hospital-{member}\"\nname = \"成员 {member}\"\nrole = \"{role}\"\n\
-                 seat = {{ key = \"{seat}\", address = \"10.0.0.{}:7001\" }}\naccounts = {{ \"{key}\" = \"administrator\", \"{staff}\" = \"administrator\", \"{custodian}\" = \"administrator\" }}\n",
+                "[[member]]\norganisation = \"hospital-{member}\"\nname = \"成员 {member}\"\n\
+                 role = \"{role}\"\nseat = {{ key = \"{seat}\", address = \"10.0.0.{}:7001\" }}\n\
+                 accounts = {{ \"{key}\" = \"administrator\", \"{staff}\" = \"administrator\", \
+                 \"{custodian}\" = \"administrator\" }}\n",
                 member + 1,
             )
             .unwrap();

@@ -110,7 +110,8 @@ fn seeds_do_not_fail() {
     let (blocks, transactions, simulated, crashes) = *sums.lock().unwrap();
     let done = next.into_inner().min(seeds.end) - seeds.start;
     eprintln!(
-        "{done} seeds in {:.0?}: {blocks} blocks, {transactions} transactions, {crashes} crashes, {} simulated seconds",
+        "{done} seeds in {:.0?}: {blocks} blocks, {transactions} transactions, {crashes} crashes, \
+         {} simulated seconds",
         start.elapsed(),
         simulated / 1000,
     );
@@ -167,7 +168,9 @@ fn attempt(seed: u64) -> Result<Outcome, String> {
         }
     };
     Err(format!(
-        "seed {seed} fails:\n  {failures}\n  {scenario:?}\n  again: MEDVEIL_SEED={seed} cargo test --release -p medveil-conformance --test simulation replay -- --nocapture"
+        "seed {seed} fails:\n  {failures}\n  {scenario:?}\
+         \n  again: MEDVEIL_SEED={seed} cargo test --release -p medveil-conformance --test \
+         simulation replay -- --nocapture"
     ))
 }
 
@@ -313,7 +316,8 @@ fn a_chain_whose_seats_are_all_taken_goes_on() {
     assert!(outcome.failures.is_empty(), "{:#?}", outcome.failures);
     let Outcome { height, transactions, simulated_ms, .. } = outcome;
     eprintln!(
-        "{size} members: {height} blocks, {transactions} transactions in {} simulated seconds, {:.0?}",
+        "{size} members: {height} blocks, {transactions} transactions in {} simulated seconds, \
+         {:.0?}",
         simulated_ms / 1000,
         start.elapsed()
     );

@@ -143,9 +143,11 @@ impl Scenario {
     }
 
     fn replaces(&self, organisation: usize) -> bool {
-        self.steps.iter().any(
-            |(_, step)| matches!(step, Step::Replace { organisation: other, .. } if *other == organisation),
-        )
+        self.steps.iter().any(|(_, step)| {
+            matches!(
+                step, Step::Replace { organisation: other, .. } if *other == organisation
+            )
+        })
     }
 
     /// As many members are down as the chain tolerates, or one more. In the second case it must

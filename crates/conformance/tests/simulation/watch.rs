@@ -78,13 +78,15 @@ impl fmt::Display for Failure {
             Self::Stall { height, since_ms } => {
                 write!(
                     f,
-                    "stall: nothing is final after height {height} for {since_ms} ms, though a quorum is well"
+                    "stall: nothing is final after height {height} for {since_ms} ms, though a \
+                     quorum is well"
                 )
             }
             Self::LostAcknowledged { member, account, nonce } => {
                 write!(
                     f,
-                    "member {member} lost nonce {nonce} of account {account}, which it had acknowledged"
+                    "member {member} lost nonce {nonce} of account {account}, which it had \
+                     acknowledged"
                 )
             }
             Self::Behind { member, height, of } => {

@@ -107,7 +107,10 @@ async fn columns(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Fail
         (summary(look, &tables))
         @for (at, table) in tables.iter().enumerate() {
             @if tables.len() > 1 { h2 { bdi { (table.path) } } }
-            p .note { (parts::number(table.rows())) " " (parts::noun(look, table.rows(), "row", "rows", "行")) " · " (table.format) }
+            p .note {
+                (parts::number(table.rows())) " "
+                (parts::noun(look, table.rows(), "row", "rows", "行")) " · " (table.format)
+            }
             (of_table(look, table))
             @if table.has_columns() && !table.columns.is_empty() {
                 p {
@@ -119,8 +122,12 @@ async fn columns(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Fail
             }
         }
         p .next {
-            a .button href={ "/data/" (id) "/purpose" } { (look.say("Choose the purpose", "选择用途")) }
-            a .button.quiet href={ "/data/" (id) "/publish" } { (look.say("Publish as a dataset", "登记为数据集")) }
+            a .button href={ "/data/" (id) "/purpose" } {
+                (look.say("Choose the purpose", "选择用途"))
+            }
+            a .button.quiet href={ "/data/" (id) "/publish" } {
+                (look.say("Publish as a dataset", "登记为数据集"))
+            }
         }
         (reading_form(look, &work, false))
     }))
@@ -135,14 +142,29 @@ fn summary(look: &Look, tables: &[Table]) -> Markup {
     let is_text = |table: &Table| table.has_columns() && table.columns.len() < 2;
     html! {
         (parts::figures([
-            (look.say("Identify a person", "可直接识别个人"), count(Some(Class::DirectIdentifier)).to_string(), html! { (look.say("on their own", "单独即可")) }),
-            (look.say("May identify together", "合并可识别个人"), count(Some(Class::QuasiIdentifier)).to_string(), html! { (look.say("such as birthday and district", "如生日与地区")) }),
-            (look.say("Sensitive", "敏感"), count(Some(Class::Sensitive)).to_string(), html! { (look.say("what nobody should learn", "不应为他人所知")) }),
-            (look.say("Not recognised", "未识别"), count(None).to_string(), html! { (look.say("look at them yourself", "请自行查看")) }),
+            (
+                look.say("Identify a person", "可直接识别个人"),
+                count(Some(Class::DirectIdentifier)).to_string(),
+                html! { (look.say("on their own", "单独即可")) }
+            ),
+            (
+                look.say("May identify together", "合并可识别个人"),
+                count(Some(Class::QuasiIdentifier)).to_string(),
+                html! { (look.say("such as birthday and district", "如生日与地区")) }
+            ),
+            (
+                look.say("Sensitive", "敏感"), count(Some(Class::Sensitive)).to_string(),
+                html! { (look.say("what nobody should learn", "不应为他人所知")) }
+            ),
+            (
+                look.say("Not recognised", "未识别"), count(None).to_string(),
+                html! { (look.say("look at them yourself", "请自行查看")) }
+            ),
         ]))
         p {
             (look.say(
-                "The program can be wrong. Read the list with somebody who knows where the data come from.",
+                "The program can be wrong. Read the list with somebody who knows where the data \
+                 come from.",
                 "识别可能有误。请与了解数据来源的人一起核对。"
             ))
         }
@@ -169,7 +191,9 @@ fn of_table(look: &Look, table: &Table) -> Markup {
             html! { bdi .name { (column.name) } },
             html! { span { (column.title(look)) (inside(look, column)) } },
             danger(look, column.class()),
-            html! { span { (sure(look, column)) small .reason { (reasons(look, &column.facts)) } } },
+            html! {
+                span { (sure(look, column)) small .reason { (reasons(look, &column.facts)) } }
+            },
         ]
     });
     parts::table(look, &table.path, &heads, rows)
@@ -199,7 +223,8 @@ fn inside(look: &Look, column: &Column) -> Markup {
     html! {
         @for (title, share) in found {
             small .wrong {
-                (look.say("Some values contain: ", "部分值含有：")) (title) (format!(" ({share:.0} %)"))
+                (look.say("Some values contain: ", "部分值含有：")) (title)
+                (format!(" ({share:.0} %)"))
             }
         }
     }
@@ -260,12 +285,15 @@ fn reading_form(look: &Look, work: &Work, open: bool) -> Markup {
                     (look.say("Encoding", "编码"))
                     select name="encoding" {
                         option value="" { (found) }
-                        @for name in ENCODINGS { option selected[reading.encoding == name] { (name) } }
+                        @for name in ENCODINGS {
+                            option selected[reading.encoding == name] { (name) }
+                        }
                     }
                 }
                 label {
                     (look.say("Rows above the column names", "列名上方的行数"))
-                    input name="skip_rows" inputmode="numeric" pattern="[0-9]{1,4}" value=(reading.skip_rows) placeholder=(found);
+                    input name="skip_rows" inputmode="numeric" pattern="[0-9]{1,4}"
+                        value=(reading.skip_rows) placeholder=(found);
                 }
                 label {
                     "03/04/2024"
@@ -337,7 +365,11 @@ async fn rows(
     let title = look.say("The first five rows", "前五行");
     Ok(visitor.page(title).body(html! {
         h1 { (title) }
-        p .notice { (look.say("Patients' data: mind who sees your screen.", "患者数据：请注意屏幕旁是否有他人。")) }
+        p .notice {
+            (look.say(
+                "Patients' data: mind who sees your screen.", "患者数据：请注意屏幕旁是否有他人。"
+            ))
+        }
         (parts::table(look, title, &heads, rows.rows.iter().take(5).map(|row| {
             row.iter().map(|cell| html! { bdi { (cell) } }).collect()
         })))

@@ -74,7 +74,9 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
         (steps(look, &work, "/plan"))
         h1 { (title) }
         p .lead { bdi { (title_of(look, &plan)) } }
-        form #plan .editor method="post" action=(here(from)) data-busy=(look.say("Trying…", "正在试算……")) data-done=(look.say("The figures are up to date.", "指标已更新。")) {
+        form #plan .editor method="post" action=(here(from))
+            data-busy=(look.say("Trying…", "正在试算……"))
+                data-done=(look.say("The figures are up to date.", "指标已更新。")) {
             div #outcome .outcome {
                 (shown.figures(trial.as_ref().and_then(|trial| trial.as_ref().err())))
                 (named_people(look, &kept))
@@ -84,7 +86,9 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
                     p .tables {
                         (look.say("Table: ", "表："))
                         @for (other, table) in tables.iter().enumerate() {
-                            a href={ "/data/" (id) "/plan?table=" (other) } aria-current=[(other == at).then_some("true")] { bdi { (table.path) } } " "
+                            a href={ "/data/" (id) "/plan?table=" (other) }
+                            aria-current=[(other == at).then_some("true")] { bdi { (table.path) } }
+                            " "
                         }
                     }
                 }
@@ -93,7 +97,8 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
             @if shown_columns.is_empty() {
                 p .notice {
                     (look.say(
-                        "These data have no columns. The plan's rules for their format decide; its text below has them.",
+                        "These data have no columns. The plan's rules for their format decide; its \
+                         text below has them.",
                         "此类数据没有列，由方案中针对该格式的规则决定，见下方文本。"
                     ))
                 }
@@ -104,7 +109,9 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
                         div .what {
                             strong { bdi { (column.name) } }
                             small { (column.title(look)) }
-                            @if plan.is_changed(column) { small .own { (look.say("changed by you", "已由您修改")) } }
+                            @if plan.is_changed(column) {
+                                small .own { (look.say("changed by you", "已由您修改")) }
+                            }
                         }
                         div .how { (action::fields(look, number, column, &plan.action(column))) }
                         div .then id={ "then" (number) } { (shown.column(column)) }
@@ -115,18 +122,24 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
             p .next {
                 button .quiet { (look.say("Try it", "试算")) }
                 " "
-                a .button href={ "/data/" (id) "/release" } { (look.say("Go on to the release", "继续发布")) }
+                a .button href={ "/data/" (id) "/release" } {
+                    (look.say("Go on to the release", "继续发布"))
+                }
             }
             p .told role="status" {}
         }
         details .panel {
             summary { (look.say("The plan as a text", "方案文本")) }
             p .note {
-                (look.say("It holds no patient's data, and may be published. ", "其中不含患者数据，可以公开。"))
+                (look.say(
+                    "It holds no patient's data, and may be published. ",
+                    "其中不含患者数据，可以公开。"
+                ))
                 a href={ "/data/" (id) "/plan.toml" } { (look.say("Save it", "保存")) }
             }
             form method="post" action={ "/data/" (id) "/plan/text" } enctype="multipart/form-data" {
-                textarea .code name="text" rows="18" spellcheck="false" aria-label=(look.say("The plan as a text", "方案文本")) { "\n" (plan.text()) }
+                textarea .code name="text" rows="18" spellcheck="false"
+                    aria-label=(look.say("The plan as a text", "方案文本")) { "\n" (plan.text()) }
                 p { button .quiet { (look.say("Use the text as it is now", "采用当前文本")) } }
             }
         }
@@ -145,11 +158,24 @@ fn pager(look: &Look, shown: &Effect<'_>, here: impl Fn(Option<usize>) -> String
         @if rows > 0 {
             nav .rows aria-label=(look.say("Rows", "行")) {
                 @match shown.from {
-                    None => a href=(here(Some(1))) { (look.say("Show rows before and after", "查看前后对比")) },
+                    None => a href=(here(Some(1))) {
+                        (look.say("Show rows before and after", "查看前后对比"))
+                    },
                     Some(from) => {
-                        span { (look.say("Rows ", "第 ")) (from) "–" ((from + SHOWN - 1).min(rows)) (look.say("", " 行")) }
-                        @if from > SHOWN { a rel="prev" href=(here(Some(from - SHOWN))) { (look.say("Previous", "上一组")) } }
-                        @if from + SHOWN <= rows { a rel="next" href=(here(Some(from + SHOWN))) { (look.say("Next", "下一组")) } }
+                        span {
+                            (look.say("Rows ", "第 ")) (from) "–" ((from + SHOWN - 1).min(rows))
+                            (look.say("", " 行"))
+                        }
+                        @if from > SHOWN {
+                            a rel="prev" href=(here(Some(from - SHOWN))) {
+                                (look.say("Previous", "上一组"))
+                            }
+                        }
+                        @if from + SHOWN <= rows {
+                            a rel="next" href=(here(Some(from + SHOWN))) {
+                                (look.say("Next", "下一组"))
+                            }
+                        }
                         a href=(here(None)) { (look.say("Hide them", "隐藏")) }
                     }
                 }

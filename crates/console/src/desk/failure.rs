@@ -39,7 +39,9 @@ impl IntoResponse for FailurePage {
             (explained(&look, &failed))
             p {
                 @match work {
-                    Some(id) => a .button href={ "/data/" (id) } { (look.say("Back to the data", "返回数据")) },
+                    Some(id) => a .button href={ "/data/" (id) } {
+                        (look.say("Back to the data", "返回数据"))
+                    },
                     None => a .button href="/" { (look.say("To your files", "返回文件列表")) },
                 }
             }
@@ -103,7 +105,8 @@ fn way_out(message: &str) -> Text {
 }
 
 const OTHERWISE: Text = Text {
-    en: "Nothing was released, and nothing partial is left. Mend what the message names, and try again.",
+    en: "Nothing was released, and nothing partial is left. Mend what the message names, and try \
+         again.",
     zh: "未发布任何内容，也未留下残缺文件。请按提示修正后重试。",
 };
 
@@ -115,17 +118,20 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "no space left",
-        "The disk is full. Free some space, or give the path of the file instead of dropping it: then no copy is made.",
+        "The disk is full. Free some space, or give the path of the file instead of dropping it: \
+         then no copy is made.",
         "磁盘已满。请释放空间，或填写文件路径而不是拖入文件，这样不会产生副本。",
     ),
     (
         NOT_YOURS,
-        "Only the account that has asked for the data can open them. Name its key file, or ask for the data with your own account.",
+        "Only the account that has asked for the data can open them. Name its key file, or ask for \
+         the data with your own account.",
         "只有提交申请的账户才能打开。请填写该账户的密钥文件，或以您自己的账户提交申请。",
     ),
     (
         "larger than the limit",
-        "Give the path of the file instead of dropping it: then no copy is made, and there is no limit.",
+        "Give the path of the file instead of dropping it: then no copy is made, and there is no \
+         limit.",
         "请填写文件路径而不是拖入文件：这样不产生副本，也没有大小限制。",
     ),
     (
@@ -135,23 +141,27 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "damaged",
-        "The file is incomplete. Open it in the program that made it, save it again, and drop the new file.",
+        "The file is incomplete. Open it in the program that made it, save it again, and drop the \
+         new file.",
         "文件不完整。请用原程序打开并重新保存，再放入新文件。",
     ),
     ("the file is empty", "The file is empty. Export it again.", "文件为空，请重新导出。"),
     (
         "no data file",
-        "None of these files holds data that can be read. Tables (CSV, Excel, Parquet), FHIR, HL7 v2 and DICOM can.",
+        "None of these files holds data that can be read. Tables (CSV, Excel, Parquet), FHIR, HL7 \
+         v2 and DICOM can.",
         "这些文件均不是可读取的数据。支持表格（CSV、Excel、Parquet）、FHIR、HL7 v2 和 DICOM。",
     ),
     (
         "first row looks like data",
-        "Say under \"How the file is read\" that there are no column names, or how many rows stand above them.",
+        "Say under \"How the file is read\" that there are no column names, or how many rows stand \
+         above them.",
         "请在“文件读取方式”中说明没有列名，或列名上方有几行。",
     ),
     (
         "--encoding",
-        "The letters cannot be read. Choose the encoding under \"How the file is read\", or save the file as UTF-8. It may also be no table at all.",
+        "The letters cannot be read. Choose the encoding under \"How the file is read\", or save \
+         the file as UTF-8. It may also be no table at all.",
         "无法识别文字编码。请在“文件读取方式”中选择编码，或另存为 UTF-8。该文件也可能不是表格。",
     ),
     (
@@ -161,17 +171,20 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "day first or month first",
-        "Nothing in the file tells whether 03/04 is in March or April. Choose the order of dates under \"How the file is read\".",
+        "Nothing in the file tells whether 03/04 is in March or April. Choose the order of dates \
+         under \"How the file is read\".",
         "文件中无从判断 03/04 是三月还是四月。请在“文件读取方式”中选择日期顺序。",
     ),
     (
         "has rounded",
-        "A spreadsheet has cut the digits that told patients apart. Export the column again as text.",
+        "A spreadsheet has cut the digits that told patients apart. Export the column again as \
+         text.",
         "电子表格截去了用于区分患者的数字。请将该列按文本格式重新导出。",
     ),
     (
         "where the header has",
-        "A cell contains the separator without quotes. Export the file again with quotes, or as a workbook.",
+        "A cell contains the separator without quotes. Export the file again with quotes, or as a \
+         workbook.",
         "某个单元格含有分隔符却没有引号。请带引号重新导出，或导出为工作簿。",
     ),
     (
@@ -181,22 +194,26 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "no column is called",
-        "The plan names a column that these files do not have. Choose another plan, or change its text.",
+        "The plan names a column that these files do not have. Choose another plan, or change its \
+         text.",
         "方案指明了文件中没有的列。请选择其他方案，或修改方案文本。",
     ),
     (
         "linked:",
-        "The tables hide each person, but joined they do not. Release fewer of them, or remove in the plan the column that joins them.",
+        "The tables hide each person, but joined they do not. Release fewer of them, or remove in \
+         the plan the column that joins them.",
         "各表单独可以隐藏个人，合并后则不能。请减少发布的表，或在方案中删除用于关联的列。",
     ),
     (
         "the release is refused",
-        "The plan's promise cannot be kept with these data, so nothing is released. Remove or coarsen more of what describes people.",
+        "The plan's promise cannot be kept with these data, so nothing is released. Remove or \
+         coarsen more of what describes people.",
         "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列。",
     ),
     (
         "拒绝发布",
-        "The plan's promise cannot be kept with these data, so nothing is released. Remove or coarsen more of what describes people.",
+        "The plan's promise cannot be kept with these data, so nothing is released. Remove or \
+         coarsen more of what describes people.",
         "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列。",
     ),
     (
@@ -206,7 +223,8 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "permission denied",
-        "You may not read or write there. Choose another place, or ask who looks after this machine.",
+        "You may not read or write there. Choose another place, or ask who looks after this \
+         machine.",
         "您没有该位置的读写权限。请选择其他位置，或联系本机管理员。",
     ),
     (
@@ -216,7 +234,8 @@ const WAYS: [(&str, &str, &str); 24] = [
     ),
     (
         "missing field",
-        "A setting is empty that the plan needs. Fill it in at the column, or choose another action.",
+        "A setting is empty that the plan needs. Fill it in at the column, or choose another \
+         action.",
         "缺少必需的设置。请在该列中填写，或选择其他处理方法。",
     ),
     (

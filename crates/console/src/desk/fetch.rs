@@ -79,7 +79,8 @@ async fn form(visitor: Visitor) -> Response {
         h1 { (title) }
         p .lead {
             (look.say(
-                "For data that hospitals have released to you. The consortium decides anew whether you may use them, and records it. They are decrypted on this machine.",
+                "For data that hospitals have released to you. The consortium decides anew whether \
+                 you may use them, and records it. They are decrypted on this machine.",
                 "用于打开医院向您发布的数据。联盟将重新裁决您能否使用并留痕。数据在本机解密。"
             ))
         }
@@ -92,10 +93,13 @@ fn fields(look: &Look, typed: &Typed) -> Markup {
         form method="post" action="/fetch" {
             label .field {
                 strong { (look.say("The address of the release", "发布页面的网址")) }
-                input name="release" required maxlength="500" value=(typed.release) placeholder={ (NODE) "/releases/…" };
+                input name="release" required maxlength="500" value=(typed.release) placeholder={
+                    (NODE) "/releases/…"
+                };
                 small {
                     (look.say(
-                        "Copy it from the page of the release. If your node runs on this machine, the release's id is enough.",
+                        "Copy it from the page of the release. If your node runs on this machine, \
+                         the release's id is enough.",
                         "从该发布的页面复制。若节点在本机运行，填写发布编号即可。"
                     ))
                 }
@@ -178,9 +182,18 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
         h1 { (title) }
         p {
             @if fetched.holds {
-                (mark(Tone::Good, look.say("Checked: it is what the receipt says", "已核验：与回执一致")))
+                (mark(
+                    Tone::Good,
+                    look.say("Checked: it is what the receipt says", "已核验：与回执一致")
+                ))
             } @else {
-                (mark(Tone::Bad, look.say("The check has failed: do not use it, and tell the hospital", "核验未通过：请勿使用，并告知医院")))
+                (mark(
+                    Tone::Bad,
+                    look.say(
+                        "The check has failed: do not use it, and tell the hospital",
+                        "核验未通过：请勿使用，并告知医院"
+                    )
+                ))
             }
         }
         (links(look, &fetched.files, &format!("/fetch/{id}")))
@@ -188,7 +201,8 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
             (look.say("Your use is recorded as ", "您的使用已留痕："))
             code { "access/" (fetched.access) } ". "
             (look.say(
-                "This program removes its copy when it ends. Keep yours where the contract says, and no longer.",
+                "This program removes its copy when it ends. Keep yours where the contract says, \
+                 and no longer.",
                 "程序结束时会删除此处的副本。请按合同规定的地点和期限保存您的副本。"
             ))
         }

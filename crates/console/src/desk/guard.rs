@@ -107,8 +107,10 @@ fn stranger(request: Request) -> Response {
         h1 { (title) }
         p {
             (look.say(
-                "The program has printed an address in its window. Only that address opens these pages, so that nobody else on this machine sees your data.",
-                "程序已在其窗口中显示一个地址。只有通过该地址才能打开这些页面，以免本机的其他用户看到您的数据。"
+                "The program has printed an address in its window. Only that address opens these \
+                 pages, so that nobody else on this machine sees your data.",
+                "程序已在其窗口中显示一个地址。只有通过该地址才能打开这些页面，\
+                 以免本机的其他用户看到您的数据。"
             ))
         }
     };

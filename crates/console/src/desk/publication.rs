@@ -68,8 +68,11 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
             p .kicker { bdi { (work.names.join(", ")) } }
             h1 { (title) }
             p .lead { (look.say(
-                "Members learn that these data exist, and you can offer them by a contract. The ledger gets a name, the number of records, their sensitivity and a fingerprint. The data stay here.",
-                "登记后，成员可得知这些数据的存在，您可通过合同提供它们。账本仅记录名称、记录数、敏感等级和指纹，数据留在本机。"
+                "Members learn that these data exist, and you can offer them by a contract. The \
+                 ledger gets a name, the number of records, their sensitivity and a fingerprint. \
+                 The data stay here.",
+                "登记后，成员可得知这些数据的存在，您可通过合同提供它们。账本仅记录名称、记录数、\
+                 敏感等级和指纹，数据留在本机。"
             )) }
             (fields(look, id, &Typed::default()))
         }));
@@ -96,8 +99,11 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
                 (published(look, &publication.typed, &done))
                 h2 { (look.say("Let your node make releases of it", "由本机构节点生成发布数据")) }
                 p { (look.say(
-                    "Give these lines and the key to whoever runs your node. They belong into node.toml, below the section [releases]. The node must be able to read both paths.",
-                    "请将以下内容及密钥交给节点运维人员，写入 node.toml 的 [releases] 一节之后。节点须能读取这两个路径。"
+                    "Give these lines and the key to whoever runs your node. They belong into \
+                     node.toml, below the section [releases]. The node must be able to read both \
+                     paths.",
+                    "请将以下内容及密钥交给节点运维人员，写入 node.toml 的 [releases] 一节之后。\
+                     节点须能读取这两个路径。"
                 )) }
                 pre .said { (settings(&publication.typed, &work.inputs, &tables)) }
             })
@@ -112,8 +118,10 @@ fn fields(look: &Look, id: u64, typed: &Typed) -> Markup {
             &typed.label,
             look.say("Its name", "名称"),
             look.say(
-                "Letters from a to z, digits and hyphens. Everybody sees it: say what kind of data these are, never whose. A name that exists gets its next version.",
-                "只能使用小写字母、数字和连字符。名称公开可见：只说明数据种类，切勿涉及个人。名称已存在时将登记为下一版本。",
+                "Letters from a to z, digits and hyphens. Everybody sees it: say what kind of data \
+                 these are, never whose. A name that exists gets its next version.",
+                "只能使用小写字母、数字和连字符。名称公开可见：只说明数据种类，切勿涉及个人。\
+                 名称已存在时将登记为下一版本。",
             ),
         ),
         (
@@ -126,14 +134,18 @@ fn fields(look: &Look, id: u64, typed: &Typed) -> Markup {
             "account",
             &typed.account,
             look.say("Your account's key file", "您的账户密钥文件"),
-            look.say("It signs here, and does not leave this machine.", "用于在本机签署，不会离开本机。"),
+            look.say(
+                "It signs here, and does not leave this machine.",
+                "用于在本机签署，不会离开本机。",
+            ),
         ),
         (
             "key",
             &typed.key,
             look.say("The key of the data", "数据密钥"),
             look.say(
-                "It is made if it is not there. Without it nobody can guess records from the fingerprint. Keep it like the data.",
+                "It is made if it is not there. Without it nobody can guess records from the \
+                 fingerprint. Keep it like the data.",
                 "不存在时将自动生成。没有它，任何人都无法由指纹推测记录。请与数据同等保管。",
             ),
         ),
@@ -157,13 +169,23 @@ fn published(look: &Look, typed: &Typed, done: &Value) -> Markup {
     let node = typed.node.trim_end_matches('/');
     html! {
         (parts::figures([
-            (look.say("Records", "记录数"), parts::count(&print["count"]), html! { (look.say("version", "版本")) " " (parts::count(&done["version"])) }),
-            (look.say("Sensitivity", "敏感等级"), parts::text(&print["level"]), html! { (look.say("of 5", "共 5 级")) }),
+            (
+                look.say("Records", "记录数"), parts::count(&print["count"]),
+                html! { (look.say("version", "版本")) " " (parts::count(&done["version"])) }
+            ),
+            (
+                look.say("Sensitivity", "敏感等级"), parts::text(&print["level"]),
+                html! { (look.say("of 5", "共 5 级")) }
+            ),
         ]))
         @if node.starts_with("http://") || node.starts_with("https://") {
             p .next {
-                a .button href={ (node) "/datasets/" (parts::text(&done["dataset"])) } { (look.say("Its page", "数据集页面")) }
-                a .button.quiet href={ (node) "/contracts/new" } { (look.say("Publish a contract", "发布合同")) }
+                a .button href={ (node) "/datasets/" (parts::text(&done["dataset"])) } {
+                    (look.say("Its page", "数据集页面"))
+                }
+                a .button.quiet href={ (node) "/contracts/new" } {
+                    (look.say("Publish a contract", "发布合同"))
+                }
             }
         }
     }

@@ -43,7 +43,8 @@ async fn cards(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failur
         h1 { (title) }
         p .lead {
             (look.say(
-                "Each purpose has a plan that says what happens to each column. You can change it in the next step.",
+                "Each purpose has a plan that says what happens to each column. You can change it \
+                 in the next step.",
                 "每种用途对应一个方案，规定如何处理各列。下一步可以修改。"
             ))
         }
@@ -120,7 +121,9 @@ fn fates(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
             @for (what, names) in rows {
                 div {
                     dt { (what) " " (names.len()) }
-                    dd { bdi { (if names.is_empty() { "–".to_owned() } else { names.join(", ") }) } }
+                    dd {
+                        bdi { (if names.is_empty() { "–".to_owned() } else { names.join(", ") }) }
+                    }
                 }
             }
         }

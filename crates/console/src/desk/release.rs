@@ -90,7 +90,9 @@ async fn release(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailureP
                     (size(written(&work.folder().aside()))) " · "
                     (look.say("to be read: ", "待读取：")) (size(work.bytes))
                 }
-                p .note { (look.say("You can close this page and come back.", "可以关闭此页，稍后再来。")) }
+                p .note {
+                    (look.say("You can close this page and come back.", "可以关闭此页，稍后再来。"))
+                }
             };
             Ok(waiting(&visitor, title, job.seconds(), progress, &format!("/data/{id}/stop")))
         }
@@ -102,9 +104,16 @@ async fn release(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailureP
                 h1 { (title) }
                 (failure::explained(look, &failed))
                 @if has_report {
-                    p { a href={ "/data/" (id) "/release/refused" } target="_blank" { (look.say("Where the risk lies", "风险所在")) } }
+                    p {
+                        a href={ "/data/" (id) "/release/refused" }
+                        target="_blank" { (look.say("Where the risk lies", "风险所在")) }
+                    }
                 }
-                p .next { a .button href={ "/data/" (id) "/plan" } { (look.say("Change the plan", "修改方案")) } }
+                p .next {
+                    a .button href={ "/data/" (id) "/plan" } {
+                        (look.say("Change the plan", "修改方案"))
+                    }
+                }
                 details .panel {
                     summary { (look.say("Try again", "重试")) }
                     (order_form(look, &work, &plan, &kept))
@@ -146,17 +155,36 @@ fn made(look: &Look, id: u64, release: &Release) -> Markup {
         h1 { (look.say("The release is ready", "发布数据已生成")) }
         p {
             @if holds {
-                (mark(Tone::Good, look.say("Checked: it is what the receipt says", "已核验：与回执一致")))
+                (mark(
+                    Tone::Good,
+                    look.say("Checked: it is what the receipt says", "已核验：与回执一致")
+                ))
             } @else {
-                (mark(Tone::Bad, look.say("The check has failed: do not hand it over", "核验未通过：请勿交付")))
+                (mark(
+                    Tone::Bad,
+                    look.say("The check has failed: do not hand it over", "核验未通过：请勿交付")
+                ))
             }
         }
         @if !risk.is_null() {
             (parts::figures([
-                (look.say("Average risk to be found", "平均重标识风险"), average("after"), before(average("before"))),
-                (look.say("Found for certain", "可确定找到"), percent(&risk["found"]["certain"]), html! { (look.say("by who knows a visit", "知晓一次就诊者")) }),
-                (look.say("Rows released", "发布行数"), parts::count(&risk["released"]), html! { (look.say("of ", "共 ")) (parts::count(&risk["records"])) }),
-                (look.say("Information kept", "保留信息"), information_kept(first(&release.figures["utility"])), html! { (look.say("of all columns", "全部列")) }),
+                (
+                    look.say("Average risk to be found", "平均重标识风险"), average("after"),
+                    before(average("before"))
+                ),
+                (
+                    look.say("Found for certain", "可确定找到"), percent(&risk["found"]["certain"]),
+                    html! { (look.say("by who knows a visit", "知晓一次就诊者")) }
+                ),
+                (
+                    look.say("Rows released", "发布行数"), parts::count(&risk["released"]),
+                    html! { (look.say("of ", "共 ")) (parts::count(&risk["records"])) }
+                ),
+                (
+                    look.say("Information kept", "保留信息"),
+                    information_kept(first(&release.figures["utility"])),
+                    html! { (look.say("of all columns", "全部列")) }
+                ),
             ]))
         }
         (named_people(look, &identified))
@@ -165,25 +193,32 @@ fn made(look: &Look, id: u64, release: &Release) -> Markup {
         p {
             a .button href={ (at) "/report" } target="_blank" { (look.say("The report", "报告")) }
             " "
-            a .button.quiet href={ (at) "/steward" } target="_blank" { (look.say("Exact figures, for you alone", "精确指标（仅供您本人）")) }
+            a .button.quiet href={ (at) "/steward" }
+            target="_blank" { (look.say("Exact figures, for you alone", "精确指标（仅供您本人）")) }
         }
         p {
             (look.say(
-                "Is a column kept that you would not tell a stranger? Is one missing that the purpose needs? Read twenty rows as well.",
+                "Is a column kept that you would not tell a stranger? Is one missing that the \
+                 purpose needs? Read twenty rows as well.",
                 "是否保留了不宜告诉陌生人的列？是否缺少用途所需的列？另请抽查二十行。"
             ))
         }
         h2 { (look.say("Hand it over", "交付")) }
         (links(look, &release.files, &at))
         p .note {
-            (look.say("Names of files are kept. If one names a patient, rename the file and begin again.", "文件名保持不变。若文件名含患者姓名，请改名后重新开始。"))
+            (look.say(
+                "Names of files are kept. If one names a patient, rename the file and begin again.",
+                "文件名保持不变。若文件名含患者姓名，请改名后重新开始。"
+            ))
         }
         h2 { (look.say("Keep", "留存")) }
         p {
             (look.say("Your key: ", "您的密钥：")) code { (release.key.display()) } ". "
             (look.say(
-                "Who has it can link the pseudonyms to the patients. Keep it like the raw data, and never hand it over. Without it no later release can be linked to this one.",
-                "持有者可将假名对应到患者。请与原始数据同等保管，切勿交付。缺少它，日后的发布将无法与本次关联。"
+                "Who has it can link the pseudonyms to the patients. Keep it like the raw data, \
+                 and never hand it over. Without it no later release can be linked to this one.",
+                "持有者可将假名对应到患者。请与原始数据同等保管，切勿交付。缺少它，\
+                 日后的发布将无法与本次关联。"
             ))
         }
     }
@@ -200,7 +235,8 @@ fn order_form(look: &Look, work: &Work, plan: &Plan, kept: &[String]) -> Markup 
                 input name="study" required maxlength="200" value=(plan.name());
                 small {
                     (look.say(
-                        "Within a study a patient keeps the same pseudonym. Use another name for every other recipient.",
+                        "Within a study a patient keeps the same pseudonym. Use another name for \
+                         every other recipient.",
                         "同一研究内，同一患者的假名不变。不同接收方请使用不同名称。"
                     ))
                 }
@@ -212,17 +248,23 @@ fn order_form(look: &Look, work: &Work, plan: &Plan, kept: &[String]) -> Markup 
                     @if key.exists() {
                         (look.say("This key exists and will be used.", "该密钥已存在，将被使用。"))
                     } @else {
-                        (look.say("It will be made, and only you can read it.", "将自动生成，仅您本人可读。"))
+                        (look.say(
+                            "It will be made, and only you can read it.",
+                            "将自动生成，仅您本人可读。"
+                        ))
                     }
                     " "
                     (look.say(
-                        "Who has the key can link the release to the patients: keep it like the raw data, with a copy in a safe.",
+                        "Who has the key can link the release to the patients: keep it like the \
+                         raw data, with a copy in a safe.",
                         "持有密钥者可将发布数据对应到患者：请与原始数据同等保管，并另存一份备份。"
                     ))
                 }
             }
             details .more {
-                summary { (look.say("The recipient has releases already", "接收方已持有以往发布的数据")) }
+                summary {
+                    (look.say("The recipient has releases already", "接收方已持有以往发布的数据"))
+                }
                 label .field {
                     (look.say("Their folders, one a line", "其文件夹，每行一个"))
                     textarea name="earlier" rows="3" {}

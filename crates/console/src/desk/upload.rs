@@ -42,19 +42,32 @@ async fn files(visitor: Visitor) -> Response {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Drop a file with patients' data. You read what is in it, choose what it is for, and get a file that you may hand over, with a report.",
+                "Drop a file with patients' data. You read what is in it, choose what it is for, \
+                 and get a file that you may hand over, with a report.",
                 "放入含患者数据的文件，查看其内容，选择用途，即可得到可交付的文件及报告。"
             ))
         }
         form .drop method="post" action="/files" enctype="multipart/form-data" data-most=(MOST)
             data-busy=(look.say("Copying…", "正在复制……"))
-            data-large=(look.say("This is larger than 4 GB. Give its path below.", "文件超过 4 GB，请在下方填写其路径。"))
-            data-folder=(look.say("This is a folder. Give its path below.", "这是文件夹，请在下方填写其路径。")) {
+            data-large=(
+                look.say(
+                    "This is larger than 4 GB. Give its path below.",
+                    "文件超过 4 GB，请在下方填写其路径。"
+                )
+            )
+            data-folder=(
+                look.say(
+                    "This is a folder. Give its path below.", "这是文件夹，请在下方填写其路径。"
+                )
+            ) {
             label for="file" {
-                strong { (look.say("Drop files here, or choose them", "将文件拖到此处，或点击选择")) }
+                strong {
+                    (look.say("Drop files here, or choose them", "将文件拖到此处，或点击选择"))
+                }
                 span {
                     (look.say(
-                        "CSV, Excel, OpenDocument, Parquet, FHIR, HL7 v2, DICOM; up to 4 GB together",
+                        "CSV, Excel, OpenDocument, Parquet, FHIR, HL7 v2, DICOM; up to 4 GB \
+                         together",
                         "CSV、Excel、OpenDocument、Parquet、FHIR、HL7 v2、DICOM；合计不超过 4 GB"
                     ))
                 }
@@ -64,15 +77,30 @@ async fn files(visitor: Visitor) -> Response {
             p .told role="status" {}
         }
         details .panel {
-            summary { (look.say("Or give the path of a file or folder on this machine", "或填写本机文件或文件夹的路径")) }
+            summary {
+                (look.say(
+                    "Or give the path of a file or folder on this machine",
+                    "或填写本机文件或文件夹的路径"
+                ))
+            }
             form .filters method="post" action="/folder" {
-                label { (look.say("Path", "路径")) input .wide name="path" required placeholder="/data/extract"; }
+                label {
+                    (look.say(
+                        "Path", "路径"
+                    )) input .wide name="path" required placeholder="/data/extract";
+                }
                 button { (look.say("Read it", "读取")) }
             }
-            p .note { (look.say("It is read where it is. No copy is made.", "在原处读取，不产生副本。")) }
+            p .note {
+                (look.say("It is read where it is. No copy is made.", "在原处读取，不产生副本。"))
+            }
         }
         p .links {
-            a href="/fetch" { (look.say("Open a release that a consortium keeps for you", "打开联盟为您保管的发布数据")) }
+            a href="/fetch" {
+                (look.say(
+                    "Open a release that a consortium keeps for you", "打开联盟为您保管的发布数据"
+                ))
+            }
         }
         @if !works.is_empty() {
             h2 { (look.say("Your files", "您的文件")) }

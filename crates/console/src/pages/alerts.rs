@@ -93,13 +93,17 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(name).body(html! {
         h1 { (name) }
         p .lead { (look.say(
-            "This node looks for signs of misuse in all that happens on the ledger. A warning is no proof: look at its events before you decide.",
+            "This node looks for signs of misuse in all that happens on the ledger. A warning is \
+             no proof: look at its events before you decide.",
             "本节点在账本的全部活动中查找滥用迹象。预警并非定论，请先查看相关事件再作决定。"
         )) }
         p .links {
-            a href="/alerts" aria-current=[chosen.is_empty().then_some("true")] { (look.say("All", "全部")) }
+            a href="/alerts" aria-current=[chosen.is_empty().then_some("true")] {
+                (look.say("All", "全部"))
+            }
             @for (name, en, zh, _) in STATUSES {
-                a href={ "/alerts?status=" (name) } aria-current=[(chosen == name).then_some("true")] { (look.say(en, zh)) }
+                a href={ "/alerts?status=" (name) }
+                aria-current=[(chosen == name).then_some("true")] { (look.say(en, zh)) }
             }
         }
         (table)
@@ -131,7 +135,8 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
             }
         }
         p .links {
-            a href={ (place) "/file.json" } download { (look.say("The warning as a file", "下载预警文件")) }
+            a href={ (place) "/file.json" }
+            download { (look.say("The warning as a file", "下载预警文件")) }
             a href="/alerts" { (look.say("All warnings", "全部预警")) }
         }
     }))
@@ -163,7 +168,9 @@ fn facts(look: &Look, alert: &Value) -> Vec<(String, Markup)> {
             "处理",
             html! {
                 (parts::time(&alert["decided_ms"]))
-                @if alert["account"].is_string() { " · " (parts::link("account", &alert["account"])) }
+                @if alert["account"].is_string() {
+                    " · " (parts::link("account", &alert["account"]))
+                }
             },
         ));
     }
@@ -190,13 +197,15 @@ fn decisions(look: &Look, alert: &Value, place: &str) -> Markup {
             @for actor in parts::items(&alert["actors"]).iter().filter_map(Value::as_str) {
                 p {
                     a .button href={
-                        "/freeze?object=" (part(actor)) "&cause=" (Cause::Breach) "&details=" (digest)
+                        "/freeze?object=" (part(actor)) "&cause=" (Cause::Breach) "&details="
+                        (digest)
                     } { (look.say("Freeze", "提议冻结")) }
                     " " (parts::object(actor))
                 }
             }
             p .note { (look.say(
-                "You sign once to propose a freeze and vote for it. The ledger has the digest of the warning's file below: keep the file.",
+                "You sign once to propose a freeze and vote for it. The ledger has the digest of \
+                 the warning's file below: keep the file.",
                 "签名一次即提出冻结议案并投赞成票。账本记录下方预警文件的摘要，请妥善保存该文件。"
             )) }
             form method="post" action={ (place) "/dismiss" } {

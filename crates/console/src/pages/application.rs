@@ -107,7 +107,8 @@ async fn apply(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respo
             (summary(look, &names, &offer, actor, &ask))
             (forecast)
             p .note { (look.say(
-                "Your application and the answer stay on the ledger for all members to see. You can take it back later.",
+                "Your application and the answer stay on the ledger for all members to see. You \
+                 can take it back later.",
                 "申请及裁决将永久记入账本，所有成员可见。您可以随后撤销申请。"
             )) }
         },
@@ -221,33 +222,51 @@ async fn page(
                 (checked.summary(look))
                 (actor.field())
                 input type="hidden" name=(FILLED) value="1";
-                (checked.checks("purpose", look.say("For what", "用途"), offer.purposes().into_iter().map(|it| {
-                    (it.name().to_owned(), words::purpose(look, it.name()), is_on("purpose", it.name(), terms.purposes.contains(&it)))
+                (checked.checks("purpose", look.say("For what", "用途"),
+                offer.purposes().into_iter().map(|it| {
+                    (
+                        it.name().to_owned(), words::purpose(look, it.name()),
+                        is_on("purpose", it.name(), terms.purposes.contains(&it))
+                    )
                 })))
-                (checked.checks("dataset", look.say("Data", "数据集"), offer.datasets.iter().map(|(id, name)| {
+                (checked.checks("dataset", look.say("Data", "数据集"),
+                offer.datasets.iter().map(|(id, name)| {
                     (id.to_string(), name.clone(), is_on("dataset", &id.to_string(), true))
                 })))
-                (checked.checks("class", look.say("Classes of data", "数据类别"), terms.classes.iter().map(|it| {
-                    (it.name().to_owned(), words::class(look, it.name()), is_on("class", it.name(), true))
+                (checked.checks("class", look.say("Classes of data", "数据类别"),
+                terms.classes.iter().map(|it| {
+                    (
+                        it.name().to_owned(), words::class(look, it.name()),
+                        is_on("class", it.name(), true)
+                    )
                 })))
                 @if terms.is_about_one_patient() {
                     (checked.text(&Field {
                         name: "patient",
                         label: look.say("Patient", "患者"),
-                        about: look.say("The patient's handle, which the patient or the hospital tells you.", "患者标识，由患者或医院告知。"),
+                        about: look.say(
+                            "The patient's handle, which the patient or the hospital tells you.",
+                            "患者标识，由患者或医院告知。"
+                        ),
                         ..Field::default()
                     }))
                     @if terms.study.is_some() {
                         (checked.text(&Field {
                             name: "salt",
                             label: look.say("Salt of the study", "研究盐值"),
-                            about: look.say("Only if the patient has agreed to this study alone.", "仅当患者只授权本研究时填写。"),
+                            about: look.say(
+                                "Only if the patient has agreed to this study alone.",
+                                "仅当患者只授权本研究时填写。"
+                            ),
                             ..Field::default()
                         }))
                     }
                 }
                 @if offer.needs_ethics() {
-                    (checked.file(look, "ethics", look.say("Approval of the ethics committee", "伦理委员会批件")))
+                    (checked.file(
+                        look, "ethics",
+                        look.say("Approval of the ethics committee", "伦理委员会批件")
+                    ))
                 }
                 @if epsilon.per_request > 0 {
                     (checked.text(&Field {
@@ -255,12 +274,15 @@ async fn page(
                         label: look.say("Privacy budget (epsilon)", "隐私预算（ε）"),
                         about: &match look.is_chinese() {
                             false => format!(
-                                "For figures with noise. At most {} a request; of {} for the whole contract, {} are spent.",
-                                fields::decimal(epsilon.per_request), fields::decimal(epsilon.total), fields::decimal(spent)
+                                "For figures with noise. At most {} a request; of {} for the whole \
+                                 contract, {} are spent.",
+                                fields::decimal(epsilon.per_request),
+                                fields::decimal(epsilon.total), fields::decimal(spent)
                             ),
                             true => format!(
                                 "用于加噪统计。单次上限 {}；合同总额 {}，已用 {}。",
-                                fields::decimal(epsilon.per_request), fields::decimal(epsilon.total), fields::decimal(spent)
+                                fields::decimal(epsilon.per_request),
+                                fields::decimal(epsilon.total), fields::decimal(spent)
                             ),
                         },
                         default: &fields::decimal(epsilon.per_request),
@@ -269,22 +291,45 @@ async fn page(
                 }
                 @if terms.commercial {
                     (checked.checks("commercial", look.say("Use", "使用方式"), [
-                        ("yes".to_owned(), look.say("It is for a commercial use", "用于商业用途").to_owned(), is_on("commercial", "yes", false)),
+                        (
+                            "yes".to_owned(),
+                            look.say("It is for a commercial use", "用于商业用途").to_owned(),
+                            is_on("commercial", "yes", false)
+                        ),
                     ]))
                 }
                 @if offer.undertakings().next().is_some() {
-                    (checked.checks("undertake", look.say("I undertake", "我承诺"), offer.undertakings().map(|it| {
-                        (it.name().to_owned(), words::condition(look, it.name()), is_on("undertake", it.name(), false))
+                    (checked.checks("undertake", look.say("I undertake", "我承诺"),
+                    offer.undertakings().map(|it| {
+                        (
+                            it.name().to_owned(), words::condition(look, it.name()),
+                            is_on("undertake", it.name(), false)
+                        )
                     })))
                 }
                 details {
                     summary { (look.say("More", "更多")) }
-                    (checked.file(look, "query", look.say("Your query, if you need only a part of the data", "查询说明（仅需部分数据时）")))
+                    (checked.file(
+                        look, "query",
+                        look.say(
+                            "Your query, if you need only a part of the data",
+                            "查询说明（仅需部分数据时）"
+                        )
+                    ))
                     @if !offer.needs_ethics() {
-                        (checked.file(look, "ethics", look.say("Approval of the ethics committee", "伦理委员会批件")))
+                        (checked.file(
+                            look, "ethics",
+                            look.say("Approval of the ethics committee", "伦理委员会批件")
+                        ))
                     }
                     @if terms.export == ExportRule::Assessed {
-                        (checked.file(look, "abroad", look.say("Security assessment, if data leave the country", "数据出境安全评估（出境时）")))
+                        (checked.file(
+                            look, "abroad",
+                            look.say(
+                                "Security assessment, if data leave the country",
+                                "数据出境安全评估（出境时）"
+                            )
+                        ))
                     }
                 }
                 p .note {
@@ -318,11 +363,17 @@ fn summary(look: &Look, names: &Names, offer: &Offer, actor: &Actor, ask: &Ask) 
             (look.say("Data", "数据集").to_owned(), html! {
                 @for (_, name) in datasets { div { bdi { (name) } } }
             }),
-            (look.say("Classes of data", "数据类别").to_owned(), html! { (list(classes.collect())) }),
+            (
+                look.say("Classes of data", "数据类别").to_owned(),
+                html! { (list(classes.collect())) }
+            ),
             (look.say("Commercial", "商业用途").to_owned(), html! {
                 (if ask.commercial { look.say("yes", "是") } else { look.say("no", "否") })
             }),
-            (look.say("Privacy budget", "隐私预算").to_owned(), html! { (fields::decimal(ask.epsilon)) }),
+            (
+                look.say("Privacy budget", "隐私预算").to_owned(),
+                html! { (fields::decimal(ask.epsilon)) }
+            ),
             (look.say("Approval of the ethics committee", "伦理委员会批件").to_owned(), html! {
                 @match ask.ethics { Some(digest) => (parts::id(&digest.to_string())), None => "–" }
             }),
@@ -336,7 +387,8 @@ async fn forecast(visit: &Visit, names: &Names, actor: &Actor, ask: &Ask) -> Res
     if ask.subject != Subject::Cohort {
         return Ok(html! {
             p .note { (look.say(
-                "The ledger answers when you have signed. Nobody learns before that whether a patient has agreed.",
+                "The ledger answers when you have signed. Nobody learns before that whether a \
+                 patient has agreed.",
                 "账本在您签署后裁决；在此之前，任何人都无法得知患者是否已授权。"
             )) }
         });
@@ -359,11 +411,16 @@ async fn forecast(visit: &Visit, names: &Names, actor: &Actor, ask: &Ask) -> Res
         } @else {
             p .notice.good {
                 strong {
-                    @if needed > 0 { (look.say("The ledger will take it to the committee. ", "账本将提交委员会审批。")) }
+                    @if needed > 0 {
+                        (look.say(
+                            "The ledger will take it to the committee. ", "账本将提交委员会审批。"
+                        ))
+                    }
                     @else { (look.say("The ledger will grant it at once. ", "账本将立即批准。")) }
                 }
                 @if needed > 0 {
-                    (look.say("Approvals that it needs: ", "所需赞成票：")) (needed) (look.say(". ", "。"))
+                    (look.say("Approvals that it needs: ", "所需赞成票：")) (needed)
+                    (look.say(". ", "。"))
                 }
             }
         }

@@ -68,7 +68,8 @@ async fn waiting(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "Some contracts let a committee decide on each request. Your organisation has one vote.",
+            "Some contracts let a committee decide on each request. Your organisation has one \
+             vote.",
             "部分合同由委员会逐项审批申请，每个机构一票。"
         )) }
         (actor::choice(look, &names, actor.as_ref()))
@@ -94,17 +95,26 @@ pub(super) fn section(
             section .panel {
                 h2 { (look.say("Vote of the committee", "委员会审批")) }
                 p {
-                    (look.say("Approvals needed: ", "所需赞成票：")) (parts::count(&terms["approvals"]["needed"]))
-                    (look.say(". Not heard yet: ", "。尚未表态：")) (names.links(missing)) (look.say(".", "。"))
+                    (look.say("Approvals needed: ", "所需赞成票："))
+                    (parts::count(&terms["approvals"]["needed"]))
+                    (look.say(". Not heard yet: ", "。尚未表态：")) (names.links(missing))
+                    (look.say(".", "。"))
                 }
                 @match actor {
                     Some(actor) if is_awaited(request, terms, actor) => p .next {
-                        a .button href=(actor.at(&format!("/requests/{}/approve", part(id)))) { (look.say("Approve", "批准")) }
-                        a .button.danger href=(actor.at(&format!("/requests/{}/refuse", part(id)))) { (look.say("Refuse", "拒绝")) }
+                        a .button href=(actor.at(&format!("/requests/{}/approve", part(id)))) {
+                            (look.say("Approve", "批准"))
+                        }
+                        a .button.danger
+                            href=(actor.at(&format!("/requests/{}/refuse", part(id)))) {
+                                (look.say("Refuse", "拒绝"))
+                            }
                     },
                     Some(actor) => p .note {
                         (names.of(actor.organisation.as_str()))
-                        (look.say(" has no vote here, or has voted.", " 在此没有投票权，或已投票。"))
+                        (look.say(
+                            " has no vote here, or has voted.", " 在此没有投票权，或已投票。"
+                        ))
                     },
                     None => (actor::choice(look, names, None)),
                 }
@@ -143,7 +153,8 @@ async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault>
         },
         words: html! {
             p .sentence {
-                (names.link(&value["organisation"])) (look.say(" asks for data for ", " 申请数据，用途："))
+                (names.link(&value["organisation"]))
+                (look.say(" asks for data for ", " 申请数据，用途："))
                 strong { (purposes(look, value)) } (look.say(".", "。"))
             }
             (datasets)
@@ -151,7 +162,8 @@ async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault>
             (parts::facts(weighed(look, &value["ask"])))
             (forecast)
             p .note {
-                (look.say("This is the vote of ", "此票代表 ")) (names.of(actor.organisation.as_str()))
+                (look.say("This is the vote of ", "此票代表 "))
+                (names.of(actor.organisation.as_str()))
                 (look.say(". It cannot be changed later.", "，提交后不可更改。"))
             }
         },
@@ -183,15 +195,26 @@ async fn forecast(
                 (explain(look, names, &serde_json::to_value(refusal).unwrap_or_default()))
             }
         } @else if said.has_led_to("request.granted") {
-            p .notice.good { (look.say("With this vote the request is granted.", "投票后申请即获批准。")) }
+            p .notice.good {
+                (look.say("With this vote the request is granted.", "投票后申请即获批准。"))
+            }
         } @else if let Some(event) = refused {
             @let event = serde_json::to_value(event).unwrap_or_default();
             p .notice {
-                strong { (look.say("With this vote the request is refused. ", "投票后申请即被拒绝。")) }
-                (explain(look, names, &serde_json::json!({ "name": event["facts"]["reason"], "facts": event["facts"] })))
+                strong {
+                    (look.say("With this vote the request is refused. ", "投票后申请即被拒绝。"))
+                }
+                (explain(
+                    look, names,
+                    &serde_json::json!(
+                        { "name": event["facts"]["reason"], "facts": event["facts"] }
+                    )
+                ))
             }
         } @else {
-            p .notice.good { (look.say("More votes are needed after this one.", "此后仍需其他成员投票。")) }
+            p .notice.good {
+                (look.say("More votes are needed after this one.", "此后仍需其他成员投票。"))
+            }
         }
     })
 }

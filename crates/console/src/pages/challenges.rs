@@ -79,11 +79,16 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "An auditor draws rows of a release at random, and runs the contract's plan on them again.",
+                "An auditor draws rows of a release at random, and runs the contract's plan on \
+                 them again.",
                 "审计方随机抽取已发布数据的若干行，并重新执行合同规定的方案。"
             ))
         }
-        p { a href="/releases" { (look.say("Choose a release to challenge", "选择要质询的数据发布")) } }
+        p {
+            a href="/releases" {
+                (look.say("Choose a release to challenge", "选择要质询的数据发布"))
+            }
+        }
         (parts::table(look, look.say("Challenges", "质询"), &columns, rows))
         (parts::next(look, &challenges, &[]))
         h2 { (look.say("Latest incidents", "最新安全事件")) }
@@ -105,8 +110,14 @@ async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fau
             (look.say("Auditor", "审计方").to_owned(), names.link(&value["organisation"])),
             (look.say("Owner of the data", "数据方").to_owned(), names.link(&value["owner"])),
             (look.say("Release", "发布").to_owned(), parts::link("release", &value["release"])),
-            (look.say("Rows drawn", "抽查行数").to_owned(), html! { (parts::count(&value["rows"])) }),
-            (look.say("Answer due at block", "答复截止区块").to_owned(), html! { (parts::count(&value["due"])) }),
+            (
+                look.say("Rows drawn", "抽查行数").to_owned(),
+                html! { (parts::count(&value["rows"])) }
+            ),
+            (
+                look.say("Answer due at block", "答复截止区块").to_owned(),
+                html! { (parts::count(&value["due"])) }
+            ),
         ]))
         @if value["verdict"].is_null() { (check(look, &id, value)) }
         (evidence(look, &format!("/api/v1/challenges/{}", part(&id))))
@@ -120,7 +131,8 @@ fn check(look: &Look, id: &str, value: &Value) -> Markup {
     html! {
         h2 { (look.say("For the auditor: check the rows", "审计方：核验抽查的记录")) }
         p { (look.say(
-            "The program runs the contract's plan on the opened rows again and posts the verdict. Run it where the secret file of this challenge lies:",
+            "The program runs the contract's plan on the opened rows again and posts the verdict. \
+             Run it where the secret file of this challenge lies:",
             "程序对已开启的记录重新执行合同方案，并提交结论。请在存放本次质询密钥文件的目录中运行："
         )) }
         pre .said {
@@ -177,7 +189,9 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     Ok(visit.page(title).script("challenge.js").body(html! {
         h1 { (title) }
         p .lead {
-            (look.say("Check for yourself whether ", "亲自核验 ")) bdi { (names.of(&release.owner)) }
+            (look.say("Check for yourself whether ", "亲自核验 ")) bdi {
+                (names.of(&release.owner))
+            }
             (look.say(" has kept to the contract.", " 是否遵守了合同。"))
         }
         form .panel method="post" action={ "/releases/" (release.id) "/challenge" } data-challenge {
@@ -188,15 +202,20 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
                         input type="radio" name="rows" value=(rows) checked[rows == 300];
                         span {
                             (rows) (look.say(" rows: finds ", " 行：若有 ")) (share)
-                            (look.say(" of wrong ones with 95 % probability", " 的记录有误，有 95 % 的把握发现"))
+                            (look.say(
+                                " of wrong ones with 95 % probability",
+                                " 的记录有误，有 95 % 的把握发现"
+                            ))
                         }
                     }
                 }
             }
             input type="hidden" name="reader";
             p { (look.say(
-                "Your browser makes a one-time key and saves its secret as a file. Only with this file can the rows be read, so keep it until the verdict.",
-                "浏览器将生成一次性密钥，并将其私钥保存为文件。只有凭此文件才能读取抽查的记录，请保管至作出结论。"
+                "Your browser makes a one-time key and saves its secret as a file. Only with this \
+                 file can the rows be read, so keep it until the verdict.",
+                "浏览器将生成一次性密钥，并将其私钥保存为文件。只有凭此文件才能读取抽查的记录，\
+                 请保管至作出结论。"
             )) }
             p .wrong role="alert" {}
             button disabled { (look.say("Save the secret and continue", "保存密钥文件并继续")) }
@@ -224,16 +243,34 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
         words: html! {
             p .sentence {
                 bdi { (owner) } (look.say(" has to open ", " 须开启 ")) (parts::number(rows))
-                (look.say(" rows for you. Your signature draws them, so nobody can know or choose them before.", " 行记录。记录由您的签名随机抽取，事先无人能够预知或选择。"))
+                (look.say(" rows for you. Your signature draws them, so nobody can know or choose \
+                           them before.",
+                          " 行记录。记录由您的签名随机抽取，事先无人能够预知或选择。"))
             }
             ul .notes {
                 li {
                     (look.say("The answer is due within ", "须在 ")) (parts::number(ANSWER_HEIGHTS))
-                    (look.say(" blocks. After that you can declare that the release has failed.", " 个区块内答复；逾期后，您可判定该发布未通过。"))
+                    (look.say(
+                        " blocks. After that you can declare that the release has failed.",
+                        " 个区块内答复；逾期后，您可判定该发布未通过。"
+                    ))
                 }
-                li { (look.say("Every member sees the challenge and its verdict. Only you can read the rows.", "所有成员均可看到质询及结论，但只有您能读取记录。")) }
-                li { (look.say("A challenge cannot be taken back. The release stays in use until the verdict; if it fails, nobody may use it any more.", "质询无法撤回。作出结论前，该发布仍可使用；若未通过，则任何人不得再使用。")) }
-                li { (look.say("Keep this file: ", "请保管文件：")) code { "challenge-of-" (reader.to_string()[..16]) ".secret" } }
+                li {
+                    (look.say(
+                        "Every member sees the challenge and its verdict. Only you can read the \
+                         rows.",
+                        "所有成员均可看到质询及结论，但只有您能读取记录。"
+                    ))
+                }
+                li { (look.say("A challenge cannot be taken back. The release stays in use until \
+                                the verdict; if it fails, nobody may use it any more.",
+                               "质询无法撤回。作出结论前，该发布仍可使用；若未通过，\
+                                则任何人不得再使用。")) }
+                li {
+                    (look.say("Keep this file: ", "请保管文件：")) code {
+                        "challenge-of-" (reader.to_string()[..16]) ".secret"
+                    }
+                }
             }
         },
         signers: actor.accounts,

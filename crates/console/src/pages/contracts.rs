@@ -49,7 +49,9 @@ pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Value) 
             " " (names.links(parts::items(&recipients["organisations"])))
         }
         (look.say(".", "。"))
-        @if terms["commercial"] == true { " " (look.say("Commercial use is allowed.", "允许商业使用。")) }
+        @if terms["commercial"] == true {
+            " " (look.say("Commercial use is allowed.", "允许商业使用。"))
+        }
     }
 }
 
@@ -69,7 +71,9 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
         let (id, value) = (parts::text(&item["id"]), &item["value"]);
         let terms = &value["terms"];
         vec![
-            html! { a href={ "/contracts/" (part(&id)) } { bdi { (parts::text(&value["label"])) } } },
+            html! {
+                a href={ "/contracts/" (part(&id)) } { bdi { (parts::text(&value["label"])) } }
+            },
             names.link(&item["organisation"]),
             html! { (self::list(&terms["purposes"], |purpose| words::purpose(look, purpose))) },
             state(look, value),
@@ -81,7 +85,8 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "A contract says what data may be used for, by whom and how. The ledger enforces it on every request.",
+                "A contract says what data may be used for, by whom and how. The ledger enforces \
+                 it on every request.",
                 "合同规定数据可用于何种目的、由谁使用及如何使用，每项申请均由账本强制执行。"
             ))
         }
@@ -125,25 +130,40 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         h1 { bdi { (label) } }
         p { (state(look, value)) }
         @if !parts::items(&value["awaiting"]).is_empty() {
-            p { (look.say("Not signed yet by", "尚未会签：")) " " (names.links(parts::items(&value["awaiting"]))) }
+            p {
+                (look.say("Not signed yet by", "尚未会签：")) " "
+                (names.links(parts::items(&value["awaiting"])))
+            }
         }
         (self::terms(look, &names, terms))
         (tariff)
         @if value["standing"] == "open" { (standing::links(look, contract, actor.as_ref())) }
         @if let Some(policy) = value["policy"].as_str() {
             h2 { (look.say("Policy", "策略")) }
-            p { (look.say("It forbids some of what the terms allow:", "策略禁止条款允许的部分用途：")) }
+            p {
+                (look.say(
+                    "It forbids some of what the terms allow:", "策略禁止条款允许的部分用途："
+                ))
+            }
             pre .said { (policy) }
         }
         h2 { (look.say("Data", "数据")) }
         (datasets)
-        @if actor.as_ref().is_none_or(|actor| !actor.is_signed_in || standing::is_theirs(value, actor)) {
+        @if actor.as_ref().is_none_or(
+            |actor| !actor.is_signed_in || standing::is_theirs(value, actor)
+        ) {
             h2 { (look.say("Look after this contract", "管理此合同")) }
             (actor::choice(look, &names, actor.as_ref()))
             (steps)
         }
-        @if let Some(actor) = actor.as_ref().filter(|it| value["organisation"] == it.organisation.as_str()) {
-            p { a href=(super::publication::place(value, actor)) { (look.say("Write other terms", "修订条款")) } }
+        @if let Some(actor) = actor.as_ref().filter(
+            |it| value["organisation"] == it.organisation.as_str()
+        ) {
+            p {
+                a href=(super::publication::place(value, actor)) {
+                    (look.say("Write other terms", "修订条款"))
+                }
+            }
         }
         @if !parts::items(&requests).is_empty() {
             h2 { (look.say("Requests", "申请")) }
@@ -173,14 +193,28 @@ fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
         Some("required") => html! {
             (look.say("Only data of patients who have agreed. ", "仅限已授权患者的数据。"))
             @match terms["on-withdrawal"].as_str() {
-                Some("destroy") => (look.say("When one withdraws, what was released is destroyed.", "患者撤回后，已发布的数据须销毁。")),
-                _ => (look.say("When one withdraws, a new version without them replaces the release.", "患者撤回后，以不含其数据的新版本替换。")),
+                Some("destroy") => (
+                    look.say(
+                        "When one withdraws, what was released is destroyed.",
+                        "患者撤回后，已发布的数据须销毁。"
+                    )
+                ),
+                _ => (
+                    look.say(
+                        "When one withdraws, a new version without them replaces the release.",
+                        "患者撤回后，以不含其数据的新版本替换。"
+                    )
+                ),
             }
         },
         Some("opt-out") => html! {
-            (look.say("Data of all patients who have not objected.", "包含所有未反对的患者的数据。"))
+            (look.say(
+                "Data of all patients who have not objected.", "包含所有未反对的患者的数据。"
+            ))
         },
-        _ => html! { (look.say("The law permits this use without consent.", "依法无需患者授权。")) },
+        _ => html! {
+            (look.say("The law permits this use without consent.", "依法无需患者授权。"))
+        },
     });
     said.push(html! {
         (look.say("De-identified by the plan ", "去标识化方案："))
@@ -188,13 +222,17 @@ fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
         (look.say("; nobody may be found with a risk above ", "；重标识风险不超过 "))
         (share(&terms["max-risk-ppm"]))
         (look.say(", and at least ", "，每次发布至少 ")) (parts::count(&terms["min-cohort"]))
-        (parts::noun(look, terms["min-cohort"].as_u64(), " patient is in each release.", " patients are in each release.", " 名患者。"))
+        (parts::noun(
+            look, terms["min-cohort"].as_u64(), " patient is in each release.",
+            " patients are in each release.", " 名患者。"
+        ))
     });
     if number(&terms["epsilon"]["total"]) > 0 {
         said.push(html! {
             (look.say("Privacy budget: epsilon ", "隐私预算：总 ε 为 "))
             (number(&terms["epsilon"]["total"]) as f64 / 1e6)
-            (look.say(" in all, ", "，每次申请 ")) (number(&terms["epsilon"]["per-request"]) as f64 / 1e6)
+            (look.say(" in all, ", "，每次申请 "))
+            (number(&terms["epsilon"]["per-request"]) as f64 / 1e6)
             (look.say(" a request.", "。"))
         });
     }
@@ -216,7 +254,8 @@ fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
     said.push(html! {
         (look.say("From ", "有效期：")) (parts::day(&terms["term"]["from-ms"]))
         (look.say(" to ", " 至 ")) (parts::day(&terms["term"]["until-ms"]))
-        (look.say("; each use lasts ", "；每次授权 ")) (parts::span(look, &terms["term"]["access-ms"]))
+        (look.say("; each use lasts ", "；每次授权 "))
+        (parts::span(look, &terms["term"]["access-ms"]))
         (look.say(", and the data are destroyed within ", "，期满后 "))
         (parts::span(look, &terms["term"]["destroy-ms"]))
         (look.say(" after that.", "内销毁。"))

@@ -32,7 +32,11 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     ];
     let rows = parts::items(&list).iter().map(|item| {
         vec![
-            html! { a href={ "/custody/" (part(&parts::text(&item["id"]))) } { bdi { (parts::text(&item["value"]["label"])) } } },
+            html! {
+                a href={ "/custody/" (part(&parts::text(&item["id"]))) } {
+                    bdi { (parts::text(&item["value"]["label"])) }
+                }
+            },
             names.link(&item["organisation"]),
             html! { (parts::count(&item["version"])) },
             parts::time(&item["time_ms"]),
@@ -43,13 +47,15 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Data lie encrypted and in pieces at the members. A key comes together only when the ledger has granted it.",
+                "Data lie encrypted and in pieces at the members. A key comes together only when \
+                 the ledger has granted it.",
                 "数据加密后分片存放于各成员处，仅在账本批准后才能合成密钥。"
             ))
         }
         @if let Some(committee) = committee {
             p {
-                (parts::count(&committee["quorum"])) (look.say(" of ", " 个成员即可释放密钥，托管委员会："))
+                (parts::count(&committee["quorum"]))
+                (look.say(" of ", " 个成员即可释放密钥，托管委员会："))
                 (names.links(&members(&committee)))
                 (look.say(" release a key together.", "。"))
             }
@@ -77,7 +83,10 @@ async fn object(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
             (look.say("Owner", "所有者").to_owned(), names.link(&value["organisation"])),
             (look.say("Version", "版本").to_owned(), html! { (parts::count(&found["version"])) }),
             (look.say("Since", "登记时间").to_owned(), parts::time(&found["time_ms"])),
-            (look.say("Digest of the manifest", "清单摘要").to_owned(), parts::id(&parts::text(&value["manifest"]))),
+            (
+                look.say("Digest of the manifest", "清单摘要").to_owned(),
+                parts::id(&parts::text(&value["manifest"]))
+            ),
         ]))
         p .links { (incidents::way(look, &format!("custody/{id}"))) }
         (evidence(look, &format!("/api/v1/custody/{}", part(&id))))

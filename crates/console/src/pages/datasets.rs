@@ -83,13 +83,17 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
     let rows = parts::items(&list).iter().map(|item| {
         let (id, value) = (parts::text(&item["id"]), &item["value"]);
         vec![
-            html! { a href={ "/datasets/" (part(&id)) } { bdi { (parts::text(&value["label"])) } } },
+            html! {
+                a href={ "/datasets/" (part(&id)) } { bdi { (parts::text(&value["label"])) } }
+            },
             names.link(&item["organisation"]),
             html! { (parts::count(&value["fingerprint"]["count"])) },
             html! { (parts::text(&value["fingerprint"]["level"])) },
             html! {
                 @let purposes = purposes(&item["id"]);
-                @if purposes.is_empty() { small { (look.say("no open contract", "暂无开放的合同")) } }
+                @if purposes.is_empty() {
+                    small { (look.say("no open contract", "暂无开放的合同")) }
+                }
                 @for (at, purpose) in purposes.iter().enumerate() {
                     @if at > 0 { ", " } (words::purpose(look, purpose))
                 }
@@ -102,18 +106,25 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "The data stay with their hospitals. Here is what exists, and what it may be used for.",
+                "The data stay with their hospitals. Here is what exists, and what it may be used \
+                 for.",
                 "数据留在各医院。此处列出现有数据及其允许的用途。"
             ))
         }
         p .links { a href="/sources" { (look.say("Sources of this node", "本节点的数据源")) } }
         (parts::table(look, title, &columns, rows))
-        (parts::next(look, &list, &query.iter().copied().filter(|(name, _)| *name == "organisation").collect::<Vec<_>>()))
+        (parts::next(
+            look, &list,
+            &query.iter().copied().filter(|(name, _)| *name == "organisation").collect::<Vec<_>>()
+        ))
         details .panel {
             summary { (look.say("Publish data of your hospital", "登记本院的数据")) }
             p { (look.say(
-                "No node's pages see patients' data. Start this program on the machine that has the files. It shows what is in them, tries plans on them, and publishes them as a dataset:",
-                "节点页面不接触患者数据。请在存放文件的机器上启动以下程序，它可以查看文件内容、试算方案，并将其登记为数据集："
+                "No node's pages see patients' data. Start this program on the machine that has \
+                 the files. It shows what is in them, tries plans on them, and publishes them as a \
+                 dataset:",
+                "节点页面不接触患者数据。请在存放文件的机器上启动以下程序，它可以查看文件内容、\
+                 试算方案，并将其登记为数据集："
             )) }
             pre .said { "medveil desk --open" }
         }
@@ -136,13 +147,27 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         p .kicker { (names.link(&value["organisation"])) }
         h1 { bdi { (label) } }
         (parts::figures([
-            (look.say("Records", "记录数"), parts::count(&print["count"]), html! { (look.say("version", "版本")) " " (parts::count(&found["version"])) }),
-            (look.say("Sensitivity", "敏感等级"), parts::text(&print["level"]), html! { (look.say("of 5", "共 5 级")) }),
-            (look.say("Open contracts", "开放的合同"), open.len().to_string(), html! { (look.say("by which it can be had", "可据此申请")) }),
+            (
+                look.say("Records", "记录数"), parts::count(&print["count"]),
+                html! { (look.say("version", "版本")) " " (parts::count(&found["version"])) }
+            ),
+            (
+                look.say("Sensitivity", "敏感等级"), parts::text(&print["level"]),
+                html! { (look.say("of 5", "共 5 级")) }
+            ),
+            (
+                look.say("Open contracts", "开放的合同"), open.len().to_string(),
+                html! { (look.say("by which it can be had", "可据此申请")) }
+            ),
         ]))
         h2 { (look.say("Who may ask for it", "谁可申请")) }
         @if open.is_empty() {
-            p .empty { (look.say("No contract about it is open at the moment.", "目前没有涉及此数据集的开放合同。")) }
+            p .empty {
+                (look.say(
+                    "No contract about it is open at the moment.",
+                    "目前没有涉及此数据集的开放合同。"
+                ))
+            }
         }
         @for contract in open { (offer(look, &names, contract)) }
         h2 { (look.say("Where the data have gone", "数据去向")) }
@@ -150,12 +175,22 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if let Some(events) = events {
             h2 { (look.say("Trail", "审计轨迹")) }
             (entries(look, parts::items(&events), None))
-            p { a href={ "/trail?about=dataset/" (part(&id)) } { (look.say("All of it", "全部记录")) } }
+            p {
+                a href={ "/trail?about=dataset/" (part(&id)) } {
+                    (look.say("All of it", "全部记录"))
+                }
+            }
         }
         h2 { (look.say("Fingerprint", "指纹")) }
         (parts::facts([
-            (look.say("Merkle root", "默克尔根").to_owned(), html! { code { (parts::text(&print["root"])) } }),
-            (look.say("Digest of the columns", "列结构摘要").to_owned(), parts::id(&parts::text(&print["schema"]))),
+            (
+                look.say("Merkle root", "默克尔根").to_owned(),
+                html! { code { (parts::text(&print["root"])) } }
+            ),
+            (
+                look.say("Digest of the columns", "列结构摘要").to_owned(),
+                parts::id(&parts::text(&print["schema"]))
+            ),
             (look.say("Registered", "登记时间").to_owned(), parts::time(&found["time_ms"])),
         ]))
         (evidence(look, &format!("/api/v1/datasets/{}", part(&id))))
@@ -168,7 +203,9 @@ fn offer(look: &Look, names: &Names, contract: &Value) -> Markup {
     html! {
         div .panel {
             h3 {
-                a href={ "/contracts/" (part(&parts::text(&contract["id"]))) } { bdi { (parts::text(&value["label"])) } }
+                a href={ "/contracts/" (part(&parts::text(&contract["id"]))) } {
+                    bdi { (parts::text(&value["label"])) }
+                }
             }
             p { (super::contracts::purpose_and_recipients(look, names, terms)) }
         }

@@ -23,16 +23,30 @@ async fn design(visit: Visit) -> Response {
     let columns = [(look.say("Text", "文本"), false), (look.say("Number", "数字"), true)];
     visit.page(title).body(html! {
         h1 { (title) }
-        p .lead { (look.say("Each page is made of these. Nothing else has colours or sizes of its own.", "所有页面均由以下组件构成，不另设颜色与尺寸。")) }
+        p .lead {
+            (look.say(
+                "Each page is made of these. Nothing else has colours or sizes of its own.",
+                "所有页面均由以下组件构成，不另设颜色与尺寸。"
+            ))
+        }
         h2 { (look.say("Colours", "颜色")) }
-        ul .swatches { @for colour in COLOURS { li { span class={ "swatch " (colour) } {} code { (colour) } } } }
+        ul .swatches {
+            @for colour in COLOURS { li { span class={ "swatch " (colour) } {} code { (colour) } } }
+        }
         h2 { (look.say("Headings and text", "标题与正文")) }
         h3 { (look.say("A heading of the third level", "三级标题")) }
-        p { (look.say("Text with a ", "正文中的")) a href="#content" { (look.say("link", "链接")) } " " code { "code" } " " small { (look.say("and a remark.", "与备注。")) } }
+        p {
+            (look.say("Text with a ", "正文中的")) a href="#content" { (look.say("link", "链接")) }
+            " " code { "code" } " " small { (look.say("and a remark.", "与备注。")) }
+        }
         p .kicker { (look.say("A kicker says where one is", "眉题说明所处位置")) }
         p .sentence { (look.say("A sentence that somebody signs.", "供人签署的语句。")) }
         h2 { (look.say("Spaces", "间距")) }
-        ul .swatches { @for step in 1..=5 { li { span class={ "swatch accent s" (step) } {} code { "s" (step) } } } }
+        ul .swatches {
+            @for step in 1..=5 {
+                li { span class={ "swatch accent s" (step) } {} code { "s" (step) } }
+            }
+        }
         h2 { (look.say("Notices", "提示")) }
         p .notice { (look.say("Something to mind.", "需要留意的事项。")) }
         p .notice.good { (look.say("Something that holds.", "已经确认的事项。")) }
@@ -46,17 +60,25 @@ async fn design(visit: Visit) -> Response {
         }
         h2 { (look.say("Figures, facts and tables", "数据、要点与表格")) }
         (parts::figures([
-            (look.say("Figure", "数据"), parts::number(1_234_567_u64), html! { (look.say("with a remark", "附说明")) }),
+            (
+                look.say("Figure", "数据"), parts::number(1_234_567_u64),
+                html! { (look.say("with a remark", "附说明")) }
+            ),
             (look.say("Another", "另一项"), "20 %".to_owned(), html! { "–" }),
         ]))
-        (parts::facts([(look.say("Fact", "要点").to_owned(), parts::time(&json!(1_767_225_600_000_u64)))]))
+        (parts::facts(
+            [(look.say("Fact", "要点").to_owned(), parts::time(&json!(1_767_225_600_000_u64)))]
+        ))
         (parts::table(look, look.say("Example", "示例"), &columns, (1_u64..=3).map(|number| vec![
             html! { (look.say("Row", "行")) " " (number) },
             html! { (parts::number(number * 1000)) },
         ])))
         h2 { (look.say("Forms", "表单")) }
         form .panel {
-            label .field { (look.say("Name", "名称")) input name="name"; small { (look.say("A remark about the field.", "字段说明。")) } }
+            label .field {
+                (look.say("Name", "名称")) input name="name";
+                small { (look.say("A remark about the field.", "字段说明。")) }
+            }
             button type="button" { (look.say("Do it", "执行")) } " "
             button .quiet type="button" { (look.say("Something else", "其他操作")) } " "
             button .danger type="button" { (look.say("Withdraw", "撤回")) }

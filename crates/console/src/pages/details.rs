@@ -19,8 +19,10 @@ pub(super) fn field(look: &Look) -> Markup {
             (look.say("The document with your reasons", "说明理由的文件"))
             input type="file" disabled required data-digest="details";
             small { (look.say(
-                "It does not leave your computer. The ledger has its digest, with which you can prove later that you had it. Keep the file unchanged.",
-                "文件不会离开您的电脑。账本仅记录其摘要，日后可据此证明文件的存在。请保留原文件，勿作修改。"
+                "It does not leave your computer. The ledger has its digest, with which you can \
+                 prove later that you had it. Keep the file unchanged.",
+                "文件不会离开您的电脑。账本仅记录其摘要，日后可据此证明文件的存在。请保留原文件，\
+                 勿作修改。"
             )) }
         }
     }

@@ -30,16 +30,22 @@ pub(super) fn panel(look: &Look, resource: &str) -> Markup {
         aside .proof {
             h2 { (look.say("Proof", "证明")) }
             p { (look.say(
-                "Take this along as a file. It can be checked on any computer, without this node and without a network:",
+                "Take this along as a file. It can be checked on any computer, without this node \
+                 and without a network:",
                 "可将此内容下载为证据文件，在任何电脑上离线核验，无需信任本节点："
             )) }
-            p { a .button.quiet href={ "/evidence/" (resource) } download { (look.say("Download the evidence", "下载证据文件")) } }
+            p {
+                a .button.quiet href={ "/evidence/" (resource) }
+                download { (look.say("Download the evidence", "下载证据文件")) }
+            }
             ol .notes {
                 li {
                     (look.say("Get the ", "获取"))
-                    a href={ (API) "genesis" } download="genesis.toml" { (look.say("genesis file", "创世文件")) }
+                    a href={ (API) "genesis" }
+                    download="genesis.toml" { (look.say("genesis file", "创世文件")) }
                     (look.say(
-                        ", and compare it with that of another member. It is the same for everybody.",
+                        ", and compare it with that of another member. It is the same for \
+                         everybody.",
                         "，并与其他成员的文件比对，各成员的创世文件完全相同。"
                     ))
                 }

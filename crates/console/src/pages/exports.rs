@@ -110,13 +110,17 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
         @match &in_force {
             Some(found) => {
                 p .lead { (look.say(
-                    "The ledger counts the persons whose data each owner sends abroad. It refuses the access that would reach a threshold without the papers for it. Sensitive information always needs a contract, a certification or an assessment.",
-                    "账本累计各数据方向境外提供信息的人数；将达到门槛而手续不全的访问会被拒绝。敏感个人信息出境一律须有标准合同、认证或安全评估。"
+                    "The ledger counts the persons whose data each owner sends abroad. It refuses \
+                     the access that would reach a threshold without the papers for it. Sensitive \
+                     information always needs a contract, a certification or an assessment.",
+                    "账本累计各数据方向境外提供信息的人数；将达到门槛而手续不全的访问会被拒绝。\
+                     敏感个人信息出境一律须有标准合同、认证或安全评估。"
                 )) }
                 (rule(look, &names, &found["value"]))
             }
             None => p .lead { (look.say(
-                "No regulator has set the rule of export. Until one does, contracts alone decide, and nobody is counted.",
+                "No regulator has set the rule of export. Until one does, contracts alone decide, \
+                 and nobody is counted.",
                 "监管机构尚未设定数据出境规则。在此之前仅依合同裁决，不累计人数。"
             )) },
         }

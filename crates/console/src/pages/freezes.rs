@@ -84,14 +84,19 @@ async fn choose(visit: Visit) -> Result<Response, Fault> {
                     select name="cause" required {
                         option value="" { (look.say("Choose a reason", "请选择理由")) }
                         @for why in Cause::ALL {
-                            option value=(why) selected[why.name() == given("cause")] { (cause(look, *why)) }
+                            option value=(why) selected[why.name() == given("cause")] {
+                                (cause(look, *why))
+                            }
                         }
                     }
                 }
                 @match details {
                     Some(digest) => {
                         input type="hidden" name="details" value=(digest);
-                        p { (look.say("The file with your reasons: ", "说明理由的文件：")) (parts::id(&digest.to_string())) }
+                        p {
+                            (look.say("The file with your reasons: ", "说明理由的文件："))
+                            (parts::id(&digest.to_string()))
+                        }
                     }
                     None => (details::field(look)),
                 }
@@ -141,15 +146,31 @@ async fn propose(visit: Visit, form: Form) -> Result<Response, Fault> {
             p .sentence { (parts::object(&name)) ": " (if frozen { free } else { stopped }) }
             ul .notes {
                 li {
-                    (look.say("Your signature puts it to the vote and is the first vote for it. ", "您的签名将提出议案，并计为第一张赞成票。"))
+                    (look.say(
+                        "Your signature puts it to the vote and is the first vote for it. ",
+                        "您的签名将提出议案，并计为第一张赞成票。"
+                    ))
                     @if let Some(needed) = electorate.needed(class) {
                         (look.say("It takes effect as soon as ", "共 ")) (needed)
-                        (look.say(" of ", " 票赞成即生效，有表决权的成员为 ")) (electorate.voters.len())
-                        (parts::noun(look, needed, " member is for it.", " members are for it.", " 个。"))
+                        (look.say(" of ", " 票赞成即生效，有表决权的成员为 "))
+                        (electorate.voters.len())
+                        (parts::noun(
+                            look, needed, " member is for it.", " members are for it.", " 个。"
+                        ))
                     }
                 }
-                li { (look.say("Every member sees the proposal, its reason and your vote.", "所有成员均可看到该议案、理由及您的表决。")) }
-                li { (look.say("A proposal cannot be taken back. Members end a freeze by another vote.", "议案无法撤回。解除冻结须另行表决。")) }
+                li {
+                    (look.say(
+                        "Every member sees the proposal, its reason and your vote.",
+                        "所有成员均可看到该议案、理由及您的表决。"
+                    ))
+                }
+                li {
+                    (look.say(
+                        "A proposal cannot be taken back. Members end a freeze by another vote.",
+                        "议案无法撤回。解除冻结须另行表决。"
+                    ))
+                }
             }
         },
         signers: actor.accounts,

@@ -65,8 +65,10 @@ async fn home(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Hospitals keep their data. A ledger that no member can change alone says who may use what, and every use leaves a trace.",
-                "数据留在医院。谁可使用哪些数据由任何成员都无法单独更改的账本决定，每次使用均留有记录。"
+                "Hospitals keep their data. A ledger that no member can change alone says who may \
+                 use what, and every use leaves a trace.",
+                "数据留在医院。谁可使用哪些数据由任何成员都无法单独更改的账本决定，\
+                 每次使用均留有记录。"
             ))
         }
         ul .ways {

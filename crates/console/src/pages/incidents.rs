@@ -50,7 +50,8 @@ fn about(cause: IncidentCause) -> Text {
             zh: "人员或节点行为不当。其所属机构承担责任。",
         },
         IncidentCause::NotDestroyed => Text {
-            en: "The recipient has not destroyed the data in time. The ledger accepts this only if it shows so itself.",
+            en: "The recipient has not destroyed the data in time. The ledger accepts this only if \
+                 it shows so itself.",
             zh: "接收方逾期未销毁数据。仅在账本记录证实时才会受理。",
         },
     }
@@ -80,7 +81,11 @@ fn name(look: &Look, cause: IncidentCause) -> String {
 
 /// The link to a report about an object.
 pub(super) fn way(look: &Look, object: &str) -> Markup {
-    html! { a href={ "/incidents/report?object=" (part(object)) } { (look.say("Report an incident", "报告安全事件")) } }
+    html! {
+        a href={ "/incidents/report?object=" (part(object)) } {
+            (look.say("Report an incident", "报告安全事件"))
+        }
+    }
 }
 
 /// Incidents as a table.
@@ -116,7 +121,8 @@ async fn incidents(visit: Visit) -> Result<Response, Fault> {
             "责任方由账本记录推定，任何人都无法自行指定。"
         )) }
         p { (look.say(
-            "To report one, open the page of what it is about: a release, its use, a contract, an account or an object in custody.",
+            "To report one, open the page of what it is about: a release, its use, a contract, an \
+             account or an object in custody.",
             "如需报告，请打开相关对象的页面：数据发布、数据使用、合同、账户或托管对象。"
         )) }
         (table(look, &names, &list))
@@ -134,14 +140,24 @@ async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         h1 { (title) ": " (cause_of(look, &value["cause"])) }
         (parts::facts([
             (look.say("Liable", "责任方").to_owned(), names.link(&value["liable"])),
-            (look.say("About", "对象").to_owned(), parts::object(value["object"].as_str().unwrap_or_default())),
+            (
+                look.say("About", "对象").to_owned(),
+                parts::object(value["object"].as_str().unwrap_or_default())
+            ),
             (look.say("Reported by", "报告方").to_owned(), names.link(&value["organisation"])),
-            (look.say("Act at block", "行为区块").to_owned(), html! { (parts::count(&value["act_at"])) }),
+            (
+                look.say("Act at block", "行为区块").to_owned(),
+                html! { (parts::count(&value["act_at"])) }
+            ),
             (look.say("Opened", "立案时间").to_owned(), parts::time(&found["time_ms"])),
-            (look.say("Digest of the evidence", "证据文件摘要").to_owned(), parts::id(&parts::text(&value["details"]))),
+            (
+                look.say("Digest of the evidence", "证据文件摘要").to_owned(),
+                parts::id(&parts::text(&value["details"]))
+            ),
         ]))
         p .note { (look.say(
-            "The ledger keeps an incident for ever. It is not closed, and what follows from it is agreed outside of the ledger.",
+            "The ledger keeps an incident for ever. It is not closed, and what follows from it is \
+             agreed outside of the ledger.",
             "账本永久保存安全事件，不设结案；后续处理在账本之外进行。"
         )) }
         (super::ledger::evidence(look, &format!("/api/v1/incidents/{}", part(&id))))
@@ -151,7 +167,8 @@ async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
 /// The object of a report, which must be one that can have an incident.
 fn object(visit: &Visit, text: &str) -> Result<ObjectRef, Fault> {
     const TITLE: Text = Text {
-        en: "An incident is about a contract, a release, its use, an account or an object in custody",
+        en: "An incident is about a contract, a release, its use, an account or an object in \
+             custody",
         zh: "安全事件须针对合同、数据发布、数据使用、账户或托管对象",
     };
     let object = text.parse().ok().filter(|object: &ObjectRef| !causes(object.kind).is_empty());
@@ -200,8 +217,18 @@ async fn report(visit: Visit, form: Form) -> Result<Response, Fault> {
             p .sentence { (name(look, cause)) ": " (look.text(&about(cause))) }
             p { (look.say("About ", "对象：")) (parts::object(&name_of_object)) }
             ul .notes {
-                li { (look.say("Every member sees the incident, who reported it and who is liable.", "所有成员均可看到该事件、报告方及责任方。")) }
-                li { (look.say("Your evidence stays with you. The ledger has only its digest.", "证据文件由您保管，账本仅记录其摘要。")) }
+                li {
+                    (look.say(
+                        "Every member sees the incident, who reported it and who is liable.",
+                        "所有成员均可看到该事件、报告方及责任方。"
+                    ))
+                }
+                li {
+                    (look.say(
+                        "Your evidence stays with you. The ledger has only its digest.",
+                        "证据文件由您保管，账本仅记录其摘要。"
+                    ))
+                }
                 li { (look.say("It cannot be taken back.", "提交后无法撤回。")) }
             }
         },

@@ -44,7 +44,9 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     let rows = parts::items(&list).iter().map(|item| {
         let id = parts::text(&item["id"]);
         vec![
-            html! { a href={ "/jobs/" (part(&id)) } { (parts::time(&item["created"]["time_ms"])) } },
+            html! {
+                a href={ "/jobs/" (part(&id)) } { (parts::time(&item["created"]["time_ms"])) }
+            },
             names.link(&item["organisation"]),
             html! { (entries(&item["value"]["hospitals"]).count()) },
             html! { span { (state(look, &item["value"])) } },
@@ -54,7 +56,8 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "The question goes to the hospitals, and their records stay there. Only the one who asked can open the answer.",
+            "The question goes to the hospitals, and their records stay there. Only the one who \
+             asked can open the answer.",
             "问题发往各医院，记录不出院。只有提问方能够打开结果。"
         )) }
         (parts::table(look, title, &columns, rows))
@@ -79,7 +82,10 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         p { (state(look, job)) }
         (parts::facts([
             fact("Request", "申请", parts::link("request", &found["id"])),
-            fact("Rules of disclosure", "披露规则", html! { code { (parts::text(&job["rules"]["preset"])) } }),
+            fact(
+                "Rules of disclosure", "披露规则",
+                html! { code { (parts::text(&job["rules"]["preset"])) } }
+            ),
             fact("Patients behind a figure, at least", "每个数字至少涵盖的患者数", html! {
                 (parts::count(&job["fewest"]))
                 @if !circumstances.is_empty() {
@@ -87,7 +93,13 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
                 }
             }),
             fact("Noise", "加噪", html! {
-                (if request["ask"]["epsilon"] == 0 { look.say("no", "否") } else { look.say("yes", "是") })
+                (
+                    if request["ask"]["epsilon"] == 0 {
+                        look.say("no", "否")
+                    } else {
+                        look.say("yes", "是")
+                    }
+                )
             }),
             fact("Round", "轮次", html! { (parts::count(&job["round"])) }),
         ]))
@@ -98,7 +110,10 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
             pre .said { (parts::text(&question["value"]["text"])) }
             @if job["end"]["answered"].is_object() {
                 p {
-                    (look.say("The one who asked opens the answer and its report with ", "提问方可用以下命令打开结果及其报告："))
+                    (look.say(
+                        "The one who asked opens the answer and its report with ",
+                        "提问方可用以下命令打开结果及其报告："
+                    ))
                     code { "medveil job fetch" } (look.say(".", ""))
                 }
             }

@@ -54,14 +54,30 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Every block is signed by a quorum of the members. No member can change what is in one.",
+                "Every block is signed by a quorum of the members. No member can change what is in \
+                 one.",
                 "每个区块均由法定多数成员签署，任何成员都无法单独更改其内容。"
             ))
         }
         (parts::figures([
-            (look.say("Height", "高度"), parts::count(&status["tip"]["height"]), parts::time(&status["tip"]["time_ms"])),
-            (look.say("Validators", "验证者"), parts::items(&status["validators"]).len().to_string(), html! { (look.say("vote on each block", "对每个区块投票")) }),
-            (look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]), html! { (parts::noun(look, status["mempool"]["transactions"].as_u64(), "transaction", "transactions", "笔交易")) }),
+            (
+                look.say("Height", "高度"), parts::count(&status["tip"]["height"]),
+                parts::time(&status["tip"]["time_ms"])
+            ),
+            (
+                look.say("Validators", "验证者"),
+                parts::items(&status["validators"]).len().to_string(),
+                html! { (look.say("vote on each block", "对每个区块投票")) }
+            ),
+            (
+                look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]),
+                html! {
+                    (parts::noun(
+                        look, status["mempool"]["transactions"].as_u64(), "transaction",
+                        "transactions", "笔交易"
+                    ))
+                }
+            ),
         ]))
         p { a href="/transactions" { (look.say("All transactions", "全部交易")) } }
         (parts::table(look, look.say("Blocks", "区块"), &columns, rows))
@@ -87,7 +103,8 @@ async fn block(visit: Visit, Path(height): Path<String>) -> Result<Response, Fau
             (look.say("Digest", "摘要").to_owned(), parts::id(&parts::text(&block["digest"]))),
             (look.say("Transactions", "交易").to_owned(), html! { (ids.len()) }),
         ]))
-        (parts::table(look, look.say("Transactions", "交易"), &columns, ids.iter().take(500).map(|id| {
+        (parts::table(look, look.say("Transactions", "交易"), &columns,
+        ids.iter().take(500).map(|id| {
             let id = id.as_str().map_or_else(|| parts::text(&id["id"]), str::to_owned);
             vec![html! { a href={ "/transactions/" (part(&id)) } { code { (id) } } }]
         })))
@@ -127,13 +144,24 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         form .filters action="/transactions" {
-            label { (look.say("Organisation", "机构")) input name="organisation" value=(chosen("organisation")); }
-            label { (look.say("Action", "操作")) input name="action" value=(chosen("action")) placeholder="dataset.register"; }
+            label {
+                (look.say(
+                    "Organisation", "机构"
+                )) input name="organisation" value=(chosen("organisation"));
+            }
+            label {
+                (look.say(
+                    "Action", "操作"
+                )) input name="action" value=(chosen("action")) placeholder="dataset.register";
+            }
             label {
                 (look.say("Outcome", "结果"))
                 select name="outcome" {
                     option value="" { (look.say("All", "全部")) }
-                    @for (value, name) in [("applied", look.say("Applied", "已执行")), ("refused", look.say("Refused", "被拒绝"))] {
+                    @for (value, name) in [
+                        ("applied", look.say("Applied", "已执行")),
+                        ("refused", look.say("Refused", "被拒绝"))
+                    ] {
                         option value=(value) selected[chosen("outcome") == value] { (name) }
                     }
                 }
@@ -169,12 +197,20 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
     Ok(visit.page(title).body(html! {
         h1 { (title) " " (parts::id(&id)) }
         (parts::facts([
-            (look.say("Action", "操作").to_owned(), html! { code { (parts::text(&action["type"])) } }),
+            (
+                look.say("Action", "操作").to_owned(),
+                html! { code { (parts::text(&action["type"])) } }
+            ),
             (look.say("Outcome", "结果").to_owned(), outcome(look, &found["outcome"])),
-            (look.say("Organisation", "机构").to_owned(), parts::link("organisation", &found["organisation"])),
+            (
+                look.say("Organisation", "机构").to_owned(),
+                parts::link("organisation", &found["organisation"])
+            ),
             (look.say("Account", "账户").to_owned(), parts::link("account", &found["account"])),
             (look.say("Block", "区块").to_owned(), html! {
-                @if let Some(height) = found["height"].as_u64() { a href={ "/blocks/" (height) } { (parts::number(height)) } }
+                @if let Some(height) = found["height"].as_u64() {
+                    a href={ "/blocks/" (height) } { (parts::number(height)) }
+                }
             }),
             (look.say("Time", "时间").to_owned(), parts::time(&found["time_ms"])),
         ]))
@@ -183,10 +219,15 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
             (parts::facts(facts.iter().map(|(name, value)| (name.clone(), value_of(value)))))
         }
         h2 { (look.say("What was asked for", "请求内容")) }
-        (parts::facts(action.as_object().into_iter().flatten().filter(|(name, _)| *name != "type").map(|(name, value)| (name.clone(), value_of(value)))))
+        (parts::facts(
+            action.as_object().into_iter().flatten().filter(|(name, _)| *name != "type")
+                .map(|(name, value)| (name.clone(), value_of(value)))
+        ))
         @if let Some(events) = found["events"].as_array().filter(|events| !events.is_empty()) {
             h2 { (look.say("What happened", "发生的事件")) }
-            ul .events { @for event in events { li { span { (super::trail::sentence(look, event)) } } } }
+            ul .events {
+                @for event in events { li { span { (super::trail::sentence(look, event)) } } }
+            }
         }
         (evidence(look, &format!("/api/v1/transactions/{}", part(&id))))
     }))

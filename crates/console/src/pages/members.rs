@@ -37,7 +37,9 @@ async fn members(visit: Visit) -> Result<Response, Fault> {
         let (id, value) = (parts::text(&member["id"]), &member["value"]);
         vec![
             html! {
-                a href={ "/members/" (part(&id)) } { bdi { (in_language(look, &parts::text(&value["name"]))) } }
+                a href={ "/members/" (part(&id)) } {
+                    bdi { (in_language(look, &parts::text(&value["name"]))) }
+                }
                 " " small { (id) }
             },
             html! { (words::role(look, value["role"].as_str().unwrap_or_default())) },
@@ -94,14 +96,23 @@ async fn member(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         ]))
         p .links { (freezes::way(look, &format!("organisation/{id}"), !value["frozen"].is_null())) }
         h2 { (look.say("Data", "数据")) }
-        (parts::table(look, look.say("Data", "数据"), &columns, parts::items(&datasets).iter().map(|dataset| vec![
-            html! { a href={ "/datasets/" (part(&parts::text(&dataset["id"]))) } { bdi { (parts::text(&dataset["value"]["label"])) } } },
+        (parts::table(look, look.say("Data", "数据"), &columns,
+        parts::items(&datasets).iter().map(|dataset| vec![
+            html! {
+                a href={ "/datasets/" (part(&parts::text(&dataset["id"]))) } {
+                    bdi { (parts::text(&dataset["value"]["label"])) }
+                }
+            },
             html! { (parts::count(&dataset["value"]["fingerprint"]["count"])) },
         ])))
         @if let Some(events) = events {
             h2 { (look.say("What it did", "该机构的操作")) }
             (entries(look, parts::items(&events), Some(&format!("organisation={}&", part(&id)))))
-            p { a href={ "/trail?organisation=" (part(&id)) } { (look.say("All of it", "全部记录")) } }
+            p {
+                a href={ "/trail?organisation=" (part(&id)) } {
+                    (look.say("All of it", "全部记录"))
+                }
+            }
         }
         (super::ledger::evidence(look, &format!("/api/v1/members/{}", part(&id))))
     }))
@@ -125,13 +136,21 @@ async fn account(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h1 { (title) " " (parts::id(&id)) }
         (parts::facts([
             (look.say("Organisation", "机构").to_owned(), names.link(&value["organisation"])),
-            (look.say("Acts as", "身份").to_owned(), html! { (words::capacity(look, value["capacity"].as_str().unwrap_or_default())) }),
+            (
+                look.say("Acts as", "身份").to_owned(),
+                html! { (words::capacity(look, value["capacity"].as_str().unwrap_or_default())) }
+            ),
             (look.say("State", "状态").to_owned(), state),
-            (look.say("Transactions", "交易数").to_owned(), html! { (parts::count(&account["nonce"])) }),
+            (
+                look.say("Transactions", "交易数").to_owned(),
+                html! { (parts::count(&account["nonce"])) }
+            ),
         ]))
         p .links {
             @if value["capacity"] == "patient" {
-                a href={ "/patients/" (part(&id)) } { (look.say("Wallet and guardians", "钱包与监护人")) }
+                a href={ "/patients/" (part(&id)) } {
+                    (look.say("Wallet and guardians", "钱包与监护人"))
+                }
             }
             (freezes::way(look, &format!("account/{id}"), !value["frozen"].is_null()))
             (incidents::way(look, &format!("account/{id}")))

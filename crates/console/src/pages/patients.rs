@@ -46,13 +46,18 @@ async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (parts::facts([
             (look.say("Number of the wallet", "钱包编号").to_owned(), html! { code { (id) } }),
             (look.say("Wallet", "钱包").to_owned(), state),
-            (look.say("Decisions in force", "生效中的决定").to_owned(), html! { (parts::items(&value["open"]).len()) }),
+            (
+                look.say("Decisions in force", "生效中的决定").to_owned(),
+                html! { (parts::items(&value["open"]).len()) }
+            ),
             (look.say("Guardians", "监护人").to_owned(), html! {
                 @if guardians.is_empty() { "–" }
                 @for guardian in guardians { (parts::link("patient", guardian)) " " }
             }),
         ]))
-        p .links { a href={ "/wallet/" (id) } { (look.say("What the patient sees", "患者看到的页面")) } }
+        p .links {
+            a href={ "/wallet/" (id) } { (look.say("What the patient sees", "患者看到的页面")) }
+        }
         h2 { (look.say("A lost phone", "手机丢失")) }
         (recovery(look, &id, &value["recovery"], visit.parameter("wallet").unwrap_or_default()))
         (evidence(look, &format!("/api/v1/patients/{id}")))
@@ -77,7 +82,8 @@ fn recovery(look: &Look, id: &str, asked: &Value, offered: &str) -> Markup {
                 } @else {
                     p {
                         (look.say(
-                            "A guardian can make it valid at once, in the patient's wallet. Otherwise come back here after ",
+                            "A guardian can make it valid at once, in the patient's wallet. \
+                             Otherwise come back here after ",
                             "监护人可在患者的钱包中使其立即生效；否则请在此时间之后回到本页："
                         ))
                         (parts::time(&asked["ready_ms"]))
@@ -88,14 +94,16 @@ fn recovery(look: &Look, id: &str, asked: &Value, offered: &str) -> Markup {
         form .panel method="post" action=(action) {
             p {
                 (look.say(
-                    "Make sure who stands before you. Give the patient this address to open on the new phone. It makes a key there: ",
+                    "Make sure who stands before you. Give the patient this address to open on the \
+                     new phone. It makes a key there: ",
                     "请先核实来人身份，再请患者在新手机上打开以下地址以生成密钥："
                 ))
                 a .name href={ "/wallet/lost?handle=" (id) } { "/wallet/lost?handle=" (id) }
             }
             label .field {
                 (look.say("The key that the new phone shows", "新手机上显示的密钥"))
-                input name="wallet" required value=(offered) autocomplete="off" spellcheck="false" placeholder="webauthn:…";
+                input name="wallet" required value=(offered) autocomplete="off" spellcheck="false"
+                    placeholder="webauthn:…";
             }
             button .quiet { (look.say("Ask for this key", "申请更换为此密钥")) }
         }
@@ -129,16 +137,23 @@ async fn replace(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Res
             p .sentence { code .name { (wallet) } }
             ul .notes {
                 li { (look.say(
-                    "Whoever has this key will decide on the patient's data. Sign only if you have seen it on the patient's own phone.",
-                    "持有此密钥者将可决定该患者数据的使用。仅当您在患者本人的手机上亲眼看到它时，方可签署。"
+                    "Whoever has this key will decide on the patient's data. Sign only if you have \
+                     seen it on the patient's own phone.",
+                    "持有此密钥者将可决定该患者数据的使用。仅当您在患者本人的手机上亲眼看到它时，\
+                     方可签署。"
                 )) }
                 li {
                     @if waits { (look.say(
-                        "The old key can object for 72 hours. After that you sign once more. A guardian can agree at once.",
+                        "The old key can object for 72 hours. After that you sign once more. A \
+                         guardian can agree at once.",
                         "旧密钥可在 72 小时内提出异议，此后须由您再次签署；监护人可立即同意。"
-                    )) } @else { (look.say("It takes the place of the old key now.", "它将立即取代旧密钥。")) }
+                    )) } @else {
+                        (look.say("It takes the place of the old key now.", "它将立即取代旧密钥。"))
+                    }
                 }
-                li { (look.say("The patient's consents stay as they are.", "患者的授权保持不变。")) }
+                li {
+                    (look.say("The patient's consents stay as they are.", "患者的授权保持不变。"))
+                }
             }
         },
         signers: actor.accounts,

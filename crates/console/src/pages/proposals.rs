@@ -107,7 +107,10 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
             html! { (id) },
             html! { a href={ "/proposals/" (part(&id)) } { (title(look, &names, value)) } },
             names.link(&value["organisation"]),
-            html! { (count(true)) " " (look.say("for", "赞成")) ", " (count(false)) " " (look.say("against", "反对")) },
+            html! {
+                (count(true)) " " (look.say("for", "赞成")) ", " (count(false)) " "
+                (look.say("against", "反对"))
+            },
             html! {
                 (outcome(look, status(value, height)))
                 @if status(value, height) == "open" && lacks(value, voter.as_ref()) {
@@ -158,12 +161,18 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         @if let Some(grounds) = changes::grounds(&measure) {
             p {
                 (look.say("Reason: ", "理由：")) (changes::cause(look, grounds.cause))
-                (look.say(". The details are in a document with the digest ", "。详情见文件，其摘要为 "))
+                (look.say(
+                    ". The details are in a document with the digest ", "。详情见文件，其摘要为 "
+                ))
                 (parts::id(&grounds.details.to_string())) (look.say(".", "。"))
             }
         }
         @if value["outcome"]["failed"].is_object() {
-            p .wrong { (crate::words::reason(look, value["outcome"]["failed"]["reason"]["name"].as_str().unwrap_or_default())) }
+            p .wrong {
+                (crate::words::reason(
+                    look, value["outcome"]["failed"]["reason"]["name"].as_str().unwrap_or_default()
+                ))
+            }
         }
         @if status == "open" {
             h2 { (look.say("What is missing for a decision", "距离决定还需")) }
@@ -233,15 +242,24 @@ fn missing(
             @let voters = electorate.voters.len() as u64;
             @let missing = Missing::new(voters, needed, count(true), count(false));
             p .sentence {
-                (look.say("It needs ", "须有 ")) (needed) (look.say(" of ", " 票赞成，共 ")) (voters)
+                (look.say("It needs ", "须有 ")) (needed) (look.say(" of ", " 票赞成，共 "))
+                (voters)
                 (parts::noun(look, voters, " vote. ", " votes. ", " 票。再有 ")) (missing.approvals)
-                (parts::noun(look, missing.approvals, " more for it carries it out; ", " more for it carry it out; ", " 票赞成即执行；再有 ")) (missing.rejections)
-                (parts::noun(look, missing.rejections, " more against it rejects it.", " more against it reject it.", " 票反对即否决。"))
+                (parts::noun(
+                    look, missing.approvals, " more for it carries it out; ",
+                    " more for it carry it out; ", " 票赞成即执行；再有 "
+                )) (missing.rejections)
+                (parts::noun(
+                    look, missing.rejections, " more against it rejects it.",
+                    " more against it reject it.", " 票反对即否决。"
+                ))
             }
         }
         p {
-            (look.say("Not voted yet: ", "尚未表决：")) (names.links(&waiting)) (look.say(". ", "。"))
-            (look.say("Votes are taken until block ", "表决截止区块：")) (parts::count(&value["expires"]))
+            (look.say("Not voted yet: ", "尚未表决：")) (names.links(&waiting))
+            (look.say(". ", "。"))
+            (look.say("Votes are taken until block ", "表决截止区块："))
+            (parts::count(&value["expires"]))
             (look.say(".", "。"))
         }
     }
@@ -253,7 +271,8 @@ fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, votes: &[
     html! {
         @if let (Some(actor), Some(vote)) = (actor, own) {
             p {
-                bdi { (names.of(actor.organisation.as_str())) } (look.say(" has voted: ", " 已表决："))
+                bdi { (names.of(actor.organisation.as_str())) }
+                (look.say(" has voted: ", " 已表决："))
                 (opinion(look, vote))
             }
         } @else {
@@ -262,7 +281,8 @@ fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, votes: &[
                 button .danger name="approve" value="no" { (look.say("Vote against it", "反对")) }
             }
             p .note { (look.say(
-                "An administrator of a member votes, with the master key. The next page says what will be signed.",
+                "An administrator of a member votes, with the master key. The next page says what \
+                 will be signed.",
                 "由成员的管理员使用主密钥表决。下一页将说明签署内容。"
             )) }
         }
@@ -296,9 +316,19 @@ async fn vote(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
             }
             (changes::table(look, changes))
             ul .notes {
-                li { (look.say("If this vote decides it, it takes effect at once.", "如果此票决定结果，将立即生效。")) }
+                li {
+                    (look.say(
+                        "If this vote decides it, it takes effect at once.",
+                        "如果此票决定结果，将立即生效。"
+                    ))
+                }
                 li { (look.say("Every member sees how you vote.", "所有成员均可看到您的表决。")) }
-                li { (look.say("A vote is final. What was carried out can be undone by another vote only.", "表决不可更改。已执行的事项只能通过新的议案撤销。")) }
+                li {
+                    (look.say(
+                        "A vote is final. What was carried out can be undone by another vote only.",
+                        "表决不可更改。已执行的事项只能通过新的议案撤销。"
+                    ))
+                }
             }
         },
         signers: actor.accounts,

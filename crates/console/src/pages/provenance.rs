@@ -190,11 +190,19 @@ pub(super) async fn picture(
         (look.say("Id", "编号"), false),
     ];
     Ok(html! {
-        div .scroll.picture role="region" tabindex="0" aria-label=(look.say("Picture of the use", "使用情况图")) {
+        div .scroll.picture role="region" tabindex="0"
+            aria-label=(look.say("Picture of the use", "使用情况图")) {
             svg viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) role="img"
-                aria-label=(look.say("Where the data have gone; the table below says the same", "数据去向；下表内容相同")) {
+                aria-label=(
+                    look.say(
+                        "Where the data have gone; the table below says the same",
+                        "数据去向；下表内容相同"
+                    )
+                ) {
                 @for (column, head) in heads.iter().enumerate() {
-                    text .head x=(column * (BOX.0 + GAP.0)) y="16" { (head) " " (counts[column]) @if more[column] { "+" } }
+                    text .head x=(column * (BOX.0 + GAP.0)) y="16" {
+                        (head) " " (counts[column]) @if more[column] { "+" }
+                    }
                 }
                 @for line in things.iter().filter_map(line) { path .way d=(line) {} }
                 @for thing in &things {
@@ -204,7 +212,8 @@ pub(super) async fn picture(
         }
         details {
             summary { (look.say("The same as a table", "以表格显示")) }
-            (parts::table(look, look.say("Use of the data", "数据使用"), &columns, things.iter().skip(1).map(|thing| vec![
+            (parts::table(look, look.say("Use of the data", "数据使用"), &columns,
+            things.iter().skip(1).map(|thing| vec![
                 parts::mark(thing.tone, &*thing.label),
                 html! { bdi { (thing.remark) } },
                 parts::object(&thing.object),
@@ -235,7 +244,11 @@ fn boxed(thing: &Thing, x: usize, y: usize) -> Markup {
         if cut.len() < text.len() { format!("{cut}…") } else { cut }
     };
     html! {
-        a href=(parts::place(&thing.object).unwrap_or_else(|| format!("/search?q={}", part(&thing.object)))) {
+        a
+            href=(
+                parts::place(&thing.object)
+                    .unwrap_or_else(|| format!("/search?q={}", part(&thing.object)))
+            ) {
             rect class=(class) x=(x) y=(y) width=(BOX.0) height=(BOX.1) rx="5" {}
             text x=(x + 11) y=(y + 19) { (short(&thing.label, 25)) }
             text .remark x=(x + 11) y=(y + 36) { (short(&thing.remark, 28)) }

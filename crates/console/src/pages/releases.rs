@@ -99,7 +99,11 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
         let (value, figures) = (&item["value"], &item["value"]["figures"]);
         vec![
             parts::time(&item["time_ms"]),
-            html! { (origin.dataset(&value["dataset"])) " " small { (names.link(&value["organisation"])) } },
+            html! {
+                (origin.dataset(&value["dataset"])) " " small {
+                    (names.link(&value["organisation"]))
+                }
+            },
             html! { (origin.recipient(&names)) " " small { (origin.purposes(look)) } },
             html! { (parts::count(&figures["patients"])) },
             html! { (parts::count(&figures["records"])) },
@@ -113,7 +117,8 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "What hospitals have de-identified and handed over, with the risk that was measured.",
+                "What hospitals have de-identified and handed over, with the risk that was \
+                 measured.",
                 "医院去标识化后交付的数据及测得的风险。"
             ))
         }
@@ -138,9 +143,21 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h1 { (title) " " (parts::id(&id)) }
         p { (state(look, value, order.as_ref())) }
         (parts::figures([
-            (look.say("Patients", "患者"), parts::count(&figures["patients"]), html! { (parts::count(&figures["records"])) " " (parts::noun(look, figures["records"].as_u64(), "record", "records", "条记录")) }),
-            (look.say("Highest risk", "最高风险"), percent(&figures["risk-ppm"]), html! { (look.say("that somebody is found", "被重新识别的可能")) }),
-            (look.say("Utility", "效用"), percent(&figures["utility-ppm"]), html! { (look.say("of the information is kept", "的信息得以保留")) }),
+            (
+                look.say("Patients", "患者"), parts::count(&figures["patients"]),
+                html! {
+                    (parts::count(&figures["records"])) " "
+                    (parts::noun(look, figures["records"].as_u64(), "record", "records", "条记录"))
+                }
+            ),
+            (
+                look.say("Highest risk", "最高风险"), percent(&figures["risk-ppm"]),
+                html! { (look.say("that somebody is found", "被重新识别的可能")) }
+            ),
+            (
+                look.say("Utility", "效用"), percent(&figures["utility-ppm"]),
+                html! { (look.say("of the information is kept", "的信息得以保留")) }
+            ),
         ]))
         (parts::facts([
             (look.say("Released to", "接收方").to_owned(), origin.recipient(&names)),
@@ -149,11 +166,19 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             (look.say("Request", "申请").to_owned(), parts::link("request", &value["request"])),
             (look.say("Version", "版本").to_owned(), html! { (parts::count(&found["version"])) }),
             (look.say("Plan", "方案").to_owned(), parts::id(&parts::text(&figures["plan"]))),
-            (look.say("Merkle root", "默克尔根").to_owned(), parts::id(&parts::text(&figures["root"]))),
-            (look.say("In custody", "托管对象").to_owned(), parts::link("custody", &figures["custody"])),
+            (
+                look.say("Merkle root", "默克尔根").to_owned(),
+                parts::id(&parts::text(&figures["root"]))
+            ),
+            (
+                look.say("In custody", "托管对象").to_owned(),
+                parts::link("custody", &figures["custody"])
+            ),
         ]))
         p .links {
-            a href={ "/releases/" (part(&id)) "/challenge" } { (look.say("Challenge this release", "对此发布提出质询")) }
+            a href={ "/releases/" (part(&id)) "/challenge" } {
+                (look.say("Challenge this release", "对此发布提出质询"))
+            }
             (incidents::way(look, &format!("release/{id}")))
         }
         @if figures["custody"].is_string() && order.is_none() {
@@ -163,12 +188,16 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             }
         }
         @if value["failed"].is_string() {
-            p { (look.say("The verdict: ", "质询结论：")) (parts::link("challenge", &value["failed"])) }
+            p {
+                (look.say("The verdict: ", "质询结论："))
+                (parts::link("challenge", &value["failed"]))
+            }
         }
         @if let Some(order) = order {
             h2 { (look.say("Destruction", "销毁")) }
             p {
-                (look.say("Ordered at block ", "下令区块：")) (parts::count(&order["value"]["ordered_at"])) ". "
+                (look.say("Ordered at block ", "下令区块："))
+                (parts::count(&order["value"]["ordered_at"])) ". "
                 (look.say("Attested by ", "已证明销毁的成员："))
                 (names.links(&attested(&order["value"])))
             }
@@ -185,8 +214,11 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
 pub(super) fn way_to_open(look: &Look, releases: &[String]) -> Markup {
     html! {
         p { (look.say(
-            "The data are decrypted on your own machine, so that no node sees them. Start this program there, choose \"Open a release\", and give it the address of the release's page:",
-            "数据在您自己的机器上解密，任何节点都看不到。请在本机启动以下程序，选择“打开发布数据”，并填入该发布页面的网址："
+            "The data are decrypted on your own machine, so that no node sees them. Start this \
+             program there, choose \"Open a release\", and give it the address of the release's \
+             page:",
+            "数据在您自己的机器上解密，任何节点都看不到。请在本机启动以下程序，选择“打开发布数据”，\
+             并填入该发布页面的网址："
         )) }
         pre .said { "medveil desk --open" }
         p { (look.say("Or without pages:", "或直接使用命令：")) }

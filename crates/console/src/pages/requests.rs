@@ -75,7 +75,8 @@ async fn requests(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "The ledger decides each request by its contract and the patients' consents, and gives the reason.",
+                "The ledger decides each request by its contract and the patients' consents, and \
+                 gives the reason.",
                 "账本依据合同与患者授权裁决每项申请，并说明理由。"
             ))
         }
@@ -119,26 +120,53 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h1 { (title) (look.say(": ", "：")) (purposes(look, value)) }
         p { (status(look, &value["status"])) }
         @if is_job {
-            p .links { a href={ "/jobs/" (part(&id)) } { (look.say("The question and how far it is", "查看问题及进度")) } }
+            p .links {
+                a href={ "/jobs/" (part(&id)) } {
+                    (look.say("The question and how far it is", "查看问题及进度"))
+                }
+            }
         }
         // A job releases no data, and its request ends with the answer.
         @let has_next = !is_job || matches!(name_of(&value["status"]), "pending" | "refused");
-        @if has_next && !is_patient && actor.as_ref().is_none_or(|actor| value["organisation"] == actor.organisation.as_str()) {
-            (next(look, &names, &id, value, &contract["value"]["terms"], events.as_ref(), &released))
+        @if has_next && !is_patient && actor.as_ref().is_none_or(
+            |actor| value["organisation"] == actor.organisation.as_str()
+        ) {
+            (next(
+                look, &names, &id, value, &contract["value"]["terms"], events.as_ref(), &released
+            ))
         }
         (ballot::section(look, &names, &id, value, &contract["value"]["terms"], actor.as_ref()))
         (parts::facts([
             (look.say("Contract", "合同").to_owned(), html! {
-                a href={ "/contracts/" (part(&parts::text(&ask["contract"]))) } { bdi { (parts::text(&contract["value"]["label"])) } }
+                a href={ "/contracts/" (part(&parts::text(&ask["contract"]))) } {
+                    bdi { (parts::text(&contract["value"]["label"])) }
+                }
             }),
-            (look.say("Asked by", "申请账户").to_owned(), parts::link("account", &value["requester"])),
+            (
+                look.say("Asked by", "申请账户").to_owned(),
+                parts::link("account", &value["requester"])
+            ),
             (look.say("Classes of data", "数据类别").to_owned(), html! { (classes.join(", ")) }),
             (look.say("About", "涉及对象").to_owned(), html! {
                 @if ask["subject"] == "cohort" { (look.say("a group of patients", "一组患者")) }
                 @else { (look.say("one patient", "一名患者")) }
             }),
-            (look.say("Commercial", "商业用途").to_owned(), html! { (if ask["commercial"] == true { look.say("yes", "是") } else { look.say("no", "否") }) }),
-            (look.say("Asked", "申请时间").to_owned(), parts::time(asked.unwrap_or(&found["time_ms"]))),
+            (
+                look.say("Commercial", "商业用途").to_owned(),
+                html! {
+                    (
+                        if ask["commercial"] == true {
+                            look.say("yes", "是")
+                        } else {
+                            look.say("no", "否")
+                        }
+                    )
+                }
+            ),
+            (
+                look.say("Asked", "申请时间").to_owned(),
+                parts::time(asked.unwrap_or(&found["time_ms"]))
+            ),
         ].into_iter().chain(weighed(look, ask))))
         h2 { (look.say("Data", "数据")) }
         (datasets)
@@ -146,9 +174,18 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             h2 { (look.say("What was granted", "批准内容")) }
             (parts::facts([
                 (look.say("Until", "有效期至").to_owned(), parts::time(&grant["until-ms"])),
-                (look.say("Risk at most", "风险上限").to_owned(), html! { (grant["max-risk-ppm"].as_u64().unwrap_or(0) as f64 / 10_000.0) " %" }),
-                (look.say("Patients at least", "最少患者数").to_owned(), html! { (parts::count(&grant["min-cohort"])) }),
-                (look.say("Decided at block", "裁决区块").to_owned(), html! { (parts::count(&grant["decided-at"])) }),
+                (
+                    look.say("Risk at most", "风险上限").to_owned(),
+                    html! { (grant["max-risk-ppm"].as_u64().unwrap_or(0) as f64 / 10_000.0) " %" }
+                ),
+                (
+                    look.say("Patients at least", "最少患者数").to_owned(),
+                    html! { (parts::count(&grant["min-cohort"])) }
+                ),
+                (
+                    look.say("Decided at block", "裁决区块").to_owned(),
+                    html! { (parts::count(&grant["decided-at"])) }
+                ),
             ]))
         }
         @if let Some(votes) = value["votes"].as_object().filter(|votes| !votes.is_empty()) {
@@ -204,29 +241,40 @@ fn next(
 ) -> Markup {
     let name = name_of(&value["status"]);
     let cancel = html! {
-        a .button.danger href={ "/requests/" (part(id)) "/cancel" } { (look.say("Take it back", "撤销申请")) }
+        a .button.danger href={ "/requests/" (part(id)) "/cancel" } {
+            (look.say("Take it back", "撤销申请"))
+        }
     };
     html! {
         @match name {
             "pending" => section .panel {
                 p { strong { (look.say("The committee decides.", "等待委员会审批。")) } " "
-                    (look.say("You need not do anything. The answer will be on this page.", "您无需操作，结果将显示在本页。"))
+                    (look.say(
+                        "You need not do anything. The answer will be on this page.",
+                        "您无需操作，结果将显示在本页。"
+                    ))
                 }
                 p { (cancel) }
             },
             "granted" => section .panel {
                 h2 { (look.say("How to get the data", "如何获取数据")) }
                 p {
-                    (look.say("Each hospital de-identifies its data by the plan of the contract and hands over a release. ", "各医院按合同方案去标识化后交付数据。"))
+                    (look.say("Each hospital de-identifies its data by the plan of the contract \
+                               and hands over a release. ",
+                              "各医院按合同方案去标识化后交付数据。"))
                     (terms_of_use(look, terms)) " "
-                    (look.say("The commands that fetch it are here once it is ready, and your key opens it.", "数据就绪后，此处将显示获取命令，并须使用您的密钥打开。"))
+                    (look.say("The commands that fetch it are here once it is ready, and your key \
+                               opens it.",
+                              "数据就绪后，此处将显示获取命令，并须使用您的密钥打开。"))
                 }
                 (releases(look, names, id, value, released))
                 p { (cancel) }
             },
             "refused" | "ended" => section .panel {
                 p { (explain(look, names, &reason(value, name, events))) }
-                p { a .button href={ "/contracts/" (part(&parts::text(&value["ask"]["contract"]))) "/apply" } {
+                p { a .button href={
+                    "/contracts/" (part(&parts::text(&value["ask"]["contract"]))) "/apply"
+                } {
                     (look.say("Apply again", "重新申请"))
                 } }
             },
@@ -238,8 +286,15 @@ fn next(
 fn terms_of_use(look: &Look, terms: &Value) -> Markup {
     html! {
         @match terms["release"].as_str() {
-            Some("view-only") => (look.say("You can see them for a limited time.", "您可在限定时间内查看。")),
-            Some("enclave") => (look.say("You get the results of your computation, not the records.", "您将获得计算结果，而非原始记录。")),
+            Some("view-only") => (
+                look.say("You can see them for a limited time.", "您可在限定时间内查看。")
+            ),
+            Some("enclave") => (
+                look.say(
+                    "You get the results of your computation, not the records.",
+                    "您将获得计算结果，而非原始记录。"
+                )
+            ),
             _ => {},
         }
     }
@@ -258,9 +313,13 @@ fn releases(look: &Look, names: &Names, id: &str, value: &Value, released: &[Val
             ul { @for (release, dataset) in releases.iter().zip(released) {
                 li {
                     a href={ "/releases/" (release) } {
-                        (look.say("Release of ", "数据发布：")) bdi { (parts::text(&dataset["value"]["label"])) }
+                        (look.say("Release of ", "数据发布：")) bdi {
+                            (parts::text(&dataset["value"]["label"]))
+                        }
                     }
-                    " · " bdi { (names.of(dataset["value"]["organisation"].as_str().unwrap_or_default())) }
+                    " · " bdi {
+                        (names.of(dataset["value"]["organisation"].as_str().unwrap_or_default()))
+                    }
                 }
             } }
         }
@@ -270,7 +329,8 @@ fn releases(look: &Look, names: &Names, id: &str, value: &Value, released: &[Val
             p .note {
                 (look.say("Releases that are not ready yet: ", "尚未就绪的发布：")) (rest)
                 (look.say(
-                    ". Open this page again in a few minutes. If nothing comes within an hour, ask the hospital: its node says why.",
+                    ". Open this page again in a few minutes. If nothing comes within an hour, ask \
+                     the hospital: its node says why.",
                     "。请几分钟后再打开本页。若一小时内仍未就绪，请联系该医院，其节点日志记有原因。"
                 ))
             }
@@ -297,7 +357,8 @@ async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         words: html! {
             p .sentence { (purposes(look, value)) }
             p { (look.say(
-                "The request ends for ever, and nobody releases data for it any more. You can apply again.",
+                "The request ends for ever, and nobody releases data for it any more. You can \
+                 apply again.",
                 "此申请将永久终止，不再据此发布数据。您可以重新申请。"
             )) }
             p {

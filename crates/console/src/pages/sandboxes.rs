@@ -42,7 +42,9 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     for item in parts::items(&list) {
         let (label, value) = (label(&visit, &item["id"]).await?, &item["value"]);
         rows.push(vec![
-            html! { a href={ "/sandboxes/" (part(&parts::text(&item["id"]))) } { bdi { (label) } } },
+            html! {
+                a href={ "/sandboxes/" (part(&parts::text(&item["id"]))) } { bdi { (label) } }
+            },
             names.link(&value["regulator"]),
             parts::day(&value["bounds"]["until-ms"]),
             state(look, value),
@@ -58,7 +60,8 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "In a sandbox a new use of data is tried by few organisations, with few records, for a short time. A regulator admits them and ends it.",
+            "In a sandbox a new use of data is tried by few organisations, with few records, for a \
+             short time. A regulator admits them and ends it.",
             "新的数据用途先在沙盒中试行：机构少、数据量小、期限短，由监管机构准入并作出结论。"
         )) }
         (parts::table(look, title, &columns, rows))
@@ -88,14 +91,18 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
                 span {
                     (parts::mark(Tone::Good, look.say("enrolled", "已加入")))
                     @if runs_it {
-                        " " a href={ "/sandboxes/" (id) "/enrol?remove=1&member=" (part(&parts::text(&member))) } {
+                        " " a href={
+                            "/sandboxes/" (id) "/enrol?remove=1&member="
+                            (part(&parts::text(&member)))
+                        } {
                             (look.say("Remove", "移出"))
                         }
                     }
                 }
             } @else { (parts::mark(Tone::Plain, look.say("removed", "已移出"))) }
         };
-        let counts = ["grants", "releases", "accesses"].map(|it| html! { (parts::count(&one[it])) });
+        let counts =
+            ["grants", "releases", "accesses"].map(|it| html! { (parts::count(&one[it])) });
         [names.link(&member), state].into_iter().chain(counts).collect::<Vec<_>>()
     });
     let taken = entries(&value["participants"])
@@ -110,11 +117,20 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             fact("State", "状态", state(look, value)),
             fact("Contract", "合同", parts::link("contract", &found["id"])),
             fact("Regulator", "监管机构", names.link(&value["regulator"])),
-            fact("Places taken", "已用名额", html! { (taken) " / " (parts::count(&bounds["participants"])) }),
-            fact("Records released", "已发布记录", html! { (parts::count(&found["records"])) " / " (parts::count(&bounds["records"])) }),
+            fact(
+                "Places taken", "已用名额",
+                html! { (taken) " / " (parts::count(&bounds["participants"])) }
+            ),
+            fact(
+                "Records released", "已发布记录",
+                html! { (parts::count(&found["records"])) " / " (parts::count(&bounds["records"])) }
+            ),
             fact("Until", "截止日期", parts::time(&bounds["until-ms"])),
             fact("Digest of the plan", "试行方案摘要", parts::id(&parts::text(&value["plan"]))),
-            fact("Digest of the report", "报告摘要", parts::id(value["end"]["report"].as_str().unwrap_or("–"))),
+            fact(
+                "Digest of the report", "报告摘要",
+                parts::id(value["end"]["report"].as_str().unwrap_or("–"))
+            ),
         ]))
         h2 { (who) }
         (parts::table(look, who, &columns, rows))
@@ -122,7 +138,9 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             form method="get" action={ "/sandboxes/" (id) "/enrol" } {
                 label {
                     (look.say("Organisation", "机构")) " "
-                    select name="member" { @for (member, name) in names.all() { option value=(member) { (name) } } }
+                    select name="member" {
+                        @for (member, name) in names.all() { option value=(member) { (name) } }
+                    }
                 }
                 " " button { (look.say("Enrol", "加入沙盒")) }
             }

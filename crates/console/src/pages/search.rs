@@ -92,7 +92,8 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
         @if found.is_empty() {
             p .empty {
                 (look.say(
-                    "Nothing has this id or name. An id has 64 digits; a name may be a part of one.",
+                    "Nothing has this id or name. An id has 64 digits; a name may be a part of \
+                     one.",
                     "没有此编号或名称。编号为 64 位，名称可只输入一部分。"
                 ))
             }
@@ -102,7 +103,14 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
                 html! { (kind_name(kind)) },
                 html! { (owner) },
             ])))
-            @if is_cut { p .note { (look.say("There may be more. Type more of the name.", "可能还有更多结果，请输入更完整的名称。")) } }
+            @if is_cut {
+                p .note {
+                    (look.say(
+                        "There may be more. Type more of the name.",
+                        "可能还有更多结果，请输入更完整的名称。"
+                    ))
+                }
+            }
         }
     }))
 }

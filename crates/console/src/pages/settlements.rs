@@ -47,9 +47,13 @@ pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup,
     Ok(html! {
         @if let Some(tariff) = tariff {
             p {
-                (visit.say("Uses are charged. Each access also costs ", "本合同的使用将计费，每次访问另收 "))
+                (visit.say(
+                    "Uses are charged. Each access also costs ", "本合同的使用将计费，每次访问另收 "
+                ))
                 (yuan(&tariff["value"]["access_fen"])) (visit.say(". ", "。"))
-                a href={ "/tariffs/" (part(contract)) } { (visit.say("Tariff and balances", "计费标准与余额")) }
+                a href={ "/tariffs/" (part(contract)) } {
+                    (visit.say("Tariff and balances", "计费标准与余额"))
+                }
             }
         }
     })
@@ -96,7 +100,11 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     let rows = parts::items(&list).iter().map(|item| {
         let (value, contract) = (&item["value"], parts::text(&item["value"]["contract"]));
         vec![
-            html! { a href={ "/settlements/" (part(&parts::text(&item["id"]))) } { (parts::time(&value["until_ms"])) } },
+            html! {
+                a href={ "/settlements/" (part(&parts::text(&item["id"]))) } {
+                    (parts::time(&value["until_ms"]))
+                }
+            },
             html! { a href={ "/contracts/" (part(&contract)) } { (named(&contract)) } },
             html! { (parts::count(&value["period"])) },
             html! { (parts::count(&value["uses"])) },
@@ -123,7 +131,8 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "Each use is charged when the ledger records it, and split by the shares of its contract. The money itself stays at a bank.",
+            "Each use is charged when the ledger records it, and split by the shares of its \
+             contract. The money itself stays at a bank.",
             "每次使用在上链时即计费，并按合同约定的比例分成。资金始终存放于银行。"
         )) }
         (parts::table(look, title, &columns, rows))
@@ -173,8 +182,14 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
         ]))
         (parts::table(look, &title, &columns, own.chain(patients)))
         h2 { (look.say("The file for the bank", "导出银行付款文件")) }
-        pre .said { "medveil settlement export " (contract) " " (period) " --for bank --out bank.csv" }
-        p .links { a href={ "/tariffs/" (part(&contract)) } { (look.say("Tariff and balances", "计费标准与余额")) } }
+        pre .said {
+            "medveil settlement export " (contract) " " (period) " --for bank --out bank.csv"
+        }
+        p .links {
+            a href={ "/tariffs/" (part(&contract)) } {
+                (look.say("Tariff and balances", "计费标准与余额"))
+            }
+        }
         (evidence(look, &format!("/api/v1/settlements/{}", part(&id))))
     }))
 }
@@ -209,7 +224,9 @@ async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
             fact("An access", "每次访问", html! { (yuan(&value["access_fen"])) }),
             fact("Credit of a recipient", "接收方信用额度", html! { (yuan(&value["credit_fen"])) }),
             fact("Patients get", "患者所得", html! { (reward(look, &value["reward"])) }),
-            fact("Shortest period", "最短结算期", html! { (parts::span(look, &value["period_ms"])) }),
+            fact(
+                "Shortest period", "最短结算期", html! { (parts::span(look, &value["period_ms"])) }
+            ),
         ]))
         h2 { (look.say("Open period ", "当前结算期 ")) (parts::count(&period["number"])) }
         (parts::facts([
@@ -218,7 +235,11 @@ async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
             fact("Amount", "金额", html! { (yuan(&period["fen"])) }),
         ]))
         @if period["uses"] != 0 {
-            p .next { a .button href={ "/tariffs/" (part(&id)) "/close" } { (look.say("Close the period", "结算本期")) } }
+            p .next {
+                a .button href={ "/tariffs/" (part(&id)) "/close" } {
+                    (look.say("Close the period", "结算本期"))
+                }
+            }
         }
         h2 { (balances) }
         (parts::table(look, balances, &columns, rows))
@@ -237,7 +258,10 @@ async fn close(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
     let asked = Asked {
         title: look.say("Close the period", "结算本期"),
         words: html! {
-            p .sentence { bdi { (label) } (look.say(", period ", "，结算期 ")) (period) ": " (yuan(&open["fen"])) }
+            p .sentence {
+                bdi { (label) }
+                (look.say(", period ", "，结算期 ")) (period) ": " (yuan(&open["fen"]))
+            }
             p { (look.say(
                 "This fixes who is paid what for all uses until now. The next period begins.",
                 "此操作将确定迄今所有使用的各方应得金额，并开始下一结算期。"

@@ -31,16 +31,22 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
             None => {
                 h1 { (title) }
                 p .lead { (look.say(
-                    "There are no passwords. Your key proves who you are, and it never leaves your device.",
+                    "There are no passwords. Your key proves who you are, and it never leaves your \
+                     device.",
                     "无需密码。您的密钥即可证明身份，且不会离开您的设备。"
                 )) }
                 div .panel data-session data-next=(next) {
                     p .wrong role="alert" {}
-                    p { button type="button" disabled data-passkey { (look.say("Use a passkey", "使用通行密钥")) } }
+                    p {
+                        button type="button" disabled data-passkey {
+                            (look.say("Use a passkey", "使用通行密钥"))
+                        }
+                    }
                     (key_file(look))
                 }
                 p .note { (look.say(
-                    "Staff get their key file from their organisation's administrator. Patients use the passkey of their wallet.",
+                    "Staff get their key file from their organisation's administrator. Patients \
+                     use the passkey of their wallet.",
                     "工作人员的密钥文件由本机构管理员提供；患者使用钱包的通行密钥。"
                 )) }
             }
@@ -55,10 +61,15 @@ fn current(look: &Look, session: &Value, next: &str) -> Markup {
     html! {
         h1 { (look.say("You are signed in", "您已登录")) }
         (parts::facts([
-            (look.say("Organisation", "机构").to_owned(), parts::link("organisation", &session["organisation"])),
+            (
+                look.say("Organisation", "机构").to_owned(),
+                parts::link("organisation", &session["organisation"])
+            ),
             (look.say("Account", "账户").to_owned(), parts::link("account", &session["account"])),
             (look.say("Roles", "角色").to_owned(), html! {
-                @for role in roles { (parts::mark(parts::Tone::Plain, words::session_role(look, role))) " " }
+                @for role in roles {
+                    (parts::mark(parts::Tone::Plain, words::session_role(look, role))) " "
+                }
             }),
         ]))
         div data-session data-next={ "/sign-in?next=" (part(next)) } {

@@ -29,7 +29,11 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
             },
             place(look, source),
             html! { @if registered.is_some() { (parts::count(&dataset["version"])) } },
-            html! { @if registered.is_some() { (parts::count(&dataset["value"]["fingerprint"]["count"])) } },
+            html! {
+                @if registered.is_some() {
+                    (parts::count(&dataset["value"]["fingerprint"]["count"]))
+                }
+            },
             html! { @if source["checked_ms"].is_u64() { (parts::time(&source["checked_ms"])) } },
             state(look, source),
         ]);
@@ -46,16 +50,25 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "This node makes releases and answers questions from these sources. It checks them all the time.",
+            "This node makes releases and answers questions from these sources. It checks them all \
+             the time.",
             "本节点依据这些数据源生成数据发布并回答问题，且持续检查其状态。"
         )) }
         @if rows.is_empty() {
-            p .empty { (look.say("The file node.toml of this node names no dataset.", "本节点的 node.toml 未配置数据集。")) }
+            p .empty {
+                (look.say(
+                    "The file node.toml of this node names no dataset.",
+                    "本节点的 node.toml 未配置数据集。"
+                ))
+            }
         } @else {
             (parts::table(look, title, &columns, rows))
         }
         p {
-            (look.say("To see what is in a source, or to add one, start ", "如需查看数据源的内容或添加数据源，请在存放文件的机器上运行 "))
+            (look.say(
+                "To see what is in a source, or to add one, start ",
+                "如需查看数据源的内容或添加数据源，请在存放文件的机器上运行 "
+            ))
             code { "medveil desk" }
             (look.say(" on the machine that has the files.", "。"))
         }
@@ -70,7 +83,9 @@ fn place(look: &Look, source: &Value) -> Markup {
             Some("pacs") => "PACS",
             _ => look.say("files", "文件"),
         })
-        @if source["watched"] == true { (look.say(", additions are registered", "，新增内容自动登记")) }
+        @if source["watched"] == true {
+            (look.say(", additions are registered", "，新增内容自动登记"))
+        }
     }
 }
 
@@ -83,7 +98,8 @@ fn state(look: &Look, source: &Value) -> Markup {
     };
     let advice = match fault {
         "custodian.source_changed" => look.say(
-            "Records were changed after they were registered. Put them back, or register a new version.",
+            "Records were changed after they were registered. Put them back, or register a new \
+             version.",
             "记录在登记后被修改。请恢复原状，或登记新版本。",
         ),
         "custodian.source_unsteady" => look.say(
@@ -96,7 +112,15 @@ fn state(look: &Look, source: &Value) -> Markup {
         "custodian.store_unreachable" => {
             look.say("It does not answer. The node tries again.", "数据源无响应，节点将重试。")
         }
-        _ => look.say("The log of the node tells the place and the cause.", "出错位置与原因见节点日志。"),
+        _ => look.say(
+            "The log of the node tells the place and the cause.",
+            "出错位置与原因见节点日志。",
+        ),
     };
-    html! { span { (parts::mark(Tone::Bad, look.say("no releases", "无法发布"))) " " (advice) " " code { (fault) } } }
+    html! {
+        span {
+            (parts::mark(Tone::Bad, look.say("no releases", "无法发布"))) " " (advice) " "
+            code { (fault) }
+        }
+    }
 }

@@ -39,7 +39,8 @@ const STEPS: [Step; 4] = [
         path: "countersign",
         name: Text { en: "Agree to the terms", zh: "会签条款" },
         about: Text {
-            en: "Your organisation agrees that its data are used by these terms. Once all owners have agreed, requests are granted.",
+            en: "Your organisation agrees that its data are used by these terms. Once all owners \
+                 have agreed, requests are granted.",
             zh: "贵机构同意按上述条款使用其数据。所有数据方会签后，即可批准申请。",
         },
         standing: None,
@@ -48,7 +49,8 @@ const STEPS: [Step; 4] = [
         path: "freeze",
         name: Text { en: "Freeze", zh: "冻结" },
         about: Text {
-            en: "From this moment nothing is granted, released or used by this contract. Your organisation can lift the freeze.",
+            en: "From this moment nothing is granted, released or used by this contract. Your \
+                 organisation can lift the freeze.",
             zh: "即刻起，不再依据此合同批准、发布或使用数据。贵机构可解除冻结。",
         },
         standing: Some(Standing::Frozen),
@@ -66,7 +68,8 @@ const STEPS: [Step; 4] = [
         path: "close",
         name: Text { en: "Close for ever", zh: "永久关闭" },
         about: Text {
-            en: "Nothing is granted, released or used by this contract any more. It cannot be opened again.",
+            en: "Nothing is granted, released or used by this contract any more. It cannot be \
+                 opened again.",
             zh: "不再依据此合同批准、发布或使用数据。关闭后不可恢复。",
         },
         standing: Some(Standing::Closed),
@@ -113,8 +116,12 @@ pub(super) async fn section(
         @if !open.is_empty() {
             p .next {
                 @for step in open {
-                    @let (is_first, is_last) = (step.standing.is_none(), step.standing == Some(Standing::Closed));
-                    a .button .quiet[!is_first && !is_last] .danger[is_last] href=(place(step)) { (look.text(&step.name)) }
+                    @let (is_first, is_last) = (
+                        step.standing.is_none(), step.standing == Some(Standing::Closed)
+                    );
+                    a .button .quiet[!is_first && !is_last] .danger[is_last] href=(place(step)) {
+                        (look.text(&step.name))
+                    }
                 }
             }
         }
@@ -134,7 +141,9 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     let asked = Asked {
         title: look.text(&step.name),
         words: html! {
-            p .sentence { (names.link(&value["organisation"])) ": " bdi { (parts::text(&value["label"])) } }
+            p .sentence {
+                (names.link(&value["organisation"])) ": " bdi { (parts::text(&value["label"])) }
+            }
             p { (look.text(&step.about)) }
             @if step.standing.is_none() { (super::contracts::terms(look, &names, terms)) }
         },
@@ -151,6 +160,10 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
 pub(super) fn links(look: &Look, id: ContractId, actor: Option<&Actor>) -> Markup {
     let at = |path: String| actor.map_or(path.clone(), |actor| actor.at(&path));
     html! {
-        p .next { a .button href=(at(format!("/contracts/{id}/apply"))) { (look.say("Apply for data", "申请数据")) } }
+        p .next {
+            a .button href=(at(format!("/contracts/{id}/apply"))) {
+                (look.say("Apply for data", "申请数据"))
+            }
+        }
     }
 }

@@ -97,7 +97,8 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
             } @else {
                 select name=(name) id=(name) {
                     @if !is_required { option value="" { (word(&usual)) } }
-                    @for choice in choices.iter().filter(|choice| **choice != usual || **choice == text) {
+                    @for choice in choices.iter()
+                        .filter(|choice| **choice != usual || **choice == text) {
                         option value=(choice) selected[*choice == text] { (word(choice)) }
                     }
                 }

@@ -46,10 +46,16 @@ impl Effect<'_> {
         if let Some(failed) = &trial.refused {
             return html! {
                 div .notice role="alert" {
-                    strong { (look.say("With this plan there would be no release", "按此方案将不予发布")) }
+                    strong {
+                        (look.say("With this plan there would be no release", "按此方案将不予发布"))
+                    }
                     (failure::explained(look, failed))
                     (part(look, trial))
-                    p { (look.say("Below is what the rules alone do.", "下方仅显示各规则本身的效果。")) }
+                    p {
+                        (look.say(
+                            "Below is what the rules alone do.", "下方仅显示各规则本身的效果。"
+                        ))
+                    }
                 }
             };
         }
@@ -64,10 +70,23 @@ impl Effect<'_> {
         let share = information_kept(first(&trial.figures["utility"]));
         html! {
             (parts::figures([
-                (look.say("Average risk to be found", "平均重标识风险"), average("after"), before(average("before"))),
-                (look.say("Smallest group", "最小群体"), parts::count(&risk["after"]["min_class"]), before(parts::count(&risk["before"]["min_class"]))),
-                (look.say("Rows released", "发布行数"), left, html! { (look.say("of ", "共 ")) (all) }),
-                (look.say("Information kept", "保留信息"), share, html! { (look.say("of all columns", "全部列")) }),
+                (
+                    look.say("Average risk to be found", "平均重标识风险"), average("after"),
+                    before(average("before"))
+                ),
+                (
+                    look.say("Smallest group", "最小群体"),
+                    parts::count(&risk["after"]["min_class"]),
+                    before(parts::count(&risk["before"]["min_class"]))
+                ),
+                (
+                    look.say("Rows released", "发布行数"), left,
+                    html! { (look.say("of ", "共 ")) (all) }
+                ),
+                (
+                    look.say("Information kept", "保留信息"), share,
+                    html! { (look.say("of all columns", "全部列")) }
+                ),
             ]))
             (part(look, trial))
         }
@@ -81,13 +100,22 @@ impl Effect<'_> {
         let found = utility.iter().find(|it| it["column"] == column.name.as_str());
         html! {
             @if let Some(found) = found {
-                p .effect { (treatment(look, found, Change::of(name_of(&self.plan.action(column))) == Change::Kept)) }
+                p .effect {
+                    (treatment(
+                        look, found, Change::of(name_of(&self.plan.action(column))) == Change::Kept
+                    ))
+                }
             }
             @if let (Some(from), Some(rows)) = (self.from, self.rows) {
                 @if let Some(at) = rows.columns.iter().position(|name| *name == column.name) {
                     ul .values {
-                        @for (number, row) in rows.rows.iter().enumerate().skip(from - 1).take(SHOWN) {
-                            li { (pair(look, row.get(at), trial.rows.get(&(number + 1)), &column.name)) }
+                        @for (number, row) in rows.rows.iter().enumerate().skip(from - 1)
+                            .take(SHOWN) {
+                            li {
+                                (pair(
+                                    look, row.get(at), trial.rows.get(&(number + 1)), &column.name
+                                ))
+                            }
                         }
                     }
                 }
@@ -101,7 +129,12 @@ pub(crate) fn named_people(look: &Look, columns: &[String]) -> Markup {
     html! {
         @if !columns.is_empty() {
             p .notice {
-                strong { (look.say("These columns identify people, and stay as they are: ", "以下列可直接识别个人，却原样保留：")) }
+                strong {
+                    (look.say(
+                        "These columns identify people, and stay as they are: ",
+                        "以下列可直接识别个人，却原样保留："
+                    ))
+                }
                 bdi { (columns.join(look.say(", ", "、"))) } (look.say(". ", "。"))
                 (look.say(
                     "Remove or replace them, unless the recipient must know who the people are.",
@@ -121,14 +154,16 @@ fn part(look: &Look, trial: &Trial) -> Markup {
                 Tried::First(rows) => {
                     (look.say("Tried on the first ", "仅在前 ")) (parts::number(rows as u64))
                     (look.say(
-                        " rows only. All rows together usually need less coarsening, and the release has figures of its own.",
+                        " rows only. All rows together usually need less coarsening, and the \
+                         release has figures of its own.",
                         " 行上试算。全部数据通常无需如此概括；发布时另有准确指标。"
                     ))
                 },
                 Tried::MadeUp(rows) => {
                     (look.say("Tried on ", "在虚构患者的 ")) (parts::number(rows as u64))
                     (look.say(
-                        " visits of people who do not exist. Your own data will give other figures.",
+                        " visits of people who do not exist. Your own data will give other \
+                         figures.",
                         " 次就诊上试算，真实数据的指标会有所不同。"
                     ))
                 },
@@ -178,7 +213,8 @@ fn treatment(look: &Look, column: &Value, is_kept: bool) -> Markup {
     html! {
         span { (word) }
         @if column["treatment"] != "removed" {
-            meter min="0" max="100" value=(format!("{:.0}", share * 100.0)) aria-label=(look.say("information kept", "保留信息")) {}
+            meter min="0" max="100" value=(format!("{:.0}", share * 100.0))
+                aria-label=(look.say("information kept", "保留信息")) {}
             small { (format!("{:.0} %", share * 100.0)) }
         }
     }

@@ -214,7 +214,11 @@ impl Plan {
     /// the promise about the release as a whole, only the rules are left.
     pub(crate) fn for_rows(&self, numbers: &str, promise: bool) -> Result<String, Failed> {
         let mut plan = self.parsed.clone();
-        let rule = |(subject, action): (&Subject, &Value)| json!({ "match": subject.matcher(), "action": action });
+        let rule = |(subject, action): (&Subject, &Value)| {
+            json!(
+                { "match": subject.matcher(), "action": action }
+            )
+        };
         // Numbers of rows look like ids of people, which public releases may not keep. Rounded to
         // whole numbers, they are the same.
         let whole = json!({ "round": { "to": 1 } });

@@ -298,7 +298,11 @@ impl Audit<'_> {
             let drawn = row(&seed, number, figures.records);
             let name = place(drawn, openings.output.iter().map(|file| file.records))
                 .map(|(file, _)| openings.output[file].path.as_str());
-            let at_place = |opened: &&OpenedRow| matches!(opened.fate, Fate::Released { place, .. } if place == drawn);
+            let at_place = |opened: &&OpenedRow| {
+                matches!(
+                    opened.fate, Fate::Released { place, .. } if place == drawn
+                )
+            };
             match opened.as_ref().filter(at_place).and_then(|opened| context.proven(opened)) {
                 Some(row) => {
                     if let Some(before) = rows.get(&(row.file, row.record))

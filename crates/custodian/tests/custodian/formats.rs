@@ -118,7 +118,8 @@ action = { round = { to = 0.5 } }
 fn resources(number: u8, values: usize) -> [String; 3] {
     let (id, gender) = (patient(number), if number.is_multiple_of(2) { "male" } else { "female" });
     let person = format!(
-        "{{\"resourceType\":\"Patient\",\"id\":\"{id}\",\"gender\":\"{gender}\",\"name\":[{{\"text\":\"王某\"}}]}}"
+        "{{\"resourceType\":\"Patient\",\"id\":\"{id}\",\"gender\":\"{gender}\",\
+         \"name\":[{{\"text\":\"王某\"}}]}}"
     );
     let measured = |visit: usize| {
         let value = |n: usize| format!("{{\"value\":{}.{number}}}", visit + n);
@@ -133,7 +134,8 @@ fn resources(number: u8, values: usize) -> [String; 3] {
             format!(",\"component\":[{}]", more.join(","))
         };
         format!(
-            "{{\"resourceType\":\"Observation\",\"id\":\"{id}-{visit}\",\"status\":\"final\",\"subject\":{{\"reference\":\"Patient/{id}\"}},\"valueQuantity\":{}{more}}}",
+            "{{\"resourceType\":\"Observation\",\"id\":\"{id}-{visit}\",\"status\":\"final\",\
+             \"subject\":{{\"reference\":\"Patient/{id}\"}},\"valueQuantity\":{}{more}}}",
             value(0)
         )
     };

@@ -149,7 +149,8 @@ fn what_the_contract_s_policies_refuse_is_decided_and_not_waited_for() {
     let world = World::new(20).consenting(1..=20);
     world.keeper().turn().unwrap();
     let policy = "@id(\"small\") @reason(\"too few\")
-        forbid (principal, action == Action::\"release\", resource) when { context has patients && context.patients < 21 };";
+        forbid (principal, action == Action::\"release\", resource) when { context has patients && \
+        context.patients < 21 };";
     let mut terms = research(&world.chain(), [world.dataset]);
     terms.plan = Digest(world.plan.digest());
     terms.max_risk_ppm = 200_000;

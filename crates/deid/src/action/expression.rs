@@ -573,7 +573,7 @@ mod tests {
             ("{} or true", "", Some("true")),
             ("{} and true", "", None),
             (
-                r"$this.replaceMatches('(?<year>\\d{2,4})-(?<month>\\d{1,2})-(?<day>\\d{1,2})\\b', '${year}-${month}')",
+                r#"$this.replaceMatches('(?<year>\\d{2,4})-(?<month>\\d{1,2})-(?<day>\\d{1,2})\\b', '${year}-${month}')"#,
                 "2016-01-31",
                 Some("2016-01"),
             ),

@@ -415,7 +415,11 @@ fn example(shape: &Shape) -> Value {
 }
 
 fn images() -> Value {
-    let list = |names: &[&str], description: &str| json!({ "type": "array", "items": { "enum": names }, "description": description });
+    let list = |names: &[&str], description: &str| {
+        json!(
+            { "type": "array", "items": { "enum": names }, "description": description }
+        )
+    };
     json!({
         "type": "object",
         "additionalProperties": false,

@@ -2,8 +2,9 @@
 //!
 //! A Chinese address goes from wide to narrow: division (GB/T 2260), township, village or
 //! community, road, number, building, unit, room. [`generalize`] cuts it after a level, and writes
-//! the division by its official name. So 南京鼓楼区汉口路22号 and 江苏省南京市鼓楼区… become the same value. If the
-//! division is not recognised, the address is not cut, and the caller suppresses it.
+//! the division by its official name. So 南京鼓楼区汉口路22号 and 江苏省南京市鼓楼区… become the
+//! same value. If the division is not recognised, the address is not cut, and the caller suppresses
+//! it.
 //!
 //! ```
 //! use medveil_identifiers::code::address::{self, Level};
@@ -602,15 +603,22 @@ mod tests {
         #[test]
         fn no_text_panics(text in "\\PC{0,40}") {
             let mut out = String::new();
-            let _ = (score(&text), generalize(&text, Level::Township, &mut out), pieces(&text).take(50).count());
+            let _ = (
+                score(&text), generalize(&text, Level::Township, &mut out),
+                pieces(&text).take(50).count()
+            );
         }
 
         #[test]
         fn shuffled_parts_do_not_panic(parts in prop::collection::vec(prop::sample::select(vec![
-            "江苏", "省", "南京", "市", "市辖区", "县", "路", "22", "号", "街道", " ", "，", "中国", "鼓楼区", "村", "吉林", "朝阳", "A", "道"]), 0..12)) {
+            "江苏", "省", "南京", "市", "市辖区", "县", "路", "22", "号", "街道", " ", "，", "中国",
+            "鼓楼区", "村", "吉林", "朝阳", "A", "道"]), 0..12)) {
             let text = parts.concat();
             let mut out = String::new();
-            let _ = (score(&text), generalize(&text, Level::Township, &mut out), pieces(&text).take(50).count());
+            let _ = (
+                score(&text), generalize(&text, Level::Township, &mut out),
+                pieces(&text).take(50).count()
+            );
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Administrative divisions of the People's Republic of China: the six-digit codes of GB/T 2260.
 //!
 //! Province, prefecture and county have two digits each, so the ancestors of a code are its
-//! prefixes: `320106` 鼓楼区 is in `320100` 南京市 in `320000` 江苏省. The table has the current divisions.
-//! Identity numbers and old records also have codes of divisions that were abolished or merged.
-//! [`known`] returns the levels at which such a code can still be placed.
+//! prefixes: `320106` 鼓楼区 is in `320100` 南京市 in `320000` 江苏省. The table has the current
+//! divisions. Identity numbers and old records also have codes of divisions that were abolished or
+//! merged. [`known`] returns the levels at which such a code can still be placed.
 //!
 //! Some rows at prefecture level are placeholders, and no places (`110100` 市辖区, `419000`
-//! 省直辖县级行政区划). [`parent`] and [`children`] include them, as the standard does. [`full_name`] leaves
-//! them out.
+//! 省直辖县级行政区划). [`parent`] and [`children`] include them, as the standard does.
+//! [`full_name`] leaves them out.
 //!
 //! ```
 //! use medveil_identifiers::code::division;
@@ -154,7 +154,8 @@ pub fn all(level: Level) -> impl Iterator<Item = Division> {
     table().rows.iter().copied().filter(move |row| row.level == level)
 }
 
-/// The name with the names of its ancestors before it, as in an address: 江苏省南京市鼓楼区, 北京市海淀区.
+/// The name with the names of its ancestors before it, as in an address: 江苏省南京市鼓楼区,
+/// 北京市海淀区.
 pub fn full_name(code: u32) -> Option<String> {
     let mut out = String::new();
     write_full_name(code, &mut out).then_some(out)
@@ -178,9 +179,9 @@ pub fn write_full_name(code: u32, out: &mut String) -> bool {
 
 /// Reads the division at the start of a Chinese address.
 ///
-/// Province and prefecture may be missing, or lack their suffix (江苏南京鼓楼区…). A county alone counts
-/// only if its name is unique in the country. There are four 鼓楼区, so that name alone gives `None`.
-/// A short name that continues as a street (南京路) is not the city.
+/// Province and prefecture may be missing, or lack their suffix (江苏南京鼓楼区…). A county alone
+/// counts only if its name is unique in the country. There are four 鼓楼区, so that name alone
+/// gives `None`. A short name that continues as a street (南京路) is not the city.
 pub fn find_in_address(text: &str) -> Option<Match> {
     let table = table();
     let mut at = skip_filler(text, 0);
@@ -205,7 +206,8 @@ pub fn find_in_address(text: &str) -> Option<Match> {
                     return found;
                 }
             }
-            // Some forms print the prefecture row of a municipality: 上海市市辖区黄浦区, 上海市上海市黄浦区.
+            // Some forms print the prefecture row of a municipality: 上海市市辖区黄浦区,
+            // 上海市上海市黄浦区.
             Step::Over(length) => at = skip_filler(text, at + length),
             Step::Stop => return found,
         }
@@ -401,8 +403,8 @@ impl Table {
             match best {
                 Some((_, longest)) if longest > length => {}
                 Some((held, longest)) if longest == length => {
-                    // 吉林 is the province first, then its city. Two counties with the same name are
-                    // ambiguous.
+                    // 吉林 is the province first, then its city. Two counties with the same name
+                    // are ambiguous.
                     if held.division.level == name.division.level {
                         ambiguous = true;
                     } else if name.division.level < held.division.level {
@@ -499,8 +501,8 @@ fn without_nationalities(mut stem: &'static str) -> &'static str {
     stem
 }
 
-/// Whether a short name belongs to a street or an institution because of the text after it: 南京|西路,
-/// 北京|大学.
+/// Whether a short name belongs to a street or an institution because of the text after it:
+/// 南京|西路, 北京|大学.
 fn is_street(rest: &str) -> bool {
     rest.starts_with(STREET_SIGNS) && {
         let mut signs = rest.chars().take(4).filter(|c| STREET_SIGNS.contains(c));

@@ -4,9 +4,9 @@
 //! A diagnosis is generalised along the classification: code, category, block, chapter
 //! (`E11.900x001`, `E11`, `E10-E14`, `IV`). The names are those in WHO's ClaML files.
 //!
-//! The codes may have the Chinese clinical extension (疾病分类与代码国家临床版, `E11.900x001`, `I10.x00`), the
-//! American one (`S72.001A`, `C7A.8`, `E113511`), and dagger and asterisk marks. Morphology codes
-//! of ICD-O (`M8000/3`) are no diagnoses.
+//! The codes may have the Chinese clinical extension (疾病分类与代码国家临床版, `E11.900x001`,
+//! `I10.x00`), the American one (`S72.001A`, `C7A.8`, `E113511`), and dagger and asterisk marks.
+//! Morphology codes of ICD-O (`M8000/3`) are no diagnoses.
 //!
 //! A pair of a disease and its manifestation (`E11.201+N08.3*`) counts as the disease. Some
 //! categories exist only in ICD-10-CM. If WHO has the same block under another range, they are in

@@ -154,7 +154,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_wrong_digit_is_caught(body in "[0-9]{12,18}", at in any::<prop::sample::Index>(), add in 1_u8..10) {
+        fn every_wrong_digit_is_caught(
+            body in "[0-9]{12,18}", at in any::<prop::sample::Index>(), add in 1_u8..10
+        ) {
             let mut digits = body.into_bytes();
             digits.push(check_digit(&digits).unwrap());
             prop_assert!(is_valid(&digits));
@@ -164,7 +166,9 @@ mod tests {
         }
 
         #[test]
-        fn transpositions_are_caught_but_for_zero_and_nine(body in "[0-9]{12,18}", at in any::<prop::sample::Index>()) {
+        fn transpositions_are_caught_but_for_zero_and_nine(
+            body in "[0-9]{12,18}", at in any::<prop::sample::Index>()
+        ) {
             let mut digits = body.into_bytes();
             digits.push(check_digit(&digits).unwrap());
             let at = at.index(digits.len() - 1);

@@ -1,9 +1,9 @@
 //! Telephone numbers: mobiles and landlines of mainland China and North America, and any other
 //! number that E.164 allows.
 //!
-//! Mobile segments and area codes follow the Chinese numbering plan (YD/T 电信网编号计划, 2017 edition),
-//! and the segments assigned to operators since. A segment in use is evidence. The number itself
-//! need not be in service.
+//! Mobile segments and area codes follow the Chinese numbering plan (YD/T 电信网编号计划, 2017
+//! edition), and the segments assigned to operators since. A segment in use is evidence. The number
+//! itself need not be in service.
 
 /// The numbering plan of a telephone number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

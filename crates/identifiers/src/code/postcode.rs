@@ -1,5 +1,5 @@
-//! Chinese postcodes (邮政编码, in use since 1980). Of the six digits, two are for the province, three
-//! for the postal zone, and four for the county or city office.
+//! Chinese postcodes (邮政编码, in use since 1980). Of the six digits, two are for the province,
+//! three for the postal zone, and four for the county or city office.
 
 /// The number of digits to keep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -1,4 +1,5 @@
-//! Resident identity numbers (公民身份号码) of GB 11643-1999, and the older form with fifteen digits.
+//! Resident identity numbers (公民身份号码) of GB 11643-1999, and the older form with fifteen
+//! digits.
 //!
 //! The number has eighteen characters:
 //!
@@ -336,7 +337,8 @@ mod tests {
     }
 
     prop_compose! {
-        fn valid()(region in prop::sample::select(vec![110_105_u32, 320_106, 440_300, 650_100, 830_000]),
+        fn valid()(
+            region in prop::sample::select(vec![110_105_u32, 320_106, 440_300, 650_100, 830_000]),
                    days in -30_000_i32..20_000, sequence in 0_u16..1000) -> [u8; 18] {
             compose(region, calendar::civil_from_days(days), sequence)
         }

@@ -18,7 +18,8 @@ use super::{calendar, division};
 pub enum Document {
     /// 中国护照
     ChinesePassport,
-    /// 港澳居民来往内地通行证 (回乡证): H or M, and eight digits. Two digits for the issue may follow.
+    /// 港澳居民来往内地通行证 (回乡证): H or M, and eight digits. Two digits for the issue may
+    /// follow.
     MainlandPermitHongKongMacao,
     /// 台湾居民来往大陆通行证 (台胞证): eight digits.
     MainlandPermitTaiwan,
@@ -28,9 +29,9 @@ pub enum Document {
     ExitPermitTaiwan,
     /// 香港身份证, with a right check digit.
     HongKongId,
-    /// 外国人永久居留身份证 from before 2023: three letters for the nationality, and twelve digits with the
-    /// birth date. Newer cards are a [`ResidentId`](super::resident_id::ResidentId) that begins
-    /// with 9.
+    /// 外国人永久居留身份证 from before 2023: three letters for the nationality, and twelve digits
+    /// with the birth date. Newer cards are a [`ResidentId`](super::resident_id::ResidentId) that
+    /// begins with 9.
     ForeignPermanentResident,
 }
 

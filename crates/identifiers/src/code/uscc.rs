@@ -1,4 +1,5 @@
-//! Unified social credit codes (统一社会信用代码) of GB 32100-2015, the numbers of Chinese organisations.
+//! Unified social credit codes (统一社会信用代码) of GB 32100-2015, the numbers of Chinese
+//! organisations.
 //!
 //! The eighteen characters are `0`-`9` and capitals without I, O, S, V, Z. They contain:
 //! registering department, kind of organisation, six digits for the division, nine characters of
@@ -99,7 +100,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_wrong_character_is_caught(at in 0_usize..17, other in prop::sample::select(CHARACTERS.to_vec())) {
+        fn every_wrong_character_is_caught(
+            at in 0_usize..17, other in prop::sample::select(CHARACTERS.to_vec())
+        ) {
             let mut code = *b"91350100M000100Y43";
             prop_assume!(code[at] != other);
             code[at] = other;

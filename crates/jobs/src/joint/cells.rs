@@ -1,8 +1,8 @@
 //! The figures of a table as sums over hospitals.
 //!
-//! The largest patient's amount is no sum. The fourth root of the sum of all patients' fourth powers
-//! is at least as large, so it stands in for it: a dominated cell is always hidden, and now and then
-//! one that is nearly so.
+//! The largest patient's amount is no sum. The fourth root of the sum of all patients' fourth
+//! powers is at least as large, so it stands in for it: a dominated cell is always hidden, and now
+//! and then one that is nearly so.
 
 use std::collections::BTreeMap;
 

@@ -100,8 +100,8 @@ pub(super) fn amounts(width: usize, times: usize) -> usize {
     2 + width + times * 2 * (width + 1)
 }
 
-/// For each patient at risk at some time: the observation, the last such time, whether it is that of
-/// the patient's event, and the score.
+/// For each patient at risk at some time: the observation, the last such time, whether it is that
+/// of the patient's event, and the score.
 fn at_risk<'a>(
     data: &'a Observations,
     (matrix, beta): (&Matrix<'_>, &[f64]),
@@ -114,8 +114,9 @@ fn at_risk<'a>(
     matrix.scores(beta).into_iter().enumerate().filter_map(of).collect()
 }
 
-/// The sums of the scores and terms of those with an event. Then, for each time, the sums of weights
-/// and weighted terms: of those who leave without an event before the next, and of those with one.
+/// The sums of the scores and terms of those with an event. Then, for each time, the sums of
+/// weights and weighted terms: of those who leave without an event before the next, and of those
+/// with one.
 pub(super) fn risks(
     data: &Observations,
     guess: &Guess,

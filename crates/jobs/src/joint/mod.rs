@@ -13,7 +13,7 @@
 //!
 //! | rounds | for | module |
 //! |---|---|---|
-//! | which predictors are amounts; the names of the groups | all without declared groups | `names` |
+//! | which predictors are amounts; the groups' names | all without declared groups | `names` |
 //! | the figures of every cell | a table | `cells`, or with noise `noisy` |
 //! | the counts by which a model is refused | a model | `numbers` |
 //! | how near the figures are to earlier ones | all without noise | `guard` |
@@ -24,9 +24,9 @@
 //! | each hospital records what is told | all without noise | `guard` |
 //!
 //! # What the combiner sees
-//! The sums over all hospitals, **before** the rules of disclosure. So it must not be the recipient,
-//! and replies must be sealed to it. Without noise it is trusted to ask what the protocol says. With
-//! noise it is not: all that a hospital sends is differentially private.
+//! The sums over all hospitals, **before** the rules of disclosure. So it must not be the
+//! recipient, and replies must be sealed to it. Without noise it is trusted to ask what the
+//! protocol says. With noise it is not: all that a hospital sends is differentially private.
 
 mod call;
 mod cells;

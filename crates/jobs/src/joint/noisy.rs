@@ -4,8 +4,8 @@
 //! it. Amounts lie on a grid over their range. So a patient changes one number of each kind, by at
 //! most the width of that kind: see [`crate::noise`]. Totals are sums of cells with their noise.
 //!
-//! Quantiles are read off a histogram over the range, which is one more kind: a patient is in one of
-//! its bins.
+//! Quantiles are read off a histogram over the range, which is one more kind: a patient is in one
+//! of its bins.
 
 use std::collections::BTreeMap;
 

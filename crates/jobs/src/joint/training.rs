@@ -1,7 +1,7 @@
 //! A round of learning: clipped gradients at the hospitals, a step of descent at the combiner.
 //!
-//! A patient adds a list of whole numbers: a quarter of `width` for being there, up to a quarter for
-//! the loss, and the mean gradient of the patient's records, at most 0.935 `width` long. Since
+//! A patient adds a list of whole numbers: a quarter of `width` for being there, up to a quarter
+//! for the loss, and the mean gradient of the patient's records, at most 0.935 `width` long. Since
 //! `1/16 + 1/16 + 0.935^2 < 1`, the list is at most `width` long, whatever the step returns. Its
 //! numbers are rounded towards 0, which only shortens it. [`crate::noise`] does the rest.
 //!

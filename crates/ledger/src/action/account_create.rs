@@ -48,10 +48,12 @@ refusals! {
             "the account `{account}` has been closed since height {since}", "账户已关闭";
         /// ACC-6: who may make accounts of a capacity.
         CannotCreate { capacity: Capacity, caller: Capacity, role: Role } = "cannot_create",
-            "an account of capacity `{caller}` of a `{role}` makes no `{capacity}` accounts", "无权创建此类账户";
+            "an account of capacity `{caller}` of a `{role}` makes no `{capacity}` accounts",
+            "无权创建此类账户";
         /// ACC-7: the account is not one that the caller may change.
         NotYours { account: AccountId, capacity: Capacity } = "not_yours",
-            "the caller may not change the account `{account}` of capacity `{capacity}`", "无权变更该账户";
+            "the caller may not change the account `{account}` of capacity `{capacity}`",
+            "无权变更该账户";
         /// ACC-7: the keys are the same.
         SameKeys { account: AccountId } = "same_keys",
             "the account `{account}` has these keys already", "密钥没有变化";

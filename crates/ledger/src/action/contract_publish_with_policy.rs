@@ -56,7 +56,8 @@ impl Execute for ContractPublishWithPolicy {
         number: 74,
         name: "contract.publish-with-policy",
         doc: Text {
-            en: "publishes a data-use contract with Cedar policies, or other terms and policies of it",
+            en: "publishes a data-use contract with Cedar policies, or other terms and policies of \
+                 it",
             zh: "发布或修订带 Cedar 策略的数据使用合同",
         },
         authority: Authority {

@@ -260,7 +260,9 @@ macro_rules! actions {
         impl BorshSerialize for Action {
             fn serialize<W: Write>(&self, writer: &mut W) -> IoResult<()> {
                 BorshSerialize::serialize(&self.spec().number, writer)?;
-                match self { $(Action::$action(action) => BorshSerialize::serialize(action, writer)),* }
+                match self {
+                    $(Action::$action(action) => BorshSerialize::serialize(action, writer)),*
+                }
             }
         }
 
@@ -274,7 +276,8 @@ macro_rules! actions {
 
         impl<'de> Deserialize<'de> for Action {
             fn deserialize<D: Deserializer<'de>>(d: D) -> Result<Self, D::Error> {
-                let mut fields = <serde_json::Map<String, serde_json::Value> as serde::Deserialize>::deserialize(d)?;
+                let mut fields = <serde_json::Map<String,
+                serde_json::Value> as serde::Deserialize>::deserialize(d)?;
                 let name = match fields.remove("type") {
                     Some(serde_json::Value::String(name)) => name,
                     _ => return Err(D::Error::missing_field("type")),
@@ -282,7 +285,8 @@ macro_rules! actions {
                 let fields = serde_json::Value::Object(fields);
                 $(
                     if name == <$action as Execute>::SPEC.name {
-                        return serde_json::from_value(fields).map(Action::$action).map_err(D::Error::custom);
+                        return serde_json::from_value(fields).map(Action::$action)
+                            .map_err(D::Error::custom);
                     }
                 )*
                 Err(D::Error::custom(format_args!("there is no action `{name}`")))

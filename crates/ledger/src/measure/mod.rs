@@ -89,7 +89,9 @@ pub(crate) trait Enact {
 macro_rules! measures {
     ($($number:literal $name:literal $variant:ident;)*) => {
         /// The change that a proposal asks for.
-        #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+        #[derive(
+            Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize
+        )]
         #[serde(tag = "type")]
         #[borsh(use_discriminant = true)]
         #[repr(u8)]
@@ -201,7 +203,8 @@ refusals! {
     pub enum OrganisationRefusal in "organisation" {
         /// ORG-1: the name is taken, for ever.
         Exists { organisation: OrganisationId, status: Status } = "exists",
-            "there is an organisation `{organisation}` already, and it is {status}", "机构标识已被使用";
+            "there is an organisation `{organisation}` already, and it is {status}",
+            "机构标识已被使用";
         /// ORG-2: there is no such organisation.
         Unknown { organisation: OrganisationId } = "unknown",
             "there is no organisation `{organisation}`", "机构不存在";

@@ -175,7 +175,8 @@ refusals! {
     pub enum SignatureRefusal in "signature" {
         /// TX-4: the equation of the suite does not hold, or the key is no point.
         Invalid { suite: Suite } = "invalid",
-            "the {suite} signature does not belong to this transaction and key", "签名与交易或公钥不符";
+            "the {suite} signature does not belong to this transaction and key",
+            "签名与交易或公钥不符";
         /// TX-6: `clientDataJSON` cannot be read.
         ClientData { expected: &'static str } = "client_data",
             "the passkey's client data lacks {expected}", "通行密钥的客户端数据无法读取";
@@ -184,10 +185,13 @@ refusals! {
             "the passkey's client data is not of type `{expected}`", "通行密钥断言类型不符";
         /// TX-6: the challenge is not the transaction's digest.
         Challenge { expected: Digest } = "challenge",
-            "the passkey's challenge is not the transaction's digest {expected}", "通行密钥的挑战值不是交易摘要";
+            "the passkey's challenge is not the transaction's digest {expected}",
+            "通行密钥的挑战值不是交易摘要";
         /// TX-6: the origin can be none of the relying party's.
         Origin { allowed: u64 } = "origin",
-            "the passkey's origin is none of the {allowed} that the genesis allows, and none that members could", "通行密钥的来源不在允许之列";
+            "the passkey's origin is none of the {allowed} that the genesis allows, and none that \
+             members could",
+            "通行密钥的来源不在允许之列";
         /// TX-6: the assertion was made inside a frame of another origin.
         CrossOrigin {} = "cross_origin",
             "the passkey was used from a page of another origin", "通行密钥被跨来源使用";
@@ -196,7 +200,8 @@ refusals! {
             "the passkey is not one of `{expected}`", "通行密钥不属于本依赖方";
         /// TX-6: the authenticator data are shorter than their header.
         AuthenticatorData { bytes: u64, expected: u64 } = "authenticator_data",
-            "the authenticator data have {bytes} bytes, at least {expected} are expected", "认证器数据过短";
+            "the authenticator data have {bytes} bytes, at least {expected} are expected",
+            "认证器数据过短";
         /// TX-6: the person was not present.
         UserPresence {} = "user_presence",
             "the passkey does not attest that the user was present", "通行密钥未证明用户在场";

@@ -109,7 +109,8 @@ refusals! {
     pub enum PaymentRefusal in "payment" {
         /// PAY-2: only the clearer knows what the bank has done.
         NotClearer { clearer: OrganisationId } = "not_clearer",
-            "only `{clearer}` records the bank's transfers under the contract", "仅清算机构可登记银行转账";
+            "only `{clearer}` records the bank's transfers under the contract",
+            "仅清算机构可登记银行转账";
         /// PAY-2: the bank's transfer is recorded already.
         Twice { reference: Digest, height: u64 } = "twice",
             "the transfer `{reference}` was recorded at height {height}", "该笔转账已登记";

@@ -64,19 +64,24 @@ refusals! {
     pub enum CertificateRefusal in "certificate" {
         /// CERT-2: it is not what the profile says.
         Malformed { part: &'static str } = "malformed",
-            "the certificate is no X.509 of version 3 in canonical DER: its {part} cannot be read", "证书不是规范的 X.509 第 3 版 DER 编码";
+            "the certificate is no X.509 of version 3 in canonical DER: its {part} cannot be read",
+            "证书不是规范的 X.509 第 3 版 DER 编码";
         /// CERT-2: it is signed by another algorithm.
         Algorithm { found: String, needed: &'static str } = "algorithm",
-            "the certificate is signed with {found}, SM2 with SM3 ({needed}) is needed", "证书签名算法不是 SM2-SM3";
+            "the certificate is signed with {found}, SM2 with SM3 ({needed}) is needed",
+            "证书签名算法不是 SM2-SM3";
         /// CERT-2: its key is of another curve.
         Curve { found: String, needed: &'static str } = "curve",
-            "the certificate's key is of {found}, SM2's curve ({needed}) is needed", "证书公钥不在 SM2 曲线上";
+            "the certificate's key is of {found}, SM2's curve ({needed}) is needed",
+            "证书公钥不在 SM2 曲线上";
         /// CERT-2: a critical extension that is not understood.
         Extension { oid: String } = "extension",
-            "the certificate has the critical extension {oid}, which is not understood", "证书含有无法理解的关键扩展";
+            "the certificate has the critical extension {oid}, which is not understood",
+            "证书含有无法理解的关键扩展";
         /// CERT-3: it is an authority's.
         IsAuthority {} = "is_authority",
-            "the certificate is that of an authority, not of an organisation's signing key", "该证书属于签发机构，不是机构签名证书";
+            "the certificate is that of an authority, not of an organisation's signing key",
+            "该证书属于签发机构，不是机构签名证书";
         /// CERT-3: its key is not for what it is used for.
         Usage { needed: &'static str } = "usage",
             "the certificate's key usage lacks {needed}", "证书密钥用途不符";
@@ -97,7 +102,8 @@ refusals! {
             "`{key}` is no key of the account `{account}`", "证书公钥不属于该账户";
         /// CERT-5: the subject's organisation has another name.
         Organisation { found: String, needed: String } = "organisation",
-            "the certificate is for the organisation `{found}`, the account's is `{needed}`", "证书中的机构名称与账户所属机构不符";
+            "the certificate is for the organisation `{found}`, the account's is `{needed}`",
+            "证书中的机构名称与账户所属机构不符";
         /// CERT-5: it is on the ledger.
         Same { fingerprint: Digest } = "same",
             "`{fingerprint}` is the certificate of this key already", "该证书已登记";
@@ -115,7 +121,8 @@ refusals! {
             "there is no certificate `{certificate}`", "证书不存在";
         /// CERT-8: the key has another certificate by now.
         Superseded { expected: Digest, found: Digest } = "superseded",
-            "the key has the certificate `{found}` by now, not `{expected}`", "该密钥已换用其他证书";
+            "the key has the certificate `{found}` by now, not `{expected}`",
+            "该密钥已换用其他证书";
         /// CERT-8: it is another organisation's, or a colleague's.
         NotYours { certificate: CertificateId, organisation: OrganisationId } = "not_yours",
             "the caller may not revoke `{certificate}` of `{organisation}`", "无权吊销该证书";

@@ -86,13 +86,15 @@ refusals! {
     pub enum ChallengeRefusal in "challenge" {
         /// CHA-1: who may challenge.
         NotAuditor { organisation: OrganisationId } = "not_auditor",
-            "`{organisation}` is neither a regulator nor in the contract's committee", "该机构无权质询";
+            "`{organisation}` is neither a regulator nor in the contract's committee",
+            "该机构无权质询";
         /// CHA-1: how many rows.
         Rows { rows: u32, max: u32 } = "rows",
             "{rows} rows, 1 to {max} are allowed", "质询行数不当";
         /// CHA-1: nothing can be sealed to the key.
         Reader {} = "reader",
-            "nothing is secret under the auditor's key: it is a point of low order", "质询密钥无法用于封装";
+            "nothing is secret under the auditor's key: it is a point of low order",
+            "质询密钥无法用于封装";
         /// CHA-1: not the latest version.
         Version { version: u64, latest: u64 } = "version",
             "version {version}, the latest is {latest}", "质询的发布版本不是最新";

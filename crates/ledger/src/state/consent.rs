@@ -51,7 +51,9 @@ refusals! {
             "{count} consents are in force, at most {max} are allowed", "生效授权过多";
         /// CON-2: the term of a provision.
         Term { from_ms: u64, until_ms: u64, now_ms: u64 } = "term",
-            "a provision from {from_ms} until {until_ms} at {now_ms}: it must end after it begins, in the future, and within ten years", "授权期限不当";
+            "a provision from {from_ms} until {until_ms} at {now_ms}: it must end after it begins, \
+             in the future, and within ten years",
+            "授权期限不当";
         /// CON-4: there is no such consent.
         Unknown { consent: ConsentId } = "unknown",
             "there is no consent `{consent}`", "授权不存在";
@@ -60,7 +62,9 @@ refusals! {
             "the consent `{consent}` was withdrawn at height {since}", "授权已撤回";
         /// CON-5: it would permit more.
         NotNarrower { consent: ConsentId } = "not_narrower",
-            "the provisions are not within those of `{consent}`: give another consent to permit more", "新条款超出原授权范围";
+            "the provisions are not within those of `{consent}`: give another consent to permit \
+             more",
+            "新条款超出原授权范围";
     }
 }
 

@@ -97,10 +97,12 @@ refusals! {
             "there is no organisation `{organisation}`", "合同所涉机构不存在";
         /// CTR-3: nothing to sign.
         NothingToSign { contract: ContractId } = "nothing_to_sign",
-            "the contract `{contract}` does not wait for the caller's organisation", "无需本机构会签";
+            "the contract `{contract}` does not wait for the caller's organisation",
+            "无需本机构会签";
         /// CTR-4: data too sensitive for how they are released.
         Level { dataset: DatasetId, level: u64, release: ReleaseModel } = "level",
-            "the dataset `{dataset}` of level {level} is not for a release that is `{release}`", "数据敏感级别不允许该发布方式";
+            "the dataset `{dataset}` of level {level} is not for a release that is `{release}`",
+            "数据敏感级别不允许该发布方式";
         /// CTR-6: it stands so already.
         Standing { standing: Standing, since: u64 } = "standing",
             "the contract has been `{standing}` since height {since}", "合同状态没有变化";
@@ -109,10 +111,12 @@ refusals! {
             "the contract has been closed since height {since}", "合同已终止";
         /// CTR-6: another organisation froze it.
         FrozenBy { organisation: OrganisationId, since: u64 } = "frozen_by",
-            "`{organisation}` has frozen the contract since height {since}, and lifts it", "合同由其他机构冻结";
+            "`{organisation}` has frozen the contract since height {since}, and lifts it",
+            "合同由其他机构冻结";
         /// CTR-8: the contract is about one patient at a time.
         TellsDisease {} = "tells_disease",
-            "its requests name a patient, so it must not name a disease", "该合同的申请指明患者，因此不得标明疾病";
+            "its requests name a patient, so it must not name a disease",
+            "该合同的申请指明患者，因此不得标明疾病";
     }
 }
 

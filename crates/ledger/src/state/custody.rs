@@ -188,7 +188,8 @@ refusals! {
             "the partial key of `{organisation}` was reported already", "该密钥分片已被举报";
         /// CUS-4: the secret is not that of the one-time key.
         Secret { organisation: OrganisationId } = "secret",
-            "the secret is not that of the one-time key for `{organisation}`", "一次性私钥与公钥不符";
+            "the secret is not that of the one-time key for `{organisation}`",
+            "一次性私钥与公钥不符";
         /// CUS-5: there is no such round.
         Round { round: u64, max: u64 } = "round",
             "round {round}, at most {max} are held", "轮次超出范围";
@@ -200,7 +201,9 @@ refusals! {
             "`{organisation}` has no seat in the committee", "该机构不在托管委员会内";
         /// CUS-6: the version does not exist, or is retired already.
         Retired { version: u64, retired: u64, latest: u64 } = "retired",
-            "version {version} cannot be retired: those up to {retired} are, and the latest is {latest}", "该版本不存在或已废止";
+            "version {version} cannot be retired: those up to {retired} are, and the latest is \
+             {latest}",
+            "该版本不存在或已废止";
     }
 }
 

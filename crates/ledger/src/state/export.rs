@@ -188,25 +188,34 @@ refusals! {
             "version {got}, expected {expected}", "版本号不符";
         /// EXP-1: a threshold is 0 or above the law's.
         Threshold { persons: u64, law: u64 } = "threshold",
-            "a threshold of {persons} persons, 1 to {law} are allowed", "人数门槛须为正数且不高于法定标准";
+            "a threshold of {persons} persons, 1 to {law} are allowed",
+            "人数门槛须为正数且不高于法定标准";
         /// EXP-2: a member abroad asks for a use at home.
         Undeclared { organisation: OrganisationId } = "undeclared",
-            "`{organisation}` is abroad, and the request is not for a use abroad", "境外机构的申请须声明数据出境";
+            "`{organisation}` is abroad, and the request is not for a use abroad",
+            "境外机构的申请须声明数据出境";
         /// EXP-3: the papers are not valid now, or for too long.
         Validity { until_ms: u64, now_ms: u64, max_ms: u64 } = "validity",
-            "papers until {until_ms} at {now_ms}: they must end later, and within {max_ms} milliseconds", "出境材料有效期不当";
+            "papers until {until_ms} at {now_ms}: they must end later, and within {max_ms} \
+             milliseconds",
+            "出境材料有效期不当";
         /// EXP-4: there are no papers.
         NoPapers { exporter: OrganisationId, recipient: OrganisationId } = "no_papers",
             "`{exporter}` has filed no papers for `{recipient}`", "数据方尚未提交出境材料";
         /// EXP-4: no regulator has confirmed the papers, or one has revoked them.
         Unconfirmed { exporter: OrganisationId, review: Review } = "unconfirmed",
-            "the papers of `{exporter}` are `{review}`, not `confirmed`", "出境材料未获确认或已撤销";
+            "the papers of `{exporter}` are `{review}`, not `confirmed`",
+            "出境材料未获确认或已撤销";
         /// EXP-4: the papers are not valid any more.
         Expired { exporter: OrganisationId, until_ms: u64 } = "expired",
             "the papers of `{exporter}` were valid until {until_ms}", "出境材料已过期";
         /// EXP-5: with these persons, the law asks for more than the papers.
-        Route { exporter: OrganisationId, filed: Route, needed: Route, ordinary: u64, sensitive: u64 } = "route",
-            "`{exporter}` would have sent {ordinary} persons' ordinary and {sensitive} persons' sensitive information this year: `{needed}` is needed, `{filed}` is filed", "累计出境人数或数据性质要求更高等级的出境手续";
+        Route {
+            exporter: OrganisationId, filed: Route, needed: Route, ordinary: u64, sensitive: u64
+        } = "route",
+            "`{exporter}` would have sent {ordinary} persons' ordinary and {sensitive} persons' \
+             sensitive information this year: `{needed}` is needed, `{filed}` is filed",
+            "累计出境人数或数据性质要求更高等级的出境手续";
     }
 }
 

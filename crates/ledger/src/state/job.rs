@@ -186,19 +186,23 @@ refusals! {
             "the contract has no rules for answers", "该合同不是联合计算合同";
         /// JOB-1: the question is too long, or is not the one whose digest the request has.
         Question { bytes: u64, max: u64 } = "question",
-            "a question of {bytes} bytes: at most {max} are allowed, and its digest is the query", "问题过长或与摘要不符";
+            "a question of {bytes} bytes: at most {max} are allowed, and its digest is the query",
+            "问题过长或与摘要不符";
         /// JOB-1: the contract asks for noise.
         Noise {} = "noise",
-            "the contract asks for noise, so the job needs an epsilon above 0", "合同要求加噪，须申请隐私预算";
+            "the contract asks for noise, so the job needs an epsilon above 0",
+            "合同要求加噪，须申请隐私预算";
         /// SUM-1: the request does not have the class `genomics`.
         Class {} = "class",
-            "genotypes are counted only for a request with the class `genomics`", "统计基因型的申请须包含 `genomics` 类别";
+            "genotypes are counted only for a request with the class `genomics`",
+            "统计基因型的申请须包含 `genomics` 类别";
         /// JOB-2: too few hospitals.
         Hospitals { found: u64, least: u64 } = "hospitals",
             "datasets of {found} hospitals, at least {least} are asked for", "参与医院不足";
         /// JOB-2: two datasets of one hospital, or one of the recipient.
         Datasets { organisation: OrganisationId } = "datasets",
-            "`{organisation}` is the recipient or has several of the datasets", "每家医院限一个数据集，且不含接收方的数据集";
+            "`{organisation}` is the recipient or has several of the datasets",
+            "每家医院限一个数据集，且不含接收方的数据集";
         /// JOB-4: there is no such job.
         Unknown { job: RequestId } = "unknown",
             "there is no job `{job}`", "联合计算任务不存在";
@@ -207,10 +211,12 @@ refusals! {
             "`{organisation}` takes no part in the job", "该机构未参与此任务";
         /// JOB-4: the requester is frozen, closed or suspended.
         Recipient { organisation: OrganisationId } = "recipient",
-            "`{organisation}` or its account that asked may not act now", "接收方或其申请账户已被冻结、关闭或暂停";
+            "`{organisation}` or its account that asked may not act now",
+            "接收方或其申请账户已被冻结、关闭或暂停";
         /// JOB-4: this step is not the next one of the organisation.
         Turn { attempt: u32, round: u32 } = "turn",
-            "the job is in round {round} of attempt {attempt}, and does not wait for this step", "任务当前不等待此步骤";
+            "the job is in round {round} of attempt {attempt}, and does not wait for this step",
+            "任务当前不等待此步骤";
         /// JOB-7: the time limit has not passed.
         Early { due_ms: u64, now_ms: u64 } = "early",
             "the step is due at {due_ms}, it is {now_ms}", "尚未超过时限";

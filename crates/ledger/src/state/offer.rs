@@ -98,7 +98,8 @@ refusals! {
             "the question or its subject cannot be read", "问题或其对象的格式不正确";
         /// PRF-3: the end is past, or more than 30 days away.
         Term { until_ms: u64, now_ms: u64 } = "term",
-            "the offer would end at {until_ms}, which is not within 30 days after {now_ms}", "有效期须在今后 30 天之内";
+            "the offer would end at {until_ms}, which is not within 30 days after {now_ms}",
+            "有效期须在今后 30 天之内";
         /// PRF-4: there is no such offer.
         Unknown { offer: Digest } = "unknown",
             "there is no offer {offer}", "证明请求不存在";
@@ -114,9 +115,11 @@ refusals! {
         /// PRF-4: the hospital has revoked credentials or replaced its key since the proof was
         /// made.
         Outdated { latest: u64, got: u64 } = "outdated",
-            "the proof is for version {got} of the hospital's key, which is at {latest}", "证明生成之后，医院吊销过凭证或更换过密钥";
+            "the proof is for version {got} of the hospital's key, which is at {latest}",
+            "证明生成之后，医院吊销过凭证或更换过密钥";
         /// PRF-6: the block has checked all the proofs that it may.
         Busy {} = "busy",
-            "this block checks no more proofs; hand it in again", "本区块核验的证明已达上限，请重新提交";
+            "this block checks no more proofs; hand it in again",
+            "本区块核验的证明已达上限，请重新提交";
     }
 }

@@ -13,7 +13,13 @@ use crate::refusal::{FactValue, refusals};
 use crate::transaction::MAX_TRANSACTION_BYTES;
 
 macro_rules! parameters {
-    ($($field:ident, $variant:ident = $number:literal, $name:literal, $default:expr, $min:expr, $max:expr, $doc:literal;)*) => {
+    (
+        $(
+            $field:ident,
+                $variant:ident = $number:literal, $name:literal, $default:expr, $min:expr,
+                $max:expr, $doc:literal;
+        )*
+    ) => {
         /// The parameters in force. A change takes effect in the block after its decision (PAR-2).
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
@@ -29,7 +35,8 @@ macro_rules! parameters {
 
         /// The name of a parameter.
         #[derive(
-            Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+            Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, BorshSerialize,
+            BorshDeserialize, Serialize, Deserialize,
         )]
         #[borsh(use_discriminant = true)]
         #[repr(u8)]
@@ -72,9 +79,11 @@ macro_rules! parameters {
 }
 
 parameters! {
-    max_transaction_bytes, MaxTransactionBytes = 0, "max-transaction-bytes", 16 * 1024, 1024, MAX_TRANSACTION_BYTES as u64,
+    max_transaction_bytes, MaxTransactionBytes = 0,
+        "max-transaction-bytes", 16 * 1024, 1024, MAX_TRANSACTION_BYTES as u64,
         "Bytes that a transaction may have.";
-    max_block_bytes, MaxBlockBytes = 1, "max-block-bytes", 2 * 1024 * 1024, 2 * MAX_TRANSACTION_BYTES as u64, 3584 * 1024,
+    max_block_bytes, MaxBlockBytes = 1, "max-block-bytes", 2 * 1024 * 1024,
+    2 * MAX_TRANSACTION_BYTES as u64, 3584 * 1024,
         "Bytes that a block may have: transactions, receipts and events.";
     max_block_transactions, MaxBlockTransactions = 2, "max-block-transactions", 4096, 1, 10_000,
         "Transactions that a block may have.";
@@ -179,7 +188,9 @@ refusals! {
             "`{parameter}` = {value} is not between {min} and {max}", "参数超出范围";
         /// PAR-1: pacing upside down.
         Intervals { min_interval_ms: u64, idle_interval_ms: u64 } = "intervals",
-            "the idle interval of {idle_interval_ms} ms is below the least interval of {min_interval_ms} ms", "空闲间隔小于最小间隔";
+            "the idle interval of {idle_interval_ms} ms is below the least interval of \
+             {min_interval_ms} ms",
+            "空闲间隔小于最小间隔";
         /// PAR-3: nothing is asked for.
         NoChange {} = "no_change",
             "the proposal changes no parameter", "未更改任何参数";

@@ -97,10 +97,14 @@ refusals! {
             "the enrolment code could be used until {until_ms}, it is {now_ms}", "登记码已过期";
         /// PAT-2: the time until which the code is taken.
         CodeTerm { until_ms: u64, now_ms: u64, max_ms: u64 } = "code_term",
-            "a code until {until_ms} at {now_ms}: it must end later, and within {max_ms} milliseconds", "登记码有效期不当";
+            "a code until {until_ms} at {now_ms}: it must end later, and within {max_ms} \
+             milliseconds",
+            "登记码有效期不当";
         /// PAT-3: the key is or was a patient's.
         KeyTaken {} = "key_taken",
-            "the key is or was used for a patient's handle: a wallet takes another for each hospital", "密钥已用于其他患者标识";
+            "the key is or was used for a patient's handle: a wallet takes another for each \
+             hospital",
+            "密钥已用于其他患者标识";
         /// PAT-4: neither the patient nor a guardian.
         NotYours { patient: AccountId } = "not_yours",
             "only the patient `{patient}` or a guardian may do this", "仅患者本人或监护人可操作";
@@ -112,7 +116,8 @@ refusals! {
             "no such replacement of the key of `{patient}` is under way", "没有进行中的密钥更换";
         /// PAT-6: who can be a guardian.
         Guardian { guardian: AccountId } = "guardian",
-            "`{guardian}` is not another enrolled patient of the hospital", "监护人须为本院已登记的其他患者";
+            "`{guardian}` is not another enrolled patient of the hospital",
+            "监护人须为本院已登记的其他患者";
         /// PAT-7: consents are in force.
         ConsentsOpen { count: u64 } = "consents_open",
             "{count} consents are in force: withdraw them first", "仍有生效的授权，须先撤回";

@@ -98,7 +98,8 @@ refusals! {
             "the plan `{got}` was run, the contract's is `{expected}`", "执行的方案与合同不符";
         /// REL-2: too risky.
         Risk { risk_ppm: u32, max_risk_ppm: u32 } = "risk",
-            "a risk of {risk_ppm} parts per million, at most {max_risk_ppm} are allowed", "重识别风险超过合同上限";
+            "a risk of {risk_ppm} parts per million, at most {max_risk_ppm} are allowed",
+            "重识别风险超过合同上限";
         /// REL-2: more privacy loss than granted.
         Epsilon { spent: u64, granted: u64 } = "epsilon",
             "{spent} millionths of epsilon, {granted} were granted", "隐私预算超出授权";
@@ -107,25 +108,33 @@ refusals! {
             "{patients} patients, at least {least} are asked for", "人群规模小于下限";
         /// REL-3: more patients than consents.
         CohortLarge { patients: u64, permits: u64 } = "cohort_large",
-            "{patients} patients, and consents of at most {permits} can permit it", "人数多于可能的授权数";
+            "{patients} patients, and consents of at most {permits} can permit it",
+            "人数多于可能的授权数";
         /// REL-3: the height at which patients were picked.
         CohortHeight { cohort_at: u64, decided_at: u64, height: u64 } = "cohort_height",
-            "patients as of height {cohort_at}: it must be at or after the decision at {decided_at}, and before {height}", "人群选取高度不当";
+            "patients as of height {cohort_at}: it must be at or after the decision at \
+             {decided_at}, and before {height}",
+            "人群选取高度不当";
         /// REL-4: consents have changed since patients were picked.
         Stale { cohort_at: u64, changed_at: u64 } = "stale",
-            "patients as of height {cohort_at}, consents have changed at {changed_at}", "人群选取后授权已变化";
+            "patients as of height {cohort_at}, consents have changed at {changed_at}",
+            "人群选取后授权已变化";
         /// REL-5: the difference to an earlier release would show a few patients.
         Differencing { difference: u64, least: u64 } = "differencing",
-            "{difference} patients differ from an earlier release to the recipient, 0 or at least {least} are asked for", "与先前发布的差异可暴露少数患者";
+            "{difference} patients differ from an earlier release to the recipient, 0 or at least \
+             {least} are asked for",
+            "与先前发布的差异可暴露少数患者";
         /// REL-6: the sandbox is full.
         Sandbox { records: u64, limit: u64 } = "sandbox",
-            "{records} records with these, {limit} are allowed in the sandbox", "超出监管沙盒数据量";
+            "{records} records with these, {limit} are allowed in the sandbox",
+            "超出监管沙盒数据量";
         /// REL-7: it failed a challenge.
         Failed { release: ReleaseId, challenge: ChallengeId } = "failed",
             "the release `{release}` failed the challenge `{challenge}`", "该发布未通过质询";
         /// REL-7: its destruction is ordered.
         Destroyed { release: ReleaseId, since: u64 } = "destroyed",
-            "the destruction of the release `{release}` was ordered at height {since}", "该发布已下令销毁";
+            "the destruction of the release `{release}` was ordered at height {since}",
+            "该发布已下令销毁";
     }
 }
 

@@ -80,7 +80,8 @@ refusals! {
             "`{regulator}` has opened the sandbox already", "沙盒已由监管机构开启";
         /// BOX-1: no regulator has opened it.
         Unknown { contract: ContractId } = "unknown",
-            "no regulator has opened a sandbox for the contract `{contract}`", "该合同的沙盒尚未开启";
+            "no regulator has opened a sandbox for the contract `{contract}`",
+            "该合同的沙盒尚未开启";
         /// BOX-1: another regulator runs it.
         NotYours { regulator: OrganisationId } = "not_yours",
             "`{regulator}` runs the sandbox", "沙盒由其他监管机构负责";
@@ -95,7 +96,8 @@ refusals! {
             "the {limit} places of the sandbox are taken", "沙盒名额已满";
         /// BOX-4: other bounds, before it was passed.
         Bounds { regulator: OrganisationId } = "bounds",
-            "the bounds of the sandbox stay until `{regulator}` has found that it passed", "沙盒通过前不得更改其限制";
+            "the bounds of the sandbox stay until `{regulator}` has found that it passed",
+            "沙盒通过前不得更改其限制";
         /// BOX-5: it has ended.
         Ended { finding: Finding, at: u64 } = "ended",
             "the sandbox ended at height {at}: `{finding}`", "沙盒已结束";

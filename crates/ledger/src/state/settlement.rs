@@ -62,13 +62,15 @@ refusals! {
             "the period {period} of the contract is not closed", "该结算期尚未结算";
         /// PAY-7: neither the clearer nor an owner.
         NotParty { organisation: OrganisationId } = "not_party",
-            "`{organisation}` neither clears the contract nor owns its data", "该机构既非清算机构也非数据方";
+            "`{organisation}` neither clears the contract nor owns its data",
+            "该机构既非清算机构也非数据方";
         /// PAY-7: another settlement has closed the period.
         Twice { period: u64, open: u64 } = "twice",
             "the period {period} is settled already, the open one is {open}", "该结算期已结算";
         /// PAY-7: the period has not lasted long enough, or has not begun.
         Early { period: u64, ready_ms: u64, now_ms: u64 } = "early",
-            "the period {period} cannot be closed before {ready_ms}, it is {now_ms}", "结算期尚未届满";
+            "the period {period} cannot be closed before {ready_ms}, it is {now_ms}",
+            "结算期尚未届满";
         /// PAY-7: the period has no use.
         Empty { period: u64 } = "empty",
             "nothing was charged in the period {period}", "该结算期没有计费记录";
@@ -77,10 +79,12 @@ refusals! {
             "the settlement of the period {period} is paid already", "该结算已支付";
         /// PAY-8: recipients have not paid enough yet.
         Unfunded { fen: u64, payable: u64 } = "unfunded",
-            "{fen} fen are to be paid, {payable} have been received for uses", "已收款项不足以支付该结算";
+            "{fen} fen are to be paid, {payable} have been received for uses",
+            "已收款项不足以支付该结算";
         /// PAY-9: the payroll is not for the part of the hospital's patients.
         Part { fen: u64, expected: u64 } = "part",
-            "a payroll of {fen} fen, the hospital's patients have earned {expected}", "发放清单金额与患者应得金额不符";
+            "a payroll of {fen} fen, the hospital's patients have earned {expected}",
+            "发放清单金额与患者应得金额不符";
         /// PAY-9: the hospital has posted its payroll.
         Distributed { organisation: OrganisationId } = "distributed",
             "`{organisation}` has divided its patients' part already", "该医院已登记发放清单";

@@ -273,7 +273,8 @@ refusals! {
             "`{organisation}` is no hospital", "该机构不是医院";
         /// STU-1: later terms name every hospital of the granted ones.
         LeftOut { organisation: OrganisationId } = "left_out",
-            "`{organisation}` is a hospital of the study and must stay one", "不得去掉已参与研究的医院";
+            "`{organisation}` is a hospital of the study and must stay one",
+            "不得去掉已参与研究的医院";
         /// STU-2: these are not the terms that wait.
         Revision { expected: u64, got: u64 } = "revision",
             "revision {got}, expected {expected}", "研究条款的版本号不符";
@@ -294,10 +295,12 @@ refusals! {
             "{count} seats, a ceremony is held among at most {max}", "席位过多，无法生成密钥";
         /// STU-3: this is not the ceremony that runs, or that may begin.
         Ceremony { number: u64, last: u64 } = "ceremony",
-            "ceremony {number} neither runs nor may begin; the last is {last}", "该次密钥生成未在进行，也不能开始";
+            "ceremony {number} neither runs nor may begin; the last is {last}",
+            "该次密钥生成未在进行，也不能开始";
         /// STU-4: the message is not one of the phase, or a proof in it does not hold.
         Message { organisation: OrganisationId } = "message",
-            "the message of `{organisation}` is not one of this phase, or its proof does not hold", "密钥生成消息无效";
+            "the message of `{organisation}` is not one of this phase, or its proof does not hold",
+            "密钥生成消息无效";
         /// STU-4: the phase still waits for its members.
         Early { until_ms: u64, now_ms: u64 } = "early",
             "the phase waits until {until_ms}, it is {now_ms}", "本阶段尚未到期";
@@ -330,7 +333,8 @@ refusals! {
             "the counts of {people} people, at most {max} are allowed", "人数不在允许范围内";
         /// STU-7: the sponsor could subtract its own counts from the sums.
         Sponsor { organisation: OrganisationId } = "sponsor",
-            "`{organisation}` is the sponsor, so it cannot be a hospital of the association", "发起机构不得同时是该关联分析的参与医院";
+            "`{organisation}` is the sponsor, so it cannot be a hospital of the association",
+            "发起机构不得同时是该关联分析的参与医院";
         /// SUM-2: the contributions are not fixed yet.
         NotFinalised {} = "not_finalised",
             "the study is not finalised", "研究尚未定案";

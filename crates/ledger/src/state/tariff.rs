@@ -53,10 +53,13 @@ refusals! {
             "the contract `{contract}` has no price and no shares", "合同未约定价格与分成";
         /// PAY-1: only the credit can be changed.
         Fixed { since: u64 } = "fixed",
-            "the tariff has been set since height {since}: only its credit can be changed", "计费标准已确定，仅可更改信用额度";
+            "the tariff has been set since height {since}: only its credit can be changed",
+            "计费标准已确定，仅可更改信用额度";
         /// PAY-1: a discount needs somebody who asks for premiums.
         Discount { contract: ContractId } = "discount",
-            "a discount on a premium, and no purpose of the contract `{contract}` is one of insurance", "保费折扣仅适用于保险用途的合同";
+            "a discount on a premium, and no purpose of the contract `{contract}` is one of \
+             insurance",
+            "保费折扣仅适用于保险用途的合同";
     }
 }
 

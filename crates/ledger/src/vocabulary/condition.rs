@@ -11,7 +11,8 @@ vocabulary! {
         /// No commercial use (NCU).
         NonCommercial = 1, "non-commercial", "仅限非商业用途";
         /// Not-for-profit organisations and no commercial use (NPUNCU).
-        NotForProfitNonCommercial = 2, "not-for-profit-non-commercial", "仅限非营利机构的非商业用途";
+        NotForProfitNonCommercial = 2,
+            "not-for-profit-non-commercial", "仅限非营利机构的非商业用途";
         /// Results are published (PUB).
         Publication = 3, "publication", "须公开发表成果";
         /// Collaboration with the investigators of the owner (COL).

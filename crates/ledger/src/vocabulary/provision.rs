@@ -304,7 +304,8 @@ mod tests {
             let classes = DataClasses::new([DataClass::ALL[class]]).unwrap();
             let used = Use {
                 purposes: &[Purpose::ALL[purpose]],
-                recipient: OrganisationId::new(if research { "other" } else { "institute" }).unwrap(),
+                recipient: OrganisationId::new(if research { "other" } else { "institute" })
+                    .unwrap(),
                 role: if research { Role::Research } else { Role::Insurer },
                 classes: &classes,
                 commercial,

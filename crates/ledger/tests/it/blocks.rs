@@ -100,7 +100,8 @@ proptest! {
     #[test]
     fn execution_is_a_function_of_block_transactions_and_state(
         blocks in proptest::collection::vec(
-            (proptest::collection::vec((1u8..=7, 0u8..=7, any::<u8>()), 0..25), any::<bool>()), 1..6),
+            (proptest::collection::vec((1u8..=7, 0u8..=7, any::<u8>()), 0..25), any::<bool>()),
+            1..6),
     ) {
         let mut chain = Chain::new();
         for (choices, epoch_end) in blocks {
@@ -117,7 +118,9 @@ proptest! {
                 .collect();
             let block = BlockContext { epoch_end, ..chain.next_block() };
             let outcome = execute_block(&block, &transactions, &chain.state).unwrap();
-            prop_assert_eq!(execute_block(&block, &transactions, &chain.state).unwrap(), outcome.clone());
+            prop_assert_eq!(
+                execute_block(&block, &transactions, &chain.state).unwrap(), outcome.clone()
+            );
             let (again, passes) = lazily(&block, &transactions, &chain.state);
             prop_assert_eq!(&again, &outcome);
             prop_assert!(passes <= 6, "{} passes", passes);

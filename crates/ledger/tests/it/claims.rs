@@ -400,7 +400,8 @@ impl Claims {
                 };
                 claim!(
                     !(another && other.is_open(now_ms) && ask.datasets.iter().any(waits)),
-                    "two requests of `{organisation}` for a dataset are under way, the other is {id}"
+                    "two requests of `{organisation}` for a dataset are under way, the other is \
+                     {id}"
                 );
             }
         }

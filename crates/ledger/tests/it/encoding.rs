@@ -357,7 +357,8 @@ fn a_genesis_file_begins_the_same_chain_for_ever() {
 fn encodings_are_pinned() {
     let chain = Chain::new();
     let mut text = String::from(
-        "# name, SHA-256 of the canonical bytes, the bytes. Pinned: crates/ledger/tests/it/encoding.rs\n",
+        "# name, SHA-256 of the canonical bytes, the bytes. Pinned: \
+         crates/ledger/tests/it/encoding.rs\n",
     );
     let mut pin = |name: &str, bytes: &[u8]| {
         use sha2::Digest as _;
@@ -508,7 +509,9 @@ proptest! {
 
     /// No beginning of a transaction is itself a transaction.
     #[test]
-    fn a_cut_transaction_is_refused(index in any::<prop::sample::Index>(), place in any::<prop::sample::Index>()) {
+    fn a_cut_transaction_is_refused(
+        index in any::<prop::sample::Index>(), place in any::<prop::sample::Index>()
+    ) {
         let all = transactions();
         let bytes = index.get(&all).encode();
         prop_assert!(Transaction::decode(&bytes[..place.index(bytes.len())]).is_err());
@@ -516,7 +519,9 @@ proptest! {
 
     /// Arbitrary bytes cause no panic. If they are decoded, encoding gives the same bytes.
     #[test]
-    fn what_is_read_of_any_bytes_is_written_the_same(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
+    fn what_is_read_of_any_bytes_is_written_the_same(
+        bytes in proptest::collection::vec(any::<u8>(), 0..400)
+    ) {
         if let Ok(transaction) = Transaction::decode(&bytes) {
             prop_assert_eq!(transaction.encode(), bytes.clone());
         }

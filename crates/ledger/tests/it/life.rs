@@ -58,10 +58,16 @@ fn step() -> impl Strategy<Value = Step> {
     let patient = 1..=PATIENTS;
     prop_oneof![
         3 => (patient.clone(), 0usize..5, prop::bool::weighted(0.15), prop::bool::weighted(0.2))
-            .prop_map(|(patient, purpose, deny, short)| Step::Grant { patient, purpose, deny, short }),
-        1 => (patient.clone(), 1u32..4).prop_map(|(patient, number)| Step::Narrow { patient, number }),
+            .prop_map(
+                |(patient, purpose, deny, short)| Step::Grant { patient, purpose, deny, short }
+            ),
+        1 => (patient.clone(), 1u32..4).prop_map(
+            |(patient, number)| Step::Narrow { patient, number }
+        ),
         2 => (patient, 1u32..4).prop_map(|(patient, number)| Step::Withdraw { patient, number }),
-        4 => (3u8..=4, 0usize..2, 0usize..2).prop_map(|(member, contract, purpose)| Step::Ask { member, contract, purpose }),
+        4 => (3u8..=4, 0usize..2, 0usize..2).prop_map(
+            |(member, contract, purpose)| Step::Ask { member, contract, purpose }
+        ),
         1 => (3u8..=4, 0usize..2).prop_map(|(member, contract)| Step::Cancel { member, contract }),
         2 => (3u8..=4, 0usize..2).prop_map(|(member, contract)| Step::Pick { member, contract }),
         4 => (3u8..=4, 0usize..2).prop_map(|(member, contract)| Step::Post { member, contract }),
@@ -324,7 +330,9 @@ proptest! {
     /// The order of consents within a block makes no difference.
     #[test]
     fn consents_of_a_block_count_the_same_in_any_order(
-        chosen in proptest::collection::vec((0usize..5, prop::bool::weighted(0.3), any::<bool>()), usize::from(PATIENTS)),
+        chosen in proptest::collection::vec(
+            (0usize..5, prop::bool::weighted(0.3), any::<bool>()), usize::from(PATIENTS)
+        ),
         order in Just((0..usize::from(PATIENTS)).collect::<Vec<_>>()).prop_shuffle(),
     ) {
         let mut world = World::new();
@@ -342,7 +350,8 @@ proptest! {
                 world.transaction(&step).unwrap()
             })
             .collect();
-        let shuffled: Vec<Verified> = order.iter().map(|index| transactions[*index].clone()).collect();
+        let shuffled: Vec<Verified> =
+            order.iter().map(|index| transactions[*index].clone()).collect();
         let block = world.chain.next_block();
         let one = execute_block(&block, &transactions, &world.chain.state).unwrap();
         let other = execute_block(&block, &shuffled, &world.chain.state).unwrap();

@@ -123,7 +123,8 @@ fn a_policy_forbids_of_what_the_terms_allow_with_ids_and_reasons() {
     ) + &forbid(
         "one",
         ANY,
-        "context.within.contains(Purpose::\"health-research\") && resource.level == 4 && context.epsilon > 900000",
+        "context.within.contains(Purpose::\"health-research\") && resource.level == 4 && \
+         context.epsilon > 900000",
     );
     let contract = chain.publish_with_policy(1, "guarded", terms, &policy);
     let ask = ask(contract, [dataset]);
@@ -153,7 +154,8 @@ fn where_policies_permit_one_of_them_must_apply() {
     terms.consent = ConsentMode::OptOut;
     let policy = "
         @id(\"members\") permit (principal, action, resource)
-        when { [Organisation::\"hospital-3\", Organisation::\"hospital-5\"].contains(principal.organisation) };";
+        when { [Organisation::\"hospital-3\", \
+        Organisation::\"hospital-5\"].contains(principal.organisation) };";
     let contract = chain.publish_with_policy(1, "named", terms, policy);
     let submit = RequestSubmit { ask: ask(contract, [dataset]) };
     let refusal = chain.refused(&key(4), submit.clone());
@@ -282,8 +284,10 @@ const POLICIES: &[&str] = &[
     "forbid (principal, action, resource) when { context.epsilon > 400000 };",
     "forbid (principal, action, resource) when { context.epsilon + 9223372036854775000 > 0 };",
     "forbid (principal, action, resource) unless { context.ethics };",
-    "forbid (principal, action, resource) when { context.purposes.contains(Purpose::\"disease-research\") };",
-    "forbid (principal, action == Action::\"request\", resource) when { principal.role == Role::\"insurer\" };",
+    "forbid (principal, action, resource) when { \
+     context.purposes.contains(Purpose::\"disease-research\") };",
+    "forbid (principal, action == Action::\"request\", resource) when { principal.role == \
+     Role::\"insurer\" };",
 ];
 
 proptest! {
@@ -310,7 +314,8 @@ proptest! {
         let guarded = chain.publish_with_policy(1, "guarded", terms, &policy);
         let patient = chain.account(&key(9));
         let decide = |contract| {
-            let subject = if one { Subject::Patient { patient, salt: None } } else { Subject::Cohort };
+            let subject =
+                if one { Subject::Patient { patient, salt: None } } else { Subject::Cohort };
             let ask = Ask {
                 purposes: set([purpose]),
                 classes: set([class]),
@@ -322,11 +327,15 @@ proptest! {
                 ..ask(contract, [dataset])
             };
             let hospital = organisation(crate::common::MEMBERS[usize::from(member) - 1]);
-            preview(chain.next_block(), &chain.state, &ask, chain.account(&key(member)), hospital, role)
+            preview(
+                chain.next_block(), &chain.state, &ask, chain.account(&key(member)), hospital, role
+            )
         };
         match (decide(plain), decide(guarded)) {
             (Ok(without), Ok(with)) => prop_assert_eq!(without, with),
-            (Ok(_), Err(PreviewError::Refused(reason))) => prop_assert!(reason.name.starts_with("decision.policy")),
+            (Ok(_), Err(PreviewError::Refused(reason))) => prop_assert!(
+                reason.name.starts_with("decision.policy")
+            ),
             (Err(without), Err(with)) => prop_assert_eq!(without, with),
             other => prop_assert!(false, "{:?}", other),
         }

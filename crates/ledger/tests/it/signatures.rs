@@ -277,6 +277,8 @@ proptest! {
             prop_assert_eq!(result.is_err(), *bad);
             prop_assert_eq!(result, &signature::verify(party, transaction));
         }
-        prop_assert_eq!(verify_signatures(party, &transactions), batch, "the check is deterministic");
+        prop_assert_eq!(
+            verify_signatures(party, &transactions), batch, "the check is deterministic"
+        );
     }
 }

@@ -100,7 +100,9 @@ fn every_action_names_the_rules_that_its_comment_quotes() {
 #[test]
 fn the_page_of_refusals_lists_each() {
     let mut text = String::from(
-        "# Refusals\n\nEvery reason that the ledger gives, with the rule that it follows from. Names keep their meaning. Faults of bytes (`encoding.*`) are those of \
+        "# Refusals\n\n\
+         Every reason that the ledger gives, with the rule that it follows from. Names keep their \
+         meaning. Faults of bytes (`encoding.*`) are those of \
          [transactions.md](transactions.md#encoding).\n\n| name | rule | 中文 |\n|---|---|---|\n",
     );
     for reason in CATALOGUE.iter().flat_map(|all| all.iter()) {

@@ -70,18 +70,31 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => (patient.clone(), 0usize..3, prop::bool::weighted(0.2))
             .prop_map(|(patient, purpose, deny)| Step::Grant { patient, purpose, deny }),
-        1 => (patient.clone(), 1u32..3).prop_map(|(patient, number)| Step::Narrow { patient, number }),
+        1 => (patient.clone(), 1u32..3).prop_map(
+            |(patient, number)| Step::Narrow { patient, number }
+        ),
         3 => (patient, 1u32..4).prop_map(|(patient, number)| Step::Withdraw { patient, number }),
         8 => (by.clone(), contract.clone(), 0usize..3, 0usize..4, any::<bool>()).prop_map(
-            |(by, contract, purpose, epsilon, both)| Step::Ask { by, contract, purpose, epsilon, both }),
-        5 => (prop_oneof![Just(1u8), Just(6), Just(7), Just(2)], request.clone(), prop::bool::weighted(0.8))
+            |(by, contract, purpose, epsilon, both)| Step::Ask {
+                by, contract, purpose, epsilon, both
+            }),
+        5 => (
+            prop_oneof![Just(1u8), Just(6), Just(7), Just(2)], request.clone(),
+            prop::bool::weighted(0.8)
+        )
             .prop_map(|(voter, request, approve)| Step::Vote { voter, request, approve }),
         1 => request.clone().prop_map(|request| Step::Cancel { request }),
-        2 => (request.clone(), any::<bool>()).prop_map(|(request, second)| Step::Pick { request, second }),
+        2 => (request.clone(), any::<bool>()).prop_map(
+            |(request, second)| Step::Pick { request, second }
+        ),
         9 => (request.clone(), any::<bool>(), prop_oneof![3 => Just(0u8), 1 => 1u8..6])
             .prop_map(|(request, second, leave_out)| Step::Post { request, second, leave_out }),
-        8 => (by, request, any::<bool>()).prop_map(|(by, request, second)| Step::Access { by, request, second }),
-        1 => (any::<bool>(), 0u64..6_000_000).prop_map(|(second, millionths)| Step::Ceiling { second, millionths }),
+        8 => (by, request, any::<bool>()).prop_map(
+            |(by, request, second)| Step::Access { by, request, second }
+        ),
+        1 => (any::<bool>(), 0u64..6_000_000).prop_map(
+            |(second, millionths)| Step::Ceiling { second, millionths }
+        ),
         1 => (contract, prop_oneof![1 => Just(Standing::Frozen), 2 => Just(Standing::Open)])
             .prop_map(|(contract, standing)| Step::Stand { contract, standing }),
         1 => (1u64..70).prop_map(|days| Step::Wait { days }),

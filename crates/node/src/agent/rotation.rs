@@ -70,14 +70,19 @@ impl Agent {
                 let moved =
                     std::fs::rename(&next, &place).map_err(|error| Refusal::file(&next, error));
                 if let Err(refusal) = moved.and_then(|()| sync_folder(&place)) {
-                    tracing::error!(%refusal, "the account's key is not moved to its place; it is used all the same");
+                    tracing::error!(
+                        %refusal,
+                        "the account's key is not moved to its place; it is used all the same"
+                    );
                 }
                 return Some(key);
             }
             open(&place)
         };
         let Ok(Some(key)) = tokio::task::spawn_blocking(look).await else { return Ok(false) };
-        tracing::info!(account = %id, key = %key.public(), "the account's other key is used from now on");
+        tracing::info!(
+            account = %id, key = %key.public(), "the account's other key is used from now on"
+        );
         *self.0.key.write().unwrap_or_else(PoisonError::into_inner) = key;
         Ok(true)
     }

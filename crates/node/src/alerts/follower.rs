@@ -132,7 +132,9 @@ fn see(watch: &mut Watch, block: &Block, shared: &Shared) -> Result<(), StoreErr
         let now_ms = clock::now_ms();
         for alert in found.iter().filter(|alert| alert.last_ms == alert.raised_ms) {
             // The subject stays in the database: handles of patients do not belong in the log.
-            tracing::warn!(id = %alert.id, rule = %alert.rule, total = alert.total, "early warning");
+            tracing::warn!(
+                id = %alert.id, rule = %alert.rule, total = alert.total, "early warning"
+            );
         }
         lock(&shared.store).add(&found, |time_ms| time_ms.saturating_add(POSTED_MS) >= now_ms)?;
         shared.posts.notify_all();

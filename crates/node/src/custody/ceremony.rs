@@ -250,7 +250,9 @@ impl CeremonyMember {
                 Ok(Some(share))
             }
             Err(error) => {
-                tracing::error!(session = roster.session, %error, "no share came out of the key ceremony");
+                tracing::error!(
+                    session = roster.session, %error, "no share came out of the key ceremony"
+                );
                 Ok(None)
             }
         }

@@ -21,7 +21,8 @@ pub enum CustodyError {
     Desk(#[from] CustodyClientError),
     /// There is no committee.
     #[error(
-        "there is no custody committee yet: the members' nodes make its key together when enough of them run"
+        "there is no custody committee yet: the members' nodes make its key together when enough \
+         of them run"
     )]
     NoCommittee,
     /// The object or this version of it does not exist.
@@ -47,7 +48,10 @@ pub enum CustodyError {
         what: String,
     },
     /// The file has changed since the first attempt.
-    #[error("{} has changed since it was begun to be put into custody; remove {} to begin anew", .0.display(), .1.display())]
+    #[error(
+        "{} has changed since it was begun to be put into custody; remove {} to begin anew",
+        .0.display(), .1.display()
+    )]
     Changed(PathBuf, PathBuf),
     /// Too few members accept their shards.
     #[error("{taken} of {total} members take their shards, {needed} are needed: {problems}")]
@@ -63,7 +67,8 @@ pub enum CustodyError {
     },
     /// Too few members posted a good partial in time.
     #[error(
-        "{good} good partial keys within {seconds} s, {needed} are needed; the request stays: the same command goes on with it"
+        "{good} good partial keys within {seconds} s, {needed} are needed; the request stays: the \
+         same command goes on with it"
     )]
     TooFewPartials {
         /// The number of good partials.

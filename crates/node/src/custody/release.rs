@@ -97,7 +97,8 @@ async fn carry_out(custody: &Custody, mut events: Events) -> Result<(), ReleaseS
             batch = events.next(), if working.len() < AT_ONCE => batch?,
             Some(done) = working.join_next() => {
                 // A panic in a task becomes an error here.
-                let (place, result) = done.map_err(|error| Refusal::file("custody".as_ref(), error))?;
+                let (place, result) =
+                    done.map_err(|error| Refusal::file("custody".as_ref(), error))?;
                 result?;
                 open.remove(&place);
                 let done = match open.first() {
@@ -340,7 +341,9 @@ async fn destroy(
     }
     match custody.agent().act(DestructionAttest { object: order }).await {
         Ok(done) => {
-            tracing::info!(%object, segments, bytes, height = done.place.height, "destroyed, and attested");
+            tracing::info!(
+                %object, segments, bytes, height = done.place.height, "destroyed, and attested"
+            );
         }
         Err(ActError::Refused { name, .. }) if name == "destruction.attested" => {}
         Err(error) => return Err(error.into()),

@@ -325,7 +325,9 @@ impl Session {
             Err(fault) => fault,
         };
         let (session, organisation, round) = (self.number, post.organisation, post.round);
-        tracing::warn!(session, %organisation, round, fault, "a message of a key ceremony does not count");
+        tracing::warn!(
+            session, %organisation, round, fault, "a message of a key ceremony does not count"
+        );
     }
 
     fn apply(

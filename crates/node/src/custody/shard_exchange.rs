@@ -124,7 +124,10 @@ impl Shards<'_> {
                 match answer.map(|bytes| Manifest::check(&bytes, &digest)) {
                     Ok(Ok(manifest)) => return Some(manifest),
                     Ok(Err(error)) => {
-                        tracing::warn!(%member, object = %subject.object, %error, "a member gives another manifest");
+                        tracing::warn!(
+                            %member, object = %subject.object, %error,
+                            "a member gives another manifest"
+                        );
                     }
                     Err(error) => tracing::debug!(%member, %error, "a member gives no manifest"),
                 }

@@ -417,7 +417,9 @@ fn with_too_few_good_partials_the_request_stays_and_nothing_is_written() {
     client.bad = BTreeSet::from([0, 3]);
     let error = scene.fetch(&client, &deposited).unwrap_err();
     assert!(
-        matches!(&error, CustodyError::TooFewPartials { good: 2, needed: 3, bad, .. } if bad.len() == 2),
+        matches!(
+            &error, CustodyError::TooFewPartials { good: 2, needed: 3, bad, .. } if bad.len() == 2
+        ),
         "{error}"
     );
     assert_eq!(scene.names(), ["file", "get.state"]);
@@ -541,7 +543,8 @@ fn a_state_file_of_something_else_is_refused_by_name() {
     write("put.state", b"damaged", 0o600);
     assert!(matches!(scene.deposit(&client), Err(CustodyError::State { .. })));
     write("put.state", b"", 0o644);
-    assert!(
-        matches!(scene.deposit(&client), Err(CustodyError::State { what, .. }) if what.contains("mode 644"))
-    );
+    assert!(matches!(
+        scene.deposit(&client),
+        Err(CustodyError::State { what, .. }) if what.contains("mode 644")
+    ));
 }

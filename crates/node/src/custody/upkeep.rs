@@ -119,7 +119,9 @@ async fn check_object(custody: &Custody, subject: &Subject, deep: bool, retries:
         Ok(checked) if checked.missing.is_empty() => retries.forget(subject),
         Ok(checked) => {
             let missing = checked.missing.len();
-            tracing::warn!(%object, version = subject.version, missing, "segments cannot be rebuilt yet");
+            tracing::warn!(
+                %object, version = subject.version, missing, "segments cannot be rebuilt yet"
+            );
             retries.put(*subject, Instant::now());
         }
         // The service that handles destructions deletes it.
@@ -128,7 +130,9 @@ async fn check_object(custody: &Custody, subject: &Subject, deep: bool, retries:
             lock(&custody.0.checked).remove(&(object, subject.version));
         }
         Err(error) => {
-            tracing::warn!(%object, version = subject.version, %error, "an object cannot be checked yet");
+            tracing::warn!(
+                %object, version = subject.version, %error, "an object cannot be checked yet"
+            );
             retries.put(*subject, Instant::now());
         }
     }
@@ -246,10 +250,16 @@ impl Custody {
         }
         if checked.repaired > 0 {
             let (repaired, fetched) = (checked.repaired, checked.fetched);
-            tracing::info!(object = %subject.object, version = subject.version, shard, repaired, fetched, "rebuilt");
+            tracing::info!(
+                object = %subject.object, version = subject.version, shard, repaired, fetched,
+                "rebuilt"
+            );
         }
         for (member, fault) in &checked.wrong {
-            tracing::warn!(object = %subject.object, version = subject.version, %member, fault, "a member gives wrong pieces");
+            tracing::warn!(
+                object = %subject.object, version = subject.version, %member, fault,
+                "a member gives wrong pieces"
+            );
         }
         lock(&self.0.checked).insert((subject.object, subject.version), checked.clone());
         Ok(checked)
@@ -269,7 +279,9 @@ impl Custody {
         }
         let note = medveil_alerts::lost_shard(CustodyId(subject.object.0));
         if let Err(error) = self.agent().act(note).await {
-            tracing::warn!(object = %subject.object, %error, "the loss of a shard is not on the ledger");
+            tracing::warn!(
+                object = %subject.object, %error, "the loss of a shard is not on the ledger"
+            );
         }
     }
 }

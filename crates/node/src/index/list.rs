@@ -15,23 +15,33 @@ use super::runs::{self, Kind};
 use super::writer::{find_object, integer};
 use super::{Place, facts};
 
-pub(super) const TRANSACTION: &str = "SELECT tx.id, tx.place, block.time, account.ref, tx.organisation, tx.action, tx.refusal, tx.first_event, tx.events
-    FROM tx JOIN object AS account ON account.id = tx.account JOIN block ON block.height = tx.place >> 16";
+pub(super) const TRANSACTION: &str = "SELECT tx.id, tx.place, block.time, account.ref, \
+                                      tx.organisation, tx.action, tx.refusal, tx.first_event, \
+                                      tx.events
+    FROM tx JOIN object AS account ON account.id = tx.account JOIN block ON block.height = \
+    tx.place >> 16";
 
-pub(super) const EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, actor.ref, event.organisation, object.kind, object.ref, event.external, event.facts
+pub(super) const EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, actor.ref, \
+                                event.organisation, object.kind, object.ref, event.external, \
+                                event.facts
     FROM event JOIN block ON block.height = event.place >> 16
     LEFT JOIN tx ON event.tx IS NOT NULL AND tx.place = (event.place & ~65535) + event.tx
-    LEFT JOIN object AS actor ON actor.id = event.actor LEFT JOIN object ON object.id = event.object";
+    LEFT JOIN object AS actor ON actor.id = event.actor LEFT JOIN object ON object.id = \
+    event.object";
 
 /// The events that mention an object without belonging to it.
-pub(super) const MENTION_EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, actor.ref, event.organisation, object.kind, object.ref, event.external, event.facts
-    FROM mention CROSS JOIN event ON event.place = mention.place JOIN block ON block.height = event.place >> 16
+pub(super) const MENTION_EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, \
+    actor.ref, event.organisation, object.kind, object.ref, event.external, event.facts
+    FROM mention CROSS JOIN event ON event.place = mention.place JOIN block ON block.height = \
+    event.place >> 16
     LEFT JOIN tx ON event.tx IS NOT NULL AND tx.place = (event.place & ~65535) + event.tx
-    LEFT JOIN object AS actor ON actor.id = event.actor LEFT JOIN object ON object.id = event.object";
+    LEFT JOIN object AS actor ON actor.id = event.actor LEFT JOIN object ON object.id = \
+    event.object";
 
 /// The events about something outside of the ledger. The first value of the statement is the
 /// beginning of its digest. Runs are in the order of places.
-pub(super) const EXTERNAL_EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, actor.ref, event.organisation, NULL, NULL, event.external, event.facts
+pub(super) const EXTERNAL_EVENT: &str = "SELECT event.place, block.time, event.kind, tx.id, \
+    actor.ref, event.organisation, NULL, NULL, event.external, event.facts
     FROM run CROSS JOIN run_entry ON run_entry.run = run.id AND run_entry.hash = ?
     CROSS JOIN event ON event.place = run_entry.place JOIN block ON block.height = event.place >> 16
     LEFT JOIN tx ON event.tx IS NOT NULL AND tx.place = (event.place & ~65535) + event.tx

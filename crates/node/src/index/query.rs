@@ -322,7 +322,8 @@ impl Index {
     ) -> Result<Vec<ObjectRow>, IndexError> {
         self.read(|connection, names| {
             let select =
-                "SELECT object.id, object.kind, object.ref, object.organisation, block.height, block.time
+                "SELECT object.id, object.kind, object.ref, object.organisation, block.height, \
+                 block.time
                 FROM object JOIN block ON block.height = object.place >> 16";
             let mut list = List::new(select, "object.id");
             list.equal("object.kind", Some(i64::from(filter.kind as u8)));

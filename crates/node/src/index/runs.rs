@@ -72,7 +72,8 @@ impl Recent {
         let rows = match kind {
             Kind::Transaction => "SELECT id, place FROM tx WHERE place > ? ORDER BY place",
             Kind::External => {
-                "SELECT external, place FROM event WHERE place > ? AND external IS NOT NULL ORDER BY place"
+                "SELECT external, place FROM event WHERE place > ? AND external IS NOT NULL ORDER \
+                 BY place"
             }
         };
         let mut statement = connection.prepare(rows)?;
@@ -164,7 +165,8 @@ pub(crate) fn find(
 ) -> rusqlite::Result<Vec<Place>> {
     connection
         .prepare_cached(
-            "SELECT run_entry.place FROM run CROSS JOIN run_entry ON run_entry.run = run.id AND run_entry.hash = ?
+            "SELECT run_entry.place FROM run CROSS JOIN run_entry ON run_entry.run = run.id AND \
+             run_entry.hash = ?
              WHERE run.kind = ? ORDER BY run.id DESC",
         )?
         .query_map(params![short(digest), kind as u8], |row| row.get(0))?

@@ -25,21 +25,27 @@ pub const VERSION: i32 = 3;
 const TABLES: &str = "
     -- The chain, and from which height to which everything is known.
     CREATE TABLE state (
-        one INTEGER PRIMARY KEY CHECK (one = 1), chain BLOB NOT NULL, since INTEGER NOT NULL, height INTEGER NOT NULL
+        one INTEGER PRIMARY KEY CHECK (one = 1), chain BLOB NOT NULL, since INTEGER NOT NULL, \
+        height INTEGER NOT NULL
     );
     CREATE TABLE name (id INTEGER PRIMARY KEY, text TEXT NOT NULL UNIQUE);
     CREATE TABLE block (
-        height INTEGER PRIMARY KEY, time INTEGER NOT NULL, digest BLOB NOT NULL, transactions INTEGER NOT NULL, events INTEGER NOT NULL
+        height INTEGER PRIMARY KEY, time INTEGER NOT NULL, digest BLOB NOT NULL, transactions \
+        INTEGER NOT NULL, events INTEGER NOT NULL
     );
-    -- Whatever on the ledger an event is about, and every account that acted. `place` is where it was first met.
+    -- Whatever on the ledger an event is about, and every account that acted. `place` is where it \
+    was first met.
     CREATE TABLE object (
-        id INTEGER PRIMARY KEY, kind INTEGER NOT NULL, ref BLOB NOT NULL, organisation INTEGER, place INTEGER NOT NULL
+        id INTEGER PRIMARY KEY, kind INTEGER NOT NULL, ref BLOB NOT NULL, organisation INTEGER, \
+        place INTEGER NOT NULL
     );
-    CREATE TABLE object_hash (hash INTEGER NOT NULL, object INTEGER NOT NULL, PRIMARY KEY (hash, object)) WITHOUT ROWID;
+    CREATE TABLE object_hash (hash INTEGER NOT NULL, object INTEGER NOT NULL, PRIMARY KEY (hash, \
+    object)) WITHOUT ROWID;
     CREATE INDEX object_kind ON object (kind);
     CREATE INDEX object_organisation ON object (kind, organisation);
     CREATE TABLE tx (
-        place INTEGER PRIMARY KEY, id BLOB NOT NULL, account INTEGER NOT NULL, organisation INTEGER, action INTEGER NOT NULL,
+        place INTEGER PRIMARY KEY, id BLOB NOT NULL, account INTEGER NOT NULL, organisation \
+        INTEGER, action INTEGER NOT NULL,
         refusal INTEGER, first_event INTEGER NOT NULL, events INTEGER NOT NULL
     );
     CREATE INDEX tx_account ON tx (account);
@@ -48,9 +54,11 @@ const TABLES: &str = "
     CREATE INDEX tx_account_action ON tx (account, action);
     CREATE INDEX tx_organisation_action ON tx (organisation, action);
     CREATE INDEX tx_refused ON tx (place) WHERE refusal > 0;
-    -- `tx`: its index in the block. What it is about: `external`, `object`, or, with neither, the transaction itself.
+    -- `tx`: its index in the block. What it is about: `external`, `object`, or, with neither, the \
+    transaction itself.
     CREATE TABLE event (
-        place INTEGER PRIMARY KEY, kind INTEGER NOT NULL, tx INTEGER, actor INTEGER, organisation INTEGER, object INTEGER, external BLOB,
+        place INTEGER PRIMARY KEY, kind INTEGER NOT NULL, tx INTEGER, actor INTEGER, organisation \
+        INTEGER, object INTEGER, external BLOB,
         facts BLOB NOT NULL
     );
     CREATE INDEX event_kind ON event (kind);
@@ -62,12 +70,15 @@ const TABLES: &str = "
     CREATE INDEX event_object_kind ON event (object, kind) WHERE object > 0;
     -- What an event is about beside its object.
     CREATE TABLE mention (
-        object INTEGER NOT NULL, place INTEGER NOT NULL, kind INTEGER NOT NULL, PRIMARY KEY (object, place)
+        object INTEGER NOT NULL, place INTEGER NOT NULL, kind INTEGER NOT NULL, PRIMARY KEY \
+        (object, place)
     ) WITHOUT ROWID;
     CREATE INDEX mention_kind ON mention (object, kind);
-    -- Digests in sorted runs: of transactions (0) and of things outside of the ledger (1). `last`: the last place in the run.
+    -- Digests in sorted runs: of transactions (0) and of things outside of the ledger (1). \
+    `last`: the last place in the run.
     CREATE TABLE run (id INTEGER PRIMARY KEY, kind INTEGER NOT NULL, last INTEGER NOT NULL);
-    CREATE TABLE run_entry (run INTEGER NOT NULL, hash INTEGER NOT NULL, place INTEGER NOT NULL, PRIMARY KEY (run, hash, place)) WITHOUT ROWID;
+    CREATE TABLE run_entry (run INTEGER NOT NULL, hash INTEGER NOT NULL, place INTEGER NOT NULL, \
+    PRIMARY KEY (run, hash, place)) WITHOUT ROWID;
     -- Accounts that an organisation will have if it is admitted.
     CREATE TABLE nominee (organisation INTEGER NOT NULL, account BLOB NOT NULL);
 ";

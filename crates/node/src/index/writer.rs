@@ -194,7 +194,8 @@ impl BlockWriter<'_> {
         let height = header.height;
         self.connection
             .prepare_cached(
-                "INSERT INTO block (height, time, digest, transactions, events) VALUES (?, ?, ?, ?, ?)",
+                "INSERT INTO block (height, time, digest, transactions, events) VALUES (?, ?, ?, \
+                 ?, ?)",
             )?
             .execute(params![
                 integer(height),
@@ -263,10 +264,18 @@ impl BlockWriter<'_> {
         let id = transaction.digest();
         self.connection
             .prepare_cached(
-                "INSERT INTO tx (place, id, account, organisation, action, refusal, first_event, events) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+                "INSERT INTO tx (place, id, account, organisation, action, refusal, first_event, \
+                 events) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
             )?
             .execute(params![
-                place, id.0, account, organisation, action, refusal, first_event as u32, events.len() as u32
+                place,
+                id.0,
+                account,
+                organisation,
+                action,
+                refusal,
+                first_event as u32,
+                events.len() as u32
             ])?;
         if let Action::GovernancePropose(propose) = &body.action
             && let Measure::AdmitOrganisation(admit) = &propose.measure
@@ -314,9 +323,19 @@ impl BlockWriter<'_> {
         }
         self.connection
             .prepare_cached(
-                "INSERT INTO event (place, kind, tx, actor, organisation, object, external, facts) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+                "INSERT INTO event (place, kind, tx, actor, organisation, object, external, facts) \
+                 VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
             )?
-            .execute(params![place, kind, transaction, actor, organisation, object, external, bytes])?;
+            .execute(params![
+                place,
+                kind,
+                transaction,
+                actor,
+                organisation,
+                object,
+                external,
+                bytes
+            ])?;
         if event.kind == "organisation.admitted"
             && let Some(admitted) = event.object.as_organisation()
         {

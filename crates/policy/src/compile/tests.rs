@@ -56,9 +56,9 @@ fn nesting_over_the_cap_is_refused_where_it_is() {
     // Each link of a chain is a level; `context.abroad` is two.
     let chain = |links: usize| forbid(&vec!["context.abroad"; links].join(" || "));
     assert!(Policies::compile(&chain(MAX_DEPTH - 1)).is_ok());
-    assert!(
-        matches!(fault(&chain(MAX_DEPTH)), PolicyError::Depth { depth, .. } if depth == MAX_DEPTH + 1)
-    );
+    assert!(matches!(
+        fault(&chain(MAX_DEPTH)), PolicyError::Depth { depth, .. } if depth == MAX_DEPTH + 1
+    ));
     // Brackets in strings and comments do not count.
     let text = format!(
         "// {}\n{}",
@@ -278,10 +278,14 @@ fn conditions_see_what_a_decision_knows() {
 #[test]
 fn one_that_forbids_wins_and_where_some_permit_one_must_apply() {
     let text = "
-        @id(\"c\") permit (principal, action, resource) when { principal.role == Role::\"hospital\" };
-        @id(\"b\") @reason(\"notes stay\") forbid (principal, action, resource) when { context.classes.contains(DataClass::\"notes\") };
-        @id(\"a\") @reason(\"at home\") forbid (principal, action, resource) when { context.abroad };
-        @id(\"d\") permit (principal, action, resource) when { principal.role == Role::\"research\" };";
+        @id(\"c\") permit (principal, action, resource) when { principal.role == \
+        Role::\"hospital\" };
+        @id(\"b\") @reason(\"notes stay\") forbid (principal, action, resource) when { \
+        context.classes.contains(DataClass::\"notes\") };
+        @id(\"a\") @reason(\"at home\") forbid (principal, action, resource) when { context.abroad \
+        };
+        @id(\"d\") permit (principal, action, resource) when { principal.role == \
+        Role::\"research\" };";
     let policies = Policies::compile(text).unwrap();
     assert_eq!(policies.ids().collect::<Vec<_>>(), ["a", "b", "c", "d"]);
     let example = Question::EXAMPLE;
@@ -321,7 +325,8 @@ fn each_dataset_is_asked_about() {
 fn what_cannot_be_evaluated_forbids() {
     for effect in ["forbid", "permit"] {
         let text = format!(
-            "@id(\"sum\") {effect} (principal, action, resource) when {{ context.epsilon + 1 > 0 }};"
+            "@id(\"sum\") {effect} (principal, action, resource) when {{ context.epsilon + 1 > 0 \
+             }};"
         );
         let policies = Policies::compile(&text).unwrap();
         let question = Question { epsilon: u64::MAX, ..Question::EXAMPLE };
@@ -526,7 +531,9 @@ proptest! {
         let text = pieces.join(" ");
         match (Policies::compile(&text), Policies::compile(&text)) {
             (Ok(first), Ok(second)) => {
-                prop_assert_eq!(first.decide(&Question::EXAMPLE), second.decide(&Question::EXAMPLE));
+                prop_assert_eq!(
+                    first.decide(&Question::EXAMPLE), second.decide(&Question::EXAMPLE)
+                );
             }
             (Err(first), Err(second)) => {
                 prop_assert_eq!(std::mem::discriminant(&first), std::mem::discriminant(&second));

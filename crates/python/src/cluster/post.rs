@@ -79,7 +79,8 @@ impl Post {
 
     fn unusable(&self, error: &std::io::Error) -> Fault {
         Fault::data(format!(
-            "{}: {error}; the driver and all workers must share the folder above `out`, as one user",
+            "{}: {error}; the driver and all workers must share the folder above `out`, as one \
+             user",
             self.folder.display()
         ))
     }

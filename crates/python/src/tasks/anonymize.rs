@@ -126,7 +126,8 @@ impl Run for Anonymize {
                 "suppressed_rows": recoded.suppressed_rows,
                 "persons": table.problem.tuples.persons(),
                 "subject": table.subject(),
-                "score": solution.map(|it| it.candidate.score).or(local.as_ref().map(|it| it.score)),
+                "score": solution.map(|it| it.candidate.score)
+                    .or(local.as_ref().map(|it| it.score)),
                 "proven_optimal": outcome.as_ref().map(|outcome| outcome.proven),
                 "levels": levels,
                 "losses": losses.collect::<BTreeMap<_, _>>(),

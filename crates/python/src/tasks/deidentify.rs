@@ -112,7 +112,10 @@ impl Run for Deidentify {
             "notes": notes.collect::<Vec<_>>(),
             "warnings": warnings,
             "report": released.report.to_html(Language::En),
-            "figures": { "files": released.figures.files, "risk": released.figures.risk, "utility": released.figures.utility },
+            "figures": {
+                "files": released.figures.files, "risk": released.figures.risk,
+                "utility": released.figures.utility
+            },
             "skipped": released.skipped,
             "unused_rules": released.unused.iter().map(|rule| rule + 1).collect::<Vec<_>>(),
         }))

@@ -27,28 +27,40 @@ pub(super) fn chart(line: &Line, method: Method, most: usize, id: &str) -> Marku
     let y = |count: f64| ABOVE + HEIGHT * (1.0 - count / highest);
     let number = |x: f64| format!("{x:.1}");
     html! {
-        svg viewBox=(format!("0 0 {WIDTH} {}", ABOVE + HEIGHT + BELOW)) role="img" aria-labelledby=(format!("{id}-title")) {
+        svg viewBox=(format!("0 0 {WIDTH} {}", ABOVE + HEIGHT + BELOW)) role="img"
+            aria-labelledby=(format!("{id}-title")) {
             @for (at, count) in counts.iter().enumerate() {
                 @let (x, top) = (step * at as f64, y(*count));
-                rect .bar .hit[is_signal(at)] x=(number(x)) y=(number(top)) width=(number(step * 0.8)) height=(number(ABOVE + HEIGHT - top)) {
+                rect .bar .hit[is_signal(at)] x=(number(x)) y=(number(top))
+                    width=(number(step * 0.8)) height=(number(ABOVE + HEIGHT - top)) {
                     title { (iso(line.day(from + at))) ": " (figure(*count)) }
                 }
                 // Not by colour alone.
                 @if is_signal(at) {
-                    text x=(number(x + step * 0.4)) y=(number(top - 3.0)) text-anchor="middle" { "▲" }
+                    text x=(number(x + step * 0.4)) y=(number(top - 3.0))
+                        text-anchor="middle" { "▲" }
                 }
             }
-            path .upper d=(path(counts.len(), &upper, &|at, count| (step * at as f64, y(count)), step)) {}
+            path .upper
+                d=(path(counts.len(), &upper, &|at, count| (step * at as f64, y(count)), step)) {}
             line .floor x1="0" x2=(WIDTH) y1=(number(ABOVE + HEIGHT)) y2=(number(ABOVE + HEIGHT)) {}
             text x="0" y=(number(ABOVE + HEIGHT + 13.0)) { (iso(line.day(from))) }
-            text x=(WIDTH) y=(number(ABOVE + HEIGHT + 13.0)) text-anchor="end" { (iso(line.day(line.counts.len().saturating_sub(1)))) }
+            text x=(WIDTH) y=(number(ABOVE + HEIGHT + 13.0)) text-anchor="end" {
+                (iso(line.day(line.counts.len().saturating_sub(1))))
+            }
             text x="0" y="10" { (figure(highest)) }
         }
         details id=(id) {
             summary { (say("The same as a table", "以表格显示")) }
             div .scroll { table {
                 thead { tr {
-                    th scope="col" { @if line.step == 7 { (say("Week from", "周（起始日）")) } @else { (say("Day", "日期")) } }
+                    th scope="col" {
+                        @if line.step == 7 {
+                            (say("Week from", "周（起始日）"))
+                        } @else {
+                            (say("Day", "日期"))
+                        }
+                    }
                     th .n scope="col" { (say("Cases", "病例数")) }
                     @for (method, _) in &line.said { th .n scope="col" { (method.name()) } }
                 } }
@@ -59,7 +71,10 @@ pub(super) fn chart(line: &Line, method: Method, most: usize, id: &str) -> Marku
                         @let said = said[from + at];
                         td .n .signal[said.is_some_and(|said| said.signal)] {
                             @match said.and_then(|said| said.upper) {
-                                Some(upper) => { @if said.is_some_and(|said| said.signal) { "▲ " } (figure(upper)) }
+                                Some(upper) => {
+                                    @if said.is_some_and(|said| said.signal) { "▲ " }
+                                    (figure(upper))
+                                }
                                 None => "–",
                             }
                         }

@@ -35,11 +35,14 @@ pub(super) fn maps(map: &Map, watch: &Watch, found: &[Found<'_>]) -> Markup {
     html! { @if !order.is_empty() {
         h2 { (say("Maps", "地图")) }
         p .note { (say(
-            "The stronger the colour of a district, the more cases it had in the last seven days. These are counts, not rates. ▲ marks a signal.",
+            "The stronger the colour of a district, the more cases it had in the last seven days. \
+             These are counts, not rates. ▲ marks a signal.",
             "颜色越浓，最近七天的病例越多。此为病例数，并非发病率。▲ 表示有信号。",
         )) }
         svg .outlines aria-hidden="true" { defs {
-            @for (at, area) in map.areas.iter().enumerate() { path id={ "area-" (at) } d=(area.path) {} }
+            @for (at, area) in map.areas.iter().enumerate() {
+                path id={ "area-" (at) } d=(area.path) {}
+            }
         } }
         div .charts { @for (at, (of, cases, signals)) in order.iter().take(MAPS).enumerate() {
             figure {
@@ -48,7 +51,10 @@ pub(super) fn maps(map: &Map, watch: &Watch, found: &[Found<'_>]) -> Markup {
             }
         } }
         @if !missing.is_empty() { p .note {
-            (say(&format!("Not on the map ({}):", missing.len()), &format!("不在地图上（{}）：", missing.len())))
+            (say(
+                &format!("Not on the map ({}):", missing.len()),
+                &format!("不在地图上（{}）：", missing.len())
+            ))
             @for district in missing.iter().take(NAMED) { " " (name(district)) }
         } }
     } }
@@ -61,13 +67,17 @@ fn one(map: &Map, number: usize, cases: &BTreeMap<&str, f64>, signals: &BTreeSet
     html! {
         svg .map viewBox=(view) role="img" aria-labelledby={ "map-" (number) } {
             @for (at, area) in map.areas.iter().enumerate() {
-                @let (name, count) = of(area).map_or((area.names[0].as_str(), 0.0), |it| (*it.0, *it.1));
+                @let (name, count) = of(area).map_or(
+                    (area.names[0].as_str(), 0.0), |it| (*it.0, *it.1)
+                );
                 use href={ "#area-" (at) } class={ "shade-" ((SHADES * count / most).ceil()) } {
                     title { (name) ": " (figure(count)) }
                 }
             }
             // After all areas, so that none covers a mark.
-            @for area in map.areas.iter().filter(|area| of(area).is_some_and(|it| signals.contains(it.0))) {
+            @for area in map.areas.iter().filter(
+                |area| of(area).is_some_and(|it| signals.contains(it.0))
+            ) {
                 text x=(area.middle.0.round()) y=(area.middle.1.round()) { "▲" }
             }
         }

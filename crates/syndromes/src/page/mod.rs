@@ -52,7 +52,8 @@ pub fn page(watch: &Watch, live: Option<&Live>, map: Option<&Map>, first: Langua
                 p .note { (sections::noise(noise)) }
             }
             @if live.is_some_and(|live| live.held) { p .wrong { (say(
-                "No new counts are told: the contract does not hold, or the hospital's node cannot tell.",
+                "No new counts are told: the contract does not hold, or the hospital's node cannot \
+                 tell.",
                 "暂停公布新的计数：合同当前无效，或医院节点无法确认。",
             )) } }
         }
@@ -91,8 +92,10 @@ fn document(body: &Markup, refresh: Option<u32>, first: Language) -> String {
                 style { (PreEscaped(STYLE)) }
             }
             body {
-                input .toggle #lang-zh type="radio" name="language" value="zh-Hans" aria-label="中文" checked[chinese];
-                input .toggle #lang-en type="radio" name="language" value="en" aria-label="English" checked[!chinese];
+                input .toggle #lang-zh type="radio" name="language" value="zh-Hans"
+                    aria-label="中文" checked[chinese];
+                input .toggle #lang-en type="radio" name="language" value="en" aria-label="English"
+                    checked[!chinese];
                 nav .languages {
                     label for="lang-zh" lang="zh-Hans" { "中文" }
                     label for="lang-en" lang="en" { "English" }

@@ -46,9 +46,14 @@ pub(super) fn period(watch: &Watch, live: Option<&Live>) -> Markup {
     let (first, last) = (iso(watch.period.0), iso(watch.period.1));
     html! {
         @if watch.series.is_empty() { (say("No counts yet.", "尚无计数。")) } @else {
-            (say(&format!("Counts from {first} to {last}."), &format!("计数期间：{first} 至 {last}。")))
+            (say(
+                &format!("Counts from {first} to {last}."),
+                &format!("计数期间：{first} 至 {last}。")
+            ))
         }
-        @if let Some(live) = live { " " (say(&format!("As of {}.", live.at), &format!("更新于 {}。", live.at))) }
+        @if let Some(live) = live {
+            " " (say(&format!("As of {}.", live.at), &format!("更新于 {}。", live.at)))
+        }
     }
 }
 
@@ -58,10 +63,13 @@ pub(super) fn noise(noise: &Noise) -> Markup {
     let deviation = noise.deviation_of_day();
     say(
         &format!(
-            "Counts are told every {hours} h, with noise (epsilon {epsilon} for a patient's day). The noise in a day's count has a standard deviation of {deviation:.1}, so cases are shown where there were none."
+            "Counts are told every {hours} h, with noise (epsilon {epsilon} for a patient's day). \
+             The noise in a day's count has a standard deviation of {deviation:.1}, so cases are \
+             shown where there were none."
         ),
         &format!(
-            "计数每 {hours} 小时公布一次，含噪声（每名患者每天 epsilon 为 {epsilon}）。每日计数中噪声的标准差为 {deviation:.1}，因此没有病例的地区也可能显示病例。"
+            "计数每 {hours} 小时公布一次，含噪声（每名患者每天 epsilon 为 {epsilon}）。\
+             每日计数中噪声的标准差为 {deviation:.1}，因此没有病例的地区也可能显示病例。"
         ),
     )
 }
@@ -116,8 +124,10 @@ pub(super) fn districts(watch: &Watch, found: &[Found<'_>]) -> Markup {
         h2 { (say("Districts", "各地区")) }
         div .scroll { table {
             caption { (say(
-                "Cases of the last seven days, and of the seven before. ▲ marks a signal, colour signals by several methods.",
-                "最近七天的病例数，以及此前七天的病例数。▲ 表示有信号，着色表示多种方法同时给出信号。",
+                "Cases of the last seven days, and of the seven before. ▲ marks a signal, colour \
+                 signals by several methods.",
+                "最近七天的病例数，以及此前七天的病例数。▲ 表示有信号，\
+                 着色表示多种方法同时给出信号。",
             )) }
             thead { tr {
                 th scope="col" { (say("District", "地区")) }
@@ -126,10 +136,15 @@ pub(super) fn districts(watch: &Watch, found: &[Found<'_>]) -> Markup {
             tbody { @for (_, _, of) in rows.iter().take(DISTRICTS) { tr {
                 th scope="row" { (district(of)) }
                 @for text in &syndromes {
-                    @match watch.series.iter().find(|it| it.cell.district == *of && it.cell.syndrome == *text) {
+                    @match watch.series.iter().find(
+                        |it| it.cell.district == *of && it.cell.syndrome == *text
+                    ) {
                         Some(series) => {
                             @let ((now, before), hits) = (weeks(series), strength(series));
-                            td .n .signal[hits > 1] { @if hits > 0 { "▲ " } (figure(now)) " " small { "/ " (figure(before)) } }
+                            td .n .signal[hits > 1] {
+                                @if hits > 0 { "▲ " }
+                                (figure(now)) " " small { "/ " (figure(before)) }
+                            }
                         }
                         None => td .n { "–" },
                     }
@@ -148,7 +163,8 @@ pub(super) fn signals(found: &[Found<'_>]) -> Markup {
         h2 { (say("Signals", "信号")) }
         div .scroll { table {
             caption { (say(
-                "A signal is a reason to look, not an outbreak. The figures are those of the newest one.",
+                "A signal is a reason to look, not an outbreak. The figures are those of the \
+                 newest one.",
                 "信号提示需要核查，并不等于暴发。数字为最近一次信号的数字。",
             )) }
             thead { tr {
@@ -189,18 +205,26 @@ pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Markup {
     html! { @if !order.is_empty() {
         h2 { (say("Trends", "趋势")) }
         p .note { (say(
-            "Bars are cases. The line is the highest count that is no signal: by EARS C2 for days, by Farrington-Noufaily for weeks.",
+            "Bars are cases. The line is the highest count that is no signal: by EARS C2 for days, \
+             by Farrington-Noufaily for weeks.",
             "柱为病例数。折线为不构成信号的最高计数：按日用 EARS C2，按周用 Farrington-Noufaily。",
         )) }
         div .charts { @for (at, (_, _, series)) in order.iter().take(CHARTS).enumerate() {
-            @let title = html! { (district(&series.cell.district)) " · " (syndrome(&series.cell.syndrome)) };
+            @let title = html! {
+                (district(&series.cell.district)) " · " (syndrome(&series.cell.syndrome))
+            };
             @if !series.days.counts.is_empty() {
                 figure { h3 id=(format!("days-{at}-title")) { (title) }
                     (chart(&series.days, Method::C2, 60, &format!("days-{at}"))) }
             }
             @if has(&series.weeks, Method::Noufaily) || series.days.counts.is_empty() {
-                @let method = if has(&series.weeks, Method::Noufaily) { Method::Noufaily } else { Method::C2 };
-                figure { h3 id=(format!("weeks-{at}-title")) { (title) " · " (say("weeks", "按周")) }
+                @let method = if has(&series.weeks, Method::Noufaily) {
+                    Method::Noufaily
+                } else {
+                    Method::C2
+                };
+                figure {
+                    h3 id=(format!("weeks-{at}-title")) { (title) " · " (say("weeks", "按周")) }
                     (chart(&series.weeks, method, 104, &format!("weeks-{at}"))) }
             }
         } }
@@ -213,7 +237,8 @@ pub(super) fn records(watch: &Watch) -> Markup {
         h2 { (say("Past outbreaks", "既往暴发")) }
         div .scroll { table {
             caption { (say(
-                "What each method would have said, in the districts and syndromes with known outbreaks.",
+                "What each method would have said, in the districts and syndromes with known \
+                 outbreaks.",
                 "在有已知暴发的地区和症候群中，各方法当时会给出的结果。",
             )) }
             thead { tr {
@@ -229,7 +254,10 @@ pub(super) fn records(watch: &Watch) -> Markup {
                     0 => "–",
                     found => {
                         @let waited = format!("{:.1}", record.waited as f64 / found as f64);
-                        (say(&format!("{waited} {}", unit(*method, watch).0), &format!("{waited} {}", unit(*method, watch).1)))
+                        (say(
+                            &format!("{waited} {}", unit(*method, watch).0),
+                            &format!("{waited} {}", unit(*method, watch).1)
+                        ))
                     }
                 } }
                 td .n { (record.false_signals) " / " (record.quiet) }
@@ -278,12 +306,22 @@ pub(super) fn methods(live: Option<&Live>) -> Markup {
     html! {
         h2 { (say("How to read this", "说明")) }
         @if let Some(live) = live.filter(|live| live.noise.is_none()) { p { (say(
-            &format!("Patients are told in groups of at least {}, each patient once a day for a syndrome. A group is told in the hour in which it became large enough, so small districts seem to have few cases, and then several at once.", live.fewest),
-            &format!("患者至少满 {} 人才一并计入，每名患者每种症候群每天只计一次。人数凑足时计入当时的小时，因此小地区可能长时间无病例，随后一次出现数例。", live.fewest),
+            &format!("Patients are told in groups of at least {}, each patient once a day for a \
+                      syndrome. A group is told in the hour in which it became large enough, so \
+                      small districts seem to have few cases, and then several at once.",
+                     live.fewest),
+            &format!("患者至少满 {} 人才一并计入，每名患者每种症候群每天只计一次。\
+                      人数凑足时计入当时的小时，因此小地区可能长时间无病例，随后一次出现数例。",
+                     live.fewest),
         )) } }
         p { (say(
-            "EARS compares a day with the seven days before: C1 with the last seven, C2 and C3 with a gap of two days (Hutwagner et al., 2003). Farrington compares a week with the same weeks of earlier years (Farrington et al., 1996; Noufaily et al., 2013). These need three years.",
-            "EARS 将某日与此前七天比较：C1 用最近七天，C2 和 C3 间隔两天（Hutwagner 等，2003）。Farrington 将某周与往年同期比较（Farrington 等，1996；Noufaily 等，2013），至少需要三年数据。",
+            "EARS compares a day with the seven days before: C1 with the last seven, C2 and C3 \
+             with a gap of two days (Hutwagner et al., 2003). Farrington compares a week with the \
+             same weeks of earlier years (Farrington et al., 1996; Noufaily et al., 2013). These \
+             need three years.",
+            "EARS 将某日与此前七天比较：C1 用最近七天，C2 和 C3 间隔两天（Hutwagner 等，2003）。\
+             Farrington 将某周与往年同期比较（Farrington 等，1996；Noufaily 等，2013），\
+             至少需要三年数据。",
         )) }
         details #syndromes {
             summary { (say("How syndromes are defined", "症候群的定义")) }

@@ -122,7 +122,8 @@ impl<'a> Chinese<'a> {
                     let county =
                         division::lookup(county(dice)).map_or("", |division| division.name);
                     let end = word(
-                        "人民医院 中心医院 中医院 第二医院 妇幼保健院 中西医结合医院 骨科医院 镇中心卫生院",
+                        "人民医院 中心医院 中医院 第二医院 妇幼保健院 中西医结合医院 骨科医院 \
+                         镇中心卫生院",
                         dice,
                     );
                     [county, end].concat()
@@ -153,18 +154,22 @@ impl<'a> Chinese<'a> {
         let (front, end) = match gap {
             "hospital" => (
                 if dice.chance(500) { String::new() } else { brand },
-                "人民医院 第一人民医院 第三人民医院 中医医院 中心医院 附属医院 医科大学附属第一医院 大学第二附属医院 妇幼保健院 儿童医院 肿瘤医院 \
-                 口腔医院 协和医院 总医院 社区卫生服务中心 卫生院 省人民医院 市立医院 医院 医院南院 职工医院 胸科医院 眼科医院",
+                "人民医院 第一人民医院 第三人民医院 中医医院 中心医院 附属医院 \
+                 医科大学附属第一医院 大学第二附属医院 妇幼保健院 儿童医院 肿瘤医院 口腔医院 \
+                 协和医院 总医院 社区卫生服务中心 卫生院 省人民医院 市立医院 医院 医院南院 \
+                 职工医院 胸科医院 眼科医院",
             ),
             "school" => (
                 brand,
-                "小学 中学 第二中学 第一中学 第五中学 实验小学 中心小学 师范学院 实验学校 幼儿园 大学 职业学院 高级中学 附中 外国语学校",
+                "小学 中学 第二中学 第一中学 第五中学 实验小学 中心小学 师范学院 实验学校 幼儿园 \
+                 大学 职业学院 高级中学 附中 外国语学校",
             ),
             _ if dice.chance(500) => {
                 let any = listed("noun", dice);
                 let trade = word(
-                    "贸易 运输 环保 装饰 模具 五金 塑料 包装 印刷 电器 仪表 制药 地产 地产开发 置业 传媒 教育科技 酒店管理 农业 水产 汽修 家政 通信 电力 燃气 \
-                     建设工程 信息 机械 新材料 食品加工 服饰 百货 餐饮服务 物业服务 工程咨询",
+                    "贸易 运输 环保 装饰 模具 五金 塑料 包装 印刷 电器 仪表 制药 地产 地产开发 \
+                     置业 传媒 教育科技 酒店管理 农业 水产 汽修 家政 通信 电力 燃气 建设工程 信息 \
+                     机械 新材料 食品加工 服饰 百货 餐饮服务 物业服务 工程咨询",
                     dice,
                 );
                 (
@@ -174,8 +179,10 @@ impl<'a> Chinese<'a> {
             }
             _ => (
                 brand,
-                "公司 有限公司 商贸公司 信息科技公司 财政局 教育局 便利店 科技有限公司 机械厂 建筑公司 集团 纺织厂 物业公司 食品有限公司 超市 银行 保险公司 税务局 公安局 供电局 电子厂 煤矿 钢铁厂 酒店 \
-                 装饰公司 快递公司 律师事务所 出版社 水泥厂 服装厂 研究所 农场 运输队",
+                "公司 有限公司 商贸公司 信息科技公司 财政局 教育局 便利店 科技有限公司 机械厂 \
+                 建筑公司 集团 纺织厂 物业公司 食品有限公司 超市 银行 保险公司 税务局 公安局 \
+                 供电局 电子厂 煤矿 钢铁厂 酒店 装饰公司 快递公司 律师事务所 出版社 水泥厂 服装厂 \
+                 研究所 农场 运输队",
             ),
         };
         [place, front, word(end, dice).to_owned()].concat()
@@ -437,6 +444,9 @@ fn date(gap: &str, date: Date, dice: &mut Dice) -> String {
     }
 }
 
-const EPONYMS: &str = "帕金森 霍奇金 克罗恩 库欣 桥本 梅尼埃 雷诺 墨菲 巴宾斯基 布鲁津斯基 克尼格 弗利 格拉斯哥 阿普加 巴雷特 川崎 马方 唐氏 Murphy Foley Babinski \
-    Kernig Hoffmann Crohn Hodgkin Glasgow Apgar Romberg Braden Child-Pugh Cushing Graves 吉兰-巴雷 阿尔茨海默 艾迪生 白塞 亨廷顿";
-const OTHER_EPONYMS: &str = "帕金森 霍奇金 阿尔茨海默 贝赫切特 舍格伦 柯萨奇 特纳 罗姆伯格 Murphy Rovsing Wernicke Charcot Koplik Horner";
+const EPONYMS: &str = "帕金森 霍奇金 克罗恩 库欣 桥本 梅尼埃 雷诺 墨菲 巴宾斯基 布鲁津斯基 克尼格 \
+                       弗利 格拉斯哥 阿普加 巴雷特 川崎 马方 唐氏 Murphy Foley Babinski Kernig \
+                       Hoffmann Crohn Hodgkin Glasgow Apgar Romberg Braden Child-Pugh Cushing \
+                       Graves 吉兰-巴雷 阿尔茨海默 艾迪生 白塞 亨廷顿";
+const OTHER_EPONYMS: &str = "帕金森 霍奇金 阿尔茨海默 贝赫切特 舍格伦 柯萨奇 特纳 罗姆伯格 Murphy \
+                             Rovsing Wernicke Charcot Koplik Horner";

@@ -50,7 +50,8 @@ impl English {
     fn city(&self, dice: &mut Dice) -> String {
         if !self.learning {
             return word(
-                "Brighton Norwich Dayton Spokane Galway Utrecht Bergen Albany Tucson Leeds Halifax Dunedin",
+                "Brighton Norwich Dayton Spokane Galway Utrecht Bergen Albany Tucson Leeds Halifax \
+                 Dunedin",
                 dice,
             )
             .to_owned();
@@ -92,7 +93,8 @@ impl English {
             5 => format!(
                 "{thing} {}",
                 word(
-                    "Systems Labs Analytics Software Energy Foods Bank Motors Insurance Networks Records Media",
+                    "Systems Labs Analytics Software Energy Foods Bank Motors Insurance Networks \
+                     Records Media",
                     dice
                 )
             ),
@@ -250,7 +252,8 @@ impl English {
             0..=2 => format!(
                 "{house} {name} {}",
                 word(
-                    "Street Avenue Road Lane Drive Boulevard Way Court Place Terrace St. Ave Rd. Close Crescent",
+                    "Street Avenue Road Lane Drive Boulevard Way Court Place Terrace St. Ave Rd. \
+                     Close Crescent",
                     dice
                 )
             ),
@@ -297,7 +300,8 @@ impl English {
         let gap = [", ", "\n", " ", "\n "][dice.below(4) as usize];
         let (town, zip) = (self.city(dice), zip(dice));
         let state = word(
-            "AL AK AZ CA CO CT FL GA IL IN KS MA MD MI MN MO NC NJ NM NV NY OH OR PA TN TX UT VA WA WI",
+            "AL AK AZ CA CO CT FL GA IL IN KS MA MD MI MN MO NC NJ NM NV NY OH OR PA TN TX UT VA \
+             WA WI",
             dice,
         );
         let end = match dice.below(5) {
@@ -354,8 +358,9 @@ fn given(dice: &mut Dice) -> String {
 /// A surname of many countries.
 fn surname(dice: &mut Dice) -> String {
     let end = word(
-        "son sen ov ova ev eva ski ska er mann berg ström ez es ini etti ard eau is man ton ley field wood ic ić enko yan oğlu ssen as os ý á ová i a o ers ström \
-         dottir wicz czyk quist holm gaard stra ma",
+        "son sen ov ova ev eva ski ska er mann berg ström ez es ini etti ard eau is man ton ley \
+         field wood ic ić enko yan oğlu ssen as os ý á ová i a o ers ström dottir wicz czyk quist \
+         holm gaard stra ma",
         dice,
     );
     let name = capital(&[stem(dice), end.to_owned()].concat());
@@ -377,7 +382,11 @@ fn plain(dice: &mut Dice) -> String {
 fn stem(dice: &mut Dice) -> String {
     let mut out = String::new();
     for _ in 0..dice.between(1, 2) {
-        out.push_str(word("b br c ch d dr f fl g gr h j k kr l m n p pr r s sch sh sk st sv t th tr v w z zh c t m l r s n ø á é", dice));
+        out.push_str(word(
+            "b br c ch d dr f fl g gr h j k kr l m n p pr r s sch sh sk st sv t th tr v w z zh c t \
+             m l r s n ø á é",
+            dice,
+        ));
         out.push_str(word("a e i o u a e i o ai ei ie ou oo ea ö ü å é y", dice));
         out.push_str(word("n r l s m t k d nd rt ll ss nn rn ck lk b g v", dice));
     }
@@ -386,8 +395,13 @@ fn stem(dice: &mut Dice) -> String {
 
 fn city(dice: &mut Dice) -> String {
     if dice.chance(250) {
-        return word("London Paris Berlin Madrid Rome Boston Chicago Houston Dallas Denver Seattle Toronto Sydney Melbourne Dublin Vienna Prague Warsaw \
-                     Budapest Lisbon Oslo Stockholm Copenhagen Helsinki Athens Istanbul Cairo Delhi Mumbai Tokyo Seoul Beijing Shanghai", dice).to_owned();
+        return word(
+            "London Paris Berlin Madrid Rome Boston Chicago Houston Dallas Denver Seattle Toronto \
+             Sydney Melbourne Dublin Vienna Prague Warsaw Budapest Lisbon Oslo Stockholm \
+             Copenhagen Helsinki Athens Istanbul Cairo Delhi Mumbai Tokyo Seoul Beijing Shanghai",
+            dice,
+        )
+        .to_owned();
     }
     let stem = capital(&stem(dice));
     match dice.below(8) {
@@ -405,7 +419,8 @@ fn city(dice: &mut Dice) -> String {
         _ => format!(
             "{stem}{}",
             word(
-                "ville ton burg stad by ow ice ino ano ia a o ham ford dorf hausen au es vik nes lund borg berg heim ovo en ach",
+                "ville ton burg stad by ow ice ino ano ia a o ham ford dorf hausen au es vik nes \
+                 lund borg berg heim ovo en ach",
                 dice
             )
         ),
@@ -425,9 +440,15 @@ fn country(dice: &mut Dice) -> String {
     if dice.chance(150) {
         return dice.pick(&list).trim_start_matches("the ").to_owned();
     }
-    word("France Germany Spain Italy Portugal Poland Hungary Austria Switzerland Belgium Netherlands Denmark Norway Sweden Finland Iceland Greece Turkey Russia \
-          Ukraine Croatia Slovenia Serbia Romania Bulgaria Canada Mexico Brazil Argentina Chile Peru Cuba Egypt Kenya Morocco Tunisia India China Japan Vietnam \
-          Thailand Australia Estonia Latvia Lithuania Cyprus Malta Ireland Scotland Wales England USA UK", dice).to_owned()
+    word(
+        "France Germany Spain Italy Portugal Poland Hungary Austria Switzerland Belgium \
+         Netherlands Denmark Norway Sweden Finland Iceland Greece Turkey Russia Ukraine Croatia \
+         Slovenia Serbia Romania Bulgaria Canada Mexico Brazil Argentina Chile Peru Cuba Egypt \
+         Kenya Morocco Tunisia India China Japan Vietnam Thailand Australia Estonia Latvia \
+         Lithuania Cyprus Malta Ireland Scotland Wales England USA UK",
+        dice,
+    )
+    .to_owned()
 }
 
 fn digits(dice: &mut Dice, count: usize) -> String {
@@ -490,15 +511,27 @@ fn date(gap: &str, dice: &mut Dice) -> String {
 }
 
 /// Given names to learn from, written down from general knowledge.
-const COMMON: &str = "james john robert michael william david richard joseph thomas charles daniel matthew anthony mark donald steven paul andrew joshua kenneth \
-    kevin brian george edward ronald timothy jason jeffrey ryan jacob gary nicholas eric jonathan stephen larry justin scott brandon benjamin samuel gregory \
-    frank alexander raymond patrick jack dennis jerry mary patricia jennifer linda elizabeth barbara susan jessica sarah karen nancy lisa betty margaret sandra \
-    ashley kimberly emily donna michelle carol amanda dorothy melissa deborah stephanie rebecca sharon laura cynthia kathleen amy angela shirley anna brenda \
-    pamela emma nicole helen samantha katherine christine debra rachel carolyn janet maria hans klaus jan piotr anton ivan olga irina elena pablo carlos juan \
-    miguel lucia carmen giulia marco luca sofia lars erik nils ingrid astrid pierre jean marie claire ahmed omar fatima yusuf mehmet wei ming hiroshi yuki";
+const COMMON: &str = "james john robert michael william david richard joseph thomas charles daniel \
+                      matthew anthony mark donald steven paul andrew joshua kenneth kevin brian \
+                      george edward ronald timothy jason jeffrey ryan jacob gary nicholas eric \
+                      jonathan stephen larry justin scott brandon benjamin samuel gregory frank \
+                      alexander raymond patrick jack dennis jerry mary patricia jennifer linda \
+                      elizabeth barbara susan jessica sarah karen nancy lisa betty margaret sandra \
+                      ashley kimberly emily donna michelle carol amanda dorothy melissa deborah \
+                      stephanie rebecca sharon laura cynthia kathleen amy angela shirley anna \
+                      brenda pamela emma nicole helen samantha katherine christine debra rachel \
+                      carolyn janet maria hans klaus jan piotr anton ivan olga irina elena pablo \
+                      carlos juan miguel lucia carmen giulia marco luca sofia lars erik nils \
+                      ingrid astrid pierre jean marie claire ahmed omar fatima yusuf mehmet wei \
+                      ming hiroshi yuki";
 
 /// Names of those in notes; the model learns from others.
-const GIVEN: &str = "Harold Beatrice Clifford Winifred Desmond Philippa Gareth Imogen Rupert Henrietta Callum Saoirse Fergus Niamh Tobias Ottilie Magnus Freya Dmitri \
-    Svetlana Rashid Leila Tomasz Agnieszka Rodrigo Ximena Kwame Adaeze Haruto Sakura Jerome Latoya Wesley Marjorie Leonard Gwendolyn Trevor Bronwen";
-const SURNAMES: &str = "Ashworth Pemberton Fairbanks Whitaker Okonkwo Mensah Lindqvist Halvorsen Castellano Montenegro Dubrovsky Petrenko Nakamura Yamazaki Fitzgerald \
-    Gallagher Abernathy Thistlewood Vandenberg Kowalczyk Zielinski Haverford Blackwood Cartwright Donnelly Eastwick Goldsmith Hathaway Kensington Merriweather";
+const GIVEN: &str = "Harold Beatrice Clifford Winifred Desmond Philippa Gareth Imogen Rupert \
+                     Henrietta Callum Saoirse Fergus Niamh Tobias Ottilie Magnus Freya Dmitri \
+                     Svetlana Rashid Leila Tomasz Agnieszka Rodrigo Ximena Kwame Adaeze Haruto \
+                     Sakura Jerome Latoya Wesley Marjorie Leonard Gwendolyn Trevor Bronwen";
+const SURNAMES: &str = "Ashworth Pemberton Fairbanks Whitaker Okonkwo Mensah Lindqvist Halvorsen \
+                        Castellano Montenegro Dubrovsky Petrenko Nakamura Yamazaki Fitzgerald \
+                        Gallagher Abernathy Thistlewood Vandenberg Kowalczyk Zielinski Haverford \
+                        Blackwood Cartwright Donnelly Eastwick Goldsmith Hathaway Kensington \
+                        Merriweather";

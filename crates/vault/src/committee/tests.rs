@@ -749,7 +749,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn messages_of_any_bytes_are_refused_without_panic(bytes in proptest::collection::vec(any::<u8>(), 0..300)) {
+    fn messages_of_any_bytes_are_refused_without_panic(
+        bytes in proptest::collection::vec(any::<u8>(), 0..300)
+    ) {
         let _ = Ceremony::decode(&bytes);
         let _ = Committee::decode(&bytes);
         let _ = Join::decode(&bytes);

@@ -273,7 +273,9 @@ proptest! {
     }
 
     #[test]
-    fn a_changed_byte_anywhere_is_refused(length in 0usize..2_000, at in any::<prop::sample::Index>(), change in 1u8..) {
+    fn a_changed_byte_anywhere_is_refused(
+        length in 0usize..2_000, at in any::<prop::sample::Index>(), change in 1u8..
+    ) {
         let sealed = seal(&text(length));
         let mut bytes = sealed.bytes.clone();
         let at = at.index(bytes.len());

@@ -63,7 +63,10 @@ pub enum HsmError {
         count: usize,
     },
     /// The PIN is wrong.
-    #[error("wrong PIN for token `{label}`{}", if *last_try { ": one try is left before it locks" } else { "" })]
+    #[error(
+        "wrong PIN for token `{label}`{}",
+        if *last_try { ": one try is left before it locks" } else { "" }
+    )]
     WrongPin {
         /// The token.
         label: String,
@@ -73,7 +76,8 @@ pub enum HsmError {
     /// One more wrong PIN would lock the token, so none is tried. Otherwise a service manager that
     /// restarts the program could lock it. Only a person should try.
     #[error(
-        "one more wrong PIN locks token `{label}`, so none is tried: log in once by hand with the right one (`pkcs11-tool --login --test`), which gives all tries back"
+        "one more wrong PIN locks token `{label}`, so none is tried: log in once by hand with the \
+         right one (`pkcs11-tool --login --test`), which gives all tries back"
     )]
     LastTry {
         /// The token.

@@ -307,7 +307,8 @@ mod tests {
         for end in ["\n", "\r\n", "\n\n"] {
             let text = lines.join(end);
             let armoured = format!(
-                "-----BEGIN AGE ENCRYPTED FILE-----{end}{text}{end}-----END AGE ENCRYPTED FILE-----{end}"
+                "-----BEGIN AGE ENCRYPTED FILE-----{end}{text}{end}-----END AGE ENCRYPTED \
+                 FILE-----{end}"
             );
             assert!(is_age(armoured.as_bytes()));
             assert_eq!(
@@ -368,7 +369,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_refused_without_panic(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+        fn any_bytes_are_refused_without_panic(
+            bytes in proptest::collection::vec(any::<u8>(), 0..200)
+        ) {
             let file = [INTRODUCTION.as_bytes(), b"\n-> scrypt ", &bytes].concat();
             prop_assert!(unlock(&bytes, &passphrase("x")).is_err());
             prop_assert!(unlock(&file, &passphrase("x")).is_err());

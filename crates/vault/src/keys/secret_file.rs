@@ -24,7 +24,9 @@ pub enum SecretFileError {
         path: PathBuf,
     },
     /// Other users can read or write the file.
-    #[error("`{}` has mode {mode:03o}: others than its owner can get at it (chmod 600)", path.display())]
+    #[error(
+        "`{}` has mode {mode:03o}: others than its owner can get at it (chmod 600)", path.display()
+    )]
     Exposed {
         /// The file.
         path: PathBuf,

@@ -137,7 +137,8 @@ pub enum ReadError {
     /// The pieces to which the manifest commits are not the code of one stripe. Whoever made the
     /// shards made them wrong.
     #[error(
-        "stripe {stripe} was not encoded as the manifest claims: piece {shard} does not belong to the others"
+        "stripe {stripe} was not encoded as the manifest claims: piece {shard} does not belong to \
+         the others"
     )]
     Inconsistent {
         /// The stripe.

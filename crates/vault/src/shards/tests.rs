@@ -286,7 +286,8 @@ proptest! {
 
     #[test]
     fn any_k_shards_of_any_code_give_any_object_back(
-        needed in 1u8..6, more in 1u8..5, stripe in 64u32..600, segment in 1u16..5, length in 1usize..5_000,
+        needed in 1u8..6, more in 1u8..5, stripe in 64u32..600, segment in 1u16..5,
+        length in 1usize..5_000,
         order in any::<[u8; 10]>(), range in any::<(prop::sample::Index, prop::sample::Index)>(),
     ) {
         let scheme = Scheme::with_units(needed, needed + more, stripe, segment).unwrap();

@@ -206,7 +206,8 @@ mod tests {
     fn what_a_store_answers_is_told_apart() {
         let says = |status: &str, code: &str| {
             at(&format!(
-                "Error performing GET http://a/b in 3ms - Server returned non-2xx status code: {status}: <Error><Code>{code}</Code><Message>why</Message></Error>"
+                "Error performing GET http://a/b in 3ms - Server returned non-2xx status code: \
+                 {status}: <Error><Code>{code}</Code><Message>why</Message></Error>"
             ))
         };
         let denied = says("403 Forbidden", "SignatureDoesNotMatch");

@@ -59,7 +59,8 @@ fn last(objects: &[ObjectMeta]) -> Option<Path> {
 }
 
 fn endless(place: &str) -> StoreError {
-    let what = "the store lists a thousand objects and neither says how to go on nor begins after a name: what is beyond cannot be seen";
+    let what = "the store lists a thousand objects and neither says how to go on nor begins after \
+                a name: what is beyond cannot be seen";
     StoreError::Failed { path: place.to_owned(), source: what.into() }
 }
 

@@ -35,9 +35,10 @@ pub(crate) fn page() -> String {
                     noscript { p { "This page needs JavaScript. 本页需要 JavaScript。" } }
                     div #data hidden { (data()) }
                     p .note { (say(
-                        "The patient sees this viewing in their wallet, and can end it at any time. \
-                         This page raises no alarms, and does not replace a monitor.",
-                        "患者可在钱包中看到本次查看，并可随时终止。本页不发出警报，不能代替监护仪。",
+                        "The patient sees this viewing in their wallet, and can end it at any \
+                         time. This page raises no alarms, and does not replace a monitor.",
+                        "患者可在钱包中看到本次查看，并可随时终止。本页不发出警报，\
+                         不能代替监护仪。",
                     )) }
                 }
             }

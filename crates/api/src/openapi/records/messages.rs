@@ -36,7 +36,12 @@ pub(super) fn messages() -> Named {
                 ("height", count()),
                 (
                     "evidence",
-                    json!({ "type": "string", "contentEncoding": "base64", "contentMediaType": "application/vnd.medveil.evidence" }),
+                    json!(
+                        {
+                            "type": "string", "contentEncoding": "base64",
+                            "contentMediaType": "application/vnd.medveil.evidence"
+                        }
+                    ),
                 ),
             ]),
         ),

@@ -88,7 +88,9 @@ pub(super) fn standards() -> Named {
                 object([(
                     "extension",
                     json!({
-                        "type": "array", "minItems": 1, "description": "One has the URL `urn:medveil:signed-transaction` and, in `valueBase64Binary`, the canonical bytes",
+                        "type": "array", "minItems": 1,
+                        "description": "One has the URL `urn:medveil:signed-transaction` and, in \
+                                        `valueBase64Binary`, the canonical bytes",
                         "items": object([("url", text())]),
                     }),
                 )]),

@@ -11,7 +11,8 @@ use crate::openapi::schema::{Named, either, list, matching, name, named, names, 
 
 /// Ids, times and vocabularies.
 pub(super) fn words() -> Named {
-    let object_pattern = "^(external|account|transaction|dataset|consent|contract|request|release|access|challenge|incident|custody|certificate|issuer)/[0-9a-f]{64}$";
+    let object_pattern = "^(external|account|transaction|dataset|consent|contract|request|release|\
+                          access|challenge|incident|custody|certificate|issuer)/[0-9a-f]{64}$";
     vec![
         ("Digest", matching("^[0-9a-f]{64}$")),
         (

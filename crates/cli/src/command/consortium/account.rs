@@ -34,21 +34,30 @@ pub struct AccountArgs {
 pub enum AccountCommand {
     /// Make a key for an account; with --capacity an administrator also opens the account on the
     /// ledger
-    #[command(
-        after_help = "Examples:\n  medveil account new --out doctor.key\n  medveil account new --out doctor.key --suite sm2 --capacity staff --account administrator.key\n\nThe account's id is that of its first key. Who has the key acts in the account's name: keep it."
-    )]
+    #[command(after_help = "Examples:\n  medveil account new --out doctor.key\
+                            \n  medveil account new --out doctor.key --suite sm2 --capacity staff \
+                            --account administrator.key\n\n\
+                            The account's id is that of its first key. Who has the key acts in the \
+                            account's name: keep it.")]
     New(NewArgs),
     /// Replace a key of an account by a new one: the key that signs, or the keys of a colleague
-    #[command(
-        after_help = "Examples:\n  medveil account rotate --account doctor.key --out doctor-2026.key\n  medveil account rotate --account hospital-1/keys/custodian.key --out hospital-1/keys/custodian.next.key\n  medveil account rotate --of 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account administrator.key --out doctor-2026.key\n\nThe account stays the same; the key before is refused from the next transaction on. A node whose custodian's key is replaced takes over keys/custodian.next.key by itself, without a stop."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil account rotate --account doctor.key --out doctor-2026.key\
+                            \n  medveil account rotate --account hospital-1/keys/custodian.key \
+                            --out hospital-1/keys/custodian.next.key\
+                            \n  medveil account rotate --of \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account administrator.key --out doctor-2026.key\n\n\
+                            The account stays the same; the key before is refused from the next \
+                            transaction on. A node whose custodian's key is replaced takes over \
+                            keys/custodian.next.key by itself, without a stop.")]
     Rotate(RotateArgs),
     /// Certificates of organisations' SM2 keys: request, register, show, revoke
     Certificate(Box<CertificateArgs>),
     /// Show an account: its organisation, its capacity, its keys
-    #[command(
-        after_help = "Example:\n  medveil account show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil account show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The account's id
         id: AccountId,

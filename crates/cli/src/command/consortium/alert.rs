@@ -28,10 +28,16 @@ pub enum AlertCommand {
     #[command(after_help = "Example:\n  medveil alert list --status open")]
     List {
         /// Only those that are open, acknowledged, dismissed or frozen
-        #[arg(long, value_name = "STATUS", value_parser = vocabulary(&AlertStatus::ALL, AlertStatus::name))]
+        #[arg(
+            long, value_name = "STATUS",
+            value_parser = vocabulary(&AlertStatus::ALL, AlertStatus::name)
+        )]
         status: Option<AlertStatus>,
         /// The highest number of entries
-        #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..=500))]
+        #[arg(
+            long, value_name = "N", default_value_t = 50,
+            value_parser = clap::value_parser!(u64).range(1..=500)
+        )]
         limit: u64,
         /// The node that is asked.
         #[command(flatten)]
@@ -41,19 +47,21 @@ pub enum AlertCommand {
         json: bool,
     },
     /// Show an alert with its events
-    #[command(
-        after_help = "Example:\n  medveil alert show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil alert show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show(OneArgs),
     /// Say that somebody looks into an alert
-    #[command(
-        after_help = "Example:\n  medveil alert acknowledge 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil alert acknowledge \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Acknowledge(OneArgs),
     /// Close an alert in which nothing was wrong
-    #[command(
-        after_help = "Example:\n  medveil alert close 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --reason 'a new project'\n\nIf something was wrong: medveil governance propose freeze OBJECT"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil alert close \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --reason 'a new project'\n\n\
+                            If something was wrong: medveil governance propose freeze OBJECT")]
     Close {
         /// The alert.
         #[command(flatten)]

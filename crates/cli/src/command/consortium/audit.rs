@@ -29,29 +29,74 @@ pub struct AuditArgs {
 #[derive(Subcommand, Debug)]
 pub enum AuditCommand {
     /// Append an entry to the trail of an object
-    #[command(
-        after_help = "Example:\n  medveil audit notarise dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --step access --reason research --details-of log.json --account doctor.key\n\nSteps: capture, deidentify, authorise, access, result, export, correct, destroy, incident.\nReasons: treatment, payment, operations, research, public-health, emergency, person-request, legal, audit, maintenance.\nThe ledger gets the digest of the details, never the details."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil audit notarise \
+                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8 --step access --reason research --details-of log.json --account \
+                            doctor.key\n\n\
+                            Steps: capture, deidentify, authorise, access, result, export, \
+                            correct, destroy, incident.\n\
+                            Reasons: treatment, payment, operations, research, public-health, \
+                            emergency, person-request, legal, audit, maintenance.\n\
+                            The ledger gets the digest of the details, never the details.")]
     Notarise(NotariseArgs),
     /// Show everything that happened to an object, and to what belongs to it, in its order
-    #[command(
-        after_help = "Examples:\n  medveil audit trail dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n  medveil audit trail patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n\nOf a dataset: its versions, contracts, requests, decisions, releases, accesses, challenges, incidents. Of a contract, request or release: the same from there on. Of an account (a person): what it did. Of a patient:\nconsents, and requests about this patient. Of an organisation: what it answers for. --notes shows the entries of `medveil audit notarise` alone, whose completeness is provable."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil audit trail \
+                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8\n  medveil audit trail \
+                            patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8\n\nOf a dataset: its versions, contracts, requests, decisions, \
+                            releases, accesses, challenges, incidents. Of a contract, request or \
+                            release: the same from there on. Of an account (a person): what it \
+                            did. Of a patient:\n\
+                            consents, and requests about this patient. Of an organisation: what it \
+                            answers for. --notes shows the entries of `medveil audit notarise` \
+                            alone, whose completeness is provable.")]
     Trail(super::trail::TrailArgs),
     /// Draw rows of a release, which its owner then has to open to you alone
-    #[command(
-        after_help = "Example:\n  medveil audit challenge 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --rows 300 --account administrator.key\n\nFor regulators and organisations of the contract's committee. The rows follow from the transaction, so that the owner cannot foresee them. What is opened is sealed to a one-time key, whose secret\nlies in a file until the verdict: `medveil audit check CHALLENGE` goes on."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil audit challenge \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --rows 300 --account administrator.key\n\n\
+                            For regulators and organisations of the contract's committee. The rows \
+                            follow from the transaction, so that the owner cannot foresee them. \
+                            What is opened is sealed to a one-time key, whose secret\n\
+                            lies in a file until the verdict: `medveil audit check CHALLENGE` goes \
+                            on.")]
     Challenge(super::audit_challenge::ChallengeArgs),
     /// Run the contract's plan again on the rows that were opened, compare, and post the verdict
-    #[command(
-        after_help = "Examples:\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --owner-node http://hospital-1.example:8080 --account administrator.key\n  medveil audit check 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --openings opened.sealed --dry-run --account administrator.key\n\nVerdicts: passed, dropped-rows, invented-rows, altered-value, unmasked-field, foreign-noise, other-plan, no-consent, no-answer. A release that does not pass is used no more, and an incident is opened for which its owner is liable. Exit code 1 when it does not pass. The report names rows and columns, never values; its digest is on the ledger."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil audit check \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --owner-node http://hospital-1.example:8080 --account administrator.key\
+                            \n  medveil audit check \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --openings opened.sealed --dry-run --account administrator.key\n\n\
+                            Verdicts: passed, dropped-rows, invented-rows, altered-value, \
+                            unmasked-field, foreign-noise, other-plan, no-consent, no-answer. A \
+                            release that does not pass is used no more, and an incident is opened \
+                            for which its owner is liable. Exit code 1 when it does not pass. The \
+                            report names rows and columns, never values; its digest is on the \
+                            ledger.")]
     Check(super::audit_check::CheckArgs),
     /// Write an evidence file, which anybody checks with the genesis alone
-    #[command(
-        after_help = "Examples:\n  medveil audit export dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200 --out dataset.evidence --genesis genesis.toml\n  medveil audit export trail/organisation/hospital-1 --out trail.evidence\n  medveil audit export event/1200/3 --out event.evidence\n\nOBJECT is one of account/HEX, organisation/NAME, patient/HEX, consent/HEX, dataset/HEX, contract/HEX, request/HEX, release/HEX, access/HEX, challenge/HEX, incident/HEX,\nbudget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, validators, validators/EPOCH, trail/KIND/ID, transaction/HEX, event/HEIGHT/INDEX.\nWhat does not exist is proven not to. `medveil verify FILE --genesis genesis.toml` says what a file proves."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil audit export \
+                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8 --at 1200 --out dataset.evidence --genesis genesis.toml\
+                            \n  medveil audit export trail/organisation/hospital-1 --out \
+                            trail.evidence\
+                            \n  medveil audit export event/1200/3 --out event.evidence\n\n\
+                            OBJECT is one of account/HEX, organisation/NAME, patient/HEX, \
+                            consent/HEX, dataset/HEX, contract/HEX, request/HEX, release/HEX, \
+                            access/HEX, challenge/HEX, incident/HEX,\n\
+                            budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, \
+                            partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, \
+                            validators, validators/EPOCH, trail/KIND/ID, transaction/HEX, \
+                            event/HEIGHT/INDEX.\n\
+                            What does not exist is proven not to. `medveil verify FILE --genesis \
+                            genesis.toml` says what a file proves.")]
     Export(ExportArgs),
 }
 
@@ -126,7 +171,12 @@ pub enum Target {
 
 fn parse_target(text: &str) -> Result<Target, String> {
     let expected = || {
-        "expected account/HEX, organisation/NAME, patient/HEX, consent/HEX, dataset/HEX, contract/HEX, request/HEX, job/HEX, release/HEX, access/HEX, challenge/HEX, incident/HEX, offer/HEX, budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, validators, validators/EPOCH, trail/KIND/ID, transaction/HEX or event/HEIGHT/INDEX".to_owned()
+        "expected account/HEX, organisation/NAME, patient/HEX, consent/HEX, dataset/HEX, \
+         contract/HEX, request/HEX, job/HEX, release/HEX, access/HEX, challenge/HEX, incident/HEX, \
+         offer/HEX, budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, \
+         partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, validators, \
+         validators/EPOCH, trail/KIND/ID, transaction/HEX or event/HEIGHT/INDEX"
+            .to_owned()
     };
     if let Some(place) = text.strip_prefix("event/") {
         let (height, index) = place.split_once('/').ok_or_else(expected)?;
@@ -295,7 +345,8 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
             None => (Value::Null, Value::Null),
         };
         return console.json(&json!({
-            "out": args.out, "bytes": file.len(), "checked": checked.is_some(), "absent": absent, "reading": reading,
+            "out": args.out, "bytes": file.len(), "checked": checked.is_some(), "absent": absent,
+            "reading": reading,
         }));
     }
     console.note(format_args!(
@@ -316,7 +367,8 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         }
         None => {
             console.note(console.text(
-                "not checked: say --genesis FILE, or `medveil verify FILE --genesis genesis.toml` later",
+                "not checked: say --genesis FILE, or `medveil verify FILE --genesis genesis.toml` \
+                 later",
                 "尚未核验：请加 --genesis，或稍后执行 `medveil verify FILE --genesis genesis.toml`",
             ));
             Ok(())

@@ -24,7 +24,10 @@ pub struct ChallengeArgs {
     pub release: ReleaseId,
     /// The number of rows of the source to open, and of records of the release; 300 find 1 % of
     /// wrong ones with a probability of 95 %
-    #[arg(long, value_name = "N", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 300,
+        value_parser = clap::value_parser!(u32).range(1..=10_000)
+    )]
     pub rows: u32,
     /// The file for the one-time secret, for you alone until the verdict [default:
     /// challenge-ID.secret]
@@ -64,14 +67,17 @@ pub fn run(args: &ChallengeArgs, console: &Console) -> Result<(), Failure> {
     let (rows, release, file) = (args.rows, args.release, secret.display());
     let said = match console.lang() {
         Lang::En => format!(
-            "challenge/{id}: {rows} rows of version {version} of release/{release}, which {owner} has to open; keep {file} until the verdict"
+            "challenge/{id}: {rows} rows of version {version} of release/{release}, which {owner} \
+             has to open; keep {file} until the verdict"
         ),
         Lang::Zh => format!(
-            "challenge/{id}：抽取 release/{release} 第 {version} 版的 {rows} 条记录，由 {owner} 开启；作出结论前请妥善保管 {file}"
+            "challenge/{id}：抽取 release/{release} 第 {version} 版的 {rows} 条记录，\
+             由 {owner} 开启；作出结论前请妥善保管 {file}"
         ),
     };
     let extra = json!({
-        "challenge": id, "release": release, "version": version, "rows": rows, "owner": owner, "secret": secret,
+        "challenge": id, "release": release, "version": version, "rows": rows, "owner": owner,
+        "secret": secret,
     });
     done(&answer, extra, &said, args.common.json, console)
 }

@@ -214,19 +214,20 @@ fn fetch(plan: &Check, id: ChallengeId, console: &Console) -> Result<Vec<u8>, Fa
     match &plan.openings {
         Openings::File(path) => std::fs::read(path)
             .map_err(|error| Failure::unusable(format!("{}: {error}", path.display()))),
-        Openings::Node(client) => {
-            client.get_bytes(&format!("/api/v1/audits/challenges/{id}/openings")).map_err(|error| match error {
+        Openings::Node(client) => client
+            .get_bytes(&format!("/api/v1/audits/challenges/{id}/openings"))
+            .map_err(|error| match error {
                 error if error.is_not_found() => Failure::Refused(
                     console
                         .text(
-                            "that node has not opened anything for the challenge: name the owner's node with --owner-node",
+                            "that node has not opened anything for the challenge: name the owner's \
+                             node with --owner-node",
                             "该节点没有为此质询开启的记录：请用 --owner-node 指定数据方的节点",
                         )
                         .to_owned(),
                 ),
                 error => error.failure(console),
-            })
-        }
+            }),
     }
 }
 
@@ -288,11 +289,13 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
     let of = found.checked;
     lines.push(match console.lang() {
         Lang::En => format!(
-            "  {} different rows opened: the plan was run again on {}, {} are not in the release as their patients wish, {} dropped by the plan, {} suppressed",
+            "  {} different rows opened: the plan was run again on {}, {} are not in the release \
+             as their patients wish, {} dropped by the plan, {} suppressed",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),
         Lang::Zh => format!(
-            "  开启 {} 条不同记录：{} 条重新执行方案，{} 条按患者意愿未发布，{} 条被方案删除，{} 条被抑制",
+            "  开启 {} 条不同记录：{} 条重新执行方案，{} 条按患者意愿未发布，{} 条被方案删除，\
+             {} 条被抑制",
             of.rows, of.run_again, of.outside, of.dropped, of.suppressed
         ),
     });
@@ -300,11 +303,13 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
     let (least, one) = (100.0 * sample.detectable(0.95), 100.0 * sample.confidence(0.01));
     lines.push(match console.lang() {
         Lang::En => format!(
-            "  soundness: n = {} drawn on each side; {least:.2} % of wrong rows or more are found with 95 %, 1 % with {one:.1} %",
+            "  soundness: n = {} drawn on each side; {least:.2} % of wrong rows or more are found \
+             with 95 %, 1 % with {one:.1} %",
             sample.rows
         ),
         Lang::Zh => format!(
-            "  可靠度：两侧各抽取 n = {} 条；若错误记录占 {least:.2} % 以上，有 95 % 的概率发现；占 1 % 时概率为 {one:.1} %",
+            "  可靠度：两侧各抽取 n = {} 条；若错误记录占 {least:.2} % 以上，有 95 % 的概率发现；\
+             占 1 % 时概率为 {one:.1} %",
             sample.rows
         ),
     });

@@ -29,14 +29,21 @@ pub struct AuthorityArgs {
 pub enum AuthorityCommand {
     /// Make a certification authority of one's own: an SM2 key and a certificate that it signs
     /// itself
-    #[command(
-        after_help = "Example:\n  medveil network authority new --name \"Harbour Health\" --key-out authority.key --out authority.crt\n\nFor trials. In production a national authority issues certificates: it looks at papers, and keeps its key in a device that is certified for it. The members admit either by `medveil governance propose admit-issuer authority.crt`, or in the list of `medveil network new` (issuers = [\"PEM\"])."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil network authority new --name \"Harbour Health\" --key-out \
+                            authority.key --out authority.crt\n\n\
+                            For trials. In production a national authority issues certificates: it \
+                            looks at papers, and keeps its key in a device that is certified for \
+                            it. The members admit either by `medveil governance propose \
+                            admit-issuer authority.crt`, or in the list of `medveil network new` \
+                            (issuers = [\"PEM\"]).")]
     New(NewArgs),
     /// Issue the certificate that a request asks for
-    #[command(
-        after_help = "Example:\n  medveil network authority sign administrator.csr --authority authority.crt --key authority.key --out administrator.crt\n\nLook who asks before you sign: the certificate says that the key is that organisation's. In production a national authority does this."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil network authority sign administrator.csr --authority \
+                            authority.crt --key authority.key --out administrator.crt\n\n\
+                            Look who asks before you sign: the certificate says that the key is \
+                            that organisation's. In production a national authority does this.")]
     Sign(IssueArgs),
 }
 
@@ -53,7 +60,10 @@ pub struct NewArgs {
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
     /// The number of days for which it is valid
-    #[arg(long, value_name = "N", default_value_t = 3650, value_parser = clap::value_parser!(u64).range(1..=36_500))]
+    #[arg(
+        long, value_name = "N", default_value_t = 3650,
+        value_parser = clap::value_parser!(u64).range(1..=36_500)
+    )]
     pub days: u64,
     /// Print one JSON object
     #[arg(long)]
@@ -75,7 +85,10 @@ pub struct IssueArgs {
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
     /// The number of days for which it is valid
-    #[arg(long, value_name = "N", default_value_t = 365, value_parser = clap::value_parser!(u64).range(1..=36_500))]
+    #[arg(
+        long, value_name = "N", default_value_t = 365,
+        value_parser = clap::value_parser!(u64).range(1..=36_500)
+    )]
     pub days: u64,
     /// Replace what exists
     #[arg(long)]
@@ -115,13 +128,15 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     console.print(format_args!("issuer/{id}"))?;
     console.note(match console.lang() {
         Lang::En => format!(
-            "{} and {} written, for trials: in production a national authority issues certificates.\nHave the members admit it: medveil governance propose admit-issuer {}",
+            "{} and {} written, for trials: in production a national authority issues \
+             certificates.\nHave the members admit it: medveil governance propose admit-issuer {}",
             args.key_out.display(),
             args.out.display(),
             args.out.display()
         ),
         Lang::Zh => format!(
-            "{} 与 {} 已写入，仅供试验：正式运行时由国家认可的电子认证服务机构签发证书。\n请由成员表决接纳：medveil governance propose admit-issuer {}",
+            "{} 与 {} 已写入，仅供试验：正式运行时由国家认可的电子认证服务机构签发证书。\n\
+             请由成员表决接纳：medveil governance propose admit-issuer {}",
             args.key_out.display(),
             args.out.display(),
             args.out.display()
@@ -156,12 +171,14 @@ fn issue(args: &IssueArgs, console: &Console) -> Result<(), Failure> {
     }
     console.note(match console.lang() {
         Lang::En => format!(
-            "{} written: the key {of} is that of `{name}`, for {} days. In production a national authority says so",
+            "{} written: the key {of} is that of `{name}`, for {} days. In production a national \
+             authority says so",
             args.out.display(),
             args.days
         ),
         Lang::Zh => format!(
-            "{} 已写入：公钥 {of} 属于 `{name}`，有效期 {} 天。正式运行时应由国家认可的电子认证服务机构签发",
+            "{} 已写入：公钥 {of} 属于 `{name}`，有效期 {} 天。\
+             正式运行时应由国家认可的电子认证服务机构签发",
             args.out.display(),
             args.days
         ),

@@ -25,9 +25,11 @@ pub struct BudgetArgs {
 #[derive(Subcommand, Debug)]
 pub enum BudgetCommand {
     /// Set the ceiling of a dataset's budget, over all contracts and recipients
-    #[command(
-        after_help = "Example:\n  medveil budget set hospital-1/visits --epsilon 20 --account administrator.key\n\nWhat is spent stays spent: a ceiling below it lets nothing more through."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil budget set hospital-1/visits --epsilon 20 --account \
+                            administrator.key\n\n\
+                            What is spent stays spent: a ceiling below it lets nothing more \
+                            through.")]
     Set {
         /// The dataset: OWNER/LABEL or its id
         dataset: IdOrLabel,

@@ -34,19 +34,29 @@ pub struct CertificateArgs {
 pub enum CertificateCommand {
     /// Make a request for a certificate of an SM2 key (PKCS#10), to be taken to a certification
     /// authority
-    #[command(
-        after_help = "Example:\n  medveil account certificate request --key administrator.key --name 第一医院 --out administrator.csr\n\nThe name must be the organisation's on the ledger, letter by letter: the ledger takes no certificate of another name. `openssl req -in administrator.csr -noout -text` shows what is asked for."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil account certificate request --key administrator.key --name \
+                            第一医院 --out administrator.csr\n\n\
+                            The name must be the organisation's on the ledger, letter by letter: \
+                            the ledger takes no certificate of another name. `openssl req -in \
+                            administrator.csr -noout -text` shows what is asked for.")]
     Request(RequestArgs),
     /// Register the certificate that the authority has issued
-    #[command(
-        after_help = "Examples:\n  medveil account certificate register administrator.crt --account administrator.key\n  medveil account certificate register administrator.crt --intermediate operating-ca.crt --issuer root.crt --account administrator.key\n\nFiles are PEM or DER. The authority, or the one that has signed it, must be admitted: by the genesis, or by `medveil governance propose admit-issuer`. A certificate that is registered takes the place of the one before."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil account certificate register administrator.crt --account \
+                            administrator.key\
+                            \n  medveil account certificate register administrator.crt \
+                            --intermediate operating-ca.crt --issuer root.crt --account \
+                            administrator.key\n\n\
+                            Files are PEM or DER. The authority, or the one that has signed it, \
+                            must be admitted: by the genesis, or by `medveil governance propose \
+                            admit-issuer`. A certificate that is registered takes the place of the \
+                            one before.")]
     Register(RegisterArgs),
     /// Show the certificate of a key: who issued it, until when, whether it was revoked
-    #[command(
-        after_help = "Examples:\n  medveil account certificate show --key administrator.key\n  medveil account certificate show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Examples:\n  medveil account certificate show --key administrator.key\
+                            \n  medveil account certificate show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show(ShowArgs),
     /// List certificates, the newest first
     #[command(
@@ -55,9 +65,13 @@ pub enum CertificateCommand {
     List(ListArgs),
     /// Revoke a certificate for ever: that of the account that signs, or as an administrator a
     /// colleague's
-    #[command(
-        after_help = "Example:\n  medveil account certificate revoke 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --cause compromise --account administrator.key\n\nHave the authority revoke it, too. The ledger reads no lists of authorities: what one revokes, the organisation or the members must revoke here."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil account certificate revoke \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --cause compromise --account administrator.key\n\n\
+                            Have the authority revoke it, too. The ledger reads no lists of \
+                            authorities: what one revokes, the organisation or the members must \
+                            revoke here.")]
     Revoke(RevokeArgs),
 }
 
@@ -173,7 +187,8 @@ fn request(args: &RequestArgs, console: &Console) -> Result<(), Failure> {
     }
     console.note(match console.lang() {
         Lang::En => format!(
-            "{} written: `{}` asks for a certificate of the key {}. Take it to an authority that the members have admitted",
+            "{} written: `{}` asks for a certificate of the key {}. Take it to an authority that \
+             the members have admitted",
             args.out.display(),
             args.name,
             key.public()
@@ -230,13 +245,18 @@ fn admitted(client: &Client, top: &X509, console: &Console) -> Result<IssuerId, 
         (None, _) => Err(Failure::Refused(
             console
                 .text(
-                    "no authority that the members have admitted has the name of the certificate's issuer; say --intermediate, or have it admitted (`medveil governance propose admit-issuer`)",
-                    "联盟接纳的签发机构中没有与该证书签发者同名的；请用 --intermediate 给出中间证书，或先提议接纳（`medveil governance propose admit-issuer`）",
+                    "no authority that the members have admitted has the name of the certificate's \
+                     issuer; say --intermediate, or have it admitted (`medveil governance propose \
+                     admit-issuer`)",
+                    "联盟接纳的签发机构中没有与该证书签发者同名的；\
+                     请用 --intermediate 给出中间证书，或先提议接纳（`medveil governance propose \
+                     admit-issuer`）",
                 )
                 .to_owned(),
         )),
         (Some(_), Some(_)) => Err(Failure::unusable(console.text(
-            "several authorities have the name of the certificate's issuer: say which with --issuer",
+            "several authorities have the name of the certificate's issuer: say which with \
+             --issuer",
             "有多个签发机构与该证书签发者同名：请用 --issuer 指定",
         ))),
     }

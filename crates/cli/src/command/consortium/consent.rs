@@ -34,19 +34,35 @@ pub struct ConsentArgs {
 #[derive(Subcommand, Debug)]
 pub enum ConsentCommand {
     /// Give a consent: permit uses, deny uses
-    #[command(
-        after_help = "Examples:\n  medveil consent grant --permit disease-research --recipient research --for 730d --account wallet.key\n  medveil consent grant --permit health-research --deny genetic-research,ancestry-research --account wallet.key\n  medveil consent grant --provisions sentences.toml --account wallet.key\n\nWhat no sentence permits is not permitted; a denial wins over every permission, also of other consents. To permit a purpose is to permit what is within it\n(docs/spec/vocabulary.md). A consent can be narrowed and withdrawn at any time, with effect in the same block."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil consent grant --permit disease-research --recipient \
+                            research --for 730d --account wallet.key\
+                            \n  medveil consent grant --permit health-research --deny \
+                            genetic-research,ancestry-research --account wallet.key\
+                            \n  medveil consent grant --provisions sentences.toml --account \
+                            wallet.key\n\n\
+                            What no sentence permits is not permitted; a denial wins over every \
+                            permission, also of other consents. To permit a purpose is to permit \
+                            what is within it\n\
+                            (docs/spec/vocabulary.md). A consent can be narrowed and withdrawn at \
+                            any time, with effect in the same block.")]
     Grant(Box<GrantArgs>),
     /// Permit less than a consent did; to permit more, give another
-    #[command(
-        after_help = "Example:\n  medveil consent narrow 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --permit disease-research --recipient research-1 --account wallet.key\n\nWithout --class, --for and --recipient they stay as they are in the consent's first permission."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil consent narrow \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --permit disease-research --recipient research-1 --account \
+                            wallet.key\n\n\
+                            Without --class, --for and --recipient they stay as they are in the \
+                            consent's first permission.")]
     Narrow(Box<NarrowArgs>),
     /// Take a consent back, at any time and without a reason
-    #[command(
-        after_help = "Example:\n  medveil consent withdraw 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account wallet.key\n\nIt takes effect in the block that carries it: requests are decided anew, what can stand on the consent is not accessed any more."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil consent withdraw \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account wallet.key\n\n\
+                            It takes effect in the block that carries it: requests are decided \
+                            anew, what can stand on the consent is not accessed any more.")]
     Withdraw {
         /// The consent's id
         consent: ConsentId,
@@ -55,9 +71,10 @@ pub enum ConsentCommand {
         common: TransactionArgs,
     },
     /// List consents: of one patient, all of them; or the newest of all
-    #[command(
-        after_help = "Examples:\n  medveil consent list --patient 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n  medveil consent list --organisation hospital-1"
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil consent list --patient \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\
+                            \n  medveil consent list --organisation hospital-1")]
     List {
         /// Of this patient, by the handle
         #[arg(long, value_name = "HANDLE", conflicts_with = "organisation")]
@@ -67,9 +84,9 @@ pub enum ConsentCommand {
         list: ListArgs,
     },
     /// Show a consent
-    #[command(
-        after_help = "Example:\n  medveil consent show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil consent show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The consent's id
         consent: ConsentId,
@@ -86,16 +103,25 @@ pub enum ConsentCommand {
 #[derive(Args, Debug)]
 pub struct SentenceArgs {
     /// Purposes that are permitted
-    #[arg(long, value_name = "PURPOSE", value_delimiter = ',', value_parser = vocabulary(Purpose::ALL, Purpose::name))]
+    #[arg(
+        long, value_name = "PURPOSE", value_delimiter = ',',
+        value_parser = vocabulary(Purpose::ALL, Purpose::name)
+    )]
     pub permit: Vec<Purpose>,
     /// Purposes that are denied, whatever else is permitted
-    #[arg(long, value_name = "PURPOSE", value_delimiter = ',', value_parser = vocabulary(Purpose::ALL, Purpose::name))]
+    #[arg(
+        long, value_name = "PURPOSE", value_delimiter = ',',
+        value_parser = vocabulary(Purpose::ALL, Purpose::name)
+    )]
     pub deny: Vec<Purpose>,
     /// The recipients: roles or names of organisations [default: anyone]
     #[arg(long, value_name = "WHO", value_delimiter = ',')]
     pub recipient: Vec<Recipient>,
     /// The classes of data [default: all]
-    #[arg(long, value_name = "CLASS", value_delimiter = ',', value_parser = vocabulary(DataClass::ALL, DataClass::name))]
+    #[arg(
+        long, value_name = "CLASS", value_delimiter = ',',
+        value_parser = vocabulary(DataClass::ALL, DataClass::name)
+    )]
     pub class: Vec<DataClass>,
     /// Commercial uses: excluded, included or only [default: excluded from what is permitted,
     /// included in what is denied]
@@ -111,7 +137,12 @@ pub struct SentenceArgs {
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_span)]
     pub lasting: Option<u64>,
     /// A TOML or JSON file of sentences instead: `[[provision]]` with all their parts
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["permit", "deny", "recipient", "class", "commerce", "study", "lasting"])]
+    #[arg(
+        long, value_name = "FILE",
+        conflicts_with_all = [
+            "permit", "deny", "recipient", "class", "commerce", "study", "lasting"
+        ]
+    )]
     pub provisions: Option<PathBuf>,
 }
 

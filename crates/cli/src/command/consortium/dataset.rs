@@ -32,16 +32,23 @@ pub struct DatasetArgs {
 #[derive(Subcommand, Debug)]
 pub enum DatasetCommand {
     /// Put the fingerprint of a dataset, or of its next version, on the ledger
-    #[command(
-        after_help = "Example:\n  medveil dataset register extract/ --label visits-2025 --key hospital.key --account administrator.key\n\nThe data are read and stay where they are. The ledger gets the root of a tree over keyed leaves, the number of records, the digest of the schema and the level.\nThe key is needed to prove later that a record was in the dataset: keep it."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil dataset register extract/ --label visits-2025 --key \
+                            hospital.key --account administrator.key\n\n\
+                            The data are read and stay where they are. The ledger gets the root of \
+                            a tree over keyed leaves, the number of records, the digest of the \
+                            schema and the level.\n\
+                            The key is needed to prove later that a record was in the dataset: \
+                            keep it.")]
     Register(Box<RegisterArgs>),
     /// List datasets, those first that were registered last
     #[command(after_help = "Example:\n  medveil dataset list --organisation hospital-1")]
     List(ListArgs),
     /// Show a dataset: its owner, its latest version, or another
     #[command(
-        after_help = "Examples:\n  medveil dataset show visits-2025 --organisation hospital-1\n  medveil dataset show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200"
+        after_help = "Examples:\n  medveil dataset show visits-2025 --organisation hospital-1\
+                      \n  medveil dataset show \
+                      9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --at 1200"
     )]
     Show(ShowArgs),
 }
@@ -200,7 +207,9 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let files: Vec<_> = found
         .files
         .iter()
-        .map(|file| json!({ "path": file.path, "format": file.format, "records": file.side.records }))
+        .map(
+            |file| json!({ "path": file.path, "format": file.format, "records": file.side.records })
+        )
         .collect();
     let (Some(signer), Some(owner)) = (signer, owner) else {
         return match args.json {

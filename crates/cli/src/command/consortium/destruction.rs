@@ -26,23 +26,34 @@ pub struct DestructionArgs {
 #[derive(Subcommand, Debug)]
 pub enum DestructionCommand {
     /// Order the destruction of a release or of an object in custody
-    #[command(
-        after_help = "Example:\n  medveil destruction order release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --why owner --account administrator.key\n\nThe owner orders it (owner) or a regulator (authority). That the term is over (term-ended), consents have changed (withdrawal) or a challenge failed (failed-challenge), anyone states and the ledger checks."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil destruction order \
+                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8 --why owner --account administrator.key\n\n\
+                            The owner orders it (owner) or a regulator (authority). That the term \
+                            is over (term-ended), consents have changed (withdrawal) or a \
+                            challenge failed (failed-challenge), anyone states and the ledger \
+                            checks.")]
     Order {
         /// The release or the object in custody: release/HEX or custody/HEX
         object: ObjectRef,
         /// The cause: term-ended, withdrawal, owner, authority or failed-challenge
-        #[arg(long, value_name = "CAUSE", value_parser = vocabulary(DestructionCause::ALL, DestructionCause::name))]
+        #[arg(
+            long, value_name = "CAUSE",
+            value_parser = vocabulary(DestructionCause::ALL, DestructionCause::name)
+        )]
         why: DestructionCause,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
     /// Attest that the organisation has destroyed what it held; it answers for the statement
-    #[command(
-        after_help = "Example:\n  medveil destruction attest release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account researcher.key\n\nDestroy first, attest afterwards: a copy that turns up later is a breach of its own."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil destruction attest \
+                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8 --account researcher.key\n\n\
+                            Destroy first, attest afterwards: a copy that turns up later is a \
+                            breach of its own.")]
     Attest {
         /// The release or the object in custody: release/HEX or custody/HEX
         object: ObjectRef,
@@ -54,9 +65,10 @@ pub enum DestructionCommand {
     #[command(after_help = "Example:\n  medveil destruction list")]
     List(ListArgs),
     /// Show an order, and who has attested
-    #[command(
-        after_help = "Example:\n  medveil destruction show release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil destruction show \
+                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8")]
     Show {
         /// The release or the object in custody: release/HEX or custody/HEX
         object: ObjectRef,

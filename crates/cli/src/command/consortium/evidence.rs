@@ -105,7 +105,8 @@ pub fn as_value(reading: &Reading, bytes: usize, elapsed: Duration) -> Value {
         })
         .collect();
     json!({
-        "holds": true, "kind": "evidence", "chain": reading.chain, "chain_id": reading.chain_id, "at": reading.at,
+        "holds": true, "kind": "evidence", "chain": reading.chain, "chain_id": reading.chain_id,
+        "at": reading.at,
         "time": time(reading.at.time_ms), "statements": statements, "bytes": bytes,
         "elapsed_ms": elapsed.as_secs_f64() * 1e3,
     })
@@ -117,11 +118,13 @@ pub fn print(reading: &Reading, console: &Console) -> Result<(), Failure> {
     let (height, time, changes) = (at.height, time(at.time_ms), at.validator_changes);
     let as_of = match console.lang() {
         Lang::En => format!(
-            "chain `{chain}`, as of height {height} ({time}); {changes} changes of validators since the genesis were checked"
+            "chain `{chain}`, as of height {height} ({time}); {changes} changes of validators \
+             since the genesis were checked"
         ),
         Lang::Zh => {
             format!(
-                "链 `{chain}`，截至高度 {height}（{time}）；已逐一核验创世以来的 {changes} 次验证者变更"
+                "链 `{chain}`，截至高度 {height}（{time}）；已逐一核验创世以来的 {changes} \
+                 次验证者变更"
             )
         }
     };

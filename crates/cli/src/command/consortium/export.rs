@@ -34,9 +34,10 @@ pub struct ExportArgs {
 #[derive(Subcommand, Debug)]
 pub enum ExportCommand {
     /// Put the rule of export in force, as a regulator, or add to it
-    #[command(
-        after_help = "Example:\n  medveil export rule --abroad university-1 --critical hospital-2 --account administrator.key\n\nThresholds may be lower than the law's, never higher."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil export rule --abroad university-1 --critical hospital-2 \
+                            --account administrator.key\n\n\
+                            Thresholds may be lower than the law's, never higher.")]
     Rule {
         /// Members abroad: each of their requests is for a use abroad
         #[arg(long, value_name = "NAME", value_delimiter = ',')]
@@ -64,9 +65,12 @@ pub enum ExportCommand {
         common: TransactionArgs,
     },
     /// File the papers with which your data may go to a recipient abroad
-    #[command(
-        after_help = "Example:\n  medveil export file university-1 --route standard-contract --paper-of contract.pdf --impact-of impact.pdf --until 2027-12-31 --account administrator.key\n\nThey replace earlier papers for the recipient, and count once a regulator has confirmed them."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil export file university-1 --route standard-contract \
+                            --paper-of contract.pdf --impact-of impact.pdf --until 2027-12-31 \
+                            --account administrator.key\n\n\
+                            They replace earlier papers for the recipient, and count once a \
+                            regulator has confirmed them.")]
     File {
         /// The recipient abroad
         recipient: OrganisationId,
@@ -87,9 +91,9 @@ pub enum ExportCommand {
         common: TransactionArgs,
     },
     /// Confirm, as a regulator, the papers that you have read
-    #[command(
-        after_help = "Example:\n  medveil export confirm hospital-1 university-1 --paper-of contract.pdf --impact-of impact.pdf --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil export confirm hospital-1 university-1 --paper-of \
+                            contract.pdf --impact-of impact.pdf --account administrator.key")]
     Confirm {
         /// The owner of the data
         exporter: OrganisationId,
@@ -106,9 +110,9 @@ pub enum ExportCommand {
         common: TransactionArgs,
     },
     /// Revoke papers, as a regulator: the next access is refused
-    #[command(
-        after_help = "Example:\n  medveil export revoke hospital-1 university-1 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil export revoke hospital-1 university-1 --account \
+                            administrator.key")]
     Revoke {
         /// The owner of the data
         exporter: OrganisationId,
@@ -217,8 +221,14 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 ));
             };
             console.print(console.text(
-                &format!("{exporter} since 1 January: {sensitive} persons with sensitive information, {ordinary} others"),
-                &format!("{exporter} 本年累计出境：敏感个人信息 {sensitive} 人，其他个人信息 {ordinary} 人"),
+                &format!(
+                    "{exporter} since 1 January: {sensitive} persons with sensitive information, \
+                     {ordinary} others"
+                ),
+                &format!(
+                    "{exporter} 本年累计出境：敏感个人信息 {sensitive} 人，\
+                     其他个人信息 {ordinary} 人"
+                ),
             ))?;
             output::show(&rule, console)
         }

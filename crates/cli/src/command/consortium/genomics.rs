@@ -52,14 +52,17 @@ pub struct GenomicsArgs {
 #[derive(Subcommand, Debug)]
 pub enum GenomicsCommand {
     /// Count alleles among your cases and controls, and encrypt the counts for the sponsor
-    #[command(
-        after_help = "Example:\n  medveil genomics contribute research-1/t2d cohort.vcf.gz --variants variants.vcf --phenotypes status.csv --out hospital-1.counts --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil genomics contribute research-1/t2d cohort.vcf.gz \
+                            --variants variants.vcf --phenotypes status.csv --out \
+                            hospital-1.counts --account administrator.key")]
     Contribute(Box<ContributeArgs>),
     /// Check the hospitals' counts, have the members decrypt their sum, and write the report
-    #[command(
-        after_help = "Example:\n  medveil genomics finalise research-1/t2d hospital-*.counts --variants variants.vcf --out result --account administrator.key\n\nA study is finalised once: no hospital can be added or taken out afterwards."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil genomics finalise research-1/t2d hospital-*.counts \
+                            --variants variants.vcf --out result --account administrator.key\n\n\
+                            A study is finalised once: no hospital can be added or taken out \
+                            afterwards.")]
     Finalise(Box<FinaliseArgs>),
 }
 
@@ -202,7 +205,8 @@ fn contribute(args: &ContributeArgs, console: &Console) -> Result<(), Failure> {
     let (all, out) = (counts.alleles.len(), args.out.display());
     let said = match console.lang() {
         Lang::En => format!(
-            "{typed} of {all} variants of {cases} cases and {controls} controls are encrypted in {out}"
+            "{typed} of {all} variants of {cases} cases and {controls} controls are encrypted in \
+             {out}"
         ),
         Lang::Zh => {
             format!("{cases} 个病例、{controls} 个对照的 {typed}/{all} 个变异已加密写入 {out}")

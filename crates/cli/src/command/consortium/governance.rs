@@ -31,9 +31,13 @@ pub struct GovernanceArgs {
 #[derive(Subcommand, Debug)]
 pub enum GovernanceCommand {
     /// Put a measure to the vote; the proposer's organisation votes for it with that
-    #[command(
-        after_help = "Examples:\n  medveil governance propose suspend-organisation hospital-3 --cause breach --details-of report.pdf --account administrator.key\n  medveil governance propose change-parameters expiry-window=2000 --account administrator.key\n  medveil governance propose file measure.json --account administrator.key"
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil governance propose suspend-organisation hospital-3 --cause \
+                            breach --details-of report.pdf --account administrator.key\
+                            \n  medveil governance propose change-parameters expiry-window=2000 \
+                            --account administrator.key\
+                            \n  medveil governance propose file measure.json --account \
+                            administrator.key")]
     Propose(Box<ProposeArgs>),
     /// Vote on a proposal
     #[command(
@@ -57,14 +61,19 @@ pub enum GovernanceCommand {
     },
     /// Ask for a seat for a node, by a claim that its key signs: for `propose seat-validator` and
     /// `admit-organisation`
-    #[command(
-        after_help = "Example:\n  medveil governance claim --organisation hospital-6 --node-key keys/node.key --address node.hospital-6.example:7001 --genesis genesis.toml --out claim.json\n\nThe node's key stays where it is; the claim is handed to a member that proposes the seat."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil governance claim --organisation hospital-6 --node-key \
+                            keys/node.key --address node.hospital-6.example:7001 --genesis \
+                            genesis.toml --out claim.json\n\n\
+                            The node's key stays where it is; the claim is handed to a member that \
+                            proposes the seat.")]
     Claim(ClaimArgs),
     /// Give the organisation's validator another key or address, from the next epoch on
-    #[command(
-        after_help = "Example:\n  medveil governance rotate-validator --claim claim.json --account administrator.key\n\nStart the node with the new key at the epoch that follows; destroy the old key then."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil governance rotate-validator --claim claim.json --account \
+                            administrator.key\n\n\
+                            Start the node with the new key at the epoch that follows; destroy the \
+                            old key then.")]
     RotateValidator {
         /// The claim of the new key (`medveil governance claim`)
         #[arg(long, value_name = "FILE")]

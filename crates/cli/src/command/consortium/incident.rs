@@ -26,15 +26,25 @@ pub struct IncidentArgs {
 #[derive(Subcommand, Debug)]
 pub enum IncidentCommand {
     /// Report an incident: what happened, with what; the ledger says whose act it was
-    #[command(
-        after_help = "Example:\n  medveil incident report access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --what recipient-breach --details-of evidence.pdf --account administrator.key\n\nWhat: contract-fault (about a contract), release-fault (a release), recipient-breach (an access), key-fault (an object in custody, an account), operator-act (an account),\nnot-destroyed (a release). The liable organisation and its act follow from the ledger and cannot be claimed."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil incident report \
+                            access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
+                            8 --what recipient-breach --details-of evidence.pdf --account \
+                            administrator.key\n\n\
+                            What: contract-fault (about a contract), release-fault (a release), \
+                            recipient-breach (an access), key-fault (an object in custody, an \
+                            account), operator-act (an account),\n\
+                            not-destroyed (a release). The liable organisation and its act follow \
+                            from the ledger and cannot be claimed.")]
     Report {
         /// With what: KIND/ID
         object: ObjectRef,
         /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault,
         /// operator-act or not-destroyed
-        #[arg(long, value_name = "CAUSE", value_parser = vocabulary(IncidentCause::ALL, IncidentCause::name))]
+        #[arg(
+            long, value_name = "CAUSE",
+            value_parser = vocabulary(IncidentCause::ALL, IncidentCause::name)
+        )]
         what: IncidentCause,
         /// The evidence.
         #[command(flatten)]
@@ -47,9 +57,9 @@ pub enum IncidentCommand {
     #[command(after_help = "Example:\n  medveil incident list")]
     List(ListArgs),
     /// Show an incident: what happened, who is liable, since which act
-    #[command(
-        after_help = "Example:\n  medveil incident show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil incident show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The incident's id
         incident: IncidentId,
@@ -61,9 +71,10 @@ pub enum IncidentCommand {
         json: bool,
     },
     /// Write the report of an incident: facts, time line, who signed what, with the evidence inside
-    #[command(
-        after_help = "Example:\n  medveil incident export 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out report.html\n  medveil verify report.html --genesis genesis.toml"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil incident export \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
+                            report.html\n  medveil verify report.html --genesis genesis.toml")]
     Export(report::ExportArgs),
 }
 
@@ -82,7 +93,8 @@ pub fn run(args: &IncidentArgs, console: &Console) -> Result<(), Failure> {
             let said = match console.lang() {
                 Lang::En => {
                     format!(
-                        "incident/{id}: {cause} with {object}; liable is `{liable}` for its act at height {act_at}"
+                        "incident/{id}: {cause} with {object}; liable is `{liable}` for its act at \
+                         height {act_at}"
                     )
                 }
                 Lang::Zh => format!(
@@ -90,7 +102,12 @@ pub fn run(args: &IncidentArgs, console: &Console) -> Result<(), Failure> {
                     cause.chinese()
                 ),
             };
-            let extra = json!({ "incident": id, "cause": cause, "object": object, "liable": liable, "act_at": act_at });
+            let extra = json!(
+                {
+                    "incident": id, "cause": cause, "object": object, "liable": liable,
+                    "act_at": act_at
+                }
+            );
             done(&answer, extra, &said, common.json, console)
         }
         IncidentCommand::List(args) => {

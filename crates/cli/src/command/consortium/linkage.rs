@@ -40,9 +40,14 @@ pub struct LinkageArgs {
 #[derive(Subcommand, Debug)]
 pub enum LinkageCommand {
     /// Get the study's pseudonyms of your patients from the members, who see none of them
-    #[command(
-        after_help = "Example:\n  medveil linkage make hospital-1/diabetes patients.csv --plan plan.toml --key hospital.key --out links.csv --account administrator.key\n  medveil deid extract/ --plan plan.toml --key hospital.key --study hospital-1/diabetes --out release\n\nThe plan treats the patient's number with `pseudonymize = { linkage = \"consortium\" }`. The same table again takes nothing from the quota."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil linkage make hospital-1/diabetes patients.csv --plan \
+                            plan.toml --key hospital.key --out links.csv --account \
+                            administrator.key\
+                            \n  medveil deid extract/ --plan plan.toml --key hospital.key --study \
+                            hospital-1/diabetes --out release\n\n\
+                            The plan treats the patient's number with `pseudonymize = { linkage = \
+                            \"consortium\" }`. The same table again takes nothing from the quota.")]
     Make(Box<MakeArgs>),
     /// Join the links of a study's hospitals to persons, and tell the match rates
     #[command(after_help = "Example:\n  medveil linkage match links/ --out persons.csv")]
@@ -119,7 +124,8 @@ pub fn prepare_run(args: &DeidArgs, plan: &Plan, console: &Console) -> Result<()
         args.study.as_deref().and_then(|name| Some((name, name.parse::<IdOrLabel>().ok()?)));
     let (Some(key), Some((name, study))) = (&args.key, study) else {
         return Err(Failure::unusable(console.text(
-            "the plan asks for the consortium's pseudonyms: give --key FILE and --study SPONSOR/LABEL",
+            "the plan asks for the consortium's pseudonyms: give --key FILE and --study \
+             SPONSOR/LABEL",
             "方案要求使用联盟假名：请给出 --key FILE 和 --study 发起机构/标签",
         )));
     };
@@ -190,10 +196,13 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
         [subject, id, name, born].map(|it| it.as_deref().unwrap_or("-"));
     let mut said = match console.lang() {
         Lang::En => format!(
-            "{patients} patients in `{subject}`: {by_id} known by `{id}`, {by_name} by `{name}` and `{born}`, {unidentified} by neither; {evaluations} evaluations"
+            "{patients} patients in `{subject}`: {by_id} known by `{id}`, {by_name} by `{name}` \
+             and `{born}`, {unidentified} by neither; {evaluations} evaluations"
         ),
         Lang::Zh => format!(
-            "`{subject}` 列有 {patients} 名患者：{by_id} 名按 `{id}` 识别，{by_name} 名按 `{name}` 与 `{born}` 识别，{unidentified} 名无法识别；共 {evaluations} 次求值"
+            "`{subject}` 列有 {patients} 名患者：{by_id} 名按 `{id}` 识别，\
+             {by_name} 名按 `{name}` 与 `{born}` 识别，{unidentified} 名无法识别；\
+             共 {evaluations} 次求值"
         ),
     };
     if !args.dry_run {
@@ -214,10 +223,12 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
         let kept = coded.kept;
         said += &match console.lang() {
             Lang::En => format!(
-                "\n{charged} were taken from the quota; {kept} patients keep an earlier pseudonym\nnow release the data with `medveil deid --study {study}` and the same plan and key"
+                "\n{charged} were taken from the quota; {kept} patients keep an earlier pseudonym\n\
+                 now release the data with `medveil deid --study {study}` and the same plan and key"
             ),
             Lang::Zh => format!(
-                "\n扣除配额 {charged} 次；{kept} 名患者沿用此前的假名\n接下来用同一方案和密钥执行 `medveil deid --study {study}`"
+                "\n扣除配额 {charged} 次；{kept} 名患者沿用此前的假名\n\
+                 接下来用同一方案和密钥执行 `medveil deid --study {study}`"
             ),
         };
         figures["study"] = json!(study);

@@ -33,11 +33,17 @@ members.toml:
   [[member]]
   organisation = \"hospital-1\"
   name = \"First Hospital\"
-  role = \"hospital\"                 # hospital, regulator, research, public-health, insurer, operator
-  address = \"10.0.0.1:7001\"         # where the other members reach its node; without it there is no seat
+  role = \"hospital\"                 # hospital, regulator, research, public-health, insurer, \
+  operator
+  address = \"10.0.0.1:7001\"         # where the other members reach its node; without it there \
+  is no seat
   http = \"10.0.0.1:8080\"            # where people and the other members' nodes reach its API
 
-A member that makes its keys itself (`medveil node key`, `medveil account new`) gives the public halves as node-key and custodian-key = \"ed25519:HEX\" and administrator-key = \"ed25519:HEX\" or \"sm2:HEX\"; suite = \"sm2\" makes an SM2 key for the administrator. relying-party, thresholds, parameters, epoch-length and time-ms may be said as in a genesis; issuers = [\"PEM\"] admits certification authorities for SM2 keys.")]
+A member that makes its keys itself (`medveil node key`, `medveil account new`) gives the public \
+halves as node-key and custodian-key = \"ed25519:HEX\" and administrator-key = \"ed25519:HEX\" or \
+\"sm2:HEX\"; suite = \"sm2\" makes an SM2 key for the administrator. relying-party, thresholds, \
+parameters, epoch-length and time-ms may be said as in a genesis; issuers = [\"PEM\"] admits \
+certification authorities for SM2 keys.")]
     New(NewArgs),
     /// Be the consortium's own certification authority, for trials: make one, sign requests for
     /// certificates
@@ -87,7 +93,8 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     }
     if args.json {
         return console.json(&json!({
-            "out": args.out, "chain": made.genesis.chain, "chain_id": chain, "validators": validators, "folders": made.folders,
+            "out": args.out, "chain": made.genesis.chain, "chain_id": chain,
+            "validators": validators, "folders": made.folders,
         }));
     }
     let name = made.genesis.chain;
@@ -99,8 +106,10 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
         console.print(format_args!("  {}", folder.display()))?;
     }
     console.note(console.text(
-        "Give each member its folder over a safe way, and delete your copy: it holds the member's keys.\nThen each starts its node: medveil node run --dir FOLDER",
-        "请通过安全途径把各文件夹交给相应成员，并删除您的副本：其中有该成员的密钥。\n随后各成员启动节点：medveil node run --dir 文件夹",
+        "Give each member its folder over a safe way, and delete your copy: it holds the member's \
+         keys.\nThen each starts its node: medveil node run --dir FOLDER",
+        "请通过安全途径把各文件夹交给相应成员，并删除您的副本：其中有该成员的密钥。\n\
+         随后各成员启动节点：medveil node run --dir 文件夹",
     ));
     Ok(())
 }

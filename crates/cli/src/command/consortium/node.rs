@@ -37,24 +37,30 @@ pub struct NodeCommandArgs {
 #[derive(Subcommand, Debug)]
 pub enum NodeCommand {
     /// Run a member's node until it is told to stop
-    #[command(
-        after_help = "Example:\n  medveil node run --dir consortium/hospital-1\n\nCtrl-C or SIGTERM stops it when everything is on disk; a second one at once."
-    )]
+    #[command(after_help = "Example:\n  medveil node run --dir consortium/hospital-1\n\n\
+                            Ctrl-C or SIGTERM stops it when everything is on disk; a second one at \
+                            once.")]
     Run(RunNodeArgs),
     /// Say how a node is: its chain, its height, whom it hears
-    #[command(
-        after_help = "Examples:\n  medveil node status\n  medveil node status --dir consortium/hospital-1\n\nExit code 1 when the node cannot be relied on at the moment."
-    )]
+    #[command(after_help = "Examples:\n  medveil node status\
+                            \n  medveil node status --dir consortium/hospital-1\n\n\
+                            Exit code 1 when the node cannot be relied on at the moment.")]
     Status(StatusArgs),
     /// Write the state of a running node to a file, from which another begins
-    #[command(
-        after_help = "Example:\n  medveil node snapshot --dir consortium/hospital-1 --out monday.snapshot\n\nThe file holds what is on the ledger, no keys. Whoever begins with it checks all of it against the genesis."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil node snapshot --dir consortium/hospital-1 --out \
+                            monday.snapshot\n\n\
+                            The file holds what is on the ledger, no keys. Whoever begins with it \
+                            checks all of it against the genesis.")]
     Snapshot(SnapshotArgs),
     /// Let a node without data begin with a snapshot
-    #[command(
-        after_help = "Example:\n  medveil node restore --from monday.snapshot --dir consortium/hospital-1\n  medveil node run --dir consortium/hospital-1\n\nA validator that lost its data waits for the next epoch, so that it never votes twice. If keys/node.starts is lost too, give it a new key (`governance rotate-validator`)."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil node restore --from monday.snapshot --dir \
+                            consortium/hospital-1\
+                            \n  medveil node run --dir consortium/hospital-1\n\n\
+                            A validator that lost its data waits for the next epoch, so that it \
+                            never votes twice. If keys/node.starts is lost too, give it a new key \
+                            (`governance rotate-validator`).")]
     Restore(RestoreArgs),
     /// Make a node's key, and print its public half for the list of members
     #[command(after_help = "Example:\n  medveil node key --out keys/node.key")]
@@ -215,7 +221,8 @@ async fn serve(
     );
     if !opened.has_seat() {
         warn!(
-            "the genesis gives this key no seat: the node follows without a vote where [followers] of other members let it in, until the ledger gives it a seat"
+            "the genesis gives this key no seat: the node follows without a vote where [followers] \
+             of other members let it in, until the ledger gives it a seat"
         );
     }
     let services = match Services::start(opened, stores, &node) {
@@ -234,7 +241,8 @@ async fn serve(
     let open = settings.api.open;
     if open {
         warn!(
-            "everybody who reaches {} may read the whole ledger, also through a proxy: set `open = false` under [api] in node.toml, and let people sign in",
+            "everybody who reaches {} may read the whole ledger, also through a proxy: set `open = \
+             false` under [api] in node.toml, and let people sign in",
             settings.http
         );
     }
@@ -256,12 +264,19 @@ async fn serve(
     });
     let ended = tokio::select! {
         name = signals.next() => { info!(signal = name, "the node is told to stop"); Ok(()) }
-        () = parent_gone(stop_with_parent) => { info!("the process that started the node is gone or lets go of it"); Ok(()) }
+        () = parent_gone(stop_with_parent) => {
+            info!("the process that started the node is gone or lets go of it"); Ok(())
+        }
         () = halted(&node) => Err(why_halted(&opened.folder, console)),
         served = &mut api => {
-            let error = served.map_or_else(|error| error.to_string(), |served| served.err().map(|error| error.to_string()).unwrap_or_default());
+            let error = served.map_or_else(
+                |error| error.to_string(),
+                |served| served.err().map(|error| error.to_string()).unwrap_or_default()
+            );
             error!(error, "HTTP is not answered any more");
-            let said = console.text("HTTP is not answered any more; the log says why", "HTTP 服务已停止，原因见日志");
+            let said = console.text(
+                "HTTP is not answered any more; the log says why", "HTTP 服务已停止，原因见日志"
+            );
             Err(Failure::Refused(said.to_owned()))
         }
     };

@@ -33,9 +33,9 @@ pub enum ReleaseCommand {
     #[command(after_help = "Example:\n  medveil release list --organisation hospital-1")]
     List(ListArgs),
     /// Show a release: its figures, roots, plan, and whether it failed a challenge
-    #[command(
-        after_help = "Example:\n  medveil release show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil release show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The release's id
         release: ReleaseId,
@@ -47,9 +47,12 @@ pub enum ReleaseCommand {
         json: bool,
     },
     /// Ask to use a release: decided anew, and recorded
-    #[command(
-        after_help = "Example:\n  medveil release access 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account researcher.key\n\nFor a release that is handed over another way than by custody; every use is an access of its own."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil release access \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account researcher.key\n\n\
+                            For a release that is handed over another way than by custody; every \
+                            use is an access of its own.")]
     Access {
         /// The release's id
         release: ReleaseId,
@@ -59,9 +62,12 @@ pub enum ReleaseCommand {
     },
     /// Take a release that is kept in custody: ask for it, open it with the members' partial keys,
     /// unpack it
-    #[command(
-        after_help = "Example:\n  medveil release fetch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out release --account researcher.key\n\nThe access is decided anew and recorded. After an interruption the same command goes on."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil release fetch \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
+                            release --account researcher.key\n\n\
+                            The access is decided anew and recorded. After an interruption the \
+                            same command goes on.")]
     Fetch {
         /// The release's id
         release: ReleaseId,
@@ -73,9 +79,10 @@ pub enum ReleaseCommand {
         common: TransactionArgs,
     },
     /// Give releases to other programs on this machine, as FHIR Bulk Data
-    #[command(
-        after_help = "Example:\n  medveil release serve --account researcher.key\n\nFor releases with FHIR resources. The address that is printed has a secret: give it to the program that reads. Every export is an access of its own, decided anew and recorded."
-    )]
+    #[command(after_help = "Example:\n  medveil release serve --account researcher.key\n\n\
+                            For releases with FHIR resources. The address that is printed has a \
+                            secret: give it to the program that reads. Every export is an access \
+                            of its own, decided anew and recorded.")]
     Serve(ServeArgs),
 }
 
@@ -145,9 +152,11 @@ fn fetch(
     let Taken { version, object, fetched } = take(&client, release, out, console)?;
     if common.json {
         return console.json(&json!({
-            "release": release, "version": version, "object": object, "access": fetched.request, "out": out,
+            "release": release, "version": version, "object": object, "access": fetched.request,
+            "out": out,
             "bytes": fetched.length, "asked_ms": fetched.asked.as_millis() as u64,
-            "key_ms": fetched.key_after.as_millis() as u64, "first_bytes_ms": fetched.first_bytes.as_millis() as u64,
+            "key_ms": fetched.key_after.as_millis() as u64,
+            "first_bytes_ms": fetched.first_bytes.as_millis() as u64,
         }));
     }
     console.print(match console.lang() {

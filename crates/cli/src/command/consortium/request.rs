@@ -31,17 +31,23 @@ pub struct RequestArgs {
 pub enum RequestCommand {
     /// Ask for data under a contract; it is decided in the block that carries it, or when the
     /// committee has approved
-    #[command(
-        after_help = "Examples:\n  medveil request submit hospital-1/diabetes-2026 --ethics-of approval.pdf --epsilon 1 --account researcher.key\n  medveil request submit hospital-1/consultation --patient 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account doctor.key\n\nWhat is not said is what the contract allows: all its datasets, purposes and classes. A refusal is told with its reason and the values compared, and is on the ledger."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil request submit hospital-1/diabetes-2026 --ethics-of \
+                            approval.pdf --epsilon 1 --account researcher.key\
+                            \n  medveil request submit hospital-1/consultation --patient \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account doctor.key\n\n\
+                            What is not said is what the contract allows: all its datasets, \
+                            purposes and classes. A refusal is told with its reason and the values \
+                            compared, and is on the ledger.")]
     Submit(Box<SubmitArgs>),
     /// List requests, the newest first
     #[command(after_help = "Example:\n  medveil request list --organisation research-1")]
     List(ListArgs),
     /// Show a request: what is asked for, who voted, what was decided
-    #[command(
-        after_help = "Example:\n  medveil request show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil request show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The request's id
         request: RequestId,
@@ -53,14 +59,18 @@ pub enum RequestCommand {
         json: bool,
     },
     /// Vote on a request as a member of the contract's committee
-    #[command(
-        after_help = "Example:\n  medveil request vote 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --approve --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil request vote \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --approve --account administrator.key")]
     Vote(VoteArgs),
     /// Take a request back
-    #[command(
-        after_help = "Example:\n  medveil request cancel 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account researcher.key\n\nWhat a grant took of the budgets is given back only if nothing was released."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil request cancel \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account researcher.key\n\n\
+                            What a grant took of the budgets is given back only if nothing was \
+                            released.")]
     Cancel {
         /// The request's id
         request: RequestId,
@@ -103,17 +113,26 @@ pub struct UseArgs {
     #[arg(long, value_name = "DATASET", num_args = 1..)]
     pub dataset: Vec<IdOrLabel>,
     /// For what [default: the contract's purposes]
-    #[arg(long, value_name = "PURPOSE", value_delimiter = ',', value_parser = vocabulary(Purpose::ALL, Purpose::name))]
+    #[arg(
+        long, value_name = "PURPOSE", value_delimiter = ',',
+        value_parser = vocabulary(Purpose::ALL, Purpose::name)
+    )]
     pub purpose: Vec<Purpose>,
     /// The classes of data [default: the contract's]
-    #[arg(long, value_name = "CLASS", value_delimiter = ',', value_parser = vocabulary(DataClass::ALL, DataClass::name))]
+    #[arg(
+        long, value_name = "CLASS", value_delimiter = ',',
+        value_parser = vocabulary(DataClass::ALL, DataClass::name)
+    )]
     pub class: Vec<DataClass>,
     /// It is for a commercial use
     #[arg(long)]
     pub commercial: bool,
     /// Conditions that you undertake to keep [default: those of the contract that nobody else can
     /// keep]
-    #[arg(long, value_name = "CONDITION", value_delimiter = ',', value_parser = vocabulary(Condition::ALL, Condition::name))]
+    #[arg(
+        long, value_name = "CONDITION", value_delimiter = ',',
+        value_parser = vocabulary(Condition::ALL, Condition::name)
+    )]
     pub undertake: Vec<Condition>,
     /// The approval of an ethics committee; its SHA-256 goes on the ledger
     #[arg(long, value_name = "FILE")]
@@ -278,7 +297,8 @@ fn submit(args: &SubmitArgs, console: &Console) -> Result<(), Failure> {
         Lang::Zh => format!("request/{id}：{}", chinese(&status)),
     };
     let extra = json!({
-        "request": id, "contract": contract, "revision": revision, "status": status, "decision": found["value"]["status"],
+        "request": id, "contract": contract, "revision": revision, "status": status,
+        "decision": found["value"]["status"],
     });
     done(&answer, extra, &said, args.common.json, console)
 }
@@ -301,7 +321,9 @@ fn vote(args: &VoteArgs, console: &Console) -> Result<(), Failure> {
             format!("已对 request/{request} 投反对票，申请状态：{}{because}", chinese(&now))
         }
     };
-    let extra = json!({ "request": request, "approve": approve, "status": now, "reason": why, "decision": record });
+    let extra = json!(
+        { "request": request, "approve": approve, "status": now, "reason": why, "decision": record }
+    );
     done(&answer, extra, &said, args.common.json, console)
 }
 

@@ -33,9 +33,12 @@ pub struct StudyArgs {
 #[derive(Subcommand, Debug)]
 pub enum StudyCommand {
     /// Propose a study of your organisation, or other terms of it
-    #[command(
-        after_help = "Example:\n  medveil study propose diabetes --quota hospital-1=40000 --quota hospital-2=90000 --account administrator.key\n\nA pseudonym takes one evaluation a patient, and `linkage make` takes two. Each evaluation can look one person up, so ask for no more than is needed."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil study propose diabetes --quota hospital-1=40000 --quota \
+                            hospital-2=90000 --account administrator.key\n\n\
+                            A pseudonym takes one evaluation a patient, and `linkage make` takes \
+                            two. Each evaluation can look one person up, so ask for no more than \
+                            is needed.")]
     Propose {
         /// The study's label: a-z, 0-9 and hyphens; it is public
         label: Slug,
@@ -53,9 +56,9 @@ pub enum StudyCommand {
         common: TransactionArgs,
     },
     /// Approve the proposed terms for your hospital
-    #[command(
-        after_help = "Example:\n  medveil study approve hospital-1/diabetes --revision 1 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil study approve hospital-1/diabetes --revision 1 --account \
+                            administrator.key")]
     Approve {
         /// The study: SPONSOR/LABEL or its id
         study: IdOrLabel,
@@ -67,9 +70,9 @@ pub enum StudyCommand {
         common: TransactionArgs,
     },
     /// Give the members new shares of the same key, so that stolen ones become useless
-    #[command(
-        after_help = "Example:\n  medveil study reshare hospital-1/diabetes --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil study reshare hospital-1/diabetes --account \
+                            administrator.key")]
     Reshare {
         /// The study: SPONSOR/LABEL or its id
         study: IdOrLabel,
@@ -78,9 +81,9 @@ pub enum StudyCommand {
         common: TransactionArgs,
     },
     /// Close a study for ever: the members erase its key
-    #[command(
-        after_help = "Example:\n  medveil study close hospital-1/diabetes --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil study close hospital-1/diabetes --account \
+                            administrator.key")]
     Close {
         /// The study: SPONSOR/LABEL or its id
         study: IdOrLabel,

@@ -175,7 +175,8 @@ impl<'a> StudyClient<'a> {
         let needed = key.threshold;
         Err(Failure::Refused(match console.lang() {
             Lang::En => format!(
-                "fewer than {needed} members have answered; run the same command again later, which takes nothing twice from a quota"
+                "fewer than {needed} members have answered; run the same command again later, \
+                 which takes nothing twice from a quota"
             ),
             Lang::Zh => {
                 format!("应答的成员不足 {needed} 个；请稍后重新执行同一命令，不会重复扣除配额")
@@ -185,7 +186,11 @@ impl<'a> StudyClient<'a> {
 
     /// The members that have failed, for JSON.
     pub fn faults(&self) -> Vec<Value> {
-        let fault = |(member, fault): (&Member, &Fault)| json!({ "member": name(member), "lied": *fault == Fault::Lied });
+        let fault = |(member, fault): (&Member, &Fault)| {
+            json!(
+                { "member": name(member), "lied": *fault == Fault::Lied }
+            )
+        };
         self.panel.faults().iter().map(fault).collect()
     }
 }

@@ -29,9 +29,10 @@ pub struct TariffArgs {
 #[derive(Subcommand, Debug)]
 pub enum TariffCommand {
     /// Have the ledger charge the uses of a contract that has a price
-    #[command(
-        after_help = "Example:\n  medveil tariff set hospital-1/licence --clearer operator-1 --access 0.50 --account administrator.key\n\nOnly the credit can be changed later."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil tariff set hospital-1/licence --clearer operator-1 \
+                            --access 0.50 --account administrator.key\n\n\
+                            Only the credit can be changed later.")]
     Set {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -45,7 +46,10 @@ pub enum TariffCommand {
         #[arg(long, default_value = "0", value_name = "YUAN", value_parser = parse_yuan)]
         credit: u64,
         /// The reward of patients: payment or premium-discount
-        #[arg(long, value_name = "FORM", default_value = "payment", value_parser = vocabulary(Reward::ALL, Reward::name))]
+        #[arg(
+            long, value_name = "FORM", default_value = "payment",
+            value_parser = vocabulary(Reward::ALL, Reward::name)
+        )]
         reward: Reward,
         /// The shortest period
         #[arg(long, value_name = "SPAN", default_value = "28d", value_parser = parse_span)]
@@ -55,9 +59,9 @@ pub enum TariffCommand {
         common: TransactionArgs,
     },
     /// Change how much each recipient may owe
-    #[command(
-        after_help = "Example:\n  medveil tariff credit hospital-1/licence 20000 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil tariff credit hospital-1/licence 20000 --account \
+                            administrator.key")]
     Credit {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -69,9 +73,9 @@ pub enum TariffCommand {
         common: TransactionArgs,
     },
     /// Record, as the clearer, what a recipient has paid in or got back
-    #[command(
-        after_help = "Example:\n  medveil tariff receive hospital-1/licence 10050.00 --payer insurer-1 --reference 20260301-0417 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil tariff receive hospital-1/licence 10050.00 --payer \
+                            insurer-1 --reference 20260301-0417 --account administrator.key")]
     Receive {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,

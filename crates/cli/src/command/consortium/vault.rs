@@ -34,19 +34,28 @@ pub struct VaultArgs {
 #[derive(Subcommand, Debug)]
 pub enum VaultCommand {
     /// Put a file, or the next version of it, into custody of all members
-    #[command(
-        after_help = "Example:\n  medveil vault put release.tar --label diabetes-2026 --account administrator.key\n\nThe file is sealed and cut here; members get pieces of sealed bytes, the ledger gets the manifest's digest and the wrapped key. After an interruption the same command goes on."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil vault put release.tar --label diabetes-2026 --account \
+                            administrator.key\n\n\
+                            The file is sealed and cut here; members get pieces of sealed bytes, \
+                            the ledger gets the manifest's digest and the wrapped key. After an \
+                            interruption the same command goes on.")]
     Put(PutArgs),
     /// Take an own object out of custody
-    #[command(
-        after_help = "Examples:\n  medveil vault get diabetes-2026 --out release.tar --account administrator.key\n  medveil vault get 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out release.tar\n\nThe request is on the ledger for everybody to see. After an interruption the same command goes on. A release of another organisation is read with `medveil release fetch`."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil vault get diabetes-2026 --out release.tar --account \
+                            administrator.key\
+                            \n  medveil vault get \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
+                            release.tar\n\n\
+                            The request is on the ledger for everybody to see. After an \
+                            interruption the same command goes on. A release of another \
+                            organisation is read with `medveil release fetch`.")]
     Get(GetArgs),
     /// Say how many more losses an object can bear
-    #[command(
-        after_help = "Example:\n  medveil vault health diabetes-2026 --account administrator.key\n\nExit code 1 when a shard is not whole."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil vault health diabetes-2026 --account administrator.key\n\n\
+                            Exit code 1 when a shard is not whole.")]
     Health(ObjectArgs),
     /// Have all members read their shards of an object again, and rebuild what is lost or wrong
     #[command(
@@ -54,13 +63,16 @@ pub enum VaultCommand {
     )]
     Repair(ObjectArgs),
     /// Seal an own object under a new data key, and have members destroy its earlier versions
-    #[command(
-        after_help = "Example:\n  medveil vault reseal diabetes-2026 --account administrator.key\n\nMeanwhile the object lies readable in a private folder below the current one. A release is made again by its custodian."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil vault reseal diabetes-2026 --account administrator.key\n\n\
+                            Meanwhile the object lies readable in a private folder below the \
+                            current one. A release is made again by its custodian.")]
     Reseal(ResealArgs),
     /// Order the destruction of an own object, and wait for the members to attest it
     #[command(
-        after_help = "Example:\n  medveil vault shred diabetes-2026 --account administrator.key\n\nIt cannot be undone. What cannot be recalled either: keys that were released before, and what was read with them."
+        after_help = "Example:\n  medveil vault shred diabetes-2026 --account administrator.key\n\n\
+                      It cannot be undone. What cannot be recalled either: keys that were released \
+                      before, and what was read with them."
     )]
     Shred(ShredArgs),
 }
@@ -188,15 +200,18 @@ fn put(args: &PutArgs, console: &Console) -> Result<(), Failure> {
     }
     if args.json {
         return console.json(&json!({
-            "object": deposited.object, "version": deposited.version, "label": args.label, "manifest": deposited.manifest,
-            "bytes": deposited.length, "needed": deposited.needed, "holders": deposited.holders, "missing": deposited.missing,
+            "object": deposited.object, "version": deposited.version, "label": args.label,
+            "manifest": deposited.manifest,
+            "bytes": deposited.length, "needed": deposited.needed, "holders": deposited.holders,
+            "missing": deposited.missing,
             "transaction": deposited.transaction, "elapsed_ms": start.elapsed().as_millis() as u64,
             "resources": Resources::since(start),
         }));
     }
     console.print(match console.lang() {
         Lang::En => format!(
-            "custody/{}, version {} of `{}`: {} bytes in {shards} shards, any {} of which give them back",
+            "custody/{}, version {} of `{}`: {} bytes in {shards} shards, any {} of which give \
+             them back",
             deposited.object, deposited.version, args.label, deposited.length, deposited.needed
         ),
         Lang::Zh => format!(
@@ -221,7 +236,9 @@ fn get(args: &GetArgs, console: &Console) -> Result<(), Failure> {
         let faults: Vec<_> = fetched
             .faults
             .iter()
-            .map(|(member, fault, wrong)| json!({ "member": member, "fault": fault, "wrong": wrong }))
+            .map(
+                |(member, fault, wrong)| json!({ "member": member, "fault": fault, "wrong": wrong })
+            )
             .collect();
         let bad: Vec<_> = fetched
             .bad_partials
@@ -275,8 +292,14 @@ fn health(args: &ObjectArgs, console: &Console) -> Result<(), Failure> {
 fn print(health: &ObjectHealth, console: &Console) -> Result<(), Failure> {
     let ObjectHealth { object, version, length, needed, spare, status, shards } = health;
     console.print(match console.lang() {
-        Lang::En => format!("custody/{object}, version {version}: {length} bytes, {status}; {needed} shards suffice, {spare} more can be lost"),
-        Lang::Zh => format!("custody/{object}，第 {version} 版：{length} 字节，{status}；{needed} 个分片即可恢复，还可丢失 {spare} 个"),
+        Lang::En => format!(
+            "custody/{object}, version {version}: {length} bytes, {status}; {needed} shards \
+             suffice, {spare} more can be lost"
+        ),
+        Lang::Zh => format!(
+            "custody/{object}，第 {version} 版：{length} 字节，{status}；{needed} 个分片即可恢复，\
+             还可丢失 {spare} 个"
+        ),
     })?;
     let columns = match console.lang() {
         Lang::En => ["shard", "member", "segments", "problem"],

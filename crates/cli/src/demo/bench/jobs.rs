@@ -52,11 +52,13 @@ pub fn run(args: &BenchArgs, folder: &Path, console: &Console) -> Result<(), Fai
         let (read, seconds) = (number("read_seconds"), number("seconds"));
         console.print(match of["parameters"].as_u64() {
             Some(parameters) => format!(
-                "{name}: {HOSPITALS} hospitals, {parameters} parameters: {seconds:.2} s a round for all sides together, {:.1} MB a reply",
+                "{name}: {HOSPITALS} hospitals, {parameters} parameters: {seconds:.2} s a round \
+                 for all sides together, {:.1} MB a reply",
                 number("reply_bytes") / 1e6
             ),
             None => format!(
-                "{name}: {rows} rows: {read:.2} s to read the CSV, {seconds:.2} s to answer ({:.1} million rows/s in all)",
+                "{name}: {rows} rows: {read:.2} s to read the CSV, {seconds:.2} s to answer ({:.1} \
+                 million rows/s in all)",
                 rows / (read + seconds) / 1e6
             ),
         })?;

@@ -18,7 +18,10 @@ use crate::resources::cpu_seconds;
 #[derive(Args, Debug)]
 pub struct LinkageBenchArgs {
     /// The number of patients; each takes two evaluations
-    #[arg(long, value_name = "N", default_value_t = 8192, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 8192,
+        value_parser = clap::value_parser!(u32).range(1..=1_000_000)
+    )]
     pub patients: u32,
     /// Print one JSON object
     #[arg(long)]
@@ -67,10 +70,12 @@ pub fn run(args: &LinkageBenchArgs, console: &Console) -> Result<(), Failure> {
     }
     console.print(match console.lang() {
         Lang::En => format!(
-            "patients a processor second: {member} at a member, {hospital} at the hospital\nof 7 members, found down: {down:?}; named as lying: {lied:?}"
+            "patients a processor second: {member} at a member, {hospital} at the hospital\n\
+             of 7 members, found down: {down:?}; named as lying: {lied:?}"
         ),
         Lang::Zh => format!(
-            "每处理器秒的患者数：成员 {member}，医院 {hospital}\n7 个成员中，未应答：{down:?}；查出作假：{lied:?}"
+            "每处理器秒的患者数：成员 {member}，医院 {hospital}\n\
+             7 个成员中，未应答：{down:?}；查出作假：{lied:?}"
         ),
     })
 }

@@ -262,8 +262,10 @@ fn report(
     if args.json {
         return console.json(&json!({
             "benchmark": name, "bytes": bytes, "wall_seconds": wall, "cpu_seconds": cpu,
-            "mb_per_cpu_second": rate, "wall_per_cpu": cpu.map(|cpu| wall / cpu), "peak_memory_bytes": peak,
-            "rows": result["rows"], "lattice_size": result["lattice_size"], "nodes_checked": result["nodes_checked"],
+            "mb_per_cpu_second": rate, "wall_per_cpu": cpu.map(|cpu| wall / cpu),
+            "peak_memory_bytes": peak,
+            "rows": result["rows"], "lattice_size": result["lattice_size"],
+            "nodes_checked": result["nodes_checked"],
         }));
     }
     let mut line = name;

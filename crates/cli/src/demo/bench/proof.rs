@@ -15,10 +15,16 @@ use crate::failure::Failure;
 #[derive(Args, Debug)]
 pub struct ProofBenchArgs {
     /// The number of proofs; the median is told
-    #[arg(long, value_name = "N", default_value_t = 51, value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 51,
+        value_parser = clap::value_parser!(u32).range(1..=10_000)
+    )]
     pub proofs: u32,
     /// Other patients who were revoked since the credentials were issued
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..=10_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 0,
+        value_parser = clap::value_parser!(u32).range(0..=10_000)
+    )]
     pub revocations: u32,
     /// Measure the largest question that the ledger takes, instead of diabetes with HbA1c
     #[arg(long)]
@@ -80,7 +86,10 @@ pub fn run(args: &ProofBenchArgs, console: &Console) -> Result<(), Failure> {
     }
     console.print(say(
         console,
-        format!("a proof of {bytes} bytes: made and checked by the wallet in {make_ms:.1} ms, verified in {verify_ms:.1} ms"),
+        format!(
+            "a proof of {bytes} bytes: made and checked by the wallet in {make_ms:.1} ms, verified \
+             in {verify_ms:.1} ms"
+        ),
         format!("证明 {bytes} 字节：钱包生成并自检 {make_ms:.1} 毫秒，核验 {verify_ms:.1} 毫秒"),
     ))
 }

@@ -33,7 +33,10 @@ use crate::signer::Signer;
 #[derive(Args, Debug)]
 pub struct ReleaseBenchArgs {
     /// Patients of the release
-    #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(100..=1_000_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 10_000,
+        value_parser = clap::value_parser!(u64).range(100..=1_000_000)
+    )]
     pub patients: u64,
     /// A folder for the network, which is removed afterwards [default: the system's]
     #[arg(long, value_name = "DIR")]
@@ -59,7 +62,9 @@ const LABEL: &str = "visits";
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The section of `node.toml` for the dataset.
-pub const SETTINGS: &str = "\n[releases]\n\n[[releases.dataset]]\nlabel = \"visits\"\npath = \"extract/visits.csv\"\nkey = \"keys/data.key\"\npatient = \"patient_id\"\n";
+pub const SETTINGS: &str = "\n[releases]\n\n[[releases.dataset]]\nlabel = \"visits\"\n\
+                            path = \"extract/visits.csv\"\nkey = \"keys/data.key\"\n\
+                            patient = \"patient_id\"\n";
 
 /// Runs the benchmark.
 pub fn run(args: &ReleaseBenchArgs, console: &Console) -> Result<(), Failure> {
@@ -159,18 +164,32 @@ fn report(
     if args.json {
         let steps: Vec<Value> = steps
             .iter()
-            .map(|(name, _, took)| json!({ "step": name, "seconds": took.as_secs_f64(), "percent": share(*took) }))
+            .map(|(name, _, took)| {
+                json!(
+                    { "step": name, "seconds": took.as_secs_f64(), "percent": share(*took) }
+                )
+            })
             .collect();
         return console.json(&json!({
-            "patients": figures["patients"], "records": figures["records"], "bytes": bytes, "reader": reader,
-            "first_byte_seconds": total, "whole_seconds": whole.as_secs_f64(), "steps": steps, "claim_seconds": CLAIM,
+            "patients": figures["patients"], "records": figures["records"], "bytes": bytes,
+            "reader": reader,
+            "first_byte_seconds": total, "whole_seconds": whole.as_secs_f64(), "steps": steps,
+            "claim_seconds": CLAIM,
         }));
     }
     let (patients, records) =
         (output::text(&figures["patients"]), output::text(&figures["records"]));
     console.print(match console.lang() {
-        Lang::En => format!("request submitted -> first decrypted byte: {total:.2} s (asked: {CLAIM:.0} s); {patients} patients, {records} records, {bytes} bytes, all there after {:.2} s", whole.as_secs_f64()),
-        Lang::Zh => format!("提交申请 -> 首个解密字节：{total:.2} 秒（要求 {CLAIM:.0} 秒）；{patients} 名患者，{records} 条记录，{bytes} 字节，{:.2} 秒后全部取得", whole.as_secs_f64()),
+        Lang::En => format!(
+            "request submitted -> first decrypted byte: {total:.2} s (asked: {CLAIM:.0} s); \
+             {patients} patients, {records} records, {bytes} bytes, all there after {:.2} s",
+            whole.as_secs_f64()
+        ),
+        Lang::Zh => format!(
+            "提交申请 -> 首个解密字节：{total:.2} 秒（要求 {CLAIM:.0} 秒）；{patients} 名患者，\
+             {records} 条记录，{bytes} 字节，{:.2} 秒后全部取得",
+            whole.as_secs_f64()
+        ),
     })?;
     let columns = match console.lang() {
         Lang::En => ["step", "seconds", "share"],

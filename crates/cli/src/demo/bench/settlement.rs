@@ -32,10 +32,16 @@ use crate::failure::Failure;
 #[derive(Args, Debug)]
 pub struct SettlementBenchArgs {
     /// The number of uses
-    #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(100..=5_000_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 1_000_000,
+        value_parser = clap::value_parser!(u64).range(100..=5_000_000)
+    )]
     pub uses: u64,
     /// The patients of each release
-    #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(100..=1_000_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 100_000,
+        value_parser = clap::value_parser!(u64).range(100..=1_000_000)
+    )]
     pub patients: u64,
     /// Print one JSON object
     #[arg(long)]
@@ -101,8 +107,14 @@ pub fn run(args: &SettlementBenchArgs, console: &Console) -> Result<(), Failure>
     }
     let (uses, sum) = (args.uses, yuan(expected));
     console.print(console.text(
-        &format!("{uses} uses, ¥ {sum}, exact to the fen, in {all:.1} s: signatures {checking:.1} s, deciding and charging {charging:.1} s, settlement, payroll and files {settling:.1} s"),
-        &format!("{uses} 次使用，¥ {sum}，分文不差，用时 {all:.1} 秒：验签 {checking:.1} 秒，裁决与计费 {charging:.1} 秒，结算、发放清单与文件 {settling:.1} 秒"),
+        &format!(
+            "{uses} uses, ¥ {sum}, exact to the fen, in {all:.1} s: signatures {checking:.1} s, \
+             deciding and charging {charging:.1} s, settlement, payroll and files {settling:.1} s"
+        ),
+        &format!(
+            "{uses} 次使用，¥ {sum}，分文不差，用时 {all:.1} 秒：验签 {checking:.1} 秒，\
+             裁决与计费 {charging:.1} 秒，结算、发放清单与文件 {settling:.1} 秒"
+        ),
     ))
 }
 

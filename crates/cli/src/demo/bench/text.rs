@@ -45,7 +45,8 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         let counts = |counts: &Counts| {
             json!({
-                "labelled": counts.labelled, "found": counts.found, "removed": counts.removed, "right": counts.right,
+                "labelled": counts.labelled, "found": counts.found, "removed": counts.removed,
+                "right": counts.right,
                 "recall": counts.recall(), "precision": counts.precision(), "f2": counts.f2(),
             })
         };
@@ -58,7 +59,8 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
             .collect();
         return console.json(&json!({
             "benchmark": "text", "notes": score.notes, "characters": score.characters,
-            "characters_per_processor_second": rate, "all": counts(&score.all()), "kinds": kinds, "layers": layers,
+            "characters_per_processor_second": rate, "all": counts(&score.all()), "kinds": kinds,
+            "layers": layers,
             "terms": { "labelled": score.terms.0, "removed": score.terms.1 }, "own": score.own,
         }));
     }

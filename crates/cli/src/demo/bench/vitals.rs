@@ -48,10 +48,16 @@ use crate::signer::Signer;
 #[derive(Args, Debug)]
 pub struct BenchArgs {
     /// Messages a second
-    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u64).range(8..=8000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 200,
+        value_parser = clap::value_parser!(u64).range(8..=8000)
+    )]
     pub rate: u64,
     /// Seconds until the patient withdraws
-    #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    #[arg(
+        long, value_name = "N", default_value_t = 30,
+        value_parser = clap::value_parser!(u64).range(1..=3600)
+    )]
     pub seconds: u64,
     /// A folder for the network, which is removed afterwards [default: the system's]
     #[arg(long, value_name = "DIR")]
@@ -235,11 +241,18 @@ fn report(
             "sent": sent, "sealed": sealed, "uses": uses,
         })),
         (false, Lang::En) => console.print(format_args!(
-            "{shown} of {messages} readings shown, {} a second\nmessage to the doctor: p50 {p50} ms, p99 {p99} ms, max {max} ms (asked: p99 under 5000 ms)\nwithdrawal to the end ({end}): {end_ms} ms; later readings shown: {after}\nuses on the patient's trail: {uses}; taken out of custody again: {sealed} of {sent} readings",
+            "{shown} of {messages} readings shown, {} a second\n\
+             message to the doctor: p50 {p50} ms, p99 {p99} ms, max {max} ms (asked: p99 under \
+             5000 ms)\nwithdrawal to the end ({end}): {end_ms} ms; later readings shown: {after}\n\
+             uses on the patient's trail: {uses}; taken out of custody again: {sealed} of {sent} \
+             readings",
             args.rate
         )),
         (false, Lang::Zh) => console.print(format_args!(
-            "{messages} 条读数中显示 {shown} 条，每秒 {} 条\n从消息到医生：p50 {p50} ms，p99 {p99} ms，最长 {max} ms（要求 p99 低于 5000 ms）\n从撤回到结束（{end}）：{end_ms} ms；其后显示的读数：{after}\n患者轨迹中的使用记录：{uses}；{sent} 条读数中有 {sealed} 条可从托管取回",
+            "{messages} 条读数中显示 {shown} 条，每秒 {} 条\n\
+             从消息到医生：p50 {p50} ms，p99 {p99} ms，最长 {max} ms（要求 p99 低于 5000 ms）\n\
+             从撤回到结束（{end}）：{end_ms} ms；其后显示的读数：{after}\n\
+             患者轨迹中的使用记录：{uses}；{sent} 条读数中有 {sealed} 条可从托管取回",
             args.rate
         )),
     }?;

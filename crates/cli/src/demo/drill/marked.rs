@@ -63,8 +63,13 @@ fn answers(play: &Play<'_>, client: &Client, case: &Case) -> Result<bool, Failur
         case.digest()
     );
     console.note(match console.lang() {
-        Lang::En => format!("DRILL  call other members as you would for a vote; {needed} must answer with:\n  {command}"),
-        Lang::Zh => format!("演练  请按表决时的方式联系其他成员；须有 {needed} 家以下列命令响应：\n  {command}"),
+        Lang::En => format!(
+            "DRILL  call other members as you would for a vote; {needed} must answer with:\
+             \n  {command}"
+        ),
+        Lang::Zh => format!(
+            "演练  请按表决时的方式联系其他成员；须有 {needed} 家以下列命令响应：\n  {command}"
+        ),
     });
     let interrupted = interruptible();
     loop {

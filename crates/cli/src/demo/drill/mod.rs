@@ -40,9 +40,12 @@ pub struct DrillArgs {
 #[derive(Subcommand, Debug)]
 pub enum DrillCommand {
     /// Play a drill on a consortium of its own on this machine, or as a marked drill on a real one
-    #[command(
-        after_help = "Examples:\n  medveil drill run stolen-key\n  medveil drill run ours.toml --on hospital-3 --account administrator.key\n\nWith --on, nothing is frozen, replaced or reported: the only transactions are notes in the drill's own trail. Exit code 1 below 100 points."
-    )]
+    #[command(after_help = "Examples:\n  medveil drill run stolen-key\
+                            \n  medveil drill run ours.toml --on hospital-3 --account \
+                            administrator.key\n\n\
+                            With --on, nothing is frozen, replaced or reported: the only \
+                            transactions are notes in the drill's own trail. Exit code 1 below 100 \
+                            points.")]
     Run(Box<RunArgs>),
     /// Print the file of a ready-made drill
     #[command(after_help = "Example:\n  medveil drill show breached-member > ours.toml")]
@@ -92,7 +95,8 @@ pub fn run(args: &DrillArgs, console: &Console) -> Result<(), Failure> {
 fn play(args: &RunArgs, console: &Console) -> Result<(), Failure> {
     if args.on.is_none() && (args.node.node.is_some() || args.node.account.is_some()) {
         return Err(Failure::unusable(console.text(
-            "a drill on a real consortium needs --on OBJECT; without it, it has its own nodes and accounts",
+            "a drill on a real consortium needs --on OBJECT; without it, it has its own nodes and \
+             accounts",
             "在真实联盟上演练须用 --on 指定对象；否则演练使用自己的节点和账户",
         )));
     }
@@ -216,14 +220,21 @@ impl Play<'_> {
         if self.as_json {
             console.json(&json!({
                 "drill": true, "score": score, "digest": digest, "height": height,
-                "transaction": answer["id"], "out": folder, "elapsed_ms": elapsed.as_millis() as u64,
+                "transaction": answer["id"], "out": folder,
+                "elapsed_ms": elapsed.as_millis() as u64,
             }))?;
         } else {
             self.print(&score)?;
             let (points, seconds, folder) = (score.points, elapsed.as_secs_f64(), folder.display());
             console.print(match console.lang() {
-                Lang::En => format!("DRILL  {points} of 100 points, {seconds:.1} s in all; signed at height {height}; the files are in {folder}"),
-                Lang::Zh => format!("演练  得分 {points}/100，共用时 {seconds:.1} 秒；成绩已于高度 {height} 签署上链；文件位于 {folder}"),
+                Lang::En => format!(
+                    "DRILL  {points} of 100 points, {seconds:.1} s in all; signed at height \
+                     {height}; the files are in {folder}"
+                ),
+                Lang::Zh => format!(
+                    "演练  得分 {points}/100，共用时 {seconds:.1} 秒；\
+                     成绩已于高度 {height} 签署上链；文件位于 {folder}"
+                ),
             })?;
         }
         match score.is_passed() {

@@ -85,7 +85,8 @@ impl<'a> Stage<'a> {
         let mut list = format!("chain = \"drill\"\nepoch-length = {EPOCH_LENGTH}\n");
         for ((name, role), ports) in MEMBERS.iter().zip(ports.chunks(2)) {
             list += &format!(
-                "\n[[member]]\norganisation = \"{name}\"\nname = \"演练 Drill {name}\"\nrole = \"{role}\"\naddress = \"127.0.0.1:{}\"\nhttp = \"127.0.0.1:{}\"\n",
+                "\n[[member]]\norganisation = \"{name}\"\nname = \"演练 Drill {name}\"\n\
+                 role = \"{role}\"\naddress = \"127.0.0.1:{}\"\nhttp = \"127.0.0.1:{}\"\n",
                 ports[0], ports[1]
             );
         }

@@ -75,8 +75,14 @@ pub(super) fn passed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     )?;
     tour.proofs.push(format!("challenge/{id}"));
     let mut said = vec![tour.say(
-        format!("{AUDITOR} drew {ROWS} rows of {owner}'s release and as many of its source, after it was posted; {owner}'s custodian opened them to {AUDITOR} alone"),
-        format!("{AUDITOR} 在发布登记之后抽取 {owner} 发布及来源各 {ROWS} 条；{owner} 的托管程序仅向 {AUDITOR} 开启"),
+        format!(
+            "{AUDITOR} drew {ROWS} rows of {owner}'s release and as many of its source, after it \
+             was posted; {owner}'s custodian opened them to {AUDITOR} alone"
+        ),
+        format!(
+            "{AUDITOR} 在发布登记之后抽取 {owner} 发布及来源各 {ROWS} 条；\
+             {owner} 的托管程序仅向 {AUDITOR} 开启"
+        ),
     )];
     said.extend(tour.report_lines(id, &checked));
     Ok(Step {

@@ -241,22 +241,43 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let count = findings.len();
     let mut said = vec![
         shared.say(
-            format!("{CHEAT} ran a changed custodian on `{LABEL}`: it wrote stage I for IV in {edited} of {records} records before it posted the root, with its own keys; the ledger cannot see that"),
-            format!("{CHEAT} 用改动过的托管程序处理 `{LABEL}`：登记根之前把 {records} 条记录中的 {edited} 条由 IV 期改为 I 期，并以自己的密钥签署；账本本身无从察觉"),
+            format!(
+                "{CHEAT} ran a changed custodian on `{LABEL}`: it wrote stage I for IV in {edited} \
+                 of {records} records before it posted the root, with its own keys; the ledger \
+                 cannot see that"
+            ),
+            format!(
+                "{CHEAT} 用改动过的托管程序处理 `{LABEL}`：登记根之前把 {records} 条记录中的 \
+                 {edited} 条由 IV 期改为 I 期，并以自己的密钥签署；账本本身无从察觉"
+            ),
         ),
         shared.say(
-            format!("{AUDITOR} drew {ROWS} rows on each side: {count} findings, all in the column `stage`, the first in row {first}"),
-            format!("{AUDITOR} 两侧各抽取 {ROWS} 条：{count} 项发现，均在 `stage` 列，首项在第 {first} 行"),
+            format!(
+                "{AUDITOR} drew {ROWS} rows on each side: {count} findings, all in the column \
+                 `stage`, the first in row {first}"
+            ),
+            format!(
+                "{AUDITOR} 两侧各抽取 {ROWS} 条：{count} 项发现，均在 `stage` 列，\
+                 首项在第 {first} 行"
+            ),
         ),
     ];
     said.extend(told.into_iter().take(3));
     said.push(shared.say(
-        format!("from height {at} on nobody uses it (release.failed, height {}); incident opened, liable: {CHEAT}", refused.height),
-        format!("自高度 {at} 起任何人不得使用（release.failed，高度 {}）；事件已立案，责任方：{CHEAT}", refused.height),
+        format!(
+            "from height {at} on nobody uses it (release.failed, height {}); incident opened, \
+             liable: {CHEAT}",
+            refused.height
+        ),
+        format!(
+            "自高度 {at} 起任何人不得使用（release.failed，高度 {}）；事件已立案，责任方：{CHEAT}",
+            refused.height
+        ),
     ));
     let report = shared.audits().join(format!("challenge-{}.json", challenged.id));
     let facts = json!({
-        "release": release, "challenge": challenged.id, "verdict": checked.verdict, "edited": edited, "records": records,
+        "release": release, "challenge": challenged.id, "verdict": checked.verdict,
+        "edited": edited, "records": records,
         "findings": count, "incident": incident, "liable": CHEAT, "report": report,
         "soundness": checked.judgement.as_ref().map(soundness),
     });

@@ -194,19 +194,36 @@ pub(super) fn sealed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("before the patient said so: decision.no_consent, height {}; with the consent for `{CONSULTED}` alone the doctor saw the {} visits of this patient, and nothing else, from height {} on; granted until {until}", visit.before.height, visit.rows, visit.height),
-                format!("患者授权之前：decision.no_consent，高度 {}；患者仅向 `{CONSULTED}` 授权后，医生自高度 {} 起仅可见该患者的 {} 次就诊；授权至 {until}", visit.before.height, visit.height, visit.rows),
+                format!(
+                    "before the patient said so: decision.no_consent, height {}; with the consent \
+                     for `{CONSULTED}` alone the doctor saw the {} visits of this patient, and \
+                     nothing else, from height {} on; granted until {until}",
+                    visit.before.height, visit.rows, visit.height
+                ),
+                format!(
+                    "患者授权之前：decision.no_consent，高度 {}；患者仅向 `{CONSULTED}` 授权后，\
+                     医生自高度 {} 起仅可见该患者的 {} 次就诊；授权至 {until}",
+                    visit.before.height, visit.height, visit.rows
+                ),
             ),
             tour.say(
-                format!("the patient withdrew at height {at}: in the same block the grant ended and the destruction was ordered; seen again: {}, height {}", refused.name, refused.height),
-                format!("患者于高度 {at} 撤回：同一区块内授权终止并下达销毁令；再次查阅：{}，高度 {}", refused.name, refused.height),
+                format!(
+                    "the patient withdrew at height {at}: in the same block the grant ended and \
+                     the destruction was ordered; seen again: {}, height {}",
+                    refused.name, refused.height
+                ),
+                format!(
+                    "患者于高度 {at} 撤回：同一区块内授权终止并下达销毁令；再次查阅：{}，高度 {}",
+                    refused.name, refused.height
+                ),
             ),
         ],
         decided: tour.say("the patient".into(), "患者本人".into()),
         height: at,
         check: format!("medveil audit trail patient/{patient} --node {}", tour.url(visit.owner)?),
         facts: json!({
-            "patient": patient, "contract": visit.contract, "request": request, "release": release, "rows": visit.rows,
+            "patient": patient, "contract": visit.contract, "request": request, "release": release,
+            "rows": visit.rows,
             "consent": consent, "withdrawn_at": at, "viewed": visit.out,
         }),
     })

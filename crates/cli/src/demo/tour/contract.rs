@@ -48,18 +48,44 @@ pub(super) fn published(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("hospital-1/{LABEL}, from the template `multi-centre-study`: research on diabetes, consented data only, plan `{PLAN}`, at least {least} patients a release, 2 of 3 approvals"),
-                format!("hospital-1/{LABEL}，依模板“多中心研究”：糖尿病研究，仅限已授权数据，方案 `{PLAN}`，每次发布至少 {least} 名患者，3 票中 2 票批准"),
+                format!(
+                    "hospital-1/{LABEL}, from the template `multi-centre-study`: research on \
+                     diabetes, consented data only, plan `{PLAN}`, at least {least} patients a \
+                     release, 2 of 3 approvals"
+                ),
+                format!(
+                    "hospital-1/{LABEL}，依模板“多中心研究”：糖尿病研究，仅限已授权数据，\
+                     方案 `{PLAN}`，每次发布至少 {least} 名患者，3 票中 2 票批准"
+                ),
             ),
             tour.say(
-                format!("before the last owner had signed, a request was refused: decision.awaiting ({}), height {}", refused.compared(), refused.height),
-                format!("最后一家数据方会签之前，申请被拒绝：decision.awaiting（{}），高度 {}", refused.compared(), refused.height),
+                format!(
+                    "before the last owner had signed, a request was refused: decision.awaiting \
+                     ({}), height {}",
+                    refused.compared(),
+                    refused.height
+                ),
+                format!(
+                    "最后一家数据方会签之前，申请被拒绝：decision.awaiting（{}），高度 {}",
+                    refused.compared(),
+                    refused.height
+                ),
             ),
         ],
         decided: HOSPITALS.join(", "),
         height: last,
-        check: format!("medveil contract show hospital-1/{LABEL} --node {}", tour.url(HOSPITALS[4])?),
-        facts: json!({ "contract": contract, "refused": { "reason": "decision.awaiting", "facts": refused.facts, "height": refused.height } }),
+        check: format!(
+            "medveil contract show hospital-1/{LABEL} --node {}",
+            tour.url(HOSPITALS[4])?
+        ),
+        facts: json!(
+            {
+                "contract": contract,
+                "refused": {
+                    "reason": "decision.awaiting", "facts": refused.facts, "height": refused.height
+                }
+            }
+        ),
     })
 }
 

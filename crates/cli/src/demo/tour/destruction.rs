@@ -64,21 +64,45 @@ pub(super) fn attested(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("{owner}'s custodian removed its copy; {} of {} members shredded their shards, dropped the key's identity and attested it, up to height {last}", attested.len(), members.len()),
-                format!("{owner} 的托管程序删除副本；{} 名成员（共 {} 名）粉碎分片、放弃密钥并作出证明，至高度 {last}", attested.len(), members.len()),
+                format!(
+                    "{owner}'s custodian removed its copy; {} of {} members shredded their shards, \
+                     dropped the key's identity and attested it, up to height {last}",
+                    attested.len(),
+                    members.len()
+                ),
+                format!(
+                    "{owner} 的托管程序删除副本；{} 名成员（共 {} 名）粉碎分片、\
+                     放弃密钥并作出证明，至高度 {last}",
+                    attested.len(),
+                    members.len()
+                ),
             ),
             tour.say(
-                format!("no segment of it is on any of the seven disks ({seconds:.1} s after this step began)"),
+                format!(
+                    "no segment of it is on any of the seven disks ({seconds:.1} s after this step \
+                     began)"
+                ),
                 format!("七个节点的磁盘上均无其片段（本步开始后 {seconds:.1} 秒）"),
             ),
         ],
         decided: tour.say(
-            format!("the contract, with the withdrawal at height {ordered_at}; each member for what it held"),
+            format!(
+                "the contract, with the withdrawal at height {ordered_at}; each member for what it \
+                 held"
+            ),
             format!("合同依高度 {ordered_at} 的撤回下令；各成员就各自所持执行"),
         ),
         height: last,
-        check: format!("medveil destruction show release/{release} --node {}", tour.url("regulator-2")?),
-        facts: json!({ "release": release, "custody": custody, "attested": attested, "ordered_at": ordered_at }),
+        check: format!(
+            "medveil destruction show release/{release} --node {}",
+            tour.url("regulator-2")?
+        ),
+        facts: json!(
+            {
+                "release": release, "custody": custody, "attested": attested,
+                "ordered_at": ordered_at
+            }
+        ),
     })
 }
 

@@ -59,8 +59,14 @@ pub(super) fn counted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         let is_small = causes.all(|cause| cause == "few-patients");
         tour.must(is_small && tour.patients_each < ENOUGH_PATIENTS, &why, &why)?;
         vec![tour.say(
-            format!("the hospitals are too small for the rules, so nothing was decrypted ({why}); try --patients {ENOUGH_PATIENTS}"),
-            format!("医院的患者太少，不满足披露规则，因此未解密任何内容（{why}）；请尝试 --patients {ENOUGH_PATIENTS}"),
+            format!(
+                "the hospitals are too small for the rules, so nothing was decrypted ({why}); try \
+                 --patients {ENOUGH_PATIENTS}"
+            ),
+            format!(
+                "医院的患者太少，不满足披露规则，因此未解密任何内容（{why}）；\
+                 请尝试 --patients {ENOUGH_PATIENTS}"
+            ),
         )]
     };
     Ok(Step {
@@ -90,8 +96,16 @@ fn decrypted(
     let (quorum, combiner) = (&study["key"]["threshold"], output::text(&job["combiner"]));
     let seconds = took.as_secs_f64();
     Ok(tour.say(
-        format!("five hospitals encrypted the allele counts of their consenting patients, with range proofs; {quorum} of {holders} members decrypted only the sums, for {combiner}, and the key is closed ({seconds:.1} s)"),
-        format!("五家医院将已授权患者的等位基因计数加密并附范围证明；{holders} 个成员中的 {quorum} 个只为 {combiner} 解密了合计，密钥随即关闭（{seconds:.1} 秒）"),
+        format!(
+            "five hospitals encrypted the allele counts of their consenting patients, with range \
+             proofs; {quorum} of {holders} members decrypted only the sums, for {combiner}, and \
+             the key is closed ({seconds:.1} s)"
+        ),
+        format!(
+            "五家医院将已授权患者的等位基因计数加密并附范围证明；\
+             {holders} 个成员中的 {quorum} 个只为 {combiner} 解密了合计，\
+             密钥随即关闭（{seconds:.1} 秒）"
+        ),
     ))
 }
 
@@ -108,8 +122,14 @@ fn result(tour: &Tour<'_>, answer: &Value, report: &str) -> Result<String, Failu
     })?;
     let all = variants.len();
     Ok(tour.say(
-        format!("the planted variant has an odds ratio of {odds:.2} (p = {p:.1e}); {hidden} of {all} variants are hidden as too rare: {report}"),
-        format!("预设变异的比值比为 {odds:.2}（p = {p:.1e}）；{all} 个变异中有 {hidden} 个因过于罕见而被隐藏：{report}"),
+        format!(
+            "the planted variant has an odds ratio of {odds:.2} (p = {p:.1e}); {hidden} of {all} \
+             variants are hidden as too rare: {report}"
+        ),
+        format!(
+            "预设变异的比值比为 {odds:.2}（p = {p:.1e}）；{all} 个变异中有 {hidden} \
+             个因过于罕见而被隐藏：{report}"
+        ),
     ))
 }
 

@@ -53,8 +53,16 @@ pub(super) fn verified(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     }
     let (count, kib) = (files.len(), bytes.div_ceil(1024));
     said.push(tour.say(
-        format!("{count} files of {kib} KiB in all were exported from regulator-2's node and checked against the genesis alone, in {:.0} ms", spent.as_secs_f64() * 1e3),
-        format!("从 regulator-2 的节点导出 {count} 个文件（共 {kib} KiB），仅凭创世文件核验，用时 {:.0} 毫秒", spent.as_secs_f64() * 1e3),
+        format!(
+            "{count} files of {kib} KiB in all were exported from regulator-2's node and checked \
+             against the genesis alone, in {:.0} ms",
+            spent.as_secs_f64() * 1e3
+        ),
+        format!(
+            "从 regulator-2 的节点导出 {count} 个文件（共 {kib} KiB），仅凭创世文件核验，\
+             用时 {:.0} 毫秒",
+            spent.as_secs_f64() * 1e3
+        ),
     ));
     said.push(tour.say(
         "one bit of each changed: none holds any more".into(),

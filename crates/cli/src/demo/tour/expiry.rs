@@ -26,8 +26,16 @@ pub(super) fn begun(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let (until, seconds) = (super::time(visit.until_ms), lasts_ms.div_ceil(1000));
     let step = Step {
         said: vec![tour.say(
-            format!("a patient of {} let a doctor of `{CONSULTED}` see the history for {seconds} seconds: {} visits, until {until}", visit.owner, visit.rows),
-            format!("{} 的一名患者授权 `{CONSULTED}` 的医生查阅病史 {seconds} 秒：{} 次就诊，至 {until}", visit.owner, visit.rows),
+            format!(
+                "a patient of {} let a doctor of `{CONSULTED}` see the history for {seconds} \
+                 seconds: {} visits, until {until}",
+                visit.owner, visit.rows
+            ),
+            format!(
+                "{} 的一名患者授权 `{CONSULTED}` 的医生查阅病史 {seconds} 秒：{} 次就诊，\
+                 至 {until}",
+                visit.owner, visit.rows
+            ),
         )],
         decided: tour.say(
             "the patient; the contract decides how long".into(),
@@ -35,7 +43,12 @@ pub(super) fn begun(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         ),
         height: visit.height,
         check: format!("medveil request show {} --node {}", visit.request, tour.url(CONSULTED)?),
-        facts: json!({ "request": visit.request, "release": visit.release, "until_ms": visit.until_ms, "rows": visit.rows }),
+        facts: json!(
+            {
+                "request": visit.request, "release": visit.release, "until_ms": visit.until_ms,
+                "rows": visit.rows
+            }
+        ),
     };
     tour.short_grant = Some(ShortGrant(visit));
     Ok(step)
@@ -70,20 +83,35 @@ pub(super) fn over(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("the grant of {} was over at {until}; the same doctor asked for the same release: {} ({compared}), recorded at height {}", visit.owner, refused.name, refused.height),
-                format!("{} 的授权于 {until} 期满；同一医生再次访问同一发布：{}（{compared}），记录于高度 {}", visit.owner, refused.name, refused.height),
+                format!(
+                    "the grant of {} was over at {until}; the same doctor asked for the same \
+                     release: {} ({compared}), recorded at height {}",
+                    visit.owner, refused.name, refused.height
+                ),
+                format!(
+                    "{} 的授权于 {until} 期满；同一医生再次访问同一发布：{}（{compared}），\
+                     记录于高度 {}",
+                    visit.owner, refused.name, refused.height
+                ),
             ),
             tour.say(
-                format!("{}'s custodian ordered its destruction by itself: term-ended, height {}", visit.owner, height(&order)),
+                format!(
+                    "{}'s custodian ordered its destruction by itself: term-ended, height {}",
+                    visit.owner,
+                    height(&order)
+                ),
                 format!("{} 的托管程序自行下令销毁：期满，高度 {}", visit.owner, height(&order)),
             ),
         ],
-        decided: tour
-            .say("the rules on every node, by the time of blocks".into(), "各节点依规则及区块时间裁决".into()),
+        decided: tour.say(
+            "the rules on every node, by the time of blocks".into(),
+            "各节点依规则及区块时间裁决".into(),
+        ),
         height: refused.height,
         check: format!("medveil audit trail release/{release} --node {}", tour.url(visit.owner)?),
         facts: json!({
-            "release": release, "until_ms": until_ms, "reason": refused.name, "facts": refused.facts, "transaction": refused.id,
+            "release": release, "until_ms": until_ms, "reason": refused.name,
+            "facts": refused.facts, "transaction": refused.id,
         }),
     })
 }

@@ -58,12 +58,24 @@ pub(super) fn taken(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         });
         let seconds = total as f64 / 1e3;
         said.push(tour.say(
-            format!("{needed} of {members} members' partial keys open a key: {key} after the access was final; no fewer do"),
-            format!("{members} 名成员中 {needed} 名的密钥分片即可开启密钥：访问确认后 {key}；少于此数则不能"),
+            format!(
+                "{needed} of {members} members' partial keys open a key: {key} after the access \
+                 was final; no fewer do"
+            ),
+            format!(
+                "{members} 名成员中 {needed} 名的密钥分片即可开启密钥：访问确认后 {key}；\
+                 少于此数则不能"
+            ),
         ));
         said.push(tour.say(
-            format!("request submitted -> first decrypted byte: {seconds:.2} s: granted with two votes {granted}, released {posted}, access {asked}, key {key}, first bytes {first}"),
-            format!("提交申请 -> 首个解密字节：{seconds:.2} 秒：两票批准 {granted}，发布 {posted}，访问 {asked}，密钥 {key}，首批字节 {first}"),
+            format!(
+                "request submitted -> first decrypted byte: {seconds:.2} s: granted with two votes \
+                 {granted}, released {posted}, access {asked}, key {key}, first bytes {first}"
+            ),
+            format!(
+                "提交申请 -> 首个解密字节：{seconds:.2} 秒：两票批准 {granted}，发布 {posted}，\
+                 访问 {asked}，密钥 {key}，首批字节 {first}"
+            ),
         ));
         facts
             .push(json!({ "first_byte_ms": total, "granted_ms": parts[0], "posted_ms": parts[1] }));

@@ -52,12 +52,26 @@ pub(super) fn answered_together(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("\"{title}\": five hospitals counted their consenting patients at home, and {combiner} added their masked sums in {rounds} rounds ({seconds:.1} s)"),
-                format!("“{title}”：五家医院各自在院内统计已授权的患者，由 {combiner} 经 {rounds} 轮汇总加了掩码的合计（{seconds:.1} 秒）"),
+                format!(
+                    "\"{title}\": five hospitals counted their consenting patients at home, and \
+                     {combiner} added their masked sums in {rounds} rounds ({seconds:.1} s)"
+                ),
+                format!(
+                    "“{title}”：五家医院各自在院内统计已授权的患者，\
+                     由 {combiner} 经 {rounds} 轮汇总加了掩码的合计（{seconds:.1} 秒）"
+                ),
             ),
             tour.say(
-                format!("`{INSTITUTE}` has records of these datasets already, so a cell needs {fewest} patients; only it can open the answer: {}", report.display()),
-                format!("`{INSTITUTE}` 已获得过这些数据集的明细，因此每个单元格至少须有 {fewest} 名患者；只有它能打开结果：{}", report.display()),
+                format!(
+                    "`{INSTITUTE}` has records of these datasets already, so a cell needs {fewest} \
+                     patients; only it can open the answer: {}",
+                    report.display()
+                ),
+                format!(
+                    "`{INSTITUTE}` 已获得过这些数据集的明细，因此每个单元格至少须有 {fewest} \
+                     名患者；只有它能打开结果：{}",
+                    report.display()
+                ),
             ),
             tour.say(
                 "all five have attested that their working data are destroyed".into(),

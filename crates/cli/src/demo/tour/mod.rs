@@ -224,7 +224,8 @@ pub fn run(
             print(number, title, &step, took, console)?;
         }
         told.push(json!({
-            "step": number, "title": en, "title_zh": zh, "said": step.said, "decided": step.decided, "height": step.height,
+            "step": number, "title": en, "title_zh": zh, "said": step.said, "decided": step.decided,
+            "height": step.height,
             "check": step.check, "facts": step.facts, "elapsed_ms": took.as_millis() as u64,
         }));
     }

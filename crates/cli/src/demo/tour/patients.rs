@@ -185,19 +185,32 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("{all} patients of five hospitals bound wallets with their codes; each handle is unlinkable to any other"),
+                format!(
+                    "{all} patients of five hospitals bound wallets with their codes; each handle \
+                     is unlinkable to any other"
+                ),
                 format!("五家医院的 {all} 名患者凭登记码绑定钱包；各标识之间无法关联"),
             ),
             tour.say(
-                format!("{research} permit research on health, {care} care alone, {diseases} research but none on diseases, {nothing} said nothing"),
-                format!("{research} 人允许卫生健康与医学研究，{care} 人仅允许临床诊疗，{diseases} 人允许研究但禁止特定疾病研究，{nothing} 人未作授权"),
+                format!(
+                    "{research} permit research on health, {care} care alone, {diseases} research \
+                     but none on diseases, {nothing} said nothing"
+                ),
+                format!(
+                    "{research} 人允许卫生健康与医学研究，{care} 人仅允许临床诊疗，\
+                     {diseases} 人允许研究但禁止特定疾病研究，{nothing} 人未作授权"
+                ),
             ),
         ],
         decided: tour.say("each patient".into(), "患者本人".into()),
         height,
-        check: format!("medveil consent list --patient {handle} --node {}", tour.url(HOSPITALS[0])?),
+        check: format!(
+            "medveil consent list --patient {handle} --node {}",
+            tour.url(HOSPITALS[0])?
+        ),
         facts: json!({
-            "patients": all, "permit_research": research, "care_only": care, "deny_diseases": diseases, "nothing": nothing,
+            "patients": all, "permit_research": research, "care_only": care,
+            "deny_diseases": diseases, "nothing": nothing,
             "wallet": tour.folder.join(WALLET),
         }),
     })

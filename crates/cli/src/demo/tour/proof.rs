@@ -64,19 +64,36 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("{name} signed {count} records for a patient's wallet; `{INSTITUTE}` asked {question}, and the ledger cannot tell of whom"),
-                format!("{name} 为一名患者的钱包签署了 {count} 条记录；`{INSTITUTE}` 询问 {question}，账本无从得知所指何人"),
+                format!(
+                    "{name} signed {count} records for a patient's wallet; `{INSTITUTE}` asked \
+                     {question}, and the ledger cannot tell of whom"
+                ),
+                format!(
+                    "{name} 为一名患者的钱包签署了 {count} 条记录；`{INSTITUTE}` 询问 {question}，\
+                     账本无从得知所指何人"
+                ),
             ),
             tour.say(
-                format!("the wallet answered yes with a proof of {bytes} bytes, which has no code, value or account: {}", report.display()),
-                format!("钱包以 {bytes} 字节的证明作答“是”，其中不含编码、数值或账户：{}", report.display()),
+                format!(
+                    "the wallet answered yes with a proof of {bytes} bytes, which has no code, \
+                     value or account: {}",
+                    report.display()
+                ),
+                format!(
+                    "钱包以 {bytes} 字节的证明作答“是”，其中不含编码、数值或账户：{}",
+                    report.display()
+                ),
             ),
             tour.say(
-                "the same proof again: proof.answered; lent to another patient: proof.rejected".into(),
+                "the same proof again: proof.answered; lent to another patient: proof.rejected"
+                    .into(),
                 "重放同一证明：proof.answered；转借给其他患者：proof.rejected".into(),
             ),
         ],
-        decided: tour.say("the patient; every node checked the proof".into(), "患者本人；每个节点均核验了证明".into()),
+        decided: tour.say(
+            "the patient; every node checked the proof".into(),
+            "患者本人；每个节点均核验了证明".into(),
+        ),
         height: height(&answer),
         check: format!(
             "medveil proof show {} --evidence {} --genesis {}",

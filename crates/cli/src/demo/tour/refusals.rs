@@ -56,9 +56,12 @@ pub(super) fn out_of_scope(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             format!("{what}: {reason}{compared}, recorded at height {last}"),
             format!("{what_zh}：{reason}{compared}，记录于高度 {last}"),
         ));
-        facts.push(
-            json!({ "reason": reason, "facts": refused.facts, "height": last, "transaction": refused.id }),
-        );
+        facts.push(json!(
+            {
+                "reason": reason, "facts": refused.facts, "height": last,
+                "transaction": refused.id
+            }
+        ));
         tour.proofs.push(format!("transaction/{}", refused.id));
     }
     Ok(Step {

@@ -75,20 +75,38 @@ pub(super) fn released(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         last = last.max(height(&found));
         let seconds = after as f64 / 1e3;
         said.push(tour.say(
-            format!("{hospital}: {patients} of {consenting} patients, {records} records ({suppressed} suppressed), risk {risk}, utility {utility}, epsilon {epsilon}; {seconds:.1} s after the grant"),
-            format!("{hospital}：{consenting} 名患者中的 {patients} 名，{records} 条记录（抑制 {suppressed} 条），风险 {risk}，效用 {utility}，epsilon {epsilon}；批准后 {seconds:.1} 秒"),
+            format!(
+                "{hospital}: {patients} of {consenting} patients, {records} records ({suppressed} \
+                 suppressed), risk {risk}, utility {utility}, epsilon {epsilon}; {seconds:.1} s \
+                 after the grant"
+            ),
+            format!(
+                "{hospital}：{consenting} 名患者中的 {patients} 名，\
+                 {records} 条记录（抑制 {suppressed} 条），风险 {risk}，效用 {utility}，\
+                 epsilon {epsilon}；批准后 {seconds:.1} 秒"
+            ),
         ));
-        facts.push(
-            json!({ "organisation": hospital, "release": release, "figures": figures, "after_ms": after }),
-        );
+        facts.push(json!(
+            {
+                "organisation": hospital, "release": release, "figures": figures,
+                "after_ms": after
+            }
+        ));
         tour.releases.insert(owner, release);
     }
     let first = tour.releases[&organisation(HOSPITALS[0])];
     tour.proofs.push(format!("release/{first}"));
     let seconds = start.elapsed().as_secs_f64();
     said.push(tour.say(
-        format!("{people} patients in five releases, each run by its owner's node on what patients permit, put into custody and posted; nothing was asked of anybody; waited {seconds:.1} s"),
-        format!("五份发布共 {people} 名患者，均由数据方节点依患者授权执行方案、交付托管并登记，无须任何人操作；等待 {seconds:.1} 秒"),
+        format!(
+            "{people} patients in five releases, each run by its owner's node on what patients \
+             permit, put into custody and posted; nothing was asked of anybody; waited \
+             {seconds:.1} s"
+        ),
+        format!(
+            "五份发布共 {people} 名患者，均由数据方节点依患者授权执行方案、交付托管并登记，\
+             无须任何人操作；等待 {seconds:.1} 秒"
+        ),
     ));
     Ok(Step {
         said,

@@ -81,12 +81,24 @@ pub(super) fn granted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("`{INSTITUTE}` asked for five datasets for `disease-research`; after 2 of 3 approvals all seven nodes granted it in the same block"),
-                format!("`{INSTITUTE}` 申请五个数据集用于“特定疾病研究”；获 3 票中 2 票批准后，七个节点在同一区块内一致批准"),
+                format!(
+                    "`{INSTITUTE}` asked for five datasets for `disease-research`; after 2 of 3 \
+                     approvals all seven nodes granted it in the same block"
+                ),
+                format!(
+                    "`{INSTITUTE}` 申请五个数据集用于“特定疾病研究”；获 3 票中 2 票批准后，\
+                     七个节点在同一区块内一致批准"
+                ),
             ),
             tour.say(
-                format!("obligations: the contract's plan, risk at most 20 %, epsilon {spent} taken from three budgets, until {until}"),
-                format!("附带义务：按合同方案执行，风险不超过 20 %，epsilon {spent} 计入三项预算，有效至 {until}"),
+                format!(
+                    "obligations: the contract's plan, risk at most 20 %, epsilon {spent} taken \
+                     from three budgets, until {until}"
+                ),
+                format!(
+                    "附带义务：按合同方案执行，风险不超过 20 %，epsilon {spent} 计入三项预算，\
+                     有效至 {until}"
+                ),
             ),
         ],
         decided: tour.say(

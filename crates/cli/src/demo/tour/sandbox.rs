@@ -53,17 +53,35 @@ pub(super) fn supervised(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("regulator-1 opened a sandbox for hospital-1/{LABEL}; before it had enrolled `{INSTITUTE}`: sandbox.not_enrolled"),
-                format!("regulator-1 为 hospital-1/{LABEL} 开启沙盒；`{INSTITUTE}` 获准入之前：sandbox.not_enrolled"),
+                format!(
+                    "regulator-1 opened a sandbox for hospital-1/{LABEL}; before it had enrolled \
+                     `{INSTITUTE}`: sandbox.not_enrolled"
+                ),
+                format!(
+                    "regulator-1 为 hospital-1/{LABEL} 开启沙盒；`{INSTITUTE}` 获准入之前：\
+                     sandbox.not_enrolled"
+                ),
             ),
             tour.say(
-                format!("health data are sensitive, so an exemption does not let them leave: export.route ({compared}); the sandbox ended as `failed`"),
-                format!("健康数据属敏感个人信息，不得凭豁免出境：export.route（{compared}）；沙盒以“未通过”结束"),
+                format!(
+                    "health data are sensitive, so an exemption does not let them leave: \
+                     export.route ({compared}); the sandbox ended as `failed`"
+                ),
+                format!(
+                    "健康数据属敏感个人信息，不得凭豁免出境：export.route（{compared}）；\
+                     沙盒以“未通过”结束"
+                ),
             ),
         ],
-        decided: tour.say("regulator-1, and the rules of export".into(), "regulator-1 及数据出境规则".into()),
+        decided: tour.say(
+            "regulator-1, and the rules of export".into(),
+            "regulator-1 及数据出境规则".into(),
+        ),
         height: height(&ended),
-        check: format!("medveil sandbox show hospital-1/{LABEL} --node {}", tour.url("regulator-2")?),
+        check: format!(
+            "medveil sandbox show hospital-1/{LABEL} --node {}",
+            tour.url("regulator-2")?
+        ),
         facts: json!({ "contract": contract, "refused": ["sandbox.not_enrolled", "export.route"] }),
     })
 }

@@ -67,17 +67,33 @@ pub(super) fn paid(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("the grant and {uses} accesses cost `{INSTITUTE}` ¥ {sum}: 60 % for patients, 30 % for hospitals, 10 % for the platform; a second settlement was refused: settlement.twice"),
-                format!("授权及 {uses} 次访问共向 `{INSTITUTE}` 计费 ¥ {sum}：患者 60 %，医院 30 %，平台 10 %；重复结算被拒绝：settlement.twice"),
+                format!(
+                    "the grant and {uses} accesses cost `{INSTITUTE}` ¥ {sum}: 60 % for patients, \
+                     30 % for hospitals, 10 % for the platform; a second settlement was refused: \
+                     settlement.twice"
+                ),
+                format!(
+                    "授权及 {uses} 次访问共向 `{INSTITUTE}` 计费 ¥ {sum}：患者 60 %，医院 30 %，\
+                     平台 10 %；重复结算被拒绝：settlement.twice"
+                ),
             ),
             tour.say(
-                format!("each hospital divided its patients' part off the ledger; one patient sees ¥ {share} at {url}/wallet/{patient}"),
-                format!("各医院在链下分配患者分成；一名患者可在 {url}/wallet/{patient} 看到 ¥ {share}"),
+                format!(
+                    "each hospital divided its patients' part off the ledger; one patient sees ¥ \
+                     {share} at {url}/wallet/{patient}"
+                ),
+                format!(
+                    "各医院在链下分配患者分成；一名患者可在 {url}/wallet/{patient} 看到 ¥ {share}"
+                ),
             ),
         ],
-        decided: tour.say("the contract's shares and its tariff".into(), "合同约定的分成与计费标准".into()),
+        decided: tour
+            .say("the contract's shares and its tariff".into(), "合同约定的分成与计费标准".into()),
         height: height(&paid),
-        check: format!("medveil settlement show {contract} {period} --node {}", tour.url("regulator-1")?),
+        check: format!(
+            "medveil settlement show {contract} {period} --node {}",
+            tour.url("regulator-1")?
+        ),
         facts: json!({ "settlement": id, "uses": uses, "fen": fen, "patient_fen": own }),
     })
 }

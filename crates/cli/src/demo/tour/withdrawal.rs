@@ -43,20 +43,44 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     Ok(Step {
         said: vec![
             tour.say(
-                format!("a patient of {hospital} with {visits} visits withdrew at height {at}; the version before: {}, height {}", refused.name, refused.height),
-                format!("{hospital} 一名有 {visits} 次就诊的患者于高度 {at} 撤回授权；前一版即被拒绝：{}，高度 {}", refused.name, refused.height),
+                format!(
+                    "a patient of {hospital} with {visits} visits withdrew at height {at}; the \
+                     version before: {}, height {}",
+                    refused.name, refused.height
+                ),
+                format!(
+                    "{hospital} 一名有 {visits} 次就诊的患者于高度 {at} 撤回授权；前一版即被拒绝：\
+                     {}，高度 {}",
+                    refused.name, refused.height
+                ),
             ),
             tour.say(
-                format!("{hospital}'s custodian made version {} by itself, posted {:.1} s later: {has} patients instead of {had}, {} records instead of {}", version + 1, took as f64 / 1e3, number(&after, "records"), number(&before, "records")),
-                format!("{hospital} 的托管程序自动生成第 {} 版，{:.1} 秒后登记：患者 {had} 减为 {has} 名，记录 {} 变为 {} 条", version + 1, took as f64 / 1e3, number(&before, "records"), number(&after, "records")),
+                format!(
+                    "{hospital}'s custodian made version {} by itself, posted {:.1} s later: {has} \
+                     patients instead of {had}, {} records instead of {}",
+                    version + 1,
+                    took as f64 / 1e3,
+                    number(&after, "records"),
+                    number(&before, "records")
+                ),
+                format!(
+                    "{hospital} 的托管程序自动生成第 {} 版，{:.1} 秒后登记：\
+                     患者 {had} 减为 {has} 名，记录 {} 变为 {} 条",
+                    version + 1,
+                    took as f64 / 1e3,
+                    number(&before, "records"),
+                    number(&after, "records")
+                ),
             ),
         ],
         decided: tour.say("the patient".into(), "患者本人".into()),
         height: next,
         check: format!("medveil audit trail {object} --node {}", tour.url(INSTITUTE_NODE)?),
         facts: json!({
-            "consent": consent, "withdrawn_at": at, "refused": { "reason": refused.name, "height": refused.height },
-            "patients_before": had, "patients_after": has, "posted_at": next, "posted_after_ms": took,
+            "consent": consent, "withdrawn_at": at,
+            "refused": { "reason": refused.name, "height": refused.height },
+            "patients_before": had, "patients_after": has, "posted_at": next,
+            "posted_after_ms": took,
         }),
     })
 }

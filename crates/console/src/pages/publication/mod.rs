@@ -188,29 +188,52 @@ fn choice(
     visit.page(title).status(status).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "A template gives you terms that fit together. You can change most of them on the next page.",
+            "A template gives you terms that fit together. You can change most of them on the next \
+             page.",
             "模板提供一套相互协调的条款，其中大部分可在下一页修改。"
         )) }
         (actor::choice(look, names, actor))
         @if let Some(actor) = actor {
             @let own = |it: &&Dataset| it.owner == actor.organisation;
             @let name = |it: &Dataset| format!("{}, {}", it.label, names.of(it.owner.as_str()));
-            @let check = |it: &Dataset| (it.id.to_string(), name(it), checked.form.all("dataset").any(|id| id == it.id.to_string()));
+            @let check = |it: &Dataset| (
+                it.id.to_string(), name(it),
+                checked.form.all("dataset").any(|id| id == it.id.to_string())
+            );
             form .panel {
                 (checked.summary(look))
                 (actor.field())
-                (checked.select(&Field { name: "template", label: look.say("Template", "模板"), ..Field::default() },
-                    Template::ALL.iter().map(|it| (it.name().to_owned(), template_name(look, *it)))))
+                (checked.select(
+                    &Field {
+                        name: "template", label: look.say("Template", "模板"), ..Field::default()
+                    },
+                    Template::ALL.iter().map(
+                        |it| (it.name().to_owned(), template_name(look, *it))
+                    )))
                 (checked.text(&Field {
                     name: "label",
                     label: look.say("Name of the contract", "合同名称"),
-                    about: look.say("Such as diabetes-2026. Everybody can read it. With the name of one of your contracts, you publish other terms of it.", "例如 diabetes-2026，公开可见。若与已有合同同名，则为修订其条款。"),
+                    about: look.say("Such as diabetes-2026. Everybody can read it. With the name \
+                                     of one of your contracts, you publish other terms of it.",
+                                    "例如 diabetes-2026，公开可见。若与已有合同同名，\
+                                     则为修订其条款。"),
                     ..Field::default()
                 }))
-                (checked.checks("dataset", look.say("Your data", "本机构的数据集"), known.iter().filter(own).map(check)))
+                (checked.checks(
+                    "dataset", look.say("Your data", "本机构的数据集"),
+                    known.iter().filter(own).map(check)
+                ))
                 details {
-                    summary { (look.say("Data of other hospitals, which must sign too", "其他医院的数据集（须其会签）")) }
-                    (checked.checks("dataset", look.say("Their data", "数据集"), known.iter().filter(|it| !own(it)).map(check)))
+                    summary {
+                        (look.say(
+                            "Data of other hospitals, which must sign too",
+                            "其他医院的数据集（须其会签）"
+                        ))
+                    }
+                    (checked.checks(
+                        "dataset", look.say("Their data", "数据集"),
+                        known.iter().filter(|it| !own(it)).map(check)
+                    ))
                 }
                 p { button { (look.say("See the terms", "查看条款")) } }
             }
@@ -247,7 +270,8 @@ impl TermsPage<'_> {
             h1 { bdi { (draft.label) } }
             @if draft.before.is_some() {
                 p .notice { (look.say(
-                    "This contract exists. You publish other terms of it, and requests that still wait must be made again.",
+                    "This contract exists. You publish other terms of it, and requests that still \
+                     wait must be made again.",
                     "此合同已存在。您将发布新版条款，尚待审批的申请须重新提交。"
                 )) }
             }
@@ -257,22 +281,30 @@ impl TermsPage<'_> {
                 (self.actor.field())
                 input type="hidden" name="template" value=(draft.template.name());
                 input type="hidden" name="label" value=(draft.label);
-                @for dataset in &draft.datasets { input type="hidden" name="dataset" value=(dataset.id); }
+                @for dataset in &draft.datasets {
+                    input type="hidden" name="dataset" value=(dataset.id);
+                }
                 p {
                     (look.say("Data: ", "数据集："))
                     @for (at, dataset) in draft.datasets.iter().enumerate() {
-                        @if at > 0 { ", " } bdi { (dataset.label) } " (" (self.names.of(dataset.owner.as_str())) ")"
+                        @if at > 0 { ", " } bdi { (dataset.label) }
+                        " (" (self.names.of(dataset.owner.as_str())) ")"
                     }
                 }
                 (terms::form(look, self.names, draft, checked))
                 h2 { (look.say("Policy", "策略")) }
                 label .field.broad {
-                    (look.say("Further limits, in Cedar. Leave it empty if the terms are enough.", "以 Cedar 编写的附加限制，无需时留空。"))
+                    (look.say(
+                        "Further limits, in Cedar. Leave it empty if the terms are enough.",
+                        "以 Cedar 编写的附加限制，无需时留空。"
+                    ))
                     textarea .code name="policy" rows="8" spellcheck="false" { (policy) }
                     (checked.fault("policy"))
                 }
                 p .next {
-                    button .quiet name="step" value="try" { (look.say("See who would get what", "试算：谁可获得什么")) }
+                    button .quiet name="step" value="try" {
+                        (look.say("See who would get what", "试算：谁可获得什么"))
+                    }
                     button name="step" value="sign" { (look.say("Publish", "发布")) }
                 }
             }
@@ -340,15 +372,25 @@ async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
         title: look.say("Sign the contract", "签署合同"),
         words: html! {
             p .sentence { (names.of(draft.publisher.as_str())) ": " bdi { (draft.label) } }
-            (super::contracts::terms(look, &names, &serde_json::to_value(&terms).unwrap_or_default()))
+            (super::contracts::terms(
+                look, &names, &serde_json::to_value(&terms).unwrap_or_default()
+            ))
             @if !policy.is_empty() { pre .said { (policy) } }
             (remarks)
             p {
                 @if others.is_empty() {
-                    (look.say("From the moment of your signature, requests are decided by these terms.", "自您签署之时起，申请即按上述条款裁决。"))
+                    (look.say(
+                        "From the moment of your signature, requests are decided by these terms.",
+                        "自您签署之时起，申请即按上述条款裁决。"
+                    ))
                 } @else {
-                    (look.say("Nothing is granted before these have signed, too: ", "以下数据方会签前不会批准任何申请："))
-                    @for (at, other) in others.iter().enumerate() { @if at > 0 { ", " } (names.of(other.as_str())) }
+                    (look.say(
+                        "Nothing is granted before these have signed, too: ",
+                        "以下数据方会签前不会批准任何申请："
+                    ))
+                    @for (at, other) in others.iter().enumerate() {
+                        @if at > 0 { ", " } (names.of(other.as_str()))
+                    }
                     (look.say(".", "。"))
                 }
             }

@@ -105,7 +105,8 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
                 @match failed {
                     Some(failed) => (failure::explained(look, &failed)),
                     None => p { (look.say(
-                        "The contract has only the digest of its plan, and this node does not know the text. Paste it into the field for a plan of your own.",
+                        "The contract has only the digest of its plan, and this node does not know \
+                         the text. Paste it into the field for a plan of your own.",
                         "合同仅记录方案摘要，本节点没有其文本。请将文本粘贴到“自定义方案”栏。"
                     )) },
                 }
@@ -127,10 +128,13 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
         p .kicker { bdi { (form.get("label")) } }
         h1 { (title) }
         p .lead { (look.say(
-            "Each hospital de-identifies its data by this plan before anybody gets them. Here you see it on people who do not exist.",
+            "Each hospital de-identifies its data by this plan before anybody gets them. Here you \
+             see it on people who do not exist.",
             "各医院在交付数据前均按此方案去标识化。此处以虚构患者演示其效果。"
         )) }
-        form #plan .editor method="post" action=(PATH) data-again="" data-busy=(look.say("Trying…", "正在试算……")) data-done=(look.say("The figures are up to date.", "指标已更新。")) {
+        form #plan .editor method="post" action=(PATH) data-again=""
+            data-busy=(look.say("Trying…", "正在试算……"))
+                data-done=(look.say("The figures are up to date.", "指标已更新。")) {
             (terms.hidden())
             div #outcome .outcome {
                 (effect.figures(trial.as_ref().err()))
@@ -139,9 +143,16 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
             }
             @if let Some(group) = plan.group() {
                 label .field {
-                    (look.say("Hide each person among at least so many", "每个人至少隐藏在多少人之中"))
+                    (look.say(
+                        "Hide each person among at least so many", "每个人至少隐藏在多少人之中"
+                    ))
                     input name=(GROUP) inputmode="numeric" value=(group);
-                    small { (look.say("What is kept becomes coarser until that holds.", "保留的内容会进一步概括，直至满足此要求。")) }
+                    small {
+                        (look.say(
+                            "What is kept becomes coarser until that holds.",
+                            "保留的内容会进一步概括，直至满足此要求。"
+                        ))
+                    }
                 }
             }
             ol .columns {
@@ -150,7 +161,9 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
                         div .what {
                             strong { (column.title(look)) }
                             small { (look.say("such as ", "例如 ")) bdi { (column.name) } }
-                            @if plan.is_changed(column) { small .own { (look.say("changed by you", "已由您修改")) } }
+                            @if plan.is_changed(column) {
+                                small .own { (look.say("changed by you", "已由您修改")) }
+                            }
                         }
                         div .how { (action::fields(look, at, column, &plan.action(column))) }
                         div .then { (effect.column(column)) }
@@ -160,8 +173,12 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
             (action::classes())
             p .next {
                 button .quiet { (look.say("Try it", "试算")) }
-                button name="step" value="terms" formaction="/contracts/new" { (look.say("Take this plan into the contract", "将此方案写入合同")) }
-                button .quiet formaction={ (PATH) "/file" } { (look.say("Save it as a file", "保存为文件")) }
+                button name="step" value="terms" formaction="/contracts/new" {
+                    (look.say("Take this plan into the contract", "将此方案写入合同"))
+                }
+                button .quiet formaction={ (PATH) "/file" } {
+                    (look.say("Save it as a file", "保存为文件"))
+                }
             }
             p .told role="status" {}
         }
@@ -174,7 +191,11 @@ fn back(look: &Look, form: &Form) -> Markup {
     html! {
         form method="post" action="/contracts/new" {
             (form.without(is_own).hidden())
-            p { button .quiet name="step" value="terms" { (look.say("Back to the terms, without changes", "不作更改，返回条款")) } }
+            p {
+                button .quiet name="step" value="terms" {
+                    (look.say("Back to the terms, without changes", "不作更改，返回条款"))
+                }
+            }
         }
     }
 }
@@ -188,11 +209,19 @@ fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
             // The risk is one in the group. Both are compared in millionths of a percent.
             @if 100_000_000 / group > limit {
                 p .notice {
-                    (look.say("The contract allows a risk of at most ", "合同规定的风险上限为 ")) (percent) " %"
-                    (look.say(", and this plan hides each person among ", "，而此方案仅将每个人隐藏在 ")) (group)
-                    (look.say(" only. A release with more risk is not made. Hide them among at least ", " 人之中。超出上限的数据不会发布。请至少隐藏在 "))
+                    (look.say("The contract allows a risk of at most ", "合同规定的风险上限为 "))
+                    (percent) " %"
+                    (look.say(
+                        ", and this plan hides each person among ", "，而此方案仅将每个人隐藏在 "
+                    )) (group)
+                    (look.say(
+                        " only. A release with more risk is not made. Hide them among at least ",
+                        " 人之中。超出上限的数据不会发布。请至少隐藏在 "
+                    ))
                     strong { (100_000_000_u64.div_ceil(limit)) }
-                    (look.say(", or allow more risk in the terms.", " 人之中，或在条款中提高风险上限。"))
+                    (look.say(
+                        ", or allow more risk in the terms.", " 人之中，或在条款中提高风险上限。"
+                    ))
                 }
             }
         }
@@ -215,8 +244,11 @@ pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
             (identified(look, plan))
             @if !is_built_in(plan) {
                 p .notice { (look.say(
-                    "The ledger has only the digest of your plan. Save its text as a file, and put it into the folder of plans of each hospital's node. Without it no release is made.",
-                    "账本仅记录方案摘要。请将方案文本保存为文件，并放入各数据方节点的方案目录，否则无法生成发布数据。"
+                    "The ledger has only the digest of your plan. Save its text as a file, and put \
+                     it into the folder of plans of each hospital's node. Without it no release is \
+                     made.",
+                    "账本仅记录方案摘要。请将方案文本保存为文件，并放入各数据方节点的方案目录，\
+                     否则无法生成发布数据。"
                 )) }
             }
         }

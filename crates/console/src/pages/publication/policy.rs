@@ -29,7 +29,9 @@ pub(super) fn fault(look: &Look, text: &str) -> Option<Markup> {
             }
             @if line > 0 {
                 ol .lines start=(line.saturating_sub(AROUND).max(1)) {
-                    @for (at, text) in near { li aria-current=[(at == line).then_some("true")] { code { (text) } } }
+                    @for (at, text) in near {
+                        li aria-current=[(at == line).then_some("true")] { code { (text) } }
+                    }
                 }
             }
         }

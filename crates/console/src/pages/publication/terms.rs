@@ -160,19 +160,33 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
     html! {
         h2 { (look.say("What for, and by whom", "用途与使用者")) }
         (checked.checks("purpose", look.say("Purposes", "用途"), purposes.map(|it| {
-            (it.name().to_owned(), words::purpose(look, it.name()), is_on("purpose", it.name(), terms.purposes.contains(&it)))
+            (
+                it.name().to_owned(), words::purpose(look, it.name()),
+                is_on("purpose", it.name(), terms.purposes.contains(&it))
+            )
         })))
-        (checked.checks("role", look.say("Who may ask", "可申请的机构类型"), Role::ALL.iter().map(|it| {
-            (it.name().to_owned(), words::role(look, it.name()), is_on("role", it.name(), is_recipient("roles", it.name())))
+        (checked.checks("role", look.say("Who may ask", "可申请的机构类型"),
+        Role::ALL.iter().map(|it| {
+            (
+                it.name().to_owned(), words::role(look, it.name()),
+                is_on("role", it.name(), is_recipient("roles", it.name()))
+            )
         })))
         details open[!parts::items(&recipients["organisations"]).is_empty()] {
             summary { (look.say("And these members, whatever they are", "以及以下成员")) }
             (checked.checks("member", look.say("Members", "成员"), names.all().map(|(id, name)| {
-                (id.to_owned(), name.to_owned(), is_on("member", id, is_recipient("organisations", id)))
+                (
+                    id.to_owned(), name.to_owned(),
+                    is_on("member", id, is_recipient("organisations", id))
+                )
             })))
         }
-        (checked.checks("class", look.say("Classes of data", "数据类别"), DataClass::ALL.iter().map(|it| {
-            (it.name().to_owned(), words::class(look, it.name()), is_on("class", it.name(), terms.classes.contains(it)))
+        (checked.checks("class", look.say("Classes of data", "数据类别"),
+        DataClass::ALL.iter().map(|it| {
+            (
+                it.name().to_owned(), words::class(look, it.name()),
+                is_on("class", it.name(), terms.classes.contains(it))
+            )
         })))
         @if !fixed_conditions.is_empty() {
             p { (look.say("Fixed by the template: ", "模板固定条件："))
@@ -183,45 +197,122 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
             }
         }
         (checked.checks("condition", look.say("Conditions", "附加条件"), free.into_iter().map(|it| {
-            (it.name().to_owned(), words::condition(look, it.name()), is_on("condition", it.name(), terms.conditions.contains(&it)))
+            (
+                it.name().to_owned(), words::condition(look, it.name()),
+                is_on("condition", it.name(), terms.conditions.contains(&it))
+            )
         })))
         div .fields {
-            (one(look, checked, &Field { name: "commercial", label: look.say("Commercial use", "商业用途"), default: if terms.commercial { "yes" } else { "no" }, ..Field::default() }, commerce.map(owned).collect()))
+            (one(
+                look, checked,
+                &Field {
+                    name: "commercial", label: look.say("Commercial use", "商业用途"),
+                    default: if terms.commercial { "yes" } else { "no" }, ..Field::default()
+                }, commerce.map(owned).collect()
+            ))
             (checked.text(&Field {
                 name: "study",
                 label: look.say("Study", "研究"),
-                about: look.say("As sponsor/name, such as hospital-1/sepsis; or nothing.", "格式为 发起机构/名称，如 hospital-1/sepsis；可留空。"),
+                about: look.say(
+                    "As sponsor/name, such as hospital-1/sepsis; or nothing.",
+                    "格式为 发起机构/名称，如 hospital-1/sepsis；可留空。"
+                ),
                 default: study.as_deref().unwrap_or_default(),
                 ..Field::default()
             }))
-            (one(look, checked, &Field { name: "export", label: look.say("Out of the country", "数据出境"), default: terms.export.name(), ..Field::default() },
-                choices(ExportRule::ALL, look, ExportRule::name, ExportRule::chinese, |it| fixed.allows(|terms| terms.export = it))))
+            (one(
+                look, checked,
+                &Field {
+                    name: "export", label: look.say("Out of the country", "数据出境"),
+                    default: terms.export.name(), ..Field::default()
+                },
+                choices(
+                    ExportRule::ALL, look, ExportRule::name, ExportRule::chinese,
+                    |it| fixed.allows(|terms| terms.export = it)
+                )))
         }
         h2 { (look.say("Protection", "保护措施")) }
         div .fields {
-            (one(look, checked, &Field { name: "consent", label: look.say("Whose data", "患者范围"), default: consent, ..Field::default() },
+            (one(
+                look, checked,
+                &Field {
+                    name: "consent", label: look.say("Whose data", "患者范围"), default: consent,
+                    ..Field::default()
+                },
                 modes.map(|(name, text, _)| (name.to_owned(), text.to_owned())).collect()))
-            (one(look, checked, &Field { name: "withdrawal", label: look.say("When a patient withdraws", "患者撤回授权后"), default: terms.on_withdrawal.name(), ..Field::default() },
-                choices(OnWithdrawal::ALL, look, OnWithdrawal::name, OnWithdrawal::chinese, |it| fixed.allows(|terms| terms.on_withdrawal = it))))
-            (one(look, checked, &Field { name: "release", label: look.say("How it is released", "发布方式"), default: terms.release.name(), ..Field::default() },
-                choices(ReleaseModel::ALL, look, ReleaseModel::name, ReleaseModel::chinese, |it| fixed.allows(|terms| terms.release = it))))
-            (one(look, checked, &Field { name: "plan", label: look.say("De-identification plan", "去标识化方案"), default: &terms.plan.to_string(), ..Field::default() }, plans(look, &terms)))
-            (short("risk", look.say("Highest risk for a patient, in %", "单个患者的最高风险（%）"), decimal(u64::from(terms.max_risk_ppm) * 100)))
-            (short("cohort", look.say("Patients in a release at least", "每次发布的最少患者数"), terms.min_cohort.to_string()))
-            (short("epsilon", look.say("Privacy budget of a request", "单次申请的隐私预算（ε）"), decimal(terms.epsilon.per_request)))
-            (short("epsilon-total", look.say("Of all requests together", "全部申请合计"), decimal(terms.epsilon.total)))
-            (short("epsilon-recipient", look.say("Of a recipient, over all contracts", "单个机构在全部合同中的合计"), decimal(terms.epsilon.per_recipient)))
+            (one(
+                look, checked,
+                &Field {
+                    name: "withdrawal",
+                    label: look.say("When a patient withdraws", "患者撤回授权后"),
+                    default: terms.on_withdrawal.name(), ..Field::default()
+                },
+                choices(
+                    OnWithdrawal::ALL, look, OnWithdrawal::name, OnWithdrawal::chinese,
+                    |it| fixed.allows(|terms| terms.on_withdrawal = it)
+                )))
+            (one(
+                look, checked,
+                &Field {
+                    name: "release", label: look.say("How it is released", "发布方式"),
+                    default: terms.release.name(), ..Field::default()
+                },
+                choices(
+                    ReleaseModel::ALL, look, ReleaseModel::name, ReleaseModel::chinese,
+                    |it| fixed.allows(|terms| terms.release = it)
+                )))
+            (one(
+                look, checked,
+                &Field {
+                    name: "plan", label: look.say("De-identification plan", "去标识化方案"),
+                    default: &terms.plan.to_string(), ..Field::default()
+                }, plans(look, &terms)
+            ))
+            (short(
+                "risk", look.say("Highest risk for a patient, in %", "单个患者的最高风险（%）"),
+                decimal(u64::from(terms.max_risk_ppm) * 100)
+            ))
+            (short(
+                "cohort", look.say("Patients in a release at least", "每次发布的最少患者数"),
+                terms.min_cohort.to_string()
+            ))
+            (short(
+                "epsilon", look.say("Privacy budget of a request", "单次申请的隐私预算（ε）"),
+                decimal(terms.epsilon.per_request)
+            ))
+            (short(
+                "epsilon-total", look.say("Of all requests together", "全部申请合计"),
+                decimal(terms.epsilon.total)
+            ))
+            (short(
+                "epsilon-recipient",
+                look.say("Of a recipient, over all contracts", "单个机构在全部合同中的合计"),
+                decimal(terms.epsilon.per_recipient)
+            ))
         }
-        p { button .quiet formaction=(plan::PATH) { (look.say("See what the plan does, and change it", "查看并修改方案")) } }
+        p {
+            button .quiet formaction=(plan::PATH) {
+                (look.say("See what the plan does, and change it", "查看并修改方案"))
+            }
+        }
         details open[consent == "waiver"] {
-            summary { (look.say("If patients are not asked: the decision that allows it", "无需授权时：依据文件")) }
+            summary {
+                (look.say(
+                    "If patients are not asked: the decision that allows it", "无需授权时：依据文件"
+                ))
+            }
             (checked.file(look, "ethics", look.say("Decision or legal basis", "决定或法律依据")))
         }
         details open[!checked.form.get(plan::OWN).is_empty()] {
             summary { (look.say("A plan of your own", "自定义方案")) }
             label .field.broad {
-                (look.say("The plan as text (TOML or JSON). It replaces the choice above.", "方案文本（TOML 或 JSON），将替代上面的选择。"))
-                textarea .code name=(plan::OWN) rows="6" spellcheck="false" { (checked.form.get(plan::OWN)) }
+                (look.say(
+                    "The plan as text (TOML or JSON). It replaces the choice above.",
+                    "方案文本（TOML 或 JSON），将替代上面的选择。"
+                ))
+                textarea .code name=(plan::OWN) rows="6" spellcheck="false" {
+                    (checked.form.get(plan::OWN))
+                }
                 (checked.fault(plan::OWN))
             }
         }
@@ -229,8 +320,14 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
         div .fields {
             (date(checked, "from", look.say("From", "开始日期"), terms.term.from_ms))
             (date(checked, "until", look.say("Until", "结束日期"), terms.term.until_ms))
-            (span(look, checked, "access", look.say("Each use lasts", "每次使用时长"), terms.term.access_ms))
-            (span(look, checked, "destroy", look.say("Destroyed within", "期满后销毁时限"), terms.term.destroy_ms))
+            (span(
+                look, checked, "access", look.say("Each use lasts", "每次使用时长"),
+                terms.term.access_ms
+            ))
+            (span(
+                look, checked, "destroy", look.say("Destroyed within", "期满后销毁时限"),
+                terms.term.destroy_ms
+            ))
         }
         h2 { (look.say("Decision", "审批")) }
         (checked.checks("committee", look.say("Committee", "委员会"), names.all().map(|(id, name)| {
@@ -241,30 +338,66 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
             (checked.text(&Field {
                 name: "needed",
                 label: look.say("Approvals needed", "所需赞成票数"),
-                about: look.say("0 without a committee: the terms alone decide.", "无委员会时填 0，由条款自动裁决。"),
+                about: look.say(
+                    "0 without a committee: the terms alone decide.",
+                    "无委员会时填 0，由条款自动裁决。"
+                ),
                 default: &terms.approvals.needed.to_string(),
                 ..Field::default()
             }))
-            (short("rate-account", look.say("Requests of an account", "单个账户的申请次数"), terms.rate.per_account.to_string()))
-            (short("rate-organisation", look.say("Requests of an organisation", "单个机构的申请次数"), terms.rate.per_organisation.to_string()))
-            (span(look, checked, "rate-window", look.say("Counted within", "统计周期"), terms.rate.window_ms))
+            (short(
+                "rate-account", look.say("Requests of an account", "单个账户的申请次数"),
+                terms.rate.per_account.to_string()
+            ))
+            (short(
+                "rate-organisation", look.say("Requests of an organisation", "单个机构的申请次数"),
+                terms.rate.per_organisation.to_string()
+            ))
+            (span(
+                look, checked, "rate-window", look.say("Counted within", "统计周期"),
+                terms.rate.window_ms
+            ))
         }
         h2 { (look.say("Price", "价格")) }
         div .fields {
-            (short("price", look.say("Of a request, in yuan", "每次申请（元）"), decimal(terms.price.fen * 10_000)))
-            (short("share-patients", look.say("Share of the patients, in %", "患者分成（%）"), decimal(u64::from(terms.price.patients) * 10_000)))
+            (short(
+                "price", look.say("Of a request, in yuan", "每次申请（元）"),
+                decimal(terms.price.fen * 10_000)
+            ))
+            (short(
+                "share-patients", look.say("Share of the patients, in %", "患者分成（%）"),
+                decimal(u64::from(terms.price.patients) * 10_000)
+            ))
             @for owner in owners(draft) {
                 @let share = terms.price.organisations.get(&owner).copied().unwrap_or(0);
-                @let label = format!("{} {}", look.say("Share, in %:", "分成（%）："), names.of(owner.as_str()));
-                (checked.text(&Field { name: &format!("share-{owner}"), label: &label, default: &decimal(u64::from(share) * 10_000), ..Field::default() }))
+                @let label = format!(
+                    "{} {}", look.say("Share, in %:", "分成（%）："), names.of(owner.as_str())
+                );
+                (checked.text(
+                    &Field {
+                        name: &format!("share-{owner}"), label: &label,
+                        default: &decimal(u64::from(share) * 10_000), ..Field::default()
+                    }
+                ))
             }
         }
-        details open[terms.sandbox.is_some() || !checked.form.get("sandbox-participants").is_empty()] {
+        details open[
+            terms.sandbox.is_some() || !checked.form.get("sandbox-participants").is_empty()
+        ] {
             summary { (look.say("Limits of a regulatory sandbox", "监管沙盒限制")) }
             div .fields {
-                (short("sandbox-participants", look.say("Organisations at most", "最多参与机构数"), terms.sandbox.map_or(String::new(), |it| it.participants.to_string())))
-                (short("sandbox-records", look.say("Records at most", "最多发布记录数"), terms.sandbox.map_or(String::new(), |it| it.records.to_string())))
-                (date(checked, "sandbox-until", look.say("Ends on", "截止日期"), terms.sandbox.map_or(terms.term.until_ms, |it| it.until_ms)))
+                (short(
+                    "sandbox-participants", look.say("Organisations at most", "最多参与机构数"),
+                    terms.sandbox.map_or(String::new(), |it| it.participants.to_string())
+                ))
+                (short(
+                    "sandbox-records", look.say("Records at most", "最多发布记录数"),
+                    terms.sandbox.map_or(String::new(), |it| it.records.to_string())
+                ))
+                (date(
+                    checked, "sandbox-until", look.say("Ends on", "截止日期"),
+                    terms.sandbox.map_or(terms.term.until_ms, |it| it.until_ms)
+                ))
             }
         }
     }
@@ -344,7 +477,9 @@ fn span(look: &Look, checked: &Checked<'_>, name: &str, label: &str, ms: u64) ->
             span .pair {
                 input #(name) name=(name) value=(typed) inputmode="numeric";
                 select name=(unit_name) aria-label=(look.say("Unit", "单位")) {
-                    @for (value, name) in units { option value=(value) selected[value == unit] { (name) } }
+                    @for (value, name) in units {
+                        option value=(value) selected[value == unit] { (name) }
+                    }
                 }
             }
             (checked.fault(name))

@@ -58,7 +58,8 @@ pub(super) async fn table(
     let told = |shown| Ok(Trial { shown, is_refused: false });
     let look = &**visit;
     let unknown = html! { p .notice { (look.say(
-        "Your account may not see all that the ledger looks at, so nobody can tell here who would get what.",
+        "Your account may not see all that the ledger looks at, so nobody can tell here who would \
+         get what.",
         "您的账户无权查看裁决所依据的全部信息，无法试算。"
     )) } };
     let mut rehearsal = Rehearsal::begin(visit).await?;
@@ -167,7 +168,13 @@ fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup
         let purposes = purposes.iter().map(|it| words::purpose(look, it.name()));
         let (answer, why) = answer(look, names, terms, refusal, members.len());
         vec![
-            html! { span { @for (at, member) in members.iter().enumerate() { @if at > 0 { ", " } bdi { (names.of(member)) } } } },
+            html! {
+                span {
+                    @for (at, member) in members.iter().enumerate() {
+                        @if at > 0 { ", " } bdi { (names.of(member)) }
+                    }
+                }
+            },
             html! { (purposes.collect::<Vec<_>>().join(look.say(", ", "、"))) },
             answer,
             html! { span { (why) } },
@@ -178,7 +185,8 @@ fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup
         section #trial {
             h2 { (title) }
             p { (look.say(
-                "As if every member applied now, with an approval of an ethics committee, once all owners have signed. Nothing is published yet.",
+                "As if every member applied now, with an approval of an ethics committee, once all \
+                 owners have signed. Nothing is published yet.",
                 "假设所有数据方均已会签，各成员现在提交申请并附伦理批件。合同尚未发布。"
             )) }
             (parts::table(look, title, &columns, rows))
@@ -211,7 +219,12 @@ fn answer(
             parts::mark(Tone::Bad, look.say("refused", "被拒绝")),
             // The sentence with its values is about one member.
             if refusal.name == "decision.recipient" && members > 1 {
-                html! { (look.say("They are not among those who may use data by this contract.", "均不在此合同的使用者之列。")) }
+                html! {
+                    (look.say(
+                        "They are not among those who may use data by this contract.",
+                        "均不在此合同的使用者之列。"
+                    ))
+                }
             } else {
                 why(look, names, &json(refusal))
             },

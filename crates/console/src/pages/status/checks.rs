@@ -260,7 +260,9 @@ fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
         html! {
             @for (line, _) in &found { div { (says(look, line)) } }
             @if found.is_empty() && !is_unknown { (look.text(&subject.fine)) }
-            @for figure in subject.figures { small data-figure=(figure) data-text=(figure_text(look, figure)) {} }
+            @for figure in subject.figures {
+                small data-figure=(figure) data-text=(figure_text(look, figure)) {}
+            }
         },
         html! { @for (_, advice) in &found { div { (look.text(*advice)) } } },
     ]

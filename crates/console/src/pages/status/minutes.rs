@@ -78,13 +78,23 @@ pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
     ];
     html! {
         div .charts {
-            (bars(look, look.say("Blocks a minute", "每分钟区块数"), minutes, |it| it.blocks, parts::number))
-            (bars(look, look.say("Transactions a minute", "每分钟交易数"), minutes, |it| it.transactions, parts::number))
-            (bars(look, look.say("Longest wait for a block, in seconds", "区块最长间隔（秒）"), minutes, |it| it.longest_ms, seconds))
+            (bars(
+                look, look.say("Blocks a minute", "每分钟区块数"), minutes, |it| it.blocks,
+                parts::number
+            ))
+            (bars(
+                look, look.say("Transactions a minute", "每分钟交易数"), minutes,
+                |it| it.transactions, parts::number
+            ))
+            (bars(
+                look, look.say("Longest wait for a block, in seconds", "区块最长间隔（秒）"),
+                minutes, |it| it.longest_ms, seconds
+            ))
         }
         details {
             summary { (look.say("The same as a table", "以表格显示")) }
-            (parts::table(look, look.say("The last minutes", "最近几分钟"), &columns, minutes.iter().rev().map(|it| vec![
+            (parts::table(look, look.say("The last minutes", "最近几分钟"), &columns,
+            minutes.iter().rev().map(|it| vec![
                 parts::time(&it.from_ms.into()),
                 html! { (parts::number(it.blocks)) },
                 html! { (parts::number(it.transactions)) },
@@ -114,11 +124,14 @@ fn bars(
                 (title) small { (look.say("at most ", "最高 ")) (text(most)) }
             }
             svg viewBox={ "0 0 " (SIZE.0) " " (SIZE.1 + 1) } role="img"
-                aria-label={ (title) (look.say("; the table below has the figures", "；数值见下表")) } {
+                aria-label={
+                    (title) (look.say("; the table below has the figures", "；数值见下表"))
+                } {
                 @for (at, minute) in minutes.iter().enumerate() {
                     // Whatever is not nothing can be seen.
                     @let height = (value(minute) * SIZE.1).div_ceil(most.max(1));
-                    rect .bar x=(at as u64 * STEP) y=(SIZE.1 - height) width=(STEP - 4) height=(height) {
+                    rect .bar x=(at as u64 * STEP) y=(SIZE.1 - height) width=(STEP - 4)
+                        height=(height) {
                         title { (text(value(minute))) }
                     }
                 }

@@ -66,14 +66,40 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         ]
     });
     Ok(visit.page(title).script("figures.js").body(html! {
-        p .kicker { (parts::text(&status["chain"])) " · " (look.say("version", "版本")) " " (parts::text(&status["version"])) }
+        p .kicker {
+            (parts::text(&status["chain"])) " · " (look.say("version", "版本")) " "
+            (parts::text(&status["version"]))
+        }
         h1 { (title) ": " (names.of(status["organisation"].as_str().unwrap_or_default())) }
         (verdict(look, &health))
         (parts::figures([
-            (look.say("Block", "区块高度"), parts::number(tip), parts::time(&status["tip"]["time_ms"])),
-            (look.say("Validators", "验证者"), parts::items(&status["validators"]).len().to_string(), html! { (heard) " " (parts::noun(look, heard as u64, "other is heard", "others are heard", "个其他节点在线")) }),
-            (look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]), html! { (parts::noun(look, status["mempool"]["transactions"].as_u64(), "transaction", "transactions", "笔交易")) }),
-            (look.say("Lists behind by", "列表落后"), parts::number(behind), html! { (parts::noun(look, behind, "block", "blocks", "个区块")) }),
+            (
+                look.say("Block", "区块高度"), parts::number(tip),
+                parts::time(&status["tip"]["time_ms"])
+            ),
+            (
+                look.say("Validators", "验证者"),
+                parts::items(&status["validators"]).len().to_string(),
+                html! {
+                    (heard) " "
+                    (parts::noun(
+                        look, heard as u64, "other is heard", "others are heard", "个其他节点在线"
+                    ))
+                }
+            ),
+            (
+                look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]),
+                html! {
+                    (parts::noun(
+                        look, status["mempool"]["transactions"].as_u64(), "transaction",
+                        "transactions", "笔交易"
+                    ))
+                }
+            ),
+            (
+                look.say("Lists behind by", "列表落后"), parts::number(behind),
+                html! { (parts::noun(look, behind, "block", "blocks", "个区块")) }
+            ),
         ]))
         h2 { (look.say("What the node watches", "节点自检")) }
         (checks::table(look, &health))
@@ -85,7 +111,11 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         (parts::table(look, look.say("Validators", "验证者"), &columns, rows))
         (backup(look, status["organisation"].as_str().unwrap_or_default()))
         h2 { (look.say("Parameters in force", "当前参数")) }
-        (parts::facts(parameters["value"].as_object().into_iter().flatten().map(|(name, value)| (name.clone(), html! { (parts::count(value)) }))))
+        (parts::facts(
+            parameters["value"].as_object().into_iter().flatten().map(
+                |(name, value)| (name.clone(), html! { (parts::count(value)) })
+            )
+        ))
         p .links {
             a href="/proposals" { (look.say("Votes", "议案与表决")) }
             a href="/metrics" { (look.say("Figures for Prometheus", "Prometheus 指标")) }
@@ -99,9 +129,29 @@ fn verdict(look: &Look, health: &Health) -> Markup {
     html! {
         p {
             @match (health.is_ready, faults) {
-                (true, 0) => (parts::mark(Tone::Good, look.say("You can rely on this node, and nothing needs care soon", "节点可用，近期无需处理"))),
-                (true, _) => (parts::mark(Tone::Waiting, look.say("You can rely on this node now, but something needs care soon", "节点目前可用，但有事项需尽快处理"))),
-                (false, _) => (parts::mark(Tone::Bad, look.say("This node cannot be relied on now", "节点当前不可用"))),
+                (true, 0) => (
+                    parts::mark(
+                        Tone::Good,
+                        look.say(
+                            "You can rely on this node, and nothing needs care soon",
+                            "节点可用，近期无需处理"
+                        )
+                    )
+                ),
+                (true, _) => (
+                    parts::mark(
+                        Tone::Waiting,
+                        look.say(
+                            "You can rely on this node now, but something needs care soon",
+                            "节点目前可用，但有事项需尽快处理"
+                        )
+                    )
+                ),
+                (false, _) => (
+                    parts::mark(
+                        Tone::Bad, look.say("This node cannot be relied on now", "节点当前不可用")
+                    )
+                ),
             }
         }
     }
@@ -112,22 +162,31 @@ fn backup(look: &Look, folder: &str) -> Markup {
     html! {
         h2 #backup { (look.say("Backup", "备份")) }
         p { (look.say(
-            "The node does not know when you made the last backup. Back up the keys, the settings and the custodian's private folder. Nobody else has them. The chain itself comes from the other members.",
-            "节点不记录上次备份的时间。请备份密钥、设置和托管程序的私有目录，其他成员没有这些内容；链本身可从其他成员取得。"
+            "The node does not know when you made the last backup. Back up the keys, the settings \
+             and the custodian's private folder. Nobody else has them. The chain itself comes from \
+             the other members.",
+            "节点不记录上次备份的时间。请备份密钥、设置和托管程序的私有目录，其他成员没有这些内容；\
+             链本身可从其他成员取得。"
         )) }
         details {
             summary { (look.say("Make a backup", "创建备份")) }
-            p { (look.say("Stop the node for this, so that the files belong together. Keep the backup as safe as the keys: it has patients' data.", "请先停止节点，以保证文件一致。备份含有密钥和患者数据，须妥善保管。")) }
+            p { (look.say("Stop the node for this, so that the files belong together. Keep the \
+                           backup as safe as the keys: it has patients' data.",
+                          "请先停止节点，以保证文件一致。备份含有密钥和患者数据，须妥善保管。")) }
             pre .said {
-                "tar -czf " (folder) ".tar.gz " (folder) "/node.toml " (folder) "/genesis.toml " (folder) "/keys "
+                "tar -czf " (folder) ".tar.gz " (folder) "/node.toml " (folder) "/genesis.toml "
+                (folder) "/keys "
                 (folder) "/data/format.toml " (folder) "/data/custodian"
             }
         }
         details {
             summary { (look.say("Begin again from a backup", "从备份恢复")) }
-            p { (look.say("Never run two nodes with one key. Take the snapshot at another member, whose node runs.", "切勿用同一密钥运行两个节点。快照须在另一成员正在运行的节点上创建。")) }
+            p { (look.say("Never run two nodes with one key. Take the snapshot at another member, \
+                           whose node runs.",
+                          "切勿用同一密钥运行两个节点。快照须在另一成员正在运行的节点上创建。")) }
             pre .said {
-                "medveil node snapshot --dir " (look.say("OTHER-MEMBER", "其他成员目录")) " --out today.snapshot\n"
+                "medveil node snapshot --dir " (look.say("OTHER-MEMBER", "其他成员目录"))
+                " --out today.snapshot\n"
                 "tar -xzf " (folder) ".tar.gz\n"
                 "medveil node restore --from today.snapshot --dir " (folder) "\n"
                 "medveil node run --dir " (folder)

@@ -106,7 +106,9 @@ impl Filters {
                     select name="kind" {
                         option value="" { (look.say("Everything", "全部")) }
                         @for kind in KINDS {
-                            option value=(kind.name) selected[chosen("kind") == kind.name] { (look.text(&kind.doc)) }
+                            option value=(kind.name) selected[chosen("kind") == kind.name] {
+                                (look.text(&kind.doc))
+                            }
                         }
                     }
                 }
@@ -152,10 +154,18 @@ impl Filters {
                         }
                     }
                 }
-                label { (look.say("About", "有关")) input name="about" value=(chosen("about")) placeholder="dataset/…"; }
-                label { (look.say("From", "自")) input type="date" name="from" value=(chosen("from")); }
+                label {
+                    (look.say(
+                        "About", "有关"
+                    )) input name="about" value=(chosen("about")) placeholder="dataset/…";
+                }
+                label {
+                    (look.say("From", "自")) input type="date" name="from" value=(chosen("from"));
+                }
                 label { (look.say("To", "至")) input type="date" name="to" value=(chosen("to")); }
-                @if let Some(account) = self.get("account") { input type="hidden" name="account" value=(account); }
+                @if let Some(account) = self.get("account") {
+                    input type="hidden" name="account" value=(account);
+                }
                 button { (look.say("Show", "查看")) }
             }
         }
@@ -175,8 +185,14 @@ impl Filters {
         html! {
             p .links {
                 @for (from, name) in &periods {
-                    a href=(self.with("from", Some(from.as_str())).with("to", None).address("/trail"))
-                        aria-current=[(self.get("from") == Some(from.as_str())).then_some("true")] { (name) }
+                    a
+                        href=(
+                            self.with("from", Some(from.as_str())).with("to", None)
+                                .address("/trail")
+                        )
+                        aria-current=[
+                            (self.get("from") == Some(from.as_str())).then_some("true")
+                        ] { (name) }
                 }
             }
             @if !self.0.is_empty() {

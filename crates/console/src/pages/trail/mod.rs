@@ -161,26 +161,37 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
         (filters.links(look, &names))
         @if filters.is_of_requests() {
             p .note { (look.say(
-                "Shown are requests for data. A purpose includes the narrower ones. Each request leads to its decision and releases. A class of disease is known only where the contract's publisher has named it, and never for single patients.",
-                "此处列出数据申请，所选用途包括其下更具体的用途；可由此查看裁决与发布。疾病类别须由合同发布方标明；针对单个患者的申请不记录疾病。"
+                "Shown are requests for data. A purpose includes the narrower ones. Each request \
+                 leads to its decision and releases. A class of disease is known only where the \
+                 contract's publisher has named it, and never for single patients.",
+                "此处列出数据申请，所选用途包括其下更具体的用途；可由此查看裁决与发布。\
+                 疾病类别须由合同发布方标明；针对单个患者的申请不记录疾病。"
             )) }
         }
         @if filters.leave_out_routine() {
             p .note { (look.say(
-                "What nodes do by themselves is left out: messages of key generation, and the validators of each epoch. Choose it under “What”.",
+                "What nodes do by themselves is left out: messages of key generation, and the \
+                 validators of each epoch. Choose it under “What”.",
                 "节点自动产生的记录（密钥生成消息、每纪元的验证者）未列出，可在“事件”中选择查看。"
             )) }
         }
         (entries(look, &shown.events, live.as_deref()))
         @if let Some(next) = &shown.next {
             nav .pages aria-label=(look.say("Pages", "分页")) {
-                a rel="next" href={ "?" (filters.parameters()) "cursor=" (part(next)) } { (look.say("Older", "更早")) }
+                a rel="next" href={ "?" (filters.parameters()) "cursor=" (part(next)) } {
+                    (look.say("Older", "更早"))
+                }
             }
         }
         p .links {
             @if watches.is_some() { (crate::pages::alerts::way(look)) }
-            a href=(filters.address("/trail.csv")) download { (look.say("This list for a spreadsheet (CSV)", "导出为电子表格（CSV）")) }
-            small { (look.say("at most the newest ", "最多包含最新的 ")) (parts::number(table::MOST as u64)) (look.say(" entries", " 条")) }
+            a href=(filters.address("/trail.csv")) download {
+                (look.say("This list for a spreadsheet (CSV)", "导出为电子表格（CSV）"))
+            }
+            small {
+                (look.say("at most the newest ", "最多包含最新的 "))
+                (parts::number(table::MOST as u64)) (look.say(" entries", " 条"))
+            }
         }
     }))
 }
@@ -189,12 +200,15 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
 pub(crate) fn entries(look: &Look, events: &[Value], source: Option<&str>) -> Markup {
     html! {
         @if source.is_some() {
-            p .live role="status" data-waiting=(look.say("Live", "实时")) data-lost=(look.say("Not connected", "未连接")) {}
+            p .live role="status" data-waiting=(look.say("Live", "实时"))
+                data-lost=(look.say("Not connected", "未连接")) {}
         }
         ol .events data-live=[source] data-kinds=[source.map(kinds)] {
             @for event in events { (entry(look, event)) }
         }
-        @if events.is_empty() { p .empty { (look.say("There is nothing here yet.", "暂无事件。")) } }
+        @if events.is_empty() {
+            p .empty { (look.say("There is nothing here yet.", "暂无事件。")) }
+        }
     }
 }
 
@@ -209,7 +223,9 @@ fn entry(look: &Look, event: &Value) -> Markup {
     let id = parts::text(&event["id"]);
     html! {
         li data-id=(id) {
-            a .when href={ "/events/" (id.replacen(':', "/", 1)) } { (parts::time(&event["time_ms"])) }
+            a .when href={ "/events/" (id.replacen(':', "/", 1)) } {
+                (parts::time(&event["time_ms"]))
+            }
             " "
             span { (sentence(look, event)) }
         }
@@ -222,13 +238,16 @@ pub(super) fn sentence(look: &Look, event: &Value) -> Markup {
     html! {
         @if event["organisation"].is_string() {
             @let organisation = parts::link("organisation", &event["organisation"]);
-            @if is_of_patient(kind) { (look.say("a patient of ", "")) (organisation) (look.say("", " 的患者")) }
+            @if is_of_patient(kind) {
+                (look.say("a patient of ", "")) (organisation) (look.say("", " 的患者"))
+            }
             @else { (organisation) }
             ": "
         }
         (words::event(look, kind)) " "
         @if let Some(object) = event["object"].as_str() { (parts::object(object)) }
-        @if let Some(reason) = event["facts"]["reason"].as_str().filter(|reason| reason.contains('.')) {
+        @if let Some(reason) = event["facts"]["reason"].as_str()
+            .filter(|reason| reason.contains('.')) {
             span .why { " " (words::reason(look, reason)) }
         }
     }
@@ -268,13 +287,25 @@ async fn event(
         (parts::facts([
             (look.say("Kind", "类型").to_owned(), html! { code { (kind) } }),
             (look.say("Time", "时间").to_owned(), parts::time(&event["time_ms"])),
-            (look.say("Organisation", "机构").to_owned(), parts::link("organisation", &event["organisation"])),
+            (
+                look.say("Organisation", "机构").to_owned(),
+                parts::link("organisation", &event["organisation"])
+            ),
             (look.say("Account", "账户").to_owned(), parts::link("account", &event["actor"])),
-            (look.say("About", "对象").to_owned(), html! { (parts::object(event["object"].as_str().unwrap_or_default())) }),
-            (look.say("Transaction", "交易").to_owned(), parts::link("transaction", &event["transaction"])),
+            (
+                look.say("About", "对象").to_owned(),
+                html! { (parts::object(event["object"].as_str().unwrap_or_default())) }
+            ),
+            (
+                look.say("Transaction", "交易").to_owned(),
+                parts::link("transaction", &event["transaction"])
+            ),
         ]))
         h2 { (look.say("Details", "详情")) }
-        (parts::facts(event["facts"].as_object().into_iter().flatten().map(|(name, value)| (name.clone(), value_of(value)))))
+        (parts::facts(
+            event["facts"].as_object().into_iter().flatten()
+                .map(|(name, value)| (name.clone(), value_of(value)))
+        ))
         (super::ledger::evidence(look, &format!("/api/v1/{resource}")))
     }))
 }

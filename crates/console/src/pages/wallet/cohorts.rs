@@ -54,12 +54,17 @@ impl Kind {
     fn explained(self, look: &Look) -> &'static str {
         match self {
             Kind::Release => look.say(
-                "For studies, the hospital hands over data of many patients without their names. The ledger does not say which patients, since that would tell who has which disease. It does say whether your consents allowed it.",
-                "医院会为研究提供多名患者的去标识化数据。账本不记录具体包含哪些患者，否则就会泄露谁患有何种疾病；但账本可以说明您的授权是否允许。",
+                "For studies, the hospital hands over data of many patients without their names. \
+                 The ledger does not say which patients, since that would tell who has which \
+                 disease. It does say whether your consents allowed it.",
+                "医院会为研究提供多名患者的去标识化数据。账本不记录具体包含哪些患者，\
+                 否则就会泄露谁患有何种疾病；但账本可以说明您的授权是否允许。",
             ),
             Kind::Job => look.say(
-                "Here the data stayed in the hospital. The one who asked got only figures about many patients together, such as how many have an illness.",
-                "这类使用中，数据不离开医院。提问方只得到关于许多患者的汇总数字，例如患某种病的人数。",
+                "Here the data stayed in the hospital. The one who asked got only figures about \
+                 many patients together, such as how many have an illness.",
+                "这类使用中，数据不离开医院。提问方只得到关于许多患者的汇总数字，\
+                 例如患某种病的人数。",
             ),
         }
     }
@@ -83,7 +88,9 @@ pub(super) async fn section(
             p { (kind.explained(look)) }
             (table)
             @if !is_whole || !list["next"].is_null() {
-                p .links { a href={ (patient.path()) "/" (path) } { (look.say("All of them", "查看全部")) } }
+                p .links {
+                    a href={ (patient.path()) "/" (path) } { (look.say("All of them", "查看全部")) }
+                }
             }
         });
     }
@@ -257,7 +264,12 @@ fn in_it(look: &Look, presence: Presence) -> Markup {
         @else { (parts::mark(Tone::Good, look.say("No", "不包含"))) }
         " "
         @match presence {
-            Presence::Waived => (look.say("The law or an ethics committee allowed it without consents.", "法律或伦理委员会批准，无需逐一授权。")),
+            Presence::Waived => (
+                look.say(
+                    "The law or an ethics committee allowed it without consents.",
+                    "法律或伦理委员会批准，无需逐一授权。"
+                )
+            ),
             Presence::Denied => (look.say("You have denied it.", "您已禁止。")),
             Presence::Permitted(by) => {
                 @if let Some(by) = by { a href={ "#consent-" (by) } { (number(look, by)) } }

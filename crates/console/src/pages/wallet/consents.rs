@@ -48,7 +48,13 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
     html! {
         h2 { (look.say("What I permit and forbid", "我允许和禁止的用途")) }
         @if open.is_empty() {
-            p { (look.say("You permit nothing. Your data are not used for studies that need your consent.", "您尚未授权。凡需您授权的研究均不会使用您的数据。")) }
+            p {
+                (look.say(
+                    "You permit nothing. Your data are not used for studies that need your \
+                     consent.",
+                    "您尚未授权。凡需您授权的研究均不会使用您的数据。"
+                ))
+            }
         }
         @for given in open {
             section .panel id={ "consent-" (given.consent.number) } {
@@ -62,7 +68,9 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                     input type="hidden" name="consent" value=(given.id);
                     button .danger { (look.say("Withdraw", "撤回")) }
                     @if is_permitting(given) {
-                        a .button.quiet href={ (patient.path()) "/consents/" (given.consent.number) } {
+                        a .button.quiet href={
+                            (patient.path()) "/consents/" (given.consent.number)
+                        } {
                             (look.say("Permit less", "缩小范围"))
                         }
                     }
@@ -74,7 +82,9 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                 summary { (look.say("Withdrawn", "已撤回")) " (" (withdrawn.len()) ")" }
                 @for given in withdrawn {
                     section id={ "consent-" (given.consent.number) } {
-                        p { (parts::mark(Tone::Plain, capital(&number(look, given.consent.number)))) }
+                        p {
+                            (parts::mark(Tone::Plain, capital(&number(look, given.consent.number))))
+                        }
                         (sentences(look, names, &given.consent.provisions))
                     }
                 }
@@ -103,8 +113,14 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         section .panel { (sentences(look, &names, &consent.provisions)) }
         (parts::facts([
             (look.say("State", "状态").to_owned(), state),
-            (look.say("Patient", "患者").to_owned(), parts::link("patient", &found["value"]["patient"])),
-            (look.say("Signed by", "签署者").to_owned(), parts::link("account", &found["value"]["signed_by"])),
+            (
+                look.say("Patient", "患者").to_owned(),
+                parts::link("patient", &found["value"]["patient"])
+            ),
+            (
+                look.say("Signed by", "签署者").to_owned(),
+                parts::link("account", &found["value"]["signed_by"])
+            ),
             (look.say("Changed", "更新时间").to_owned(), parts::time(&found["time_ms"])),
         ]))
         (crate::pages::ledger::evidence(look, &resource))
@@ -144,18 +160,23 @@ async fn withdraw(visit: Visit, Path(handle): Path<String>, form: Form) -> Resul
         words: html! {
             (sentences(look, &names, &given.consent.provisions))
             p { (look.say(
-                "From the moment of your signature, this no longer holds. Nobody gets new data because of it, and nobody may ask you why. What a study has already calculated stays.",
-                "自您签署之时起，上述内容不再有效。任何机构不得再据此获取数据，也不得询问原因。研究已得出的结果不受影响。"
+                "From the moment of your signature, this no longer holds. Nobody gets new data \
+                 because of it, and nobody may ask you why. What a study has already calculated \
+                 stays.",
+                "自您签署之时起，上述内容不再有效。任何机构不得再据此获取数据，也不得询问原因。\
+                 研究已得出的结果不受影响。"
             )) }
             @if is_permitting(given) {
                 p { (look.say(
-                    "Some studies include everybody who has not objected. To be in none of them, decide for “No research at all” afterwards.",
+                    "Some studies include everybody who has not objected. To be in none of them, \
+                     decide for “No research at all” afterwards.",
                     "部分研究默认纳入未反对的患者。若不愿被纳入，请随后选择“禁止一切研究”。"
                 )) }
             }
             @if forbids {
                 p { strong { (look.say(
-                    "What this forbids can then be used again, if another of your decisions or the law permits it.",
+                    "What this forbids can then be used again, if another of your decisions or the \
+                     law permits it.",
                     "撤回后，若您的其他决定或法律允许，此前禁止的用途将可重新进行。"
                 )) } }
             }
@@ -205,21 +226,30 @@ async fn page(
                     (checkboxes(
                         look.say("For what", "用途"),
                         &format!("purpose-{at}"),
-                        narrower(provision).map(|it| (it.name(), phrases::purpose(look, it), provision.purposes.iter().any(|old| *old == it))),
+                        narrower(provision).map(
+                            |it| (
+                                it.name(), phrases::purpose(look, it),
+                                provision.purposes.iter().any(|old| *old == it)
+                            )
+                        ),
                     ))
                     p { small { (look.say(
-                        "A wide purpose includes the narrower ones. To keep only these, untick the wide one.",
+                        "A wide purpose includes the narrower ones. To keep only these, untick the \
+                         wide one.",
                         "较宽的用途包含较窄的用途。如只保留后者，请取消勾选较宽的用途。"
                     )) } }
                     (checkboxes(
                         look.say("Which data", "数据类别"),
                         &format!("class-{at}"),
-                        provision.classes.iter().map(|it| (it.name(), phrases::class(look, *it), true)),
+                        provision.classes.iter().map(
+                            |it| (it.name(), phrases::class(look, *it), true)
+                        ),
                     ))
                     (checkboxes(
                         look.say("Who", "使用者"),
                         &format!("who-{at}"),
-                        phrases::recipients(look, &names, &provision.recipients).iter().map(|(id, name)| (id.as_str(), name.as_str(), true)),
+                        phrases::recipients(look, &names, &provision.recipients).iter()
+                            .map(|(id, name)| (id.as_str(), name.as_str(), true)),
                     ))
                     (grants::term(look, &format!("days-{at}"), None))
                 }

@@ -59,21 +59,30 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
         h2 { (title) }
         @if found["known"] != true {
             p .empty { (look.say(
-                "This site has no record of it. Only your hospital knows which releases you are in: open the wallet at its site.",
+                "This site has no record of it. Only your hospital knows which releases you are \
+                 in: open the wallet at its site.",
                 "本站点没有相关记录。只有您的医院知道哪些发布包含您，请在该医院的站点打开钱包。"
             )) }
         } @else if rows.is_empty() {
-            p .empty { (look.say("Nothing has been settled for you so far.", "迄今尚无您的结算收益。")) }
+            p .empty {
+                (look.say("Nothing has been settled for you so far.", "迄今尚无您的结算收益。"))
+            }
         } @else {
             p {
                 (look.say("In all: ", "累计：")) strong { (yuan(&found["fen"])) }
-                (look.say(". This list is not on the ledger. Your hospital keeps it.", "。此明细不上链，由您的医院保管。"))
+                (look.say(
+                    ". This list is not on the ledger. Your hospital keeps it.",
+                    "。此明细不上链，由您的医院保管。"
+                ))
             }
             (parts::table(look, title, &columns, rows))
             @if has_voucher {
                 p { (look.say(
-                    "Give the reference of a voucher to the insurer to lower your premium. The insurer then learns that your data were among those of this contract. You need not do it.",
-                    "向保险机构出示抵扣券的凭证号即可抵扣保费。保险机构将因此得知该合同的数据中包含您的数据；您可以选择不使用。"
+                    "Give the reference of a voucher to the insurer to lower your premium. The \
+                     insurer then learns that your data were among those of this contract. You \
+                     need not do it.",
+                    "向保险机构出示抵扣券的凭证号即可抵扣保费。\
+                     保险机构将因此得知该合同的数据中包含您的数据；您可以选择不使用。"
                 )) }
             }
         }

@@ -44,7 +44,14 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
             "See who used your medical data, and decide who may.",
             "查看谁使用了您的医疗数据，并决定谁可以使用。"
         )) }
-        p { a href="/wallet/explained" { (look.say("What does sharing mean, and what protects me?", "共享意味着什么？我受到哪些保护？")) } }
+        p {
+            a href="/wallet/explained" {
+                (look.say(
+                    "What does sharing mean, and what protects me?",
+                    "共享意味着什么？我受到哪些保护？"
+                ))
+            }
+        }
         section data-wallets hidden {
             h2 { (look.say("My wallets", "我的钱包")) }
             ul .ways {}
@@ -54,11 +61,14 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
             form method="post" action="/wallet/code" {
                 label .field {
                     (look.say("Code", "登记码"))
-                    textarea .code name="code" rows="3" required autocomplete="off" autocapitalize="characters"
+                    textarea .code name="code" rows="3" required autocomplete="off"
+                        autocapitalize="characters"
                         spellcheck="false" placeholder="XXXXX-XXXXX-XXXXX-…"
-                        aria-invalid=[wrong.map(|_| "true")] aria-describedby="code-help code-fault" { (typed) }
+                        aria-invalid=[wrong.map(|_| "true")]
+                            aria-describedby="code-help code-fault" { (typed) }
                     small #code-help { (look.say(
-                        "Eleven groups of five letters and digits. Capitals and hyphens do not matter.",
+                        "Eleven groups of five letters and digits. Capitals and hyphens do not \
+                         matter.",
                         "共十一组，每组五个字母或数字，不区分大小写，可省略连字符。"
                     )) }
                 }
@@ -73,7 +83,9 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
                 "使用通行密钥或密钥文件即可在此浏览器中打开。"
             )) }
             p .wrong role="alert" {}
-            button .quiet type="button" disabled { (look.say("Open with a passkey", "用通行密钥打开")) }
+            button .quiet type="button" disabled {
+                (look.say("Open with a passkey", "用通行密钥打开"))
+            }
             (key_file(look))
             p { a href="/wallet/lost" { (look.say("I have lost my phone", "我的手机丢了")) } }
         }
@@ -105,7 +117,8 @@ async fn invitation(visit: &Visit, code: &str) -> Result<Result<Invitation, Stri
         let status = visit.get(format!("patients/{handle}")).await.err();
         let wrong = match status.map(|fault| fault.problem.status) {
             None => look.say(
-                "This code has been used. If it was not you, tell the hospital at once: somebody else has opened your wallet.",
+                "This code has been used. If it was not you, tell the hospital at once: somebody \
+                 else has opened your wallet.",
                 "此登记码已被使用。如非本人操作，请立即联系医院：有人打开了您的钱包。",
             ),
             Some(404) => look.say(
@@ -114,8 +127,10 @@ async fn invitation(visit: &Visit, code: &str) -> Result<Result<Invitation, Stri
             ),
             // The node does not tell strangers which handles there are.
             Some(_) => look.say(
-                "This code has been used, or no hospital here has made it. If you have not used it, tell the hospital at once: somebody else may have opened your wallet.",
-                "此登记码已被使用，或并非本网络的医院签发。如您尚未使用过，请立即联系医院：可能有人打开了您的钱包。",
+                "This code has been used, or no hospital here has made it. If you have not used \
+                 it, tell the hospital at once: somebody else may have opened your wallet.",
+                "此登记码已被使用，或并非本网络的医院签发。如您尚未使用过，请立即联系医院：\
+                 可能有人打开了您的钱包。",
             ),
         };
         return Ok(Err(wrong.to_owned()));
@@ -146,7 +161,8 @@ async fn code(visit: Visit, form: Form) -> Result<Response, Fault> {
             input type="hidden" name="code" value=(typed);
             input type="hidden" name="wallet";
             p { (look.say(
-                "This device now makes a key for your wallet. It asks for your fingerprint, your face or your PIN, which stay on the device.",
+                "This device now makes a key for your wallet. It asks for your fingerprint, your \
+                 face or your PIN, which stay on the device.",
                 "本设备将为您的钱包生成密钥，并要求验证指纹、面容或 PIN。这些信息不会离开本设备。"
             )) }
             p .wrong role="alert" {}
@@ -159,9 +175,21 @@ async fn code(visit: Visit, form: Form) -> Result<Response, Fault> {
 fn about(look: &Look, hospital: &str) -> Markup {
     html! {
         ul {
-            li { (look.say("The code is right. It belongs to ", "登记码正确，签发医院：")) (hospital) (look.say(".", "。")) }
-            li { (look.say("Your name is not in the wallet, only a random number.", "钱包中没有您的姓名，只有一个随机编号。")) }
-            li { (look.say("Nothing is permitted until you permit it.", "未经您授权，不得使用您的数据。")) }
+            li {
+                (look.say("The code is right. It belongs to ", "登记码正确，签发医院：")) (hospital)
+                (look.say(".", "。"))
+            }
+            li {
+                (look.say(
+                    "Your name is not in the wallet, only a random number.",
+                    "钱包中没有您的姓名，只有一个随机编号。"
+                ))
+            }
+            li {
+                (look.say(
+                    "Nothing is permitted until you permit it.", "未经您授权，不得使用您的数据。"
+                ))
+            }
         }
     }
 }

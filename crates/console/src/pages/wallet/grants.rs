@@ -71,8 +71,10 @@ const TEMPLATES: [Template; 5] = [
             en: "Research on my disease only", zh: "仅限针对我所患疾病的研究"
         },
         about: Text {
-            en: "The ledger does not know which disease you have. It permits studies of one disease, and the hospital hands over your data only if they fit the study.",
-            zh: "账本不记录您所患的疾病。它只允许针对单一疾病的研究，仅当您的病历符合研究条件时，医院才会提供数据。",
+            en: "The ledger does not know which disease you have. It permits studies of one \
+                 disease, and the hospital hands over your data only if they fit the study.",
+            zh: "账本不记录您所患的疾病。它只允许针对单一疾病的研究，仅当您的病历符合研究条件时，\
+                 医院才会提供数据。",
         },
         effect: Effect::Permit,
         purposes: &[Purpose::DiseaseResearch, Purpose::ClinicalTrial, Purpose::DrugDevelopment],
@@ -97,7 +99,8 @@ const TEMPLATES: [Template; 5] = [
         name: "genes",
         title: Text { en: "Nothing genetic", zh: "禁止使用基因数据" },
         about: Text {
-            en: "Nobody gets the data of my genes, whatever else I permit. My genes also say something about my family.",
+            en: "Nobody gets the data of my genes, whatever else I permit. My genes also say \
+                 something about my family.",
             zh: "无论我还授权了什么，任何人都不得获取我的基因数据。基因也会透露家人的信息。",
         },
         effect: Effect::Deny,
@@ -111,7 +114,8 @@ const TEMPLATES: [Template; 5] = [
         name: "objection",
         title: Text { en: "No research at all", zh: "禁止一切研究" },
         about: Text {
-            en: "Nobody gets my data for studies, not even for those that include everybody who has not objected. This does not affect my treatment.",
+            en: "Nobody gets my data for studies, not even for those that include everybody who \
+                 has not objected. This does not affect my treatment.",
             zh: "任何机构不得将我的数据用于研究，包括默认纳入未反对者的研究。这不影响我的诊疗。",
         },
         effect: Effect::Deny,
@@ -133,13 +137,17 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                 form method="post" action={ (patient.path()) "/grant" } {
                     input type="hidden" name="template" value=(template.name);
                     @if template.purposes.len() > 1 {
-                        (checkboxes(look.say("For what", "用途"), "purpose", template.purposes.iter().enumerate().map(|(at, it)| {
+                        (checkboxes(look.say("For what", "用途"), "purpose",
+                        template.purposes.iter().enumerate().map(|(at, it)| {
                             (it.name(), phrases::purpose(look, *it), at == 0)
                         })))
                     }
-                    @if template.effect == Effect::Permit { (recipients(look, patient, names, template)) }
                     @if template.effect == Effect::Permit {
-                        (checkboxes(look.say("Which data", "数据类别"), "class", template.classes.iter().map(|it| {
+                        (recipients(look, patient, names, template))
+                    }
+                    @if template.effect == Effect::Permit {
+                        (checkboxes(look.say("Which data", "数据类别"), "class",
+                        template.classes.iter().map(|it| {
                             (it.name(), phrases::class(look, *it), true)
                         })))
                     }
@@ -184,7 +192,9 @@ pub(super) fn checkboxes<'a>(
         fieldset .checks {
             legend { (legend) }
             @for (value, name, chosen) in choices {
-                label .check { input type="checkbox" name=(field) value=(value) checked[chosen]; (name) }
+                label .check {
+                    input type="checkbox" name=(field) value=(value) checked[chosen]; (name)
+                }
             }
         }
     }
@@ -204,7 +214,9 @@ pub(super) fn term(look: &Look, field: &str, default: Option<u32>) -> Markup {
             (look.say("For how long", "期限"))
             select name=(field) {
                 @if default.is_none() { option value="" { (look.say("As before", "保持不变")) } }
-                @for (days, name) in terms { option value=(days) selected[default == Some(days)] { (name) } }
+                @for (days, name) in terms {
+                    option value=(days) selected[default == Some(days)] { (name) }
+                }
             }
         }
     }

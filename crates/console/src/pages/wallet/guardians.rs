@@ -22,10 +22,16 @@ pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
     let guardians = patient.signers().split_off(1);
     html! {
         @if guardians.is_empty() {
-            p { (look.say("You have no guardians. Nobody else can decide for you.", "您没有监护人，其他人无法代您决定。")) }
+            p {
+                (look.say(
+                    "You have no guardians. Nobody else can decide for you.",
+                    "您没有监护人，其他人无法代您决定。"
+                ))
+            }
         } @else {
             p { (look.say(
-                "These guardians may give and withdraw consents for you. For that they need the address of this page.",
+                "These guardians may give and withdraw consents for you. For that they need the \
+                 address of this page.",
                 "以下监护人可代您给予或撤回授权，为此他们需要本页的网址。"
             )) }
             (list(&guardians))
@@ -34,19 +40,26 @@ pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
             summary { (look.say("Choose guardians", "指定监护人")) }
             form method="post" action={ (patient.path()) "/guardians" } {
                 label .field {
-                    (look.say("The numbers of their wallets, one a line", "监护人的钱包编号，每行一个"))
+                    (look.say(
+                        "The numbers of their wallets, one a line", "监护人的钱包编号，每行一个"
+                    ))
                     textarea .code name="guardians" rows="4" autocomplete="off" spellcheck="false" {
                         @for guardian in &guardians { (guardian) "\n" }
                     }
                     small { (look.say(
-                        "At most four people with a wallet at your hospital. Leave it empty for nobody.",
+                        "At most four people with a wallet at your hospital. Leave it empty for \
+                         nobody.",
                         "最多四人，且须在同一医院拥有钱包。留空表示不设监护人。"
                     )) }
                 }
                 button .quiet { (look.say("Continue", "继续")) }
             }
         }
-        p .note { (look.say("The number of this wallet: ", "本钱包的编号：")) code .name { (patient.handle) } }
+        p .note {
+            (look.say("The number of this wallet: ", "本钱包的编号：")) code .name {
+                (patient.handle)
+            }
+        }
     }
 }
 
@@ -77,8 +90,10 @@ async fn name(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<Re
                 p .sentence { (look.say("Nobody else decides for me.", "任何人都不得代我决定。")) }
             } @else {
                 p .sentence { (look.say(
-                    "These people, and nobody else, may see who used my data, give and withdraw consents for me, and agree to a new key if I lose my phone:",
-                    "仅以下人员可以查看谁使用了我的数据、代我给予或撤回授权，并在我丢失手机时同意更换密钥："
+                    "These people, and nobody else, may see who used my data, give and withdraw \
+                     consents for me, and agree to a new key if I lose my phone:",
+                    "仅以下人员可以查看谁使用了我的数据、代我给予或撤回授权，\
+                     并在我丢失手机时同意更换密钥："
                 )) }
                 (list(&named))
             }

@@ -38,7 +38,8 @@ async fn lost(visit: Visit) -> Response {
 fn number(look: &Look, typed: &str, is_wrong: bool) -> Markup {
     html! {
         p .lead { (look.say(
-            "Your decisions stay as they are. Go to your hospital with your new phone and your identity card.",
+            "Your decisions stay as they are. Go to your hospital with your new phone and your \
+             identity card.",
             "您的授权保持不变。请携带新手机和身份证件前往您的医院。"
         )) }
         form .panel action="/wallet/lost" {
@@ -66,7 +67,8 @@ fn new_key(look: &Look, handle: AccountId) -> Markup {
             input type="hidden" name="handle" value=(handle);
             input type="hidden" name="wallet";
             p { (look.say(
-                "This phone now makes a new key for your wallet. Do not do this on a phone that can still open the wallet: it would forget its key.",
+                "This phone now makes a new key for your wallet. Do not do this on a phone that \
+                 can still open the wallet: it would forget its key.",
                 "本手机将为您的钱包生成新密钥。请勿在仍能打开钱包的手机上操作，否则原密钥会被覆盖。"
             )) }
             p .wrong role="alert" {}
@@ -83,15 +85,24 @@ fn made(look: &Look, handle: AccountId, key: PublicKey) -> Markup {
             h2 { (look.say("Show this to the hospital", "请向医院出示")) }
             p .sentence { code .name data-new-key { (key) } }
             p {
-                (look.say("It is no secret. You can also send them ", "它不是秘密。您也可以向医院发送"))
-                a href={ "/patients/" (handle) "?wallet=" (key) } { (look.say("this link", "此链接")) }
+                (look.say(
+                    "It is no secret. You can also send them ", "它不是秘密。您也可以向医院发送"
+                ))
+                a href={ "/patients/" (handle) "?wallet=" (key) } {
+                    (look.say("this link", "此链接"))
+                }
                 (look.say(".", "。"))
             }
         }
         p { (look.say(
-            "The new key is valid after three days, so that nobody can take your wallet behind your back. If you have a guardian who agrees, it is valid at once.",
+            "The new key is valid after three days, so that nobody can take your wallet behind \
+             your back. If you have a guardian who agrees, it is valid at once.",
             "新密钥将在三天后生效，以防他人在您不知情时接管钱包。若监护人同意，则立即生效。"
         )) }
-        p { a .button.quiet href={ "/wallet/" (handle) } { (look.say("Then open my wallet", "生效后打开我的钱包")) } }
+        p {
+            a .button.quiet href={ "/wallet/" (handle) } {
+                (look.say("Then open my wallet", "生效后打开我的钱包"))
+            }
+        }
     }
 }

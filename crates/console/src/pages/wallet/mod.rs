@@ -206,7 +206,12 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
         (grants::section(look, &patient, &names))
         (people(look, &patient, hospital))
         details .more {
-            summary { (look.say("Everything that the ledger has about this wallet", "账本上与此钱包有关的全部记录")) }
+            summary {
+                (look.say(
+                    "Everything that the ledger has about this wallet",
+                    "账本上与此钱包有关的全部记录"
+                ))
+            }
             (trail::entries(look, parts::items(&log), None))
         }
         (ledger::evidence(look, &format!("/api/v1/patients/{}/consents", patient.handle)))
@@ -222,8 +227,10 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
                 h2 { (look.say("Is somebody taking over your wallet?", "有人要接管您的钱包吗？")) }
                 p {
                     (look.say(
-                        "The hospital has asked for another key for it, as it does when a phone is lost. If you did not want this, stop it before ",
-                        "医院已申请更换此钱包的密钥，通常是因为手机丢失。如果这不是您的意愿，请在此时间之前阻止："
+                        "The hospital has asked for another key for it, as it does when a phone is \
+                         lost. If you did not want this, stop it before ",
+                        "医院已申请更换此钱包的密钥，通常是因为手机丢失。如果这不是您的意愿，\
+                         请在此时间之前阻止："
                     ))
                     (parts::time(ready)) (look.say(".", "。"))
                 }
@@ -236,7 +243,9 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
                         "监护人可使新密钥立即生效。"
                     )) }
                     form method="post" action={ (patient.path()) "/agree" } {
-                        button .quiet { (look.say("I am a guardian, and this is right", "我是监护人，情况属实")) }
+                        button .quiet {
+                            (look.say("I am a guardian, and this is right", "我是监护人，情况属实"))
+                        }
                     }
                 }
             }
@@ -256,10 +265,14 @@ fn people(look: &Look, patient: &Patient, hospital: &str) -> Markup {
                 "You are a guardian. This browser can sign for this wallet.",
                 "您是监护人，此浏览器可为该钱包签署。"
             ))
-            data-here=(look.say("This browser can sign for this wallet.", "此浏览器可为该钱包签署。"))
+            data-here=(
+                look.say("This browser can sign for this wallet.", "此浏览器可为该钱包签署。")
+            )
             data-elsewhere=(look.say(
-                "This browser has no key for this wallet. You can look at everything. To change something, use the device with your passkey, or your key file.",
-                "此浏览器没有该钱包的密钥。您可以查看全部内容；如需更改，请使用存有通行密钥的设备或密钥文件。"
+                "This browser has no key for this wallet. You can look at everything. To change \
+                 something, use the device with your passkey, or your key file.",
+                "此浏览器没有该钱包的密钥。您可以查看全部内容；如需更改，\
+                 请使用存有通行密钥的设备或密钥文件。"
             )) {}
         (guardians::section(look, patient))
     }
@@ -272,7 +285,8 @@ async fn object(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
     let asked = Asked {
         title: look.say("Keep my key", "保留我的密钥"),
         words: html! { p { (look.say(
-            "The key of your wallet stays as it is. The other key that the hospital has asked for gets no rights.",
+            "The key of your wallet stays as it is. The other key that the hospital has asked for \
+             gets no rights.",
             "您的钱包密钥保持不变。医院申请的另一把密钥不会获得任何权限。"
         )) } },
         signers: vec![patient.handle],
@@ -290,8 +304,10 @@ async fn agree(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fau
     let asked = Asked {
         title: look.say("Agree to another key", "同意更换密钥"),
         words: html! { p { (look.say(
-            "The wallet gets the key that the hospital has asked for, and the old key ends at once. Agree only if the patient is with you or has told you about it.",
-            "钱包将立即改用医院申请的密钥，旧密钥随即失效。仅当患者在您身边或已亲自告知您时，方可同意。"
+            "The wallet gets the key that the hospital has asked for, and the old key ends at \
+             once. Agree only if the patient is with you or has told you about it.",
+            "钱包将立即改用医院申请的密钥，旧密钥随即失效。仅当患者在您身边或已亲自告知您时，\
+             方可同意。"
         )) } },
         signers: patient.signers().split_off(1),
         back: patient.path(),

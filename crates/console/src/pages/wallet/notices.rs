@@ -61,8 +61,11 @@ pub(super) async fn section(
                 h2 { (look.say("Your data may have got out", "您的数据可能已经外泄")) }
                 @for notice in &notices { (notice) }
                 p { (look.say(
-                    "Distrust calls and messages that mention your health and ask for money, passwords or codes. You can withdraw your consents below. Your hospital can tell you whether your data were among them, and what is being done.",
-                    "请警惕提及您的健康状况并索要钱款、密码或验证码的来电和信息。您可以在下方撤回授权。其中是否确有您的数据、正在采取哪些措施，可向医院查询。"
+                    "Distrust calls and messages that mention your health and ask for money, \
+                     passwords or codes. You can withdraw your consents below. Your hospital can \
+                     tell you whether your data were among them, and what is being done.",
+                    "请警惕提及您的健康状况并索要钱款、密码或验证码的来电和信息。\
+                     您可以在下方撤回授权。其中是否确有您的数据、正在采取哪些措施，可向医院查询。"
                 )) }
             }
         }

@@ -48,11 +48,16 @@ pub(super) async fn section(
     let caption = look.say("Uses of my data alone", "针对我本人数据的使用");
     Ok(html! {
         p .lead { (look.say(
-            "Whoever looks at the data of you alone leaves an entry here. So does everybody who tried and was refused.",
+            "Whoever looks at the data of you alone leaves an entry here. So does everybody who \
+             tried and was refused.",
             "任何机构查看您本人的数据都会在此留痕；尝试查看但被拒绝的，也会留痕。"
         )) }
         @if rows.is_empty() {
-            p .empty { (look.say("Nobody has looked at the data of you alone.", "尚无机构单独查看过您的数据。")) }
+            p .empty {
+                (look.say(
+                    "Nobody has looked at the data of you alone.", "尚无机构单独查看过您的数据。"
+                ))
+            }
         } @else {
             (parts::table(look, caption, &columns, rows))
         }
@@ -76,7 +81,8 @@ async fn row(
             let seen = html! {
                 span {
                     (parts::mark(Tone::Plain, look.say("Seen", "已查看"))) " "
-                    (look.say("could be seen until ", "可查看至 ")) (parts::time(&facts["until_ms"]))
+                    (look.say("could be seen until ", "可查看至 "))
+                    (parts::time(&facts["until_ms"]))
                 }
             };
             (request["value"]["ask"]["purposes"].clone(), seen, why)

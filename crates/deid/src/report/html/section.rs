@@ -432,7 +432,9 @@ fn risk_table(before: Option<&Risk>, after: &Risk, evaluation: &Evaluation) -> M
                 share(risk.share_above(evaluation.threshold))))
             (line(html! { (say("Journalist risk, highest", "记者风险，最高"))
                 small { (say("no population is given: the table is taken as its own, which cannot \
-                    understate the risk", "未提供总体数据：以本表为总体，不会低估风险")) } }, &|risk| write_risk(risk.journalist.maximum)))
+                    understate the risk",
+                             "未提供总体数据：以本表为总体，不会低估风险")) }
+                             }, &|risk| write_risk(risk.journalist.maximum)))
             (line(html! { (say("Marketer risk", "营销者风险"))
                 small { (say("expected share of correct matches", "正确匹配的期望占比")) } },
                 &|risk| share(risk.marketer)))

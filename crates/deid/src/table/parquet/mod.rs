@@ -7,7 +7,7 @@
 //! | `record`, `part` | the bytes of a record's leaf; files with some of the records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `order` | writes records, shuffled if the plan says so |
-//! | `spread`, `partition`, `parts` | a table on several machines; one machine's work; the release |
+//! | `spread`, `partition`, `parts` | a table on several machines; the work of one; the release |
 
 mod file;
 pub(super) mod format;

@@ -578,7 +578,10 @@ mod tests {
             for array in [
                 Arc::new(Float64Array::from(vec![float])) as ArrayRef,
                 Arc::new(Int64Array::from(vec![integer])),
-                Arc::new(Decimal128Array::from(vec![i128::from(integer)]).with_precision_and_scale(25, 7).unwrap()),
+                Arc::new(
+                    Decimal128Array::from(vec![i128::from(integer)]).with_precision_and_scale(25, 7)
+                        .unwrap()
+                ),
                 Arc::new(TimestampSecondArray::from(vec![seconds])),
                 Arc::new(TimestampSecondArray::from(vec![seconds]).with_timezone("PRC")),
             ] {

@@ -255,8 +255,8 @@ fn plain(parsed: &Parsed<'_>) -> String {
     day
 }
 
-/// Reads dates with signs or eras: `1973 年 11 月 2 日`, `1973년 11월 2일`, `一九七三年十一月二日`, `昭和48年11月2日`,
-/// `S48.11.2`, `民國62年11月2日`, `1973. 11. 2.`, `1973.0`, `19731102.0`.
+/// Reads dates with signs or eras: `1973 年 11 月 2 日`, `1973년 11월 2일`, `一九七三年十一月二日`,
+/// `昭和48年11月2日`, `S48.11.2`, `民國62年11月2日`, `1973. 11. 2.`, `1973.0`, `19731102.0`.
 fn by_signs(text: &str, newest: i32) -> Option<Local> {
     const ERAS: [(&str, i32); 8] = [
         ("令和", 2018),
@@ -611,7 +611,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_panics(text in "\\PC{0,20}|[0-9]{1,4}[-/. ][0-9a-zA-Z年]{1,4}[-/. 月][0-9]{1,4}( [0-9:]{1,6})?") {
+        fn no_text_panics(
+            text in "\\PC{0,20}|[0-9]{1,4}[-/. ][0-9a-zA-Z年]{1,4}[-/. 月][0-9]{1,4}( [0-9:]{1,6})?"
+        ) {
             for order in [Order::MonthFirst, Order::DayFirst, Order::YearFirst, Order::Undeclared] {
                 if let Some(local) = Local::read(&text, order, 2026) {
                     prop_assert!(Date::parse(local.plain()).is_some(), "{}", local.plain());

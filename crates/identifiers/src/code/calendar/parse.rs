@@ -509,7 +509,9 @@ mod tests {
                 Spelling::YearFirst { separator: b'/', padding: Padding::BOTH },
                 Spelling::DayMonthName { separator: Some(b'-'), padding: Padding::BOTH,
                     name: NameStyle { long: false, case: Case::Upper } },
-                Spelling::Chinese { padding: Padding { month: false, day: false }, day_sign: DaySign::Ri },
+                Spelling::Chinese {
+                    padding: Padding { month: false, day: false }, day_sign: DaySign::Ri
+                },
             ]),
         ) {
             let mut text = String::new();
@@ -519,7 +521,10 @@ mod tests {
         }
 
         #[test]
-        fn what_is_read_is_written_the_same(text in "[0-9]{1,4}[-/.年 ][0-9A-Za-z]{1,3}[-/.月 ,][0-9]{1,4}日?( [0-9]{1,2}:[0-9]{2})?") {
+        fn what_is_read_is_written_the_same(
+            text in
+                "[0-9]{1,4}[-/.年 ][0-9A-Za-z]{1,3}[-/.月 ,][0-9]{1,4}日?( [0-9]{1,2}:[0-9]{2})?"
+        ) {
             if let Some(parsed) = Date::parse_as(&text, Order::MonthFirst) {
                 let mut out = String::new();
                 parsed.write(&mut out);

@@ -607,7 +607,10 @@ impl Ceremony {
             key_set(&self.dealers()),
             key_set(&self.players()),
         )
-        .expect("the ceremony went on with enough dealers and players, and dealers are previous members")
+        .expect(
+            "the ceremony went on with enough dealers and players, and dealers are previous \
+             members",
+        )
     }
 
     fn namespace(&self) -> Vec<u8> {

@@ -41,9 +41,27 @@ pub struct ContractArgs {
 #[derive(Subcommand, Debug)]
 pub enum ContractCommand {
     /// Publish a data-use contract, or other terms of one
-    #[command(
-        after_help = "Examples:\n  medveil contract publish --label diabetes-2026 --template diabetes-study --dataset hospital-1/visits --plan diabetes-research \\\n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon 8 --epsilon-total 40 --account administrator.key\n  medveil contract publish --label pooled --template multi-centre-study --study hospital-1/sepsis --dataset hospital-1/visits hospital-2/visits --plan plan.toml --dry-run > terms.toml\n  medveil contract publish --label pooled --terms terms.toml --account administrator.key\n  medveil contract publish --label licensed --template insurance-licence --dataset hospital-1/check-ups --plan diabetes-research \\\n      --ethics-of approval.pdf --policy policy.cedar --dry-run\n\nA template gives terms to begin with, and fixes a few. --dry-run prints all of them, to be read, changed and given back with --terms.\nTerms that contradict each other are refused by name. Other owners of datasets countersign before anything is granted.\nPolicies are Cedar; they forbid some of what the terms allow, never allow more. What is wrong with them is told with line and column."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil contract publish --label diabetes-2026 --template \
+                            diabetes-study --dataset hospital-1/visits --plan diabetes-research \\\
+                            \n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon 8 \
+                            --epsilon-total 40 --account administrator.key\
+                            \n  medveil contract publish --label pooled --template \
+                            multi-centre-study --study hospital-1/sepsis --dataset \
+                            hospital-1/visits hospital-2/visits --plan plan.toml --dry-run > \
+                            terms.toml\
+                            \n  medveil contract publish --label pooled --terms terms.toml \
+                            --account administrator.key\
+                            \n  medveil contract publish --label licensed --template \
+                            insurance-licence --dataset hospital-1/check-ups --plan \
+                            diabetes-research \\\
+                            \n      --ethics-of approval.pdf --policy policy.cedar --dry-run\n\n\
+                            A template gives terms to begin with, and fixes a few. --dry-run \
+                            prints all of them, to be read, changed and given back with --terms.\n\
+                            Terms that contradict each other are refused by name. Other owners of \
+                            datasets countersign before anything is granted.\n\
+                            Policies are Cedar; they forbid some of what the terms allow, never \
+                            allow more. What is wrong with them is told with line and column.")]
     Publish(Box<PublishArgs>),
     /// List the templates
     #[command(after_help = "Example:\n  medveil contract templates")]
@@ -68,9 +86,10 @@ pub enum ContractCommand {
         json: bool,
     },
     /// Agree to a contract's terms as an owner of its data
-    #[command(
-        after_help = "Example:\n  medveil contract countersign hospital-1/pooled --account administrator.key\n\nRead the terms first: `medveil contract show hospital-1/pooled`."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil contract countersign hospital-1/pooled --account \
+                            administrator.key\n\n\
+                            Read the terms first: `medveil contract show hospital-1/pooled`.")]
     Countersign {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -82,9 +101,9 @@ pub enum ContractCommand {
         common: TransactionArgs,
     },
     /// Freeze a contract at once: nothing is granted, released or accessed under it
-    #[command(
-        after_help = "Example:\n  medveil contract freeze hospital-1/diabetes-2026 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil contract freeze hospital-1/diabetes-2026 --account \
+                            administrator.key")]
     Freeze {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -93,9 +112,9 @@ pub enum ContractCommand {
         common: TransactionArgs,
     },
     /// Lift the freeze of a contract; only who froze it does
-    #[command(
-        after_help = "Example:\n  medveil contract reopen hospital-1/diabetes-2026 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil contract reopen hospital-1/diabetes-2026 --account \
+                            administrator.key")]
     Reopen {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -104,9 +123,11 @@ pub enum ContractCommand {
         common: TransactionArgs,
     },
     /// Say which classes of diseases a contract is about, so that regulators find its requests
-    #[command(
-        after_help = "Example:\n  medveil contract classify hospital-1/diabetes-2026 metabolism circulation --account administrator.key\n\nAll members see it: whoever learns that a patient is in a release then also learns this."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil contract classify hospital-1/diabetes-2026 metabolism \
+                            circulation --account administrator.key\n\n\
+                            All members see it: whoever learns that a patient is in a release then \
+                            also learns this.")]
     Classify {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -118,9 +139,9 @@ pub enum ContractCommand {
         common: TransactionArgs,
     },
     /// Close a contract for ever; only its publisher does
-    #[command(
-        after_help = "Example:\n  medveil contract close hospital-1/diabetes-2026 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil contract close hospital-1/diabetes-2026 --account \
+                            administrator.key")]
     Close {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -334,7 +355,8 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         ),
     };
     let extra = json!({
-        "contract": contract, "organisation": publisher, "label": args.label, "revision": revision, "template": template, "awaiting": awaiting,
+        "contract": contract, "organisation": publisher, "label": args.label, "revision": revision,
+        "template": template, "awaiting": awaiting,
     });
     done(&answer, extra, &said, args.common.json, console)
 }

@@ -22,7 +22,10 @@ use crate::failure::Failure;
 #[derive(Args, Debug)]
 pub struct TermsArgs {
     /// The template that gives the terms to begin with (`medveil contract templates`)
-    #[arg(long, value_name = "NAME", value_parser = vocabulary(Template::ALL, Template::name), required_unless_present = "terms")]
+    #[arg(
+        long, value_name = "NAME", value_parser = vocabulary(Template::ALL, Template::name),
+        required_unless_present = "terms"
+    )]
     pub template: Option<Template>,
     /// A TOML or JSON file of all terms instead, as --dry-run prints them; what follows replaces
     /// what it says
@@ -41,7 +44,10 @@ pub struct TermsArgs {
     pub plan: Option<String>,
     /// Instead of a plan: release no records, only the answers of jobs, under these rules of
     /// disclosure
-    #[arg(long, value_name = "RULES", value_parser = vocabulary(Preset::ALL, Preset::name), conflicts_with_all = ["plan", "release"])]
+    #[arg(
+        long, value_name = "RULES", value_parser = vocabulary(Preset::ALL, Preset::name),
+        conflicts_with_all = ["plan", "release"]
+    )]
     pub answers: Option<Preset>,
     /// The fewest hospitals behind an answer: 1, or at least 3 [default: 3]
     #[arg(long, value_name = "N", requires = "answers", value_parser = parse_hospitals)]
@@ -56,16 +62,25 @@ pub struct TermsArgs {
     #[arg(long, value_name = "STUDY")]
     pub study: Option<IdOrLabel>,
     /// For what
-    #[arg(long, value_name = "PURPOSE", value_delimiter = ',', value_parser = vocabulary(Purpose::ALL, Purpose::name))]
+    #[arg(
+        long, value_name = "PURPOSE", value_delimiter = ',',
+        value_parser = vocabulary(Purpose::ALL, Purpose::name)
+    )]
     pub purpose: Vec<Purpose>,
     /// On which conditions
-    #[arg(long, value_name = "CONDITION", value_delimiter = ',', value_parser = vocabulary(Condition::ALL, Condition::name))]
+    #[arg(
+        long, value_name = "CONDITION", value_delimiter = ',',
+        value_parser = vocabulary(Condition::ALL, Condition::name)
+    )]
     pub condition: Vec<Condition>,
     /// The recipients: roles or names of organisations
     #[arg(long, value_name = "WHO", value_delimiter = ',')]
     pub recipient: Vec<Recipient>,
     /// The classes of data
-    #[arg(long, value_name = "CLASS", value_delimiter = ',', value_parser = vocabulary(DataClass::ALL, DataClass::name))]
+    #[arg(
+        long, value_name = "CLASS", value_delimiter = ',',
+        value_parser = vocabulary(DataClass::ALL, DataClass::name)
+    )]
     pub class: Vec<DataClass>,
     /// Allow commercial uses
     #[arg(long)]
@@ -78,10 +93,14 @@ pub struct TermsArgs {
     #[arg(long, value_name = "FILE")]
     pub ethics_of: Option<PathBuf>,
     /// The fate of releases when a consent is withdrawn: refresh or destroy
-    #[arg(long, value_name = "WHAT", value_parser = vocabulary(OnWithdrawal::ALL, OnWithdrawal::name))]
+    #[arg(
+        long, value_name = "WHAT", value_parser = vocabulary(OnWithdrawal::ALL, OnWithdrawal::name)
+    )]
     pub on_withdrawal: Option<OnWithdrawal>,
     /// The kind of release: public, controlled, enclave or view-only
-    #[arg(long, value_name = "MODEL", value_parser = vocabulary(ReleaseModel::ALL, ReleaseModel::name))]
+    #[arg(
+        long, value_name = "MODEL", value_parser = vocabulary(ReleaseModel::ALL, ReleaseModel::name)
+    )]
     pub release: Option<ReleaseModel>,
     /// The highest risk of re-identification, such as 0.09
     #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
@@ -237,7 +256,8 @@ impl TermsArgs {
             (_, Some(ethics)) => Ok(ConsentMode::Waiver { ethics }),
             (_, None) if waived && self.terms.is_some() => Ok(mode),
             (_, None) => Err(Failure::unusable(
-                "data of patients who were not asked: name the decision or the law that allows it with --ethics-of FILE",
+                "data of patients who were not asked: name the decision or the law that allows it \
+                 with --ethics-of FILE",
             )),
         }
     }

@@ -72,7 +72,10 @@ pub struct EmergencyArgs {
     #[arg(long, value_name = "TEXT")]
     pub contact: Option<String>,
     /// The laws that apply: cn, cn-critical, eu, us [default: cn]
-    #[arg(long, value_name = "LAW", value_delimiter = ',', value_parser = vocabulary(Law::ALL, Law::name))]
+    #[arg(
+        long, value_name = "LAW", value_delimiter = ',',
+        value_parser = vocabulary(Law::ALL, Law::name)
+    )]
     pub law: Vec<Law>,
     /// The folder of your member's node: its custodian knows who the affected patients are
     #[arg(long, value_name = "DIR")]
@@ -137,7 +140,9 @@ pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
             "emergency": case.emergency, "object": object, "incident": responder.incident,
             "dry_run": args.dry_run, "signed": responder.signed, "steps": responder.steps,
             "affected": findings.affected, "listed_patients": findings.listed,
-            "patients": { "at_least": findings.affected.at_least(), "at_most": findings.affected.at_most() },
+            "patients": {
+                "at_least": findings.affected.at_least(), "at_most": findings.affected.at_most()
+            },
             "duties": duties, "files": findings.files,
         }))?;
     } else {
@@ -303,10 +308,12 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
         for (version, patients) in &exposure.versions {
             console.print(match console.lang() {
                 Lang::En => format!(
-                    "  release/{release}, version {version}: {patients} patients of {owner}, made for {recipient}"
+                    "  release/{release}, version {version}: {patients} patients of {owner}, made \
+                     for {recipient}"
                 ),
                 Lang::Zh => format!(
-                    "  release/{release} 第 {version} 版：{owner} 的 {patients} 名患者，接收方 {recipient}"
+                    "  release/{release} 第 {version} 版：{owner} 的 {patients} 名患者，\
+                     接收方 {recipient}"
                 ),
             })?;
         }
@@ -323,7 +330,8 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
     }
     if affected.incomplete {
         console.print(console.text(
-            "  More may be affected: the trail is too long, or this account may not read all of it.",
+            "  More may be affected: the trail is too long, or this account may not read all of \
+             it.",
             "  可能还有其他数据受影响：审计记录过长，或该账户无权全部读取。",
         ))?;
     }

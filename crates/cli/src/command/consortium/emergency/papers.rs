@@ -73,7 +73,8 @@ impl Papers {
     }
 
     pub(super) fn forbid_destruction(&self) -> Result<(), Failure> {
-        let text = "Remove this file to have the next run order the destruction of the release.\n删除本文件后，下次运行将下令销毁该发布。\n";
+        let text = "Remove this file to have the next run order the destruction of the release.\n\
+                    删除本文件后，下次运行将下令销毁该发布。\n";
         self.write(NO_DESTRUCTION, text.as_bytes()).map(drop)
     }
 

@@ -199,8 +199,14 @@ impl Responder<'_> {
         }
         if count > 0 {
             let step = Step::new(Remedy::ReviewAccount, case.object, Progress::Waits).saying(
-                format!("for you: {count} times it made an account or gave one keys; those of a thief are stolen keys too"),
-                format!("须由您核查：该账户曾 {count} 次开立账户或为其设置密钥；如系盗用者所为，应同样按密钥被盗处理"),
+                format!(
+                    "for you: {count} times it made an account or gave one keys; those of a thief \
+                     are stolen keys too"
+                ),
+                format!(
+                    "须由您核查：该账户曾 {count} 次开立账户或为其设置密钥；如系盗用者所为，\
+                     应同样按密钥被盗处理"
+                ),
             );
             self.steps.push(step.then(format!("medveil audit trail {}", case.object)));
         }
@@ -293,7 +299,8 @@ impl Responder<'_> {
             let first = accesses.last().and_then(|event| text(&event["object"]).parse().ok());
             let first = first.ok_or_else(|| {
                 let message = self.console.text(
-                    "the ledger shows this account no access of the recipient to the release: is it --by owner?",
+                    "the ledger shows this account no access of the recipient to the release: is \
+                     it --by owner?",
                     "账本未向该账户显示接收方访问过此发布：是否应为 --by owner？",
                 );
                 Failure::Refused(message.to_owned())
@@ -376,8 +383,13 @@ impl Responder<'_> {
         self.freeze_contract(id, Cause::Breach, case)?;
         let publisher = text(&contract["organisation"]);
         self.steps.push(Step::new(Remedy::CorrectContract, object, Progress::Waits).saying(
-            format!("for {publisher}: `contract publish` and `contract reopen`, or `contract close`"),
-            format!("须由 {publisher} 办理：`contract publish` 后 `contract reopen`，或 `contract close`"),
+            format!(
+                "for {publisher}: `contract publish` and `contract reopen`, or `contract close`"
+            ),
+            format!(
+                "须由 {publisher} 办理：`contract publish` 后 `contract reopen`，\
+                 或 `contract close`"
+            ),
         ));
         Ok(())
     }
@@ -467,7 +479,8 @@ fn others_replace(case: &Case, account: &Value) -> Step {
                 "须由持有人生成新密钥（`account new`）并经成员表决",
             )
             .then(format!(
-                "medveil governance propose reset-account {id} --master KEY --cause compromise --details {}",
+                "medveil governance propose reset-account {id} --master KEY --cause compromise \
+                 --details {}",
                 case.digest()
             )),
     }

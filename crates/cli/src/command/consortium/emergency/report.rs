@@ -93,7 +93,8 @@ pub fn verify(
             let holds = console.text("holds ", "成立  ");
             console.print(format_args!("{holds}  {}", line(&checked, console)))?;
             return console.print(console.text(
-                "        every exhibit holds on this chain, and the page is the one that follows from them",
+                "        every exhibit holds on this chain, and the page is the one that follows \
+                 from them",
                 "        各项证据在此链上均成立，页面与证据得出的内容完全一致",
             ));
         }
@@ -102,7 +103,8 @@ pub fn verify(
     let (words, is_other) = (fault.words(), matches!(fault, DossierError::OtherVersion { .. }));
     if as_json {
         console.json(&json!({
-            "holds": (!is_other).then_some(false), "kind": "incident-report", "reason": fault.name(),
+            "holds": (!is_other).then_some(false), "kind": "incident-report",
+            "reason": fault.name(),
             "difference": words.en, "difference_zh": words.zh,
         }))?;
     }

@@ -131,7 +131,9 @@ pub fn fetch(
     })?;
     let evidence = client.get_evidence(&format!("/api/v1/jobs/{id}"));
     let evidence = evidence.map_err(|error| error.failure(console))?;
-    let digests = json!({ "job": id, "salt": parcel.salt, "output": recorded.output, "check": recorded.check });
+    let digests = json!(
+        { "job": id, "salt": parcel.salt, "output": recorded.output, "check": recorded.check }
+    );
     let report = if console.lang() == Lang::Zh { &parcel.report_zh } else { &parcel.report_en };
     let report = with_consortium(report, found, &recorded);
     let digests = format!("{digests:#}\n");
@@ -157,16 +159,19 @@ fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
     let mut lines = vec![
         say(
             &format!(
-                "Answered by {hospitals}, from the records of patients whose consents permit the use."
+                "Answered by {hospitals}, from the records of patients whose consents permit the \
+                 use."
             ),
             &format!("由 {hospitals} 共同作答，仅使用授权允许该用途的患者的记录。"),
         ),
         say(
             &format!(
-                "Cite: job {id}, answered at height {height}, output {output}. The file job.evidence proves it."
+                "Cite: job {id}, answered at height {height}, output {output}. The file \
+                 job.evidence proves it."
             ),
             &format!(
-                "引用：任务 {id}，于高度 {height} 得出结果，结果摘要 {output}。job.evidence 可证明此事。"
+                "引用：任务 {id}，于高度 {height} 得出结果，结果摘要 {output}。\
+                 job.evidence 可证明此事。"
             ),
         ),
     ];
@@ -178,8 +183,13 @@ fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
         let (fewest, en, zh) =
             (&job["fewest"], list(Circumstance::name), list(Circumstance::chinese));
         lines.push(say(
-            &format!("This case needs at least {fewest} patients behind a figure, more than the contract's risk alone: {en}."),
-            &format!("本任务的每个数字至少须有 {fewest} 名患者，高于合同风险阈值本身的要求，原因：{zh}。"),
+            &format!(
+                "This case needs at least {fewest} patients behind a figure, more than the \
+                 contract's risk alone: {en}."
+            ),
+            &format!(
+                "本任务的每个数字至少须有 {fewest} 名患者，高于合同风险阈值本身的要求，原因：{zh}。"
+            ),
         ));
     }
     let dropped = names(&job["dropped"]).join(", ");

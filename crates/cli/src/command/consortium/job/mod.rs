@@ -23,17 +23,20 @@ use crate::node_failure::IntoFailure as _;
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Put a question to the hospitals of a contract; their records stay at home
-    #[command(
-        after_help = "Example:\n  medveil job submit question.toml --contract hospital-1/joint --ethics-of approval.pdf --account researcher.key\n\nThe question stays on the ledger, where all members can read it. The committee votes with `medveil request vote`, and `medveil request cancel` takes the job back."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil job submit question.toml --contract hospital-1/joint \
+                            --ethics-of approval.pdf --account researcher.key\n\n\
+                            The question stays on the ledger, where all members can read it. The \
+                            committee votes with `medveil request vote`, and `medveil request \
+                            cancel` takes the job back.")]
     Submit(Box<submit::SubmitJobArgs>),
     /// List the jobs of the consortium, the newest first
     #[command(after_help = "Example:\n  medveil job list --organisation research-1")]
     List(ListArgs),
     /// Show a job: what it asks, under which rules, and how far it has come
-    #[command(
-        after_help = "Example:\n  medveil job show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil job show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd1\
+                            5d6c15b0f00a08")]
     Show {
         /// The job's id
         job: RequestId,
@@ -45,9 +48,12 @@ pub enum Command {
         json: bool,
     },
     /// Fetch the answer of a job, with its report and evidence
-    #[command(
-        after_help = "Example:\n  medveil job fetch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out answer --wait 10m --account researcher.key\n\nThe folder has answer.json, answer.csv, answer.html, check.json, digests.json and job.evidence."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil job fetch \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
+                            answer --wait 10m --account researcher.key\n\n\
+                            The folder has answer.json, answer.csv, answer.html, check.json, \
+                            digests.json and job.evidence.")]
     Fetch(fetch::FetchJobArgs),
 }
 

@@ -91,7 +91,8 @@ pub fn submit(
     let epsilon = question.spend().map_or(0, |(epsilon, _)| epsilon);
     if question.has_common_baseline() && ask.datasets.len() > 1 {
         return Err(Failure::unusable(console.text(
-            "add baseline = \"hospital\": with a common baseline, the combiner could work out values of single patients",
+            "add baseline = \"hospital\": with a common baseline, the combiner could work out \
+             values of single patients",
             "请加上 baseline = \"hospital\"：若使用共同的基线，汇总方可能推算出单个患者的取值",
         )));
     }
@@ -113,7 +114,8 @@ pub fn submit_association(
 ) -> Result<Submitted, Failure> {
     if !ask.classes.contains(&DataClass::Genomics) || ask.datasets.len() < medveil_quorum::FEWEST {
         return Err(Failure::Refused(console.text(
-            "an association needs the class `genomics` in contract and request, and the datasets of at least three hospitals",
+            "an association needs the class `genomics` in contract and request, and the datasets \
+             of at least three hospitals",
             "关联分析要求合同和申请均包含 `genomics` 类别，且至少涉及三家医院的数据集",
         ).to_owned()));
     }

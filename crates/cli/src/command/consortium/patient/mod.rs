@@ -40,20 +40,31 @@ pub struct PatientArgs {
 #[derive(Subcommand, Debug)]
 pub enum PatientCommand {
     /// Make a handle for a patient, and the enrolment code that is handed over (hospital)
-    #[command(
-        after_help = "Example:\n  medveil patient invite --code-out code.txt --account administrator.key\n\nThe code is shown once, here, and nowhere on the ledger. Whoever has it binds a wallet to the handle: hand it to the patient alone.\nThe handle says nothing of who the patient is; the hospital notes whose it is."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil patient invite --code-out code.txt --account \
+                            administrator.key\n\n\
+                            The code is shown once, here, and nowhere on the ledger. Whoever has \
+                            it binds a wallet to the handle: hand it to the patient alone.\n\
+                            The handle says nothing of who the patient is; the hospital notes \
+                            whose it is.")]
     Invite(InviteArgs),
     /// Bind a wallet to a handle with an enrolment code (patient)
-    #[command(
-        after_help = "Examples:\n  medveil patient enrol --code code.txt --out wallet.key\n  medveil patient enrol --code - --out wallet.key < code.txt\n\nA new key is made and stays in wallet.key, which signs consents from then on. The code is good for nothing afterwards."
-    )]
+    #[command(after_help = "Examples:\n  medveil patient enrol --code code.txt --out wallet.key\
+                            \n  medveil patient enrol --code - --out wallet.key < code.txt\n\n\
+                            A new key is made and stays in wallet.key, which signs consents from \
+                            then on. The code is good for nothing afterwards.")]
     Enrol(EnrolArgs),
     /// Give a patient who lost the wallet another one (hospital, then a guardian or the hospital
     /// after 72 hours)
-    #[command(
-        after_help = "Example:\n  medveil account new --out new-wallet.key     (the patient; it prints the public key)\n  medveil patient reenrol 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --wallet ed25519:HEX --account administrator.key\n\nAsked for by the hospital first; who still has the old key can object for 72 hours. It is completed by asking again after that, or at once when a guardian asks for the same."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil account new --out new-wallet.key     (the patient; it \
+                            prints the public key)\
+                            \n  medveil patient reenrol \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --wallet ed25519:HEX --account administrator.key\n\n\
+                            Asked for by the hospital first; who still has the old key can object \
+                            for 72 hours. It is completed by asking again after that, or at once \
+                            when a guardian asks for the same.")]
     Reenrol {
         /// The patient's handle
         patient: AccountId,
@@ -72,9 +83,12 @@ pub enum PatientCommand {
         common: TransactionArgs,
     },
     /// Name who may act for oneself, in place of those before (patient)
-    #[command(
-        after_help = "Example:\n  medveil patient guardians 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account wallet.key\n\nGuardians are other enrolled patients of the hospital, at most four; without any, nobody acts for the patient."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil patient guardians \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account wallet.key\n\n\
+                            Guardians are other enrolled patients of the hospital, at most four; \
+                            without any, nobody acts for the patient.")]
     Guardians {
         /// The guardians' handles
         guardian: Vec<AccountId>,
@@ -86,9 +100,9 @@ pub enum PatientCommand {
     #[command(after_help = "Example:\n  medveil patient list --organisation hospital-1")]
     List(ListArgs),
     /// Show a handle: its hospital, whether a wallet is bound, its guardians
-    #[command(
-        after_help = "Example:\n  medveil patient show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil patient show \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The patient's handle
         patient: AccountId,
@@ -325,7 +339,8 @@ fn reenrol(
     let said = match (console.lang(), ready_ms) {
         (Lang::En, None) => format!("patient/{patient} has the wallet {wallet}"),
         (Lang::En, Some(ready)) => format!(
-            "another wallet is asked for: the old key can object until {}, a guardian completes it before",
+            "another wallet is asked for: the old key can object until {}, a guardian completes it \
+             before",
             super::evidence::time(ready)
         ),
         (Lang::Zh, None) => format!("patient/{patient} 已更换钱包 {wallet}"),

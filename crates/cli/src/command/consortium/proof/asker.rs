@@ -181,7 +181,8 @@ pub fn hand_in(
     }
     if is_refused(&answer, "proof.outdated") {
         console.note(console.text(
-            "the hospital has revoked credentials meanwhile: run `medveil proof refresh`, and ask for a new proof",
+            "the hospital has revoked credentials meanwhile: run `medveil proof refresh`, and ask \
+             for a new proof",
             "医院在此期间吊销过凭证：请执行 `medveil proof refresh`，再请对方重新生成证明",
         ));
     }
@@ -281,7 +282,9 @@ impl Outcome {
         out.map_or(Ok(()), |out| self.write(file, out, overwrite, console))?;
         if as_json {
             let holds = offer.proven.is_some();
-            console.json(&json!({ "holds": holds, "offer": id, "height": height, "value": offer, "out": out }))?;
+            console.json(&json!(
+                { "holds": holds, "offer": id, "height": height, "value": offer, "out": out }
+            ))?;
         } else {
             console.print(report::asked(offer, console).unwrap_or_default())?;
         }
@@ -357,7 +360,8 @@ pub(super) fn verify(args: &VerifyArgs, console: &Console) -> Result<(), Failure
         return Err(Failure::Refused(say(
             console,
             format!(
-                "the proof does not hold (proof.rejected); recorded at height {height}, transaction {id}"
+                "the proof does not hold (proof.rejected); recorded at height {height}, \
+                 transaction {id}"
             ),
             format!("证明不成立（proof.rejected）；已记录于高度 {height}，交易 {id}"),
         )));

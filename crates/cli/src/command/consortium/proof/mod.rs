@@ -27,47 +27,63 @@ pub struct ProofArgs {
 #[derive(Subcommand, Debug)]
 pub enum ProofCommand {
     /// As a hospital: publish the key with which you sign credentials
-    #[command(
-        after_help = "Example:\n  medveil proof publish-key --key credentials.key --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil proof publish-key --key credentials.key --account \
+                            administrator.key")]
     PublishKey(hospital::PublishArgs),
     /// As a patient: ask a hospital for credentials that only your wallet can use
-    #[command(
-        after_help = "Example:\n  medveil proof request hospital-1 --wallet patient.key --out request.json"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil proof request hospital-1 --wallet patient.key --out \
+                            request.json")]
     Request(wallet::RequestArgs),
     /// As a hospital: sign a patient's diagnoses and results from your tables
-    #[command(
-        after_help = "Examples:\n  medveil proof issue diagnoses.csv labs.csv --patient P0000017 --request request.json --key credentials.key --out credentials.json --account administrator.key\n  medveil proof issue visits.csv --measure hba1c=% --patient P0000017 --key credentials.key --out credentials.json --account administrator.key\n\nCheck who brings the request. The credentials tell the records to anybody who reads the file."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil proof issue diagnoses.csv labs.csv --patient P0000017 \
+                            --request request.json --key credentials.key --out credentials.json \
+                            --account administrator.key\
+                            \n  medveil proof issue visits.csv --measure hba1c=% --patient \
+                            P0000017 --key credentials.key --out credentials.json --account \
+                            administrator.key\n\n\
+                            Check who brings the request. The credentials tell the records to \
+                            anybody who reads the file.")]
     Issue(Box<hospital::IssueArgs>),
     /// As a hospital: revoke all credentials of a patient
-    #[command(
-        after_help = "Example:\n  medveil proof revoke --patient P0000017 --key credentials.key --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil proof revoke --patient P0000017 --key credentials.key \
+                            --account administrator.key")]
     Revoke(hospital::RevokeArgs),
     /// Ask for the proof of a fact about a patient
-    #[command(
-        after_help = "Example:\n  medveil proof offer --hospital hospital-1 --patient P0000017 --fact 'diagnosis E10-E14' --fact 'HbA1c >= 6.5 %' --purpose health-research --out offer.json --account researcher.key\n\nAll members can read the question, but not whom it is about. The file tells that: give it to the patient only."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil proof offer --hospital hospital-1 --patient P0000017 \
+                            --fact 'diagnosis E10-E14' --fact 'HbA1c >= 6.5 %' --purpose \
+                            health-research --out offer.json --account researcher.key\n\n\
+                            All members can read the question, but not whom it is about. The file \
+                            tells that: give it to the patient only.")]
     Offer(asker::OfferArgs),
     /// Add the hospital's latest revocations to the file of an offer
     #[command(after_help = "Example:\n  medveil proof refresh offer.json --account researcher.key")]
     Refresh(asker::RefreshArgs),
     /// As a patient or a hospital: answer an offer with a proof; no node is asked
-    #[command(
-        after_help = "Examples:\n  medveil proof make offer.json --credentials credentials.json --wallet patient.key --out proof.json\n  medveil proof make offer.json --credentials credentials.json --key credentials.key --out proof.json\n\nExit code 1 when the fact cannot be proven. Nothing is sent: anybody whom you give the proof learns that the answer is yes."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil proof make offer.json --credentials credentials.json \
+                            --wallet patient.key --out proof.json\
+                            \n  medveil proof make offer.json --credentials credentials.json --key \
+                            credentials.key --out proof.json\n\n\
+                            Exit code 1 when the fact cannot be proven. Nothing is sent: anybody \
+                            whom you give the proof learns that the answer is yes.")]
     Make(wallet::MakeArgs),
     /// Have every node check the proof for your offer
-    #[command(
-        after_help = "Example:\n  medveil proof verify offer.json proof.json --out result --account researcher.key\n\nExit code 1 when the proof does not hold."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil proof verify offer.json proof.json --out result --account \
+                            researcher.key\n\nExit code 1 when the proof does not hold.")]
     Verify(asker::VerifyArgs),
     /// Tell whether an offer is proven, and whether it is about the patient in its file
-    #[command(
-        after_help = "Examples:\n  medveil proof show offer.json --out result --account researcher.key\n  medveil proof show offer.json --evidence result/offer.evidence --genesis genesis.toml\n\nExit code 1 when it is not proven, or is about another patient than the file names."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil proof show offer.json --out result --account researcher.key\
+                            \n  medveil proof show offer.json --evidence result/offer.evidence \
+                            --genesis genesis.toml\n\n\
+                            Exit code 1 when it is not proven, or is about another patient than \
+                            the file names.")]
     Show(asker::ShowArgs),
 }
 

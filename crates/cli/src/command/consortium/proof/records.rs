@@ -104,8 +104,10 @@ impl Found {
         }
         if found.tables.is_empty() {
             return Err(Failure::unusable(console.text(
-                "no table has patients with diagnoses or results; name the columns with --subject, and --code, --measure or --test and --value",
-                "没有同时含患者与诊断或结果的表；请用 --subject 以及 --code、--measure 或 --test 和 --value 指定列",
+                "no table has patients with diagnoses or results; name the columns with --subject, \
+                 and --code, --measure or --test and --value",
+                "没有同时含患者与诊断或结果的表；请用 --subject 以及 --code、\
+                 --measure 或 --test 和 --value 指定列",
             )));
         }
         Ok(found)

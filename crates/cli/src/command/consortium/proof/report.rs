@@ -79,20 +79,32 @@ pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language
             p .kicker { (say("One fact, without the record", "只证事实，不示病历")) }
             h1 { (say("Proven", "已获证明")) }
             p { (say(
-                &format!("{asker} asked, for {purpose}, about one patient. {hospital} has signed for this patient:"),
-                &format!("{asker} 为{}之目的就一名患者提问。{hospital} 为该患者签署过：", purpose.chinese()),
+                &format!("{asker} asked, for {purpose}, about one patient. {hospital} has signed \
+                          for this patient:"),
+                &format!(
+                    "{asker} 为{}之目的就一名患者提问。{hospital} 为该患者签署过：",
+                    purpose.chinese()
+                ),
             )) }
         }
         ol { @for (en, zh) in conditions { li { (say(&en, &zh)) } } }
         h2 { (say("Limits", "局限")) }
         p { (say(
-            "Each line is true of at least one record. That need not be the latest one, and others may differ. The credentials were not revoked at the time below. The fact is as reliable as the hospital's records and its key.",
-            "每一项均至少有一条记录满足；该记录未必是最近一次，其他记录也可能与之不同。截至下列时间，凭证未被吊销。事实的可靠程度取决于医院的记录及其密钥。",
+            "Each line is true of at least one record. That need not be the latest one, and others \
+             may differ. The credentials were not revoked at the time below. The fact is as \
+             reliable as the hospital's records and its key.",
+            "每一项均至少有一条记录满足；该记录未必是最近一次，其他记录也可能与之不同。\
+             截至下列时间，凭证未被吊销。事实的可靠程度取决于医院的记录及其密钥。",
         )) }
         h2 { (say("Method and disclosure", "方法与披露")) }
         p { (say(
-            "Every node checked a zero-knowledge proof of the hospital's BBS signatures. It holds for this asker, offer and chain only. It tells nothing but the lines above: no exact code, value or day, and no account of the patient. Members see the question, but not whom it is about.",
-            "每个节点都核验了关于医院 BBS 签名的零知识证明。该证明只对本提问机构、本证明请求和本链有效；除上述各项外，不披露具体编码、数值、日期或患者账户。成员可见问题，但不知所指何人。",
+            "Every node checked a zero-knowledge proof of the hospital's BBS signatures. It holds \
+             for this asker, offer and chain only. It tells nothing but the lines above: no exact \
+             code, value or day, and no account of the patient. Members see the question, but not \
+             whom it is about.",
+            "每个节点都核验了关于医院 BBS 签名的零知识证明。该证明只对本提问机构、\
+             本证明请求和本链有效；除上述各项外，不披露具体编码、数值、日期或患者账户。\
+             成员可见问题，但不知所指何人。",
         )) }
         h2 { (say("Evidence", "凭据")) }
         table {
@@ -101,10 +113,13 @@ pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language
             }
         }
         p { (say(
-            "The file of the offer names the patient and opens the commitment. With it, anybody can check this result without a node:",
+            "The file of the offer names the patient and opens the commitment. With it, anybody \
+             can check this result without a node:",
             "证明请求文件载明患者，并可打开上述承诺。持有该文件者无需节点即可核验本结果：",
         )) }
-        p { (name("medveil proof show offer.json --evidence offer.evidence --genesis genesis.toml")) }
+        p {
+            (name("medveil proof show offer.json --evidence offer.evidence --genesis genesis.toml"))
+        }
     };
     document(&format!("{asker} · {hospital}"), &body, first)
 }

@@ -91,8 +91,13 @@ pub fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
         let listener = tokio::net::TcpListener::bind(("127.0.0.1", args.port)).await?;
         let base = format!("http://{}/{}", listener.local_addr()?, hex::encode(secret));
         console.note(match console.lang() {
-            Lang::En => format!("releases are at {base}/Group/RELEASE/$export; Ctrl-C ends this, and removes the files"),
-            Lang::Zh => format!("发布的导出地址：{base}/Group/发布标识/$export；按 Ctrl-C 结束并删除文件"),
+            Lang::En => format!(
+                "releases are at {base}/Group/RELEASE/$export; Ctrl-C ends this, and removes the \
+                 files"
+            ),
+            Lang::Zh => {
+                format!("发布的导出地址：{base}/Group/发布标识/$export；按 Ctrl-C 结束并删除文件")
+            }
         });
         let exports = Exports::new(base, folder, Box::new(fetch));
         let mut terminated = signal(SignalKind::terminate())?;

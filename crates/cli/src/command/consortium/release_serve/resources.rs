@@ -106,7 +106,9 @@ mod tests {
         write("fhir/all.ndjson", "{\"resourceType\":\"Patient\",\"id\":\"a\"}\n\n");
         write(
             "one.json",
-            "{\"resourceType\":\"Bundle\",\"entry\":[{\"resource\":{\n\"resourceType\":\"Observation\",\r\n \"value\":5.60}},{\"resource\":{\"resourceType\":\"Patient\",\"id\":\"b\"}}]}",
+            "{\"resourceType\":\"Bundle\",\"entry\":[{\"resource\":{\n\
+             \"resourceType\":\"Observation\",\r\
+             \n \"value\":5.60}},{\"resource\":{\"resourceType\":\"Patient\",\"id\":\"b\"}}]}",
         );
         write("receipt.json", "{\"plan\":\"x\"}");
         write("visits.csv", "a,b\n");

@@ -31,9 +31,10 @@ pub struct SandboxArgs {
 #[derive(Subcommand, Debug)]
 pub enum SandboxCommand {
     /// Take a contract with the bounds of a sandbox under supervision
-    #[command(
-        after_help = "Example:\n  medveil sandbox open hospital-1/trial --plan-of trial.pdf --account administrator.key\n\nFrom then on only enrolled organisations take part."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil sandbox open hospital-1/trial --plan-of trial.pdf \
+                            --account administrator.key\n\n\
+                            From then on only enrolled organisations take part.")]
     Open {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -45,9 +46,9 @@ pub enum SandboxCommand {
         common: TransactionArgs,
     },
     /// Enrol an organisation in a sandbox, or remove it
-    #[command(
-        after_help = "Example:\n  medveil sandbox enrol hospital-1/trial institute-1 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil sandbox enrol hospital-1/trial institute-1 --account \
+                            administrator.key")]
     Enrol {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -76,9 +77,9 @@ pub enum SandboxCommand {
         json: bool,
     },
     /// Write the report of a sandbox: use of its bounds, refusals, audits and incidents
-    #[command(
-        after_help = "Example:\n  medveil sandbox report hospital-1/trial --out report.md --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil sandbox report hospital-1/trial --out report.md --account \
+                            administrator.key")]
     Report {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -93,9 +94,9 @@ pub enum SandboxCommand {
         json: bool,
     },
     /// End a sandbox with a finding; nothing is used in it afterwards
-    #[command(
-        after_help = "Example:\n  medveil sandbox end hospital-1/trial --finding passed --report-of report.md --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil sandbox end hospital-1/trial --finding passed --report-of \
+                            report.md --account administrator.key")]
     End {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,

@@ -39,9 +39,11 @@ pub struct SettlementArgs {
 #[derive(Subcommand, Debug)]
 pub enum SettlementCommand {
     /// Close the open period of a contract: it fixes who is paid what
-    #[command(
-        after_help = "Example:\n  medveil settlement close hospital-1/licence 1 --account administrator.key\n\nThe number makes a second attempt harmless. `medveil tariff show` tells it."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil settlement close hospital-1/licence 1 --account \
+                            administrator.key\n\n\
+                            The number makes a second attempt harmless. `medveil tariff show` \
+                            tells it.")]
     Close {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -52,9 +54,9 @@ pub enum SettlementCommand {
         common: TransactionArgs,
     },
     /// Write a settlement as CSV: for the bank, for a hospital's payroll, or as vouchers
-    #[command(
-        after_help = "Example:\n  medveil settlement export hospital-1/licence 1 --for payroll --dir hospital-1 --out payroll.csv"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil settlement export hospital-1/licence 1 --for payroll --dir \
+                            hospital-1 --out payroll.csv")]
     Export {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -77,9 +79,9 @@ pub enum SettlementCommand {
         json: bool,
     },
     /// Record, as the clearer, that the bank has paid a settlement
-    #[command(
-        after_help = "Example:\n  medveil settlement pay hospital-1/licence 1 --reference 20260402-0031 --account administrator.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil settlement pay hospital-1/licence 1 --reference \
+                            20260402-0031 --account administrator.key")]
     Pay {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -110,9 +112,10 @@ pub enum SettlementCommand {
         json: bool,
     },
     /// Show what a patient has earned; ask the node of the patient's hospital
-    #[command(
-        after_help = "Example:\n  medveil settlement earnings 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account wallet.key"
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil settlement earnings \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --account wallet.key")]
     Earnings {
         /// The patient's handle
         patient: AccountId,

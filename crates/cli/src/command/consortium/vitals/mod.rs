@@ -32,9 +32,12 @@ pub struct VitalsArgs {
 #[derive(Subcommand, Debug)]
 pub enum VitalsCommand {
     /// Pair a device with a patient, and print its token
-    #[command(
-        after_help = "Example:\n  medveil vitals pair watch-17 --patient 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --dir vitals\n\nThe token is printed once: give it to the device. A gateway that runs knows the device at once."
-    )]
+    #[command(after_help = "Example:\
+                            \n  medveil vitals pair watch-17 --patient \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --dir \
+                            vitals\n\n\
+                            The token is printed once: give it to the device. A gateway that runs \
+                            knows the device at once.")]
     Pair(PairArgs),
     /// End the pairing of a device; its token no longer counts
     #[command(after_help = "Example:\n  medveil vitals unpair watch-17 --dir vitals")]
@@ -46,9 +49,13 @@ pub enum VitalsCommand {
         dir: PathBuf,
     },
     /// Run the hospital's gateway: take readings, show them, and seal them into custody
-    #[command(
-        after_help = "Examples:\n  medveil vitals serve --dir vitals --dataset hospital-1/visits --account administrator.key\n  medveil vitals serve --dir vitals --dataset hospital-1/visits --listen 0.0.0.0:8090 --certificate gateway.crt --certificate-key gateway.key --mqtt mqtts://gateway@broker.example --account administrator.key"
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil vitals serve --dir vitals --dataset hospital-1/visits \
+                            --account administrator.key\
+                            \n  medveil vitals serve --dir vitals --dataset hospital-1/visits \
+                            --listen 0.0.0.0:8090 --certificate gateway.crt --certificate-key \
+                            gateway.key --mqtt mqtts://gateway@broker.example --account \
+                            administrator.key")]
     Serve(serve::ServeArgs),
     /// Show how the devices are doing, and what is in custody
     #[command(after_help = "Example:\n  medveil vitals status --dir vitals")]
@@ -61,9 +68,12 @@ pub enum VitalsCommand {
         json: bool,
     },
     /// See a patient's vital signs live: decided anew, and recorded
-    #[command(
-        after_help = "Examples:\n  medveil vitals watch 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --gateway https://vitals.hospital-1.example --account doctor.key\n\nThe address that is printed opens the page once, within five minutes. The patient sees every viewing in the wallet."
-    )]
+    #[command(after_help = "Examples:\
+                            \n  medveil vitals watch \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --gateway https://vitals.hospital-1.example --account doctor.key\n\n\
+                            The address that is printed opens the page once, within five minutes. \
+                            The patient sees every viewing in the wallet.")]
     Watch(watch::WatchArgs),
 }
 
@@ -79,7 +89,10 @@ pub struct PairArgs {
     #[arg(long, value_name = "DIR")]
     pub dir: PathBuf,
     /// The usual seconds between two readings; three times as many are a gap
-    #[arg(long, value_name = "SECONDS", default_value_t = 60, value_parser = clap::value_parser!(i64).range(1..=604_800))]
+    #[arg(
+        long, value_name = "SECONDS", default_value_t = 60,
+        value_parser = clap::value_parser!(i64).range(1..=604_800)
+    )]
     pub every: i64,
     /// Take its messages by MQTT without a signature: the broker lets only this device publish
     /// under its topic
@@ -155,7 +168,11 @@ fn status(folder: &Path, as_json: bool, console: &Console) -> Result<(), Failure
                 "silent": silent, "troubles": troubles.collect::<Map<_, _>>(),
             })
         };
-        let batch = |it: &Batch| json!({ "label": it.label, "readings": it.readings, "made_ms": it.made_ms });
+        let batch = |it: &Batch| {
+            json!(
+                { "label": it.label, "readings": it.readings, "made_ms": it.made_ms }
+            )
+        };
         return console.json(&json!({
             "devices": standings.iter().map(device).collect::<Value>(), "strangers": strangers,
             "sealed": batches.iter().map(batch).collect::<Value>(), "waiting": waiting,
@@ -182,7 +199,12 @@ fn status(folder: &Path, as_json: bool, console: &Console) -> Result<(), Failure
         batches.last().map(|it| format!(" ({}, {})", it.label, evidence::time(it.made_ms as u64)));
     let last = last.unwrap_or_default();
     console.print(match console.lang() {
-        Lang::En => format!("readings in custody: {sealed}{last}; waiting: {waiting}; messages of strangers: {strangers}"),
-        Lang::Zh => format!("已托管读数：{sealed}{last}；等待托管：{waiting}；来源不明的消息：{strangers}"),
+        Lang::En => format!(
+            "readings in custody: {sealed}{last}; waiting: {waiting}; messages of strangers: \
+             {strangers}"
+        ),
+        Lang::Zh => {
+            format!("已托管读数：{sealed}{last}；等待托管：{waiting}；来源不明的消息：{strangers}")
+        }
     })
 }

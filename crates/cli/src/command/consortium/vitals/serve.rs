@@ -54,7 +54,10 @@ pub struct ServeArgs {
     #[arg(long, value_name = "FILE")]
     pub plan: Vec<String>,
     /// The most minutes for which readings wait for custody
-    #[arg(long, value_name = "MINUTES", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=1440))]
+    #[arg(
+        long, value_name = "MINUTES", default_value_t = 60,
+        value_parser = clap::value_parser!(u64).range(1..=1440)
+    )]
     pub seal_every: u64,
     /// The hospital's node, and the account that puts readings into custody.
     #[command(flatten)]
@@ -71,7 +74,8 @@ pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
         tls.map(|(chain, key)| Tls::open(chain, key)).transpose().map_err(Failure::unusable)?;
     if tls.is_none() && !args.listen.ip().is_loopback() {
         return Err(Failure::unusable(console.text(
-            "readings must not cross the network in the clear: name a --certificate, or listen at 127.0.0.1 behind a proxy with TLS",
+            "readings must not cross the network in the clear: name a --certificate, or listen at \
+             127.0.0.1 behind a proxy with TLS",
             "读数不得明文传输：请用 --certificate 指定证书，或监听 127.0.0.1 并置于 TLS 代理之后",
         )));
     }

@@ -119,7 +119,8 @@ fn release(
             }
             Err(_) => {
                 let none = console.text(
-                    "the hospital has released nothing for it; the dataset must have a record of the patient",
+                    "the hospital has released nothing for it; the dataset must have a record of \
+                     the patient",
                     "医院尚未就此发布数据；数据集中须有该患者的记录",
                 );
                 return Err(Failure::Refused(format!("request/{id} ({status}): {none}")));

@@ -53,10 +53,12 @@ pub fn measure(network: &Network, console: &Console) -> Result<(Value, String), 
         let (median, most) = (quantile(&times, 0.5), quantile(&times, 0.99));
         let links = reading.map_or(0, |reading| reading.at.validator_changes);
         values.push(json!({
-            "name": name, "bytes": file.len(), "verify_ms_p50": median, "verify_ms_p99": most, "validator_changes": links,
+            "name": name, "bytes": file.len(), "verify_ms_p50": median, "verify_ms_p99": most,
+            "validator_changes": links,
         }));
         text += &format!(
-            "\nevidence, {name}: {} B, {links} changes of validators, verified in {median:.2} ms (p99 {most:.2})",
+            "\nevidence, {name}: {} B, {links} changes of validators, verified in {median:.2} ms \
+             (p99 {most:.2})",
             file.len()
         );
     }

@@ -99,14 +99,19 @@ pub fn idle(args: &LedgerArgs, console: &Console) -> Result<(Value, String), Fai
     let most = resident.iter().copied().max().unwrap_or(0);
     let met = (p50 <= 400.0, most <= 80_000_000);
     let value = json!({
-        "idle_finality_ms": { "p50": p50, "p99": p99, "max": quantile(&latencies, 1.0), "count": IDLE, "claim_p50": 400.0, "met": met.0 },
+        "idle_finality_ms": {
+            "p50": p50, "p99": p99, "max": quantile(&latencies, 1.0), "count": IDLE,
+            "claim_p50": 400.0, "met": met.0
+        },
         "idle_resident_bytes": { "nodes": resident, "claim": 80_000_000, "met": met.1 },
         "idle_cpu_share_per_node": idle_cpu, "environment": environment(args),
     });
     let met =
         |met| if met { console.text("met", "达到") } else { console.text("missed", "未达到") };
     let text = format!(
-        "idle finality, {count} nodes, {IDLE} transactions one at a time through the API: p50 {p50:.0} ms, p99 {p99:.0} ms, max {:.0} ms (claim: p50 400 ms: {})\nmemory of idle nodes: {} (claim: 80 MB: {})\nprocessor of an idle node: {:.1} %",
+        "idle finality, {count} nodes, {IDLE} transactions one at a time through the API: p50 \
+         {p50:.0} ms, p99 {p99:.0} ms, max {:.0} ms (claim: p50 400 ms: {})\n\
+         memory of idle nodes: {} (claim: 80 MB: {})\nprocessor of an idle node: {:.1} %",
         quantile(&latencies, 1.0),
         met(p50 <= 400.0),
         megabytes(&resident),
@@ -157,12 +162,15 @@ pub fn crash(args: &LedgerArgs, console: &Console) -> Result<(Value, String), Fa
     let forks = check_forks(&network, console)?;
     let met = outcome.lost == 0 && back <= 5.0 && forks.1 == 0;
     value["crash"] = json!({
-        "restarted_at_height": height, "seconds_until_it_answers": answers, "seconds_back_at_tip": back,
+        "restarted_at_height": height, "seconds_until_it_answers": answers,
+        "seconds_back_at_tip": back,
         "blocks_compared": forks.0, "blocks_that_differ": forks.1, "claim_seconds": 5.0, "met": met,
     });
     value["environment"] = environment(args);
     text += &format!(
-        "\nkill -9 of one of {}: restarted at height {height}, answers after {answers:.2} s, back at the tip after {back:.2} s (claim: 5 s); acknowledged and lost: {} (claim: 0); {} blocks compared, {} differ: {}",
+        "\nkill -9 of one of {}: restarted at height {height}, answers after {answers:.2} s, back \
+         at the tip after {back:.2} s (claim: 5 s); acknowledged and lost: {} (claim: 0); {} \
+         blocks compared, {} differ: {}",
         network.count,
         outcome.lost,
         forks.0,
@@ -257,7 +265,8 @@ fn down_in(
     let new = count;
     let (replaced, took) = replace(network, second, &mut administrator, console)?;
     text += &format!(
-        "\n`{replaced}` replaced by vote while `{}` is down: the new node follows and the old one is out {took:.1} s after the proposal (epochs of 20 blocks)",
+        "\n`{replaced}` replaced by vote while `{}` is down: the new node follows and the old one \
+         is out {took:.1} s after the proposal (epochs of 20 blocks)",
         network.members()[gone].organisation
     );
     value["replacement"] = json!({ "organisation": replaced, "seconds": took });

@@ -49,7 +49,10 @@ impl Figures {
     /// The figures as Caliper's table.
     pub fn table(&self, name: &str) -> String {
         format!(
-            "| Name | Succ | Fail | Send Rate (TPS) | Max Latency (s) | Min Latency (s) | Avg Latency (s) | p50 (s) | p99 (s) | Throughput (TPS) |\n|---|---|---|---|---|---|---|---|---|---|\n| {name} | {} | {} | {:.1} | {:.2} | {:.2} | {:.2} | {:.2} | {:.2} | {:.1} |",
+            "| Name | Succ | Fail | Send Rate (TPS) | Max Latency (s) | Min Latency (s) | Avg \
+             Latency (s) | p50 (s) | p99 (s) | Throughput (TPS) |\n\
+             |---|---|---|---|---|---|---|---|---|---|\n\
+             | {name} | {} | {} | {:.1} | {:.2} | {:.2} | {:.2} | {:.2} | {:.2} | {:.1} |",
             self.succ,
             self.fail,
             self.send_rate,

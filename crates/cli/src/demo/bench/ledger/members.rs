@@ -69,7 +69,9 @@ impl Network {
             let (peers, http) = (ports[2 * number - 2], ports[2 * number - 1]);
             // With two digits, the order of the names is that of the numbers.
             text += &format!(
-                "\n[[member]]\norganisation = \"hospital-{number:02}\"\nname = \"第 {number} 医院\"\nrole = \"hospital\"\naddress = \"127.0.0.1:{peers}\"\nhttp = \"127.0.0.1:{http}\"\n"
+                "\n[[member]]\norganisation = \"hospital-{number:02}\"\n\
+                 name = \"第 {number} 医院\"\nrole = \"hospital\"\n\
+                 address = \"127.0.0.1:{peers}\"\nhttp = \"127.0.0.1:{http}\"\n"
             );
         }
         let list = folder.join("members.toml");

@@ -39,7 +39,10 @@ pub struct LedgerArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(4..=32))]
     pub nodes: Option<u8>,
     /// Seconds of load
-    #[arg(long, value_name = "S", default_value_t = 60, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    #[arg(
+        long, value_name = "S", default_value_t = 60,
+        value_parser = clap::value_parser!(u64).range(1..=3600)
+    )]
     pub seconds: u64,
     /// The signature of the transactions
     #[arg(long, value_enum, default_value = "ed25519")]
@@ -48,16 +51,25 @@ pub struct LedgerArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=200_000))]
     pub rate: Option<u64>,
     /// Accounts that send them
-    #[arg(long, value_name = "N", default_value_t = 256, value_parser = clap::value_parser!(u64).range(1..=100_000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 256,
+        value_parser = clap::value_parser!(u64).range(1..=100_000)
+    )]
     pub accounts: u64,
     /// Transactions of one request
-    #[arg(long, value_name = "N", default_value_t = 512, value_parser = clap::value_parser!(u64).range(1..=4096))]
+    #[arg(
+        long, value_name = "N", default_value_t = 512,
+        value_parser = clap::value_parser!(u64).range(1..=4096)
+    )]
     pub batch: u64,
     /// Transactions under way at most: beyond that the load waits [default: one second's worth]
     #[arg(long, value_name = "N")]
     pub in_flight: Option<u64>,
     /// Threads of consensus of each node
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=64))]
+    #[arg(
+        long, value_name = "N", default_value_t = 2,
+        value_parser = clap::value_parser!(u64).range(1..=64)
+    )]
     pub node_threads: u64,
     /// A folder for the network, which is removed afterwards [default: the system's]
     #[arg(long, value_name = "DIR")]
@@ -167,7 +179,8 @@ fn report(name: &str, outcome: &LoadResult) -> (Figures, Value, String) {
     });
     let mut text = figures.table(name);
     text += &format!(
-        "\nacknowledged and not final: {}; answers `full`: {}; requests repeated: {}; longest time between blocks: {:.2} s",
+        "\nacknowledged and not final: {}; answers `full`: {}; requests repeated: {}; longest time \
+         between blocks: {:.2} s",
         outcome.lost, outcome.held_back, outcome.repeated, outcome.longest_gap
     );
     for (code, count) in &outcome.refused {
@@ -220,7 +233,9 @@ fn under_load(args: &LedgerArgs, console: &Console) -> Result<(Value, String), F
         .map_err(|error| error.failure(console))?;
     let by_rules = refused["items"].as_array().map_or(0, Vec::len);
     text += &format!(
-        "\nprocessor a transaction and replica: {cpu_us:.0} us; disk a transaction and replica: {engine:.0} B engine, {index:.0} B index; memory of the nodes at most: {}; refused by rules: {by_rules}; load average: {}",
+        "\nprocessor a transaction and replica: {cpu_us:.0} us; disk a transaction and replica: \
+         {engine:.0} B engine, {index:.0} B index; memory of the nodes at most: {}; refused by \
+         rules: {by_rules}; load average: {}",
         megabytes(&resident),
         load_average(),
     );
@@ -247,7 +262,8 @@ fn under_load(args: &LedgerArgs, console: &Console) -> Result<(Value, String), F
 
 fn environment(args: &LedgerArgs) -> Value {
     json!({
-        "nodes": args.count(), "suite": args.suite.suite().name(), "accounts": args.accounts, "batch": args.batch,
+        "nodes": args.count(), "suite": args.suite.suite().name(), "accounts": args.accounts,
+        "batch": args.batch,
         "cores": crate::command::cores(), "load_average": load_average(),
     })
 }

@@ -218,10 +218,13 @@ impl Line {
             Err(_) => (Value::Null, Value::Null),
         };
         json!({
-            "name": self.name, "refused": self.said.as_ref().err(), "highest_risk": highest, "average_risk": average,
+            "name": self.name, "refused": self.said.as_ref().err(), "highest_risk": highest,
+            "average_risk": average,
             "found_for_certain": self.found.certain, "found_by_best_guess": self.found.guess,
-            "expected_for_certain": self.expected.map(|found| found.certain), "expected_by_best_guess": self.expected.map(|found| found.guess), "k": self.k,
-            "persons": self.found.persons, "persons_in_small_classes": self.found.in_small_classes, "kept": self.kept.json(),
+            "expected_for_certain": self.expected.map(|found| found.certain),
+            "expected_by_best_guess": self.expected.map(|found| found.guess), "k": self.k,
+            "persons": self.found.persons, "persons_in_small_classes": self.found.in_small_classes,
+            "kept": self.kept.json(),
         })
     }
 

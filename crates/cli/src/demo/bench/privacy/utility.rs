@@ -66,7 +66,12 @@ impl ReleaseAnswers {
     }
 
     pub(super) fn json(&self) -> Value {
-        json!({ "regression": self.regression, "correlation": self.correlation, "intervals": self.intervals })
+        json!(
+            {
+                "regression": self.regression, "correlation": self.correlation,
+                "intervals": self.intervals
+            }
+        )
     }
 
     pub(super) fn text(&self, console: &Console) -> String {

@@ -27,26 +27,24 @@ const TIMES: usize = 100;
 pub fn measure() -> Result<Results, Failure> {
     let mut results = Results::default();
     let mut party = Party::new();
-    let mut measure_ceremony = |party: &mut Party,
-                                name: &str,
-                                text: &str,
-                                conduct: Conduct|
-     -> Result<(), Failure> {
-        let before = party.committee.as_ref().map(Committee::public_key);
-        let (took, guilty) = party.hold(conduct)?;
-        let expected = usize::from(conduct == Conduct::Cheats);
-        let committee = party.committee.as_ref().map(Committee::public_key);
-        if guilty != expected || before.is_some_and(|before| committee != Some(before)) {
-            return Err(Failure::Refused(format!(
-                "{text}: {guilty} members found guilty, or another key"
-            )));
-        }
-        let line = format!(
-            "{text}: {took:.0} ms of one thread for all members and the ledger, {guilty} found guilty"
-        );
-        results.note(name, json!({ "milliseconds": took, "found_guilty": guilty }), line);
-        Ok(())
-    };
+    let mut measure_ceremony =
+        |party: &mut Party, name: &str, text: &str, conduct: Conduct| -> Result<(), Failure> {
+            let before = party.committee.as_ref().map(Committee::public_key);
+            let (took, guilty) = party.hold(conduct)?;
+            let expected = usize::from(conduct == Conduct::Cheats);
+            let committee = party.committee.as_ref().map(Committee::public_key);
+            if guilty != expected || before.is_some_and(|before| committee != Some(before)) {
+                return Err(Failure::Refused(format!(
+                    "{text}: {guilty} members found guilty, or another key"
+                )));
+            }
+            let line = format!(
+                "{text}: {took:.0} ms of one thread for all members and the ledger, {guilty} found \
+                 guilty"
+            );
+            results.note(name, json!({ "milliseconds": took, "found_guilty": guilty }), line);
+            Ok(())
+        };
     measure_ceremony(&mut party, "dkg", "key made by seven", Conduct::Honest)?;
     measure_ceremony(&mut party, "reshare", "key moved to new shares", Conduct::Honest)?;
     measure_ceremony(&mut party, "reshare_one_down", "the same, one member down", Conduct::Down)?;

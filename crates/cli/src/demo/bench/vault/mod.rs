@@ -33,7 +33,10 @@ pub struct VaultArgs {
     #[arg(long, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub size: usize,
     /// Keys that are asked for
-    #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 20,
+        value_parser = clap::value_parser!(u64).range(1..=1000)
+    )]
     pub requests: u64,
     /// A folder for stores and network, which is removed afterwards [default: the system's]
     #[arg(long, value_name = "DIR")]

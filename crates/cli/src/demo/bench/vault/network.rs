@@ -216,7 +216,10 @@ fn ceremony(
     results.note(
         name,
         json!({ "seconds": seconds, "heights": heights, "posts": posts, "members": seated }),
-        format!("{text}: {seconds:.2} s from the first announcement to the last log, {heights} heights, {posts} posts"),
+        format!(
+            "{text}: {seconds:.2} s from the first announcement to the last log, {heights} \
+             heights, {posts} posts"
+        ),
     );
     Ok(())
 }
@@ -294,7 +297,9 @@ fn release(
             "claim": { "p50_seconds": CLAIM, "met": met },
         }),
         format!(
-            "release of a key, {requests} requests one at a time: from the request's finality to the key p50 {p50:.2} s, p95 {p95:.2} s (claim: p50 1 s: {}); from asking to the file, request and shards included, p50 {all_p50:.2} s, p95 {all_p95:.2} s",
+            "release of a key, {requests} requests one at a time: from the request's finality to \
+             the key p50 {p50:.2} s, p95 {p95:.2} s (claim: p50 1 s: {}); from asking to the file, \
+             request and shards included, p50 {all_p50:.2} s, p95 {all_p95:.2} s",
             judged(met, console)
         ),
     );
@@ -343,7 +348,8 @@ fn whole(
                 "mb_per_cpu_second": megabytes / cpu.max(0.005), "peak_memory_bytes": peak,
             }),
             format!(
-                "{text}: {megabytes:.0} MB in {wall:.2} s; the command took {cpu:.2} cpu s ({:.0} MB/cpu-s) and {:.0} MB, the nodes {nodes:.2} cpu s",
+                "{text}: {megabytes:.0} MB in {wall:.2} s; the command took {cpu:.2} cpu s ({:.0} \
+                 MB/cpu-s) and {:.0} MB, the nodes {nodes:.2} cpu s",
                 megabytes / cpu.max(0.005),
                 peak / 1e6,
             ),

@@ -159,7 +159,8 @@ fn losses(
         named_all += usize::from(wrong.len() == 2);
     }
     let line = format!(
-        "two members lying: all {} sets restore, every liar that was asked is named, nobody else (both in {named_all} sets; a member whose pieces are not needed is not asked)",
+        "two members lying: all {} sets restore, every liar that was asked is named, nobody else \
+         (both in {named_all} sets; a member whose pieces are not needed is not asked)",
         pairs.len()
     );
     results.note(

@@ -41,13 +41,22 @@ use crate::node_failure::IntoFailure as _;
 #[derive(Args, Debug)]
 pub struct SoakArgs {
     /// Minutes that it takes
-    #[arg(long, value_name = "N", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=10_080))]
+    #[arg(
+        long, value_name = "N", default_value_t = 30,
+        value_parser = clap::value_parser!(u64).range(1..=10_080)
+    )]
     pub minutes: u64,
     /// Nodes
-    #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(u8).range(4..=32))]
+    #[arg(
+        long, value_name = "N", default_value_t = 7,
+        value_parser = clap::value_parser!(u8).range(4..=32)
+    )]
     pub nodes: u8,
     /// Transactions a second, of all people together
-    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    #[arg(
+        long, value_name = "N", default_value_t = 10,
+        value_parser = clap::value_parser!(u64).range(1..=1000)
+    )]
     pub rate: u64,
     /// Decides which member meets what, when, and for how long
     #[arg(long, value_name = "N", default_value_t = 1)]
@@ -324,14 +333,20 @@ impl SoakResult<'_> {
     fn json(&self, args: &SoakArgs) -> Value {
         let faults = SoakResult::faults(args).iter().map(|fault| {
             let (count, median, slowest) = self.recovery_times(*fault);
-            json!({ "fault": fault.name(), "count": count, "median_seconds": median, "slowest_seconds": slowest })
+            json!(
+                {
+                    "fault": fault.name(), "count": count, "median_seconds": median,
+                    "slowest_seconds": slowest
+                }
+            )
         });
         json!({
             "faults": faults.collect::<Vec<_>>(),
             "acknowledged": self.workload.acknowledged(), "acknowledged_and_lost": self.lost,
             "blocks_compared": self.forks.0, "blocks_that_differ": self.forks.1,
             "members_not_back": self.not_recovered(), "met": self.holds(),
-            "height": self.workload.height(), "longest_gap_seconds": self.workload.longest_gap().as_secs_f64(),
+            "height": self.workload.height(),
+            "longest_gap_seconds": self.workload.longest_gap().as_secs_f64(),
             "resident_bytes": self.resident, "open_files": self.files,
             "answers_without_success": self.workload.answers(),
             "environment": {
@@ -360,13 +375,17 @@ impl SoakResult<'_> {
             (self.records.len(), self.not_recovered(), workload.longest_gap().as_secs_f64());
         text += &match console.lang() {
             Lang::En => format!(
-                "\n\n{} members, {} minutes, {acknowledged} transactions acknowledged; lost: {lost}\nforks: {differ} ({compared} blocks compared)\nback by themselves: {} of {all}\nlongest time without a block: {gap:.1} s",
+                "\n\n{} members, {} minutes, {acknowledged} transactions acknowledged; lost: \
+                 {lost}\nforks: {differ} ({compared} blocks compared)\n\
+                 back by themselves: {} of {all}\nlongest time without a block: {gap:.1} s",
                 args.nodes,
                 args.minutes,
                 all - away,
             ),
             Lang::Zh => format!(
-                "\n\n{} 个成员，{} 分钟，已确认受理 {acknowledged} 笔交易；丢失：{lost}\n分叉：{differ}（比对 {compared} 个区块）\n自行恢复：{all} 次中 {} 次\n最长无区块时间：{gap:.1} 秒",
+                "\n\n{} 个成员，{} 分钟，已确认受理 {acknowledged} 笔交易；丢失：{lost}\n\
+                 分叉：{differ}（比对 {compared} 个区块）\n自行恢复：{all} 次中 {} 次\n\
+                 最长无区块时间：{gap:.1} 秒",
                 args.nodes,
                 args.minutes,
                 all - away,
