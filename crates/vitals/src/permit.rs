@@ -59,9 +59,10 @@ reasons! {
             "密钥不属于获准访问的账户";
         /// The request is about something else.
         Scope {} = "vitals.scope",
-    "the request must be for the care of one patient, under a contract that needs consent, and \
-     name the class `vital-signs` and this gateway's dataset",
-    "申请须针对一名患者的诊疗，依据须经患者同意的合同，并列明 `vital-signs` 类别和本网关的数据集";
+            "the request must be for the care of one patient, under a contract that needs consent, \
+             and name the class `vital-signs` and this gateway's dataset",
+            "申请须针对一名患者的诊疗，依据须经患者同意的合同，\
+             并列明 `vital-signs` 类别和本网关的数据集";
         /// The patient has ended it.
         Withdrawn {} = "vitals.withdrawn", "the patient no longer permits it", "患者已不再授权";
         /// The grant is over.
