@@ -154,6 +154,11 @@ def _columns(table: Any) -> Any:
     import pyarrow
 
     columns = pyarrow.Table.from_pandas(table, preserve_index=False)
+    for at, of in enumerate(table.dtypes):
+        # Older versions of PyArrow drop the time zone of categories, and give the times in UTC.
+        if getattr(getattr(of, "categories", None), "tz", None):
+            times = pyarrow.array(table.iloc[:, at].astype(of.categories.dtype))
+            columns = columns.set_column(at, columns.column_names[at], times)
     for level, name in enumerate(table.index.names):
         if name is not None and str(name) not in columns.column_names:
             labels = pyarrow.array(table.index.get_level_values(level), from_pandas=True)
