@@ -67,6 +67,15 @@ impl Packing {
         }
     }
 
+    /// The ending that compression adds to a name.
+    pub(super) fn suffix(self) -> &'static str {
+        match self {
+            Packing::Gzip => ".gz",
+            Packing::Zstandard => ".zst",
+            Packing::Plain | Packing::Sheet => "",
+        }
+    }
+
     /// Unpacks a compressed file into a file without a name.
     pub(super) fn unpack(self, packed: File) -> Result<File, UnpackError> {
         let size = packed.metadata().map_err(UnpackError::File)?.len();

@@ -12,8 +12,7 @@ use std::{
     sync::Arc,
 };
 
-use medveil_clinical::dataset::Format;
-use medveil_sheets::Workbook;
+use medveil_clinical::dataset::{Format, open_text};
 use serde_json::Value;
 
 use super::{
@@ -44,12 +43,6 @@ const WHOLE: u64 = 50_000_000;
 /// A plan that changes nothing.
 const AS_IT_IS: &str = "[plan]\nname = \"as-it-is\"\nversion = 1\nrelease-model = \"enclave\"\n\
     unmatched = \"keep\"\norder = \"source\"\n";
-
-/// Where the rows of a table are.
-enum Source {
-    Text(PathBuf),
-    Sheet(PathBuf, String),
-}
 
 impl Work {
     /// The job that reads the first rows of a table.
@@ -130,19 +123,19 @@ fn find(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<(PathBuf, St
     })
 }
 
-/// Where the rows of a table are, if they can be cut off one by one.
-fn source(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<Source> {
+/// The input that names a table alone, if its rows can be cut off one by one.
+fn source(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<PathBuf> {
     if !Format::described(&table.format)?.facts().is_delimited {
         return None;
     }
-    let (file, sheet) = find(folder, inputs, table)?;
+    let (file, part) = find(folder, inputs, table)?;
     let mut mark = [0; 4];
     File::open(&file).and_then(|mut file| file.read_exact(&mut mark)).ok()?;
     match mark {
-        [b'P', b'K', ..] | [0xd0, 0xcf, 0x11, 0xe0] => Some(Source::Sheet(file, sheet)),
         // Compressed, or letters of two bytes: neither can be cut between lines.
         [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd] | [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => None,
-        _ => Some(Source::Text(file)),
+        _ if part.is_empty() => Some(file),
+        _ => Some(file.join(part)),
     }
 }
 
@@ -163,7 +156,7 @@ fn hints(format: &str) -> Vec<OsString> {
 async fn read(
     tools: Arc<dyn Tools>,
     aside: PathBuf,
-    source: Option<Source>,
+    source: Option<PathBuf>,
     mut reading: Vec<OsString>,
 ) -> Result<Rows, Failed> {
     let Some(source) = source else {
@@ -195,28 +188,10 @@ async fn read(
 }
 
 /// Writes the beginning of a table. Returns whether it has more.
-fn begin(source: &Source, target: &Path) -> Result<bool, Failed> {
-    let mut is_part = false;
+fn begin(input: &Path, target: &Path) -> Result<bool, Failed> {
+    let text = open_text(input).map_err(Failed::new)?;
     let mut target = BufWriter::new(File::create(target)?);
-    match source {
-        Source::Text(path) => is_part = cut(BufReader::new(File::open(path)?), &mut target)?,
-        Source::Sheet(path, name) => {
-            let mut book = Workbook::open(&|| File::open(path)).map_err(Failed::new)?;
-            let sheets = book.sheets().to_vec();
-            let wanted = sheets.iter().filter(|sheet| match name.is_empty() {
-                true => !sheet.hidden,
-                false => sheet.name == *name,
-            });
-            for sheet in wanted {
-                let table = book.table(sheet).map_err(Failed::new)?;
-                // A sheet in which no row has two cells is a text.
-                if let Some(table) = table.filter(|table| table.widest > 1 || !name.is_empty()) {
-                    is_part = cut(BufReader::new(table.text), &mut target)?;
-                    break;
-                }
-            }
-        }
-    }
+    let is_part = cut(BufReader::new(text), &mut target)?;
     target.flush()?;
     Ok(is_part)
 }
@@ -348,6 +323,17 @@ mod tests {
         assert!(cut(text.as_bytes(), &mut target).unwrap());
         assert_eq!(parse(&target, "csv (utf-8, comma, header)").len(), ROWS + SPARE);
         assert!(target.ends_with(b"1,\"x\ny\"\n"));
+    }
+
+    #[test]
+    fn a_workbook_begins_with_the_rows_of_its_sheet() {
+        let folder = tempfile::tempdir().unwrap();
+        let (book, rows) = (folder.path().join("ward.xlsx"), folder.path().join("rows.csv"));
+        let text = "ward,beds\neast,12\nwest,9\n";
+        let mut file = File::create(&book).unwrap();
+        medveil_sheets::write(text.as_bytes(), folder.path(), &mut file).unwrap();
+        assert!(!begin(&book, &rows).unwrap());
+        assert_eq!(fs::read_to_string(rows).unwrap(), text);
     }
 
     #[test]

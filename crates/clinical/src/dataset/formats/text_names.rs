@@ -14,7 +14,6 @@ use medveil_deid::study::Study;
 
 use super::Format;
 use crate::dataset::error::DatasetError;
-use crate::dataset::packing::Packing;
 use crate::dataset::source::{Source, SourceError};
 
 /// The folder of a release that contains these texts.
@@ -70,12 +69,7 @@ pub(in crate::dataset) fn rename(
         };
         let count = counts.entry(folder.clone()).or_default();
         *count += 1;
-        let packed = match source.packing {
-            Packing::Gzip => ".gz",
-            Packing::Zstandard => ".zst",
-            Packing::Plain | Packing::Sheet => "",
-        };
-        source.name = format!("{folder}/{count:04}.txt{packed}");
+        source.name = format!("{folder}/{count:04}.txt{}", source.packing.suffix());
     }
     files.sort_by(|a, b| a.name.cmp(&b.name));
     match files.windows(2).find(|pair| pair[0].name == pair[1].name) {
