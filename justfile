@@ -57,9 +57,10 @@ simulate SEEDS="0..300":
 s3:
     crates/vault/tests/s3.sh target/s3 cargo test --release --workspace --test s3 --test custodian --test it bucket
 
-# The tests of databases against PostgreSQL and SQLite, by the drivers for ODBC: `servers.sh packages` names what Debian must have installed.
+# Tests against PostgreSQL, MariaDB and SQLite. `servers.sh packages` names the Debian packages.
 odbc:
-    crates/databases/tests/servers.sh cargo test --release --workspace --test odbc --test it databases
+    crates/databases/tests/servers.sh cargo test --release --workspace --test odbc
+    crates/databases/tests/servers.sh cargo test --release --workspace --test it databases
 
 # Rows a second from PostgreSQL by ODBC.
 odbc-speed:
