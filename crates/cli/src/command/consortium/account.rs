@@ -224,7 +224,7 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     let public = args.token.make(&args.out, args.suite.suite(), None, console)?;
     let kept = match console.lang() {
         Lang::En => format!(
-            "{} written: the key {public}. Keep it: who has it acts in the account's name",
+            "{} written: the key {public}. Keep it: its holder acts in the account's name",
             args.out.display()
         ),
         Lang::Zh => {
