@@ -13,15 +13,18 @@ use pyo3::prelude::*;
 use pyo3::types::PyCapsule;
 
 use crate::fault::Fault;
+use crate::inputs::Table;
 
 /// The name that the interface gives to capsules with a stream.
 const NAME: &CStr = c"arrow_array_stream";
 
 /// Takes the streams out of their capsules.
-pub fn streams(
-    tables: Vec<(String, Bound<'_, PyCapsule>)>,
-) -> PyResult<Vec<(String, ArrowArrayStreamReader)>> {
-    tables.into_iter().map(|(name, capsule)| Ok((name, stream(&capsule)?))).collect()
+pub fn streams(tables: Vec<(String, Bound<'_, PyCapsule>, bool)>) -> PyResult<Vec<Table>> {
+    let mut taken = Vec::new();
+    for (name, capsule, is_in_memory) in tables {
+        taken.push(Table { name, records: stream(&capsule)?, is_in_memory });
+    }
+    Ok(taken)
 }
 
 #[expect(unsafe_code, reason = "the interface passes pointers")]

@@ -1,8 +1,8 @@
 //! The data of a task, as files that the engine reads.
 //!
-//! A table in memory becomes a file of Parquet that has no name, so that nothing of it stays on the
-//! disk. The engine writes Parquet too, so it treats such a table as it treats a file. The batches
-//! are borrowed from the caller, and only one row group is in memory beside them.
+//! A data frame stays in Python's memory, and the engine gets a Parquet file that names it. Other
+//! tables can be read only once, may not fit the memory, or have nested columns. They are written
+//! into that file, a row group at a time. The file has no name, so nothing of it stays on the disk.
 
 use std::fs::File;
 use std::io::Seek as _;
@@ -11,10 +11,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use arrow_array::RecordBatchReader;
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
+use arrow_array::{RecordBatch, RecordBatchReader};
+use arrow_schema::SchemaRef;
 use medveil_clinical::dataset;
-use medveil_deid::table::Spread;
+use medveil_deid::table::{Lender, Loan, Spread};
 use parquet::arrow::arrow_writer::{ArrowWriter, ArrowWriterOptions};
 use parquet::basic::Compression;
 use parquet::file::properties::{EnabledStatistics, WriterProperties};
@@ -22,15 +23,25 @@ use parquet::schema::types::ColumnPath;
 
 use crate::cluster::Driver;
 use crate::fault::Fault;
+use crate::frame::{self, Frame};
 use crate::types::{written_batch, written_schema};
 
 /// The records of a row group, which the writer holds until it is complete.
 const GROUP: usize = 1 << 16;
 
+/// A table of the caller.
+pub struct Table {
+    pub name: String,
+    pub records: ArrowArrayStreamReader,
+    /// Whether the caller holds all of it in memory.
+    pub is_in_memory: bool,
+}
+
 /// The data of a task. Tables are forgotten when it is dropped.
 pub struct Inputs {
     paths: Vec<PathBuf>,
     tables: Vec<PathBuf>,
+    loans: Vec<Loan>,
     /// A folder that does not exist. Its name keeps the tables of simultaneous tasks apart.
     folder: PathBuf,
     /// The cluster that holds the table, if only its first records were given.
@@ -39,26 +50,31 @@ pub struct Inputs {
 
 impl Inputs {
     pub fn new(
-        tables: Vec<(String, ArrowArrayStreamReader)>,
+        tables: Vec<Table>,
         paths: Vec<PathBuf>,
         cluster: Option<Arc<Driver>>,
         cancelled: &AtomicBool,
     ) -> Result<Inputs, Fault> {
         static TASKS: AtomicU64 = AtomicU64::new(0);
         let folder = format!("<memory {}>", TASKS.fetch_add(1, Ordering::Relaxed));
-        let mut inputs = Inputs { paths, tables: Vec::new(), folder: folder.into(), cluster };
-        for (name, table) in tables {
+        let mut inputs =
+            Inputs { paths, tables: Vec::new(), loans: Vec::new(), folder: folder.into(), cluster };
+        for Table { name, records, is_in_memory } in tables {
             if Path::new(&name).file_name().is_none_or(|only| only != name.as_str()) {
                 return Err(Fault::data(format!(
                     "{name}: a name of a table must be one of a file"
                 )));
             }
-            let (file, _) = file_of(table, cancelled)
-                .map_err(|fault| fault.map(|it| format!("{name}: {it}")))?;
-            let path = inputs.folder.join(name);
-            match inputs.cluster.clone() {
-                Some(cluster) => dataset::stand_in_spread(path.clone(), file, Spread(cluster)),
-                None => dataset::stand_in(path.clone(), file),
+            let named = |fault: Fault| fault.map(|it| format!("{name}: {it}"));
+            let path = inputs.folder.join(&name);
+            if let Some(cluster) = inputs.cluster.clone() {
+                let (head, _) = file_of(records, cancelled).map_err(named)?;
+                dataset::stand_in_spread(path.clone(), head, Spread(cluster));
+            } else {
+                let lent = guarded(|| lend(records, is_in_memory, cancelled));
+                let (file, loan) = lent.map_err(named)?;
+                dataset::stand_in(path.clone(), file);
+                inputs.loans.push(loan);
             }
             inputs.paths.push(path.clone());
             inputs.tables.push(path);
@@ -96,16 +112,68 @@ pub fn file_of(
     table: ArrowArrayStreamReader,
     cancelled: &AtomicBool,
 ) -> Result<(File, u64), Fault> {
-    // The library panics at some types within lists and records.
-    catch_unwind(AssertUnwindSafe(|| lay_out(table, cancelled))).unwrap_or_else(|_| {
-        Err(Fault::data("the table cannot be laid out as Parquet; leave its nested columns out"))
+    guarded(|| {
+        let schema = written_schema(&table.schema())?;
+        let (mut writer, mut rows) = (writer(&schema)?, 0);
+        each_batch(table, &schema, cancelled, |batch| {
+            rows += batch.num_rows() as u64;
+            writer.write(&batch).map_err(unwritable)
+        })?;
+        Ok((finish(writer)?, rows))
     })
 }
 
-fn lay_out(table: ArrowArrayStreamReader, cancelled: &AtomicBool) -> Result<(File, u64), Fault> {
+/// The file that stands for a table, and the loan that it names.
+fn lend(
+    table: ArrowArrayStreamReader,
+    is_in_memory: bool,
+    cancelled: &AtomicBool,
+) -> Result<(File, Loan), Fault> {
     let schema = written_schema(&table.schema())?;
-    let failed = |error: &dyn std::fmt::Display| Fault::data(format!("no temporary file: {error}"));
-    let mut file = tempfile::tempfile().map_err(|error| failed(&error))?;
+    let mut kept = (is_in_memory && Frame::holds(&schema)).then(Frame::default);
+    let (mut writer, mut bytes) = (writer(&schema)?, 0);
+    each_batch(table, &schema, cancelled, |batch| {
+        bytes += frame::size(&batch).map_err(unwritable)?;
+        match &mut kept {
+            Some(frame) => frame.push(batch),
+            None => writer.write(&batch).map_err(unwritable)?,
+        }
+        Ok(())
+    })?;
+    let mut name = [0; 16];
+    getrandom::fill(&mut name).map_err(Fault::data)?;
+    let loan = Loan::new(name, bytes, kept.map(|frame| Arc::new(frame) as Arc<dyn Lender>));
+    writer.append_key_value_metadata(loan.footer());
+    Ok((finish(writer)?, loan))
+}
+
+/// Passes the records to `each`, at most a row group at once.
+fn each_batch(
+    table: ArrowArrayStreamReader,
+    schema: &SchemaRef,
+    cancelled: &AtomicBool,
+    mut each: impl FnMut(RecordBatch) -> Result<(), Fault>,
+) -> Result<(), Fault> {
+    let mut rows = 0;
+    for batch in table {
+        let batch = batch.map_err(|_| {
+            Fault::data(format!("the program that has the table gave no records after row {rows}"))
+        })?;
+        let batch = written_batch(&batch, schema)?;
+        rows += batch.num_rows();
+        // A data frame often is a single batch.
+        for start in (0..batch.num_rows()).step_by(GROUP) {
+            if cancelled.load(Ordering::Relaxed) {
+                return Err(Fault::data("interrupted"));
+            }
+            each(batch.slice(start, GROUP.min(batch.num_rows() - start)))?;
+        }
+    }
+    Ok(())
+}
+
+fn writer(schema: &SchemaRef) -> Result<ArrowWriter<File>, Fault> {
+    let file = tempfile::tempfile().map_err(no_file)?;
     let mut properties = WriterProperties::builder()
         .set_compression(Compression::UNCOMPRESSED)
         .set_dictionary_enabled(false)
@@ -122,28 +190,27 @@ fn lay_out(table: ArrowArrayStreamReader, cancelled: &AtomicBool) -> Result<(Fil
     let options = ArrowWriterOptions::new()
         .with_properties(properties.build())
         .with_skip_arrow_metadata(true);
-    // Messages of the library may quote values.
-    let unwritable =
-        |_| Fault::data("the table cannot be laid out as Parquet, or `TMPDIR` has no room for it");
-    let mut writer =
-        ArrowWriter::try_new_with_options(&file, schema.clone(), options).map_err(unwritable)?;
-    let mut rows = 0;
-    for batch in table {
-        let batch = batch.map_err(|_| {
-            Fault::data(format!("the program that has the table gave no records after row {rows}"))
-        })?;
-        let batch = written_batch(&batch, &schema)?;
-        rows += batch.num_rows();
-        // A data frame often is a single batch.
-        for start in (0..batch.num_rows()).step_by(GROUP) {
-            if cancelled.load(Ordering::Relaxed) {
-                return Err(Fault::data("interrupted"));
-            }
-            let some = batch.slice(start, GROUP.min(batch.num_rows() - start));
-            writer.write(&some).map_err(unwritable)?;
-        }
-    }
-    writer.close().map_err(unwritable)?;
-    file.rewind().map_err(|error| failed(&error))?;
-    Ok((file, rows as u64))
+    ArrowWriter::try_new_with_options(file, schema.clone(), options).map_err(unwritable)
+}
+
+fn finish(writer: ArrowWriter<File>) -> Result<File, Fault> {
+    let mut file = writer.into_inner().map_err(unwritable)?;
+    file.rewind().map_err(no_file)?;
+    Ok(file)
+}
+
+/// The library panics at some types within lists and records.
+fn guarded<T>(call: impl FnOnce() -> Result<T, Fault>) -> Result<T, Fault> {
+    catch_unwind(AssertUnwindSafe(call)).unwrap_or_else(|_| {
+        Err(Fault::data("the table cannot be laid out as Parquet; leave its nested columns out"))
+    })
+}
+
+fn no_file(error: std::io::Error) -> Fault {
+    Fault::data(format!("no temporary file: {error}"))
+}
+
+/// Messages of the library may quote values.
+fn unwritable<E>(_: E) -> Fault {
+    Fault::data("the table cannot be laid out as Parquet, or `TMPDIR` has no room for it")
 }

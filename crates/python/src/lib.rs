@@ -6,7 +6,7 @@
 //!
 //! - `tasks` has one file for each task.
 //! - `inputs` lays tables out for the engine in the `types` of Parquet, and `arrow` passes them
-//!   over the border.
+//!   over the border. `frame` reads those that stay in memory.
 //! - `background` runs a task without Python's lock, and `fault` makes exceptions.
 //! - `cluster` runs a task on a table that lies on Spark.
 
@@ -14,6 +14,7 @@ mod arrow;
 mod background;
 mod cluster;
 mod fault;
+mod frame;
 mod inputs;
 mod tasks;
 mod types;
@@ -24,9 +25,9 @@ use std::sync::Arc;
 use pyo3::prelude::*;
 use pyo3::types::PyCapsule;
 
-/// Runs a task. `tables` are named streams of Arrow, and `paths` are files and folders. With a
-/// `cluster`, which is its settings and the function that runs its jobs, the only table is the
-/// beginning of a table on Spark.
+/// Runs a task. Each of `tables` has a name and a stream of Arrow, and says whether it lies in
+/// memory. `paths` are files and folders. With a `cluster`, which is its settings and the function
+/// that runs its jobs, the only table is the beginning of a table on Spark.
 ///
 /// # Errors
 /// `DataError` and `Refused`, whose messages contain no value of the data.
@@ -35,7 +36,7 @@ fn run(
     py: Python<'_>,
     task: &str,
     options: &str,
-    tables: Vec<(String, Bound<'_, PyCapsule>)>,
+    tables: Vec<(String, Bound<'_, PyCapsule>, bool)>,
     paths: Vec<PathBuf>,
     cluster: Option<(String, Bound<'_, PyAny>)>,
 ) -> PyResult<String> {

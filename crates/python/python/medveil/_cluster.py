@@ -58,7 +58,7 @@ def run(
         with contextlib.suppress(_Changed), _folder_beside(options["out"]) as folder:
             jobs = _Jobs(numbered, names, folder, options["reading"], files)
             settings = {"post": jobs.post, "records": jobs.total, "parts": jobs.parts, "key": key}
-            tables = [(name, jobs.head.__arrow_c_stream__())]
+            tables = [(name, jobs.head.__arrow_c_stream__(), False)]
             cluster = (json.dumps(settings), jobs.run)
             return json.loads(_native.run(task, to_json(options), tables, [], cluster))
         # One version of the records, which Spark keeps on the workers.

@@ -100,18 +100,23 @@ def path_or_none(given: Path | None) -> str | None:
     return None if given is None else os.fspath(given)
 
 
-def _split(data: Data) -> tuple[list[tuple[str, object]], list[str]]:
+def _split(data: Data) -> tuple[list[tuple[str, object, bool]], list[str]]:
     if isinstance(data, (str, os.PathLike)):
         return [], [os.fspath(data)]
     if isinstance(data, Mapping):
         if not data:
             raise _native.DataError("the dictionary has no table")
-        return [(name, _stream(name, table)) for name, table in data.items()], []
+        return [(name, _stream(name, it), _is_in_memory(it)) for name, it in data.items()], []
     if isinstance(data, Stream):
-        return [("table", _stream("table", data))], []
+        return [("table", _stream("table", data), _is_in_memory(data))], []
     if isinstance(data, (list, tuple)) and all(isinstance(x, (str, os.PathLike)) for x in data):
         return [], [os.fspath(path) for path in data]
     raise _native.DataError(_no_table("the data", data))
+
+
+def _is_in_memory(table: object) -> bool:
+    """Whether all records lie in memory, unlike those of a query or a reader."""
+    return library_of(table) in ("pandas", "polars", "pyarrow") and hasattr(type(table), "shape")
 
 
 def _is_column(data: object) -> bool:

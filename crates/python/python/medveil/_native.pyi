@@ -14,7 +14,7 @@ class Refused(Exception):
 def run(
     task: str,
     options: str,
-    tables: Sequence[tuple[str, object]],
+    tables: Sequence[tuple[str, object, bool]],
     paths: Sequence[str],
     cluster: tuple[str, Callable[[str], str]] | None,
 ) -> str: ...

@@ -13,7 +13,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use arrow_array::{Array, ArrayRef, RecordBatch};
-use arrow_schema::{Field, Schema, SchemaRef, TimeUnit};
+use arrow_schema::{ArrowError, Field, Schema, SchemaRef, TimeUnit};
 use parquet::arrow::arrow_reader::{
     ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReader,
     ParquetRecordBatchReaderBuilder,
@@ -24,6 +24,7 @@ use parquet::errors::ParquetError;
 use parquet::file::properties::WriterProperties;
 
 use super::int96;
+use super::loan::{self, Lender};
 use super::text;
 use crate::table::error::{TableError, Trouble};
 
@@ -50,6 +51,8 @@ pub(super) struct Source {
     /// seconds.
     int96: Vec<usize>,
     in_seconds: Option<ArrowReaderMetadata>,
+    /// The records, if they lie in memory and the file has only their columns.
+    lender: Option<Arc<dyn Lender>>,
     /// The size of the file in bytes.
     pub(super) size: u64,
     /// The number of records.
@@ -104,7 +107,10 @@ impl Source {
                 }
             }
         }
-        Ok(Source { file, metadata, int96, in_seconds, size, rows, compression })
+        let lent = loan::named_in(metadata.metadata());
+        let (size, lender) = lent.map_or((size, None), |lent| (lent.bytes, lent.lender));
+        let rows = lender.as_ref().map_or(rows, |lender| lender.records() as u64);
+        Ok(Source { file, metadata, int96, in_seconds, lender, size, rows, compression })
     }
 
     /// The names and types of the columns.
@@ -177,8 +183,38 @@ impl Source {
         limit: Option<usize>,
         columns: Option<&[usize]>,
     ) -> Result<Batches, TableError> {
+        let expected = limit.map_or(self.rows, |limit| self.rows.min(limit as u64));
+        let reader = match &self.lender {
+            Some(lender) => self.borrow(lender.clone(), batch, expected as usize, columns),
+            None => Box::new(self.decode(batch, limit, columns)?),
+        };
+        let again = self.read_again(batch, limit, columns)?;
+        Ok(Batches { reader, again, rest: None, before: 0, done: 0, expected, size: self.size })
+    }
+
+    /// The first `rows` records from memory.
+    fn borrow(
+        &self,
+        lender: Arc<dyn Lender>,
+        batch: usize,
+        rows: usize,
+        columns: Option<&[usize]>,
+    ) -> Records {
+        let all = self.schema();
+        let columns = columns.map_or_else(|| (0..all.fields().len()).collect(), <[usize]>::to_vec);
+        let schema = schema(columns.iter().map(|at| all.field(*at).clone()));
+        let ranges = (0..rows).step_by(batch).map(move |first| first..rows.min(first + batch));
+        Box::new(ranges.map(move |rows| lender.batch(rows, &columns, &schema)))
+    }
+
+    fn decode(
+        &self,
+        batch: usize,
+        limit: Option<usize>,
+        columns: Option<&[usize]>,
+    ) -> Result<ParquetRecordBatchReader, TableError> {
         let file = self.file.try_clone()?;
-        let reader = guard(
+        guard(
             || {
                 let mut builder =
                     ParquetRecordBatchReaderBuilder::new_with_metadata(file, self.metadata.clone());
@@ -194,10 +230,7 @@ impl Source {
             },
             "its columns cannot be read; the file is damaged or uses a feature that is not \
              supported",
-        )?;
-        let expected = limit.map_or(self.rows, |limit| self.rows.min(limit as u64));
-        let again = self.read_again(batch, limit, columns)?;
-        Ok(Batches { reader, again, rest: None, before: 0, done: 0, expected, size: self.size })
+        )
     }
 
     /// Reads the 96-bit timestamps among these columns a second time, in seconds.
@@ -249,6 +282,7 @@ impl Source {
             .iter()
             .map(|group| u64::try_from(group.total_byte_size()).unwrap_or(0))
             .fold(0, u64::saturating_add);
+        let encoded = if self.lender.is_some() { self.size } else { encoded };
         let row = head.max(encoded / self.rows.max(1)).max(1);
         let batch = (BATCH_BYTES / row).clamp(1, LARGEST_BATCH);
         let group = (GROUP_BYTES / row).clamp(batch, LARGEST_GROUP);
@@ -279,9 +313,12 @@ struct TimestampReader {
     places: Vec<usize>,
 }
 
+/// Batches as they come from a file or from memory.
+type Records = Box<dyn Iterator<Item = Result<RecordBatch, ArrowError>> + Send>;
+
 /// Reads the records of a file.
 pub(super) struct Batches {
-    reader: ParquetRecordBatchReader,
+    reader: Records,
     again: Option<TimestampReader>,
     /// The rest of a batch that was too large.
     rest: Option<RecordBatch>,

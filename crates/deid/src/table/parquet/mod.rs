@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `format`, `reader` | the two interfaces of a table |
 //! | `file`, `text`, `int96` | batches of a file; their values as text; old timestamps |
+//! | `loan` | tables that stay in the caller's memory |
 //! | `record`, `part` | the bytes of a record's leaf; files with some of the records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `order` | writes records, shuffled if the plan says so |
@@ -12,6 +13,7 @@
 mod file;
 pub(super) mod format;
 mod int96;
+pub(super) mod loan;
 pub(super) mod look;
 mod order;
 pub(super) mod part;
