@@ -25,7 +25,7 @@ DAY = datetime.datetime(2024, 2, 29, 8, 30)
 COLUMNS = [
     ("病区", pyarrow.string()),
     ("病区", pyarrow.large_string()),
-    ("a text of more than twelve bytes", pyarrow.string_view()),
+    ("long enough to change the size of a batch " * 9, pyarrow.string_view()),
     ("east", pyarrow.dictionary(pyarrow.int8(), pyarrow.string())),
     (True, pyarrow.bool_()),
     (-7, pyarrow.int8()),

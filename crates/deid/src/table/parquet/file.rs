@@ -53,6 +53,8 @@ pub(super) struct Source {
     in_seconds: Option<ArrowReaderMetadata>,
     /// The records, if they lie in memory and the file has only their columns.
     lender: Option<Arc<dyn Lender>>,
+    /// The size of the records without compression.
+    encoded: u64,
     /// The size of the file in bytes.
     pub(super) size: u64,
     /// The number of records.
@@ -107,10 +109,16 @@ impl Source {
                 }
             }
         }
-        let lent = loan::named_in(metadata.metadata());
-        let (size, lender) = lent.map_or((size, None), |lent| (lent.bytes, lent.lender));
+        let groups = metadata.metadata().row_groups().iter();
+        let encoded = groups
+            .map(|group| u64::try_from(group.total_byte_size()).unwrap_or(0))
+            .fold(0, u64::saturating_add);
+        let (size, encoded, lender) = match loan::named_in(metadata.metadata()) {
+            Some(lent) => (lent.bytes, lent.bytes, lent.lender),
+            None => (size, encoded, None),
+        };
         let rows = lender.as_ref().map_or(rows, |lender| lender.records() as u64);
-        Ok(Source { file, metadata, int96, in_seconds, lender, size, rows, compression })
+        Ok(Source { file, metadata, int96, in_seconds, lender, encoded, size, rows, compression })
     }
 
     /// The names and types of the columns.
@@ -275,15 +283,7 @@ impl Source {
     /// The sizes of batches and row groups. `head` is the average size of the first records as
     /// text.
     pub(super) fn cut(&self, head: u64) -> BatchSizes {
-        let encoded: u64 = self
-            .metadata
-            .metadata()
-            .row_groups()
-            .iter()
-            .map(|group| u64::try_from(group.total_byte_size()).unwrap_or(0))
-            .fold(0, u64::saturating_add);
-        let encoded = if self.lender.is_some() { self.size } else { encoded };
-        let row = head.max(encoded / self.rows.max(1)).max(1);
+        let row = head.max(self.encoded / self.rows.max(1)).max(1);
         let batch = (BATCH_BYTES / row).clamp(1, LARGEST_BATCH);
         let group = (GROUP_BYTES / row).clamp(batch, LARGEST_GROUP);
         let narrow = |rows: u64| usize::try_from(rows).unwrap_or(usize::MAX);
