@@ -44,10 +44,10 @@ lint:
 docs:
     RUSTDOCFLAGS='-D warnings' cargo doc --release --no-deps --workspace
 
-# The figures of docs/benchmarks.md, in the profile that is shipped.
+# The figures of docs/benchmarks.md.
 bench *NAMES:
-    cargo build --profile dist
-    for name in {{ if NAMES == "" { "csv fhir scan anonymize" } else { NAMES } }}; do target/dist/medveil bench "$name"; done
+    cargo build --release
+    for name in {{ if NAMES == "" { "csv fhir scan anonymize" } else { NAMES } }}; do "${CARGO_TARGET_DIR:-target}/release/medveil" bench "$name"; done
 
 # Simulates consortia under faults, one for each seed of the range.
 simulate SEEDS="0..300":

@@ -2,7 +2,7 @@
 # Makes packages of the program:  package.sh [PROFILE] [FOLDER]
 #
 # Writes medveil_VERSION_ARCHITECTURE.deb and medveil-VERSION-ARCHITECTURE-linux.tar.gz into FOLDER
-# (target/packages). PROFILE is `dist`, which takes longest and runs fastest, unless it is named.
+# (target/packages). PROFILE is `dist`, which takes longest and is smallest, unless it is named.
 # Needs Python 3, and dpkg-deb for the .deb.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
