@@ -143,9 +143,10 @@ fn sources(folder: &str) -> Vec<(PathBuf, String)> {
     let mut found = Vec::new();
     while let Some(path) = paths.pop() {
         if path.is_dir() && !path.ends_with("target") {
-            paths.extend(std::fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
+            let entries = std::fs::read_dir(path).expect("the folder can be read");
+            paths.extend(entries.map(|entry| entry.expect("the folder can be read").path()));
         } else if path.extension().is_some_and(|ending| ending == "rs") {
-            let text = std::fs::read_to_string(&path).unwrap();
+            let text = std::fs::read_to_string(&path).expect("the source is UTF-8");
             found.push((path, text));
         }
     }
