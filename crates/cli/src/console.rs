@@ -66,6 +66,11 @@ impl Console {
         }
     }
 
+    /// A number with its noun in the user's language. English has one for 1 and one for the rest.
+    pub fn count(&self, number: impl std::fmt::Display, [one, many, zh]: [&str; 3]) -> String {
+        medveil_deid::report::counted(number, self.text(one, zh), self.text(many, zh))
+    }
+
     /// Prints a message to stderr.
     pub fn note(&self, message: impl std::fmt::Display) {
         // A closed stderr is not a reason to fail.

@@ -124,12 +124,8 @@ pub fn read_each(
     let mut extracts = Vec::new();
     for query in &queries {
         let extract = database.extract(query, &limits).map_err(fail)?;
-        console.note(format_args!(
-            "{}: {} {}",
-            query.name(),
-            extract.rows,
-            console.text("rows", "行")
-        ));
+        let rows = console.count(extract.rows, ["row", "rows", "行"]);
+        console.note(format_args!("{}: {rows}", query.name()));
         extracts.push((query.name(), extract.file));
     }
     if let Some(kept) = kept {

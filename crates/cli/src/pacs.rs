@@ -74,10 +74,9 @@ pub fn save(
     }
     kept.publish().map_err(Failure::unusable)?;
     console.note(format_args!(
-        "{address}: {} {}, {images} {}",
-        studies.len(),
-        console.text("studies", "项检查"),
-        console.text("images", "幅图像")
+        "{address}: {}, {}",
+        console.count(studies.len(), ["study", "studies", "项检查"]),
+        console.count(images, ["image", "images", "幅图像"])
     ));
     for path in withheld {
         console.note(format_args!(

@@ -75,6 +75,19 @@ impl From<Text> for Words {
     }
 }
 
+/// A number with the English words that agree with it.
+///
+/// ```
+/// use medveil_words::counted;
+///
+/// assert_eq!(counted(1, "class is", "classes are"), "1 class is");
+/// assert_eq!(counted(0, "class is", "classes are"), "0 classes are");
+/// ```
+pub fn counted(number: impl std::fmt::Display, one: &str, many: &str) -> String {
+    let number = number.to_string();
+    format!("{number} {}", if number == "1" { one } else { many })
+}
+
 /// Makes an enum of reasons. Each has the values that were compared, a name for programs, whose
 /// meaning never changes, and a message in both languages.
 ///

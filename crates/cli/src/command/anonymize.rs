@@ -448,7 +448,8 @@ impl Report<'_> {
                     });
                     let rows =
                         worst.map_or(neighbour.suppressed_rows, |model| model.violating_rows);
-                    format!("{model}{rows} {}", console.text("records violate", "条记录不满足"))
+                    let violate = ["record violates", "records violate", "条记录不满足"];
+                    format!("{model}{}", console.count(rows, violate))
                 }
             },
         };

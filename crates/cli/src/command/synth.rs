@@ -60,10 +60,10 @@ pub fn run(args: &SynthArgs, console: &Console) -> Result<(), Failure> {
             "resources": resources,
         }));
     }
+    let written = ["patient written to", "patients written to", "名患者的数据已写入"];
     console.note(format_args!(
-        "{} {} {} {:.1} s",
-        args.patients,
-        console.text("patients written to", "名患者的数据已写入"),
+        "{} {} {:.1} s",
+        console.count(args.patients, written),
         args.out.display(),
         resources.wall_seconds,
     ));

@@ -135,7 +135,7 @@ fn a_patient_who_stands_out_by_two_tables_together_is_not_released() {
     let said =
         release(&home, &["patients.csv", "visits.csv"], "out", &["--refused-report", "why.html"]);
     assert_eq!(said.code, Some(1), "{}", said.all());
-    let wanted = "linked: joined over patients.csv, visits.csv, the smallest class has 1 patients \
+    let wanted = "linked: joined over patients.csv, visits.csv, the smallest class has 1 patient \
                   and 4 of 4";
     assert!(said.stderr.contains(wanted) && !home.path("out").exists(), "{}", said.stderr);
     assert!(home.text("why.html").contains("联表（linked）"));
@@ -213,7 +213,7 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
         assert_eq!(release(&home, &["t.csv"], "alone", &["--study", "february"]).code, Some(0));
         let said = release(&home, &["t.csv"], "out", &february);
         assert_eq!(said.code, Some(1), "{}", said.all());
-        let wanted = "earlier: together with 1 earlier releases, the smallest class has 1 patients \
+        let wanted = "earlier: together with 1 earlier release, the smallest class has 1 patient \
                       and 1 of 7";
         assert!(said.stderr.contains(wanted) && !home.path("out").exists(), "{}", said.stderr);
 

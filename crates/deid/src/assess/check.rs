@@ -18,6 +18,7 @@ use super::{Assessment, InPopulation, Risk};
 use crate::detect::Language;
 use crate::model::{Model, ModelKind, TableCriterion};
 use crate::plan::{Privacy, ReleaseModel};
+use crate::report::counted;
 use crate::search::SearchResult;
 
 /// The reason why a release is refused.
@@ -333,15 +334,12 @@ impl Breach {
                 )
             }
             Breach::KAnonymity { measured, required } => {
-                format!(
-                    "the smallest class has {measured} persons; the plan asks for k = {required}"
-                )
+                let persons = counted(measured, "person", "persons");
+                format!("the smallest class has {persons}; the plan asks for k = {required}")
             }
             Breach::DistinctL { column, measured, required } => {
-                format!(
-                    "a class has {measured} distinct values of `{column}`; the plan asks for l = \
-                     {required}"
-                )
+                let values = counted(measured, "distinct value", "distinct values");
+                format!("a class has {values} of `{column}`; the plan asks for l = {required}")
             }
             Breach::Suppression { measured, limit } => {
                 format!(
@@ -360,7 +358,8 @@ impl Breach {
                 format!("`{model}` was not measured on this table: it is not shown")
             }
             Breach::Violated { model, records } => {
-                format!("`{model}` does not hold in classes of {records} records together")
+                let records = counted(records, "record", "records");
+                format!("`{model}` does not hold in classes of {records} together")
             }
             Breach::AverageRisk { measured, limit } => {
                 format!(

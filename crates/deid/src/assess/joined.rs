@@ -25,6 +25,7 @@ use crate::detect::Language;
 use crate::merkle::{Hash, hex_hash};
 use crate::model::{Model, ModelKind};
 use crate::plan::Privacy;
+use crate::report::counted;
 use crate::table::Persons;
 
 /// The joined classes of patients over several tables or releases.
@@ -153,10 +154,12 @@ impl Joined {
     /// Describes the breach in a sentence, for tables or for releases.
     pub fn explain(&self, language: Language, over_releases: bool) -> String {
         let (required, min, below) = (self.required.unwrap_or(1), self.min_class, self.below);
+        let smallest = counted(min, "patient", "patients");
+        let are = if below == 1 { "is" } else { "are" };
         match (language, over_releases) {
             (Language::En, false) => format!(
-                "linked: joined over {}, the smallest class has {min} patients and {below} of {} \
-                 are in classes of fewer than {required}; drop what joins the tables, release \
+                "linked: joined over {}, the smallest class has {smallest} and {below} of {} \
+                 {are} in classes of fewer than {required}; drop what joins the tables, release \
                  fewer of them, or say linked = \"report\" under [privacy]",
                 self.parts.join(", "),
                 self.patients
@@ -169,9 +172,9 @@ impl Joined {
                 self.patients
             ),
             (Language::En, true) => format!(
-                "earlier: together with {} earlier releases, the smallest class has {min} patients \
-                 and {below} of {} are in classes of fewer than {required}",
-                self.parts.len().saturating_sub(1),
+                "earlier: together with {}, the smallest class has {smallest} and {below} of {} \
+                 {are} in classes of fewer than {required}",
+                counted(self.parts.len().saturating_sub(1), "earlier release", "earlier releases"),
                 self.patients
             ),
             (Language::Zh, true) => format!(

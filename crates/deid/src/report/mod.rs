@@ -11,7 +11,7 @@
 //! writes the pages.
 
 use medveil_privacy::Spend;
-pub use medveil_words::Words;
+pub use medveil_words::{Words, counted};
 use serde::Serialize;
 use serde_json::Value;
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use medveil_deid::plan::Plan;
+use medveil_deid::report::counted;
 use medveil_ledger::Digest;
 use medveil_ledger::action::StudyEvaluate;
 use medveil_ledger::state::Record as _;
@@ -143,7 +144,10 @@ pub fn prepare_run(args: &DeidArgs, plan: &Plan, console: &Console) -> Result<()
     }
     let (LinkArgs { node, genesis }, new) = (&args.linkage, patients.len());
     console.note(match console.lang() {
-        Lang::En => format!("{new} patients are new to {name}; the members are asked for them"),
+        Lang::En => {
+            let new = counted(new, "patient is", "patients are");
+            format!("{new} new to {name}; the members are asked for them")
+        }
         Lang::Zh => format!("{new} 名患者尚未加入 {name}，现向成员请求其假名"),
     });
     let sign = SignArgs { node: node.clone(), genesis: genesis.clone(), no_wait: false };
@@ -196,8 +200,10 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
         [subject, id, name, born].map(|it| it.as_deref().unwrap_or("-"));
     let mut said = match console.lang() {
         Lang::En => format!(
-            "{patients} patients in `{subject}`: {by_id} known by `{id}`, {by_name} by `{name}` \
-             and `{born}`, {unidentified} by neither; {evaluations} evaluations"
+            "{} in `{subject}`: {by_id} known by `{id}`, {by_name} by `{name}` and `{born}`, \
+             {unidentified} by neither; {}",
+            counted(patients, "patient", "patients"),
+            counted(evaluations, "evaluation", "evaluations")
         ),
         Lang::Zh => format!(
             "`{subject}` 列有 {patients} 名患者：{by_id} 名按 `{id}` 识别，\
@@ -223,8 +229,10 @@ fn make(args: &MakeArgs, console: &Console) -> Result<(), Failure> {
         let kept = coded.kept;
         said += &match console.lang() {
             Lang::En => format!(
-                "\n{charged} were taken from the quota; {kept} patients keep an earlier pseudonym\n\
-                 now release the data with `medveil deid --study {study}` and the same plan and key"
+                "\n{} taken from the quota; {} an earlier pseudonym\nnow release the data with \
+                 `medveil deid --study {study}` and the same plan and key",
+                counted(charged, "was", "were"),
+                counted(kept, "patient keeps", "patients keep")
             ),
             Lang::Zh => format!(
                 "\n扣除配额 {charged} 次；{kept} 名患者沿用此前的假名\n\
@@ -307,7 +315,10 @@ fn join(args: &MatchArgs, console: &Console) -> Result<(), Failure> {
     output::table(&columns.map(|(en, zh)| console.text(en, zh)), console, rows)?;
     let (persons, several) = (matches.persons, matches.in_several);
     console.print(match console.lang() {
-        Lang::En => format!("{persons} persons, {several} of them in several hospitals"),
+        Lang::En => {
+            let persons = counted(persons, "person", "persons");
+            format!("{persons}, {several} of them in several hospitals")
+        }
         Lang::Zh => format!("共 {persons} 人，其中 {several} 人见于多家医院"),
     })
 }

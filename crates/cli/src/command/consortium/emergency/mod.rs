@@ -308,8 +308,8 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
         for (version, patients) in &exposure.versions {
             console.print(match console.lang() {
                 Lang::En => format!(
-                    "  release/{release}, version {version}: {patients} patients of {owner}, made \
-                     for {recipient}"
+                    "  release/{release}, version {version}: {} of {owner}, made for {recipient}",
+                    console.count(patients, ["patient", "patients", "名患者"])
                 ),
                 Lang::Zh => format!(
                     "  release/{release} 第 {version} 版：{owner} 的 {patients} 名患者，\
@@ -319,11 +319,8 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
         }
     }
     for dataset in &affected.datasets {
-        let records = console.text("records", "条记录");
-        console.print(format_args!(
-            "  {}/{}: {} {records}",
-            dataset.owner, dataset.label, dataset.records
-        ))?;
+        let records = console.count(dataset.records, ["record", "records", "条记录"]);
+        console.print(format_args!("  {}/{}: {records}", dataset.owner, dataset.label))?;
     }
     for (object, owner) in &affected.objects {
         console.print(format_args!("  custody/{object}: {owner}"))?;
