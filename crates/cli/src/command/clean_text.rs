@@ -19,7 +19,7 @@ use crate::failure::Failure;
 /// Cleans files of plain text.
 pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let files = files(&args.inputs)?;
-    let list = args.known.as_deref().map(super::known::read).transpose()?;
+    let list = args.known.as_deref().map(|it| super::known::read(it, console)).transpose()?;
     let known: Vec<&Known> = list.iter().map(KnownList::known).collect();
     let cleaner = Cleaner::new(Model::built_in(), args.caution);
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();

@@ -14,7 +14,7 @@ use medveil_deid::kind::Kind;
 use medveil_deid::linked_codes::LinkedPatients;
 use medveil_deid::plan::{Match, Plan};
 use medveil_deid::receipt::{FileReceipt, Receipt};
-use medveil_deid::report::{IDENTIFIERS_REMOVED, Report, Warning};
+use medveil_deid::report::{IDENTIFIERS_REMOVED, Report, Warning, counted};
 use medveil_deid::study::{MasterKey, Study};
 use serde_json::json;
 
@@ -32,9 +32,11 @@ use crate::resources::Resources;
 /// # Errors
 /// As [`run`].
 pub fn check(args: &DeidArgs) -> Result<(), Failure> {
-    load_plan(&args.plan)?;
+    if let Some(model) = load_plan(&args.plan)?.population_model() {
+        return Err(DatasetError::NoPopulation { model: model.to_owned() }.into());
+    }
     args.key.as_deref().map(read_key).transpose()?;
-    args.known.as_deref().map(known::read).transpose()?;
+    args.known.as_deref().map(known::open).transpose()?;
     let stage = Stage::new(&args.out, &[], args.overwrite);
     stage.map(drop).map_err(Failure::unusable)
 }
@@ -60,7 +62,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         Some(path) => read_key(path)?,
         None => MasterKey::from_bytes(*random()?),
     };
-    let key = known::beside(key, args.known.as_deref())?;
+    let key = known::beside(key, args.known.as_deref(), console)?;
     let explanation = begin_explanation(args, console)?;
     let decisions = explanation.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
     let id = args.study.clone().unwrap_or_else(|| plan.head.name.clone());
@@ -245,11 +247,8 @@ const TOLD: [&str; 2] = [IDENTIFIERS_REMOVED, "identifiers-inside"];
 fn summary(released: &Released, plan: &Plan, console: &Console) {
     urgent(&released.report, console);
     for file in &released.report.files {
-        let records = console.text("records", "条记录");
-        console.note(format_args!(
-            "{}  {} -> {} {records}",
-            file.path, file.records_in, file.records_out
-        ));
+        let records = console.count(file.records_out, ["record", "records", "条记录"]);
+        console.note(format_args!("{}  {} -> {records}", file.path, file.records_in));
         for note in released
             .notes
             .iter()
@@ -314,8 +313,10 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     if let Some(LinkedPatients { by_id, by_name, unidentified }) = released.report.linkage {
         console.note(match console.lang() {
             Lang::En => format!(
-                "pseudonyms of the consortium: {by_id} patients by identity number, {by_name} by \
-                 name and birth date; {unidentified} have neither and match nobody elsewhere"
+                "pseudonyms of the consortium: {} by identity number, {by_name} by name and birth \
+                 date; {} nobody elsewhere",
+                counted(by_id, "patient", "patients"),
+                counted(unidentified, "has neither and matches", "have neither and match")
             ),
             Lang::Zh => format!(
                 "联盟假名：{by_id} 名患者按身份证号，{by_name} 名按姓名与出生日期；\
@@ -325,11 +326,10 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     }
     let joined = |what: &str, joined: &Joined| {
         console.note(format_args!(
-            "{what}: {} {}, {} {}",
-            joined.patients,
-            console.text("patients; smallest joined class", "名患者；最小联合等价类"),
-            joined.min_class,
-            console.text("patients", "名"),
+            "{what}: {}{}, {}",
+            console.count(joined.patients, ["patient", "patients", "名患者"]),
+            console.text("; smallest joined class", "；最小联合等价类"),
+            console.count(joined.min_class, ["patient", "patients", "名"]),
         ));
     };
     for tables in &released.receipt.linked {

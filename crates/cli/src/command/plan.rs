@@ -73,6 +73,13 @@ fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
         .map_err(|error| Failure::unusable(format!("{name}: {error}")))?;
     dicom::Executor::new(&plan, &study, 0)
         .map_err(|error| Failure::unusable(format!("{name}: {error}")))?;
+    if let Some(model) = plan.population_model() {
+        let said = console.text(
+            "needs a table of the population, so `deid` refuses this plan",
+            "需要总体的表，因此 `deid` 会拒绝此方案",
+        );
+        console.note(format_args!("`{model}` {said}"));
+    }
     let digest: String = plan.digest().iter().map(|byte| format!("{byte:02x}")).collect();
     if json {
         return console.json(
@@ -80,11 +87,10 @@ fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
         );
     }
     console.print(format_args!(
-        "{} v{}: {} {}",
+        "{} v{}: {}",
         plan.head.name,
         plan.head.version,
-        plan.rules.len(),
-        console.text("rules, valid", "条规则，有效")
+        console.count(plan.rules.len(), ["rule, valid", "rules, valid", "条规则，有效"])
     ))?;
     console.print(format_args!("sha256 {digest}"))
 }

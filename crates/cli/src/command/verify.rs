@@ -44,7 +44,8 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     let progress = |_| {};
     let key =
         args.key.as_deref().map(key_file::read_to_repeat).transpose().map_err(Failure::unusable)?;
-    let key = key.map(|key| super::known::beside(key, args.known.as_deref())).transpose()?;
+    let known = args.known.as_deref();
+    let key = key.map(|key| super::known::beside(key, known, console)).transpose()?;
     let rerun = key.as_ref().map(|key| Rerun {
         inputs: &args.raw,
         key,

@@ -377,3 +377,31 @@ fn a_full_disk_leaves_nothing_behind() {
     unusable(&home, &said, &["No space left on device"]);
     assert!(super::names(&disk.0).is_empty());
 }
+
+#[test]
+fn standard_output_is_no_folder_for_a_release() {
+    let home = home();
+    home.write("a.csv", "pid,num\nP1,7\n");
+    let before = home.names();
+    let said = home.run(&["deid", "a.csv", "--plan", "bad.toml", "--out", "-"]);
+    assert!(said.code == Some(2) && said.stderr.contains("--stdout"), "{}", said.all());
+    assert_eq!(home.names(), before);
+}
+
+#[test]
+fn an_empty_list_of_known_names_is_warned_of() {
+    let home = home();
+    home.write("a.txt", "Seen today.\n");
+    home.write("staff.txt", "\r\n");
+    let said = home.ok(&["clean-text", "a.txt", "--known", "staff.txt", "--out", "out"]);
+    assert!(said.stderr.contains("staff.txt: the list of known names is empty"), "{}", said.all());
+}
+
+#[test]
+fn a_segment_with_other_separators_is_not_dropped_in_silence() {
+    let home = home();
+    home.write("a.hl7", format!("MSH|^~\\&|LAB||||20240305||ADT^A04|1\rPID#1##K1##{MARK}\r"));
+    let said = home.ok(&["deid", "a.hl7", "--plan", "hipaa-safe-harbor", "--out", "out"]).all();
+    assert!(said.contains("1 line is no segment") && !said.contains(MARK), "{said}");
+    assert!(!home.text("out/a.hl7").contains(MARK));
+}

@@ -142,3 +142,37 @@ fn an_imported_configuration_is_a_plan_that_runs() {
         Some(2)
     );
 }
+
+#[test]
+fn a_model_that_needs_a_population_is_refused_before_the_data_are_read() {
+    let home = Home::new();
+    for model in ["k-map=5", "delta-presence=0.0,0.5"] {
+        let head = "[plan]\nname = \"a\"\nversion = 1\nrelease-model = \"controlled\"\n";
+        let rule = "[[rule]]\nmatch = { kind = \"sex\" }\naction = \"keep\"\n";
+        home.write("a.toml", format!("{head}[privacy]\nmodels = [\"{model}\"]\n{rule}"));
+        let said = home.run(&["deid", "absent.csv", "--plan", "a.toml", "--out", "out"]);
+        assert_eq!(said.code, Some(1), "{}", said.all());
+        assert!(said.stderr.contains(model) && said.stderr.contains("--population-table"));
+        assert!(home.ok(&["plan", "check", "a.toml"]).stderr.contains("refuses this plan"));
+    }
+}
+
+#[test]
+fn one_of_a_thing_is_told_in_the_singular() {
+    let home = Home::new();
+    let head = "[plan]\nname = \"a\"\nversion = 1\nrelease-model = \"controlled\"\n";
+    let rule = "[[rule]]\nmatch = { column = \"sex\" }\naction = \"keep\"\n";
+    let privacy = "[privacy]\nmodels = [\"k=2\"]\nsearch = false\n";
+    home.write("a.toml", format!("{head}{rule}"));
+    home.write("k.toml", format!("{head}{privacy}{rule}"));
+    home.write("a.csv", "sex,ward\nF,7\n");
+    for (line, wanted) in [
+        ("plan check a.toml", "1 rule, valid"),
+        ("deid a.csv --plan a.toml --out a", "1 -> 1 record\n"),
+        ("deid a.csv --plan k.toml --out k", "the smallest class has 1 person;"),
+        ("synth --patients 1 --seed 1 --out one", "1 patient written"),
+    ] {
+        let said = home.run(&line.split(' ').collect::<Vec<_>>()).all();
+        assert!(said.contains(wanted), "{said}");
+    }
+}

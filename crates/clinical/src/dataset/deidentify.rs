@@ -152,6 +152,9 @@ pub fn deidentify_and_deliver(
     if let Some(place) = request.plan.stale(run) {
         return Err(DatasetError::Stale { place, run: run.to_iso() });
     }
+    if let Some(model) = request.plan.population_model() {
+        return Err(DatasetError::NoPopulation { model: model.to_owned() });
+    }
     let mut sources = discover(request.inputs)?;
     for source in &mut sources.files {
         let settled = request.settled.get(&source.name).and_then(|settled| settled.format);

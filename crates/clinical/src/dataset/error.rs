@@ -46,6 +46,15 @@ pub enum DatasetError {
         /// The day at which the run reckons ages.
         run: String,
     },
+    /// The plan asks for a model that no release can be shown to satisfy.
+    #[error(
+        "the release is refused: `{model}` needs a table of the population, and a plan has none; \
+         ask for `k` or `population-uniques`, or use `medveil anonymize --population-table FILE`"
+    )]
+    NoPopulation {
+        /// The model, as the plan has it.
+        model: String,
+    },
     /// A table is faulty.
     #[error("{file}: {error}")]
     Table {
@@ -163,6 +172,7 @@ impl DatasetError {
             DatasetError::Refused { .. }
                 | DatasetError::Earlier { .. }
                 | DatasetError::Stale { .. }
+                | DatasetError::NoPopulation { .. }
                 | DatasetError::Repeated { .. }
         )
     }

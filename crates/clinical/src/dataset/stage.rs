@@ -27,6 +27,12 @@ pub enum StageError {
         /// The destination.
         path: String,
     },
+    /// The destination is `-`, by which people mean standard output.
+    #[error(
+        "a folder is written, and standard output (`-`) cannot take one; name a folder. `deid \
+         --stdout` also prints a release of one file"
+    )]
+    StandardOutput,
     /// The output would be read as input the next time, or overwrite it.
     #[error(
         "the output folder {output} and the input {input} lie inside one another; choose a folder \
@@ -58,6 +64,9 @@ impl Stage {
     ) -> Result<Stage, StageError> {
         let shown = || destination.display().to_string();
         let write_error = |error| StageError::Write { path: shown(), error };
+        if destination.as_os_str() == "-" {
+            return Err(StageError::StandardOutput);
+        }
         if destination.is_file() {
             return Err(StageError::NotAFolder { path: shown() });
         }

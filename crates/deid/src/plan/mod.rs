@@ -482,6 +482,13 @@ impl Plan {
             .or_else(|| hierarchy.map(|column| format!("hierarchy of `{column}`")).next())
     }
 
+    /// A model that needs a table of the population, if there is one. A release has no such table.
+    pub fn population_model(&self) -> Option<&str> {
+        let mut models = self.privacy.iter().flat_map(|privacy| &privacy.models);
+        let needs = |model: crate::model::Model| model.needs_population_table();
+        models.find(|words| words.parse().is_ok_and(needs)).map(String::as_str)
+    }
+
     /// Whether a rule needs a table of codes: it draws random ones, or it [links](Plan::links).
     pub fn draws_codes(&self) -> bool {
         self.links() || self.rules.iter().any(Rule::draws_codes)

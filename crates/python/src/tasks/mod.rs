@@ -8,8 +8,6 @@ mod plans;
 mod scan;
 mod verify;
 
-use std::fs::File;
-use std::io::Read as _;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -114,17 +112,9 @@ fn seed(text: &str) -> Result<[u8; 32], Fault> {
 
 /// The key together with a list of known people, if one is named.
 fn with_known(key: MasterKey, list: Option<&Path>) -> Result<MasterKey, Fault> {
-    /// The largest list in MiB, as for the command.
-    const MOST: u64 = 4;
     let Some(path) = list else { return Ok(key) };
-    let failed = |fault: String| Fault::Data(format!("{}: {fault}", path.display()));
-    let mut bytes = Vec::new();
-    let size =
-        File::open(path).and_then(|file| file.take((MOST << 20) + 1).read_to_end(&mut bytes));
-    if size.map_err(|error| failed(error.to_string()))? as u64 > MOST << 20 {
-        return Err(failed(format!("the list is larger than {MOST} MiB")));
-    }
-    Ok(key.with_known(KnownList::read(&bytes).map_err(|error| failed(error.to_string()))?))
+    let failed = |error| Fault::Data(format!("{}: {error}", path.display()));
+    Ok(key.with_known(KnownList::open(path).map_err(failed)?))
 }
 
 /// The time for reports.

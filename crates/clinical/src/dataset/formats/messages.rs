@@ -12,7 +12,7 @@ use std::sync::atomic::AtomicBool;
 use medveil_deid::assess::Assessor;
 use medveil_deid::cell::identity;
 use medveil_deid::detect::{self, ColumnFinding};
-use medveil_deid::report::{IDENTIFIERS_REMOVED, Warning, Words};
+use medveil_deid::report::{IDENTIFIERS_REMOVED, Warning, Words, counted};
 use medveil_deid::study::{Prf, Suite};
 use medveil_deid::table::{Hints, Job, Side, Written};
 use medveil_hl7::{Executor, FORMAT, Letters, Reading, Tally, Terms};
@@ -171,7 +171,7 @@ impl RecordFormat for Messages {
             dropped_records: done.dropped_records,
             origins: None,
             warnings: misplaced(&done.tally).into_iter().collect(),
-            notes: Vec::new(),
+            notes: no_segments(&done.tally).into_iter().collect(),
         })
     }
 
@@ -184,6 +184,22 @@ impl RecordFormat for Messages {
             met: self.tally.met,
         }
     }
+}
+
+/// The note that lines were removed under `invalid = "redact"`. One of them may have been a PID.
+fn no_segments(tally: &Tally) -> Option<Words> {
+    let lines = tally.invalid;
+    (lines > 0).then(|| Words {
+        en: format!(
+            "{} removed: a text has unescaped line breaks, or a segment has other separators than \
+             its MSH; `invalid = \"fail\"` names the line",
+            counted(lines, "line is no segment and was", "lines are no segments and were")
+        ),
+        zh: format!(
+            "有 {lines} 行不是段，已删除：文本中的换行未转义，或段的分隔符与其 MSH 不同；\
+             `invalid = \"fail\"` 可指出行号"
+        ),
+    })
 }
 
 /// The warning that values were removed although the plan keeps their fields.
