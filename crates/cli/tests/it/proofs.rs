@@ -85,6 +85,13 @@ fn a_fact_is_proven_once_for_its_asker_and_patient_until_it_is_revoked() {
     done(scene.offline("request hospital-1 --wallet wallet.key --out request"));
     let issued = scene.issue("P0000017", "--request request --out mine");
     assert_eq!((&issued["records"], &issued["skipped"]), (&json!(3), &json!(1)), "{issued}");
+    assert_eq!(issued["undated"], 0);
+    let rows = "P0000017,E11.9,2026-03-02\nP0000017,I10,46083\nP0000017,J45,\nP0000018,I10,?\n";
+    home.write("serial.csv", format!("patient_id,icd10,recorded_date\n{rows}"));
+    let line = "issue serial.csv --code icd10 --key k --patient P0000017 --out serial";
+    let said = scene.run(0, line, &[]);
+    assert!(said.stderr.contains("the date of 1 row cannot be read"), "{}", said.all());
+    assert_eq!(done(said)["undated"], 1);
     let line = "issue labs.csv --key k --patient P0000017 --out none";
     fails(scene.run(0, line, &["--value", "wert"]), 2, "no table has a column `wert`");
 

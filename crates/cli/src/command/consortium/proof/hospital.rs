@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_client::Client;
+use medveil_deid::report::counted;
 use medveil_facts::{Holder, IssueError, Issuer, Record, Revocation};
 use medveil_ledger::action::{CredentialPublishKey, CredentialRevoke};
 use medveil_ledger::bounded::OpaqueBytes;
@@ -310,16 +311,33 @@ pub(super) fn issue(args: &IssueArgs, console: &Console) -> Result<(), Failure> 
     }
     let names = (args.patient.as_str(), args.known_as.as_deref().unwrap_or(&args.patient));
     hospital.issue(request.as_ref(), names, &records, console)?.write(&args.out, args.overwrite)?;
+    let undated = found.undated;
+    if undated > 0 {
+        console.note(say(
+            console,
+            format!(
+                "warning: the date of {} cannot be read; what is signed without a date matches no \
+                 `since`. Write dates as 2026-06-30, or say --date COLUMN or --date-order",
+                counted(undated, "row", "rows")
+            ),
+            format!(
+                "警告：{undated} 行的日期无法读取；未带日期签署的记录不满足任何 `since`。\
+                 请将日期写成 2026-06-30，或使用 --date 列名、--date-order"
+            ),
+        ));
+    }
     if args.json {
-        let tables = &found.tables;
-        return console.json(
-            &json!({ "records": count, "skipped": skipped, "tables": tables, "out": args.out }),
-        );
+        return console.json(&json!({
+            "records": count, "skipped": skipped, "undated": undated, "tables": found.tables,
+            "out": args.out,
+        }));
     }
     let out = args.out.display();
+    let (signed, cells) =
+        (counted(count, "record is", "records are"), counted(skipped, "cell is", "cells are"));
     console.print(say(
         console,
-        format!("{out}: {count} records are signed; {skipped} cells are no code or number{tables}"),
+        format!("{out}: {signed} signed; {cells} no code or number{tables}"),
         format!("{out}：已签署 {count} 条记录；{skipped} 个单元格不是编码或数值{tables}"),
     ))
 }

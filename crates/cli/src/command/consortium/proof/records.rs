@@ -60,6 +60,8 @@ pub struct Found {
     pub records: BTreeMap<String, BTreeSet<Record>>,
     /// The number of their cells that are not empty, and are no code or number.
     pub skipped: usize,
+    /// The number of their rows with a record whose date is not empty, and is no day.
+    pub undated: usize,
     /// The tables that were read.
     pub tables: Vec<Table>,
 }
@@ -139,7 +141,8 @@ impl Found {
                 cell::text(&column.labels[column.codes[row] as usize]).trim().to_owned()
             };
             let filled = |column: &Column| Some(text(column)).filter(|it| !cell::is_missing(it));
-            let day = dates.and_then(|dates| day(&text(dates), order)).unwrap_or(Day::UNKNOWN);
+            let date = dates.and_then(filled).map(|date| day(&date, order));
+            let day = date.flatten().unwrap_or(Day::UNKNOWN);
             let mut read = Vec::new();
             for codes in named.code.iter().filter_map(find).filter_map(filled) {
                 let codes = codes.split([',', ';', '|', '+', '，', '；', '、']);
@@ -155,6 +158,7 @@ impl Found {
             for (test, unit, values, mark) in &measures {
                 read.extend(filled(values).map(|value| result(test, unit, &value, *mark, day)));
             }
+            self.undated += usize::from(date == Some(None) && read.iter().any(Option::is_some));
             self.skipped += read.iter().filter(|record| record.is_none()).count();
             self.records.entry(patient.to_string()).or_default().extend(read.into_iter().flatten());
         }
