@@ -209,6 +209,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             rows,
             made_of,
             links,
+            known: sides.private.known.take(),
         })
     }
 

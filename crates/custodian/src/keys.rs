@@ -8,12 +8,15 @@
 //!              \--> commitment, on the ledger
 //! ```
 //!
+//! If the release was made with a list of known people, the commitment covers that list too.
+//!
 //! Each request has its own secrets. So an auditor who learns those of one release learns nothing
 //! about another release, nor about the leaves of the dataset. All versions of a release share
 //! them, so a record that is released again has the same noise.
 
 use std::sync::Arc;
 
+use medveil_deid::known_list::KnownList;
 use medveil_deid::merkle::Hash;
 use medveil_deid::plan::Plan;
 use medveil_deid::study::{MasterKey, Study, Suite};
@@ -27,6 +30,9 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 pub(crate) struct ReleaseKeys {
     pub(crate) key: [u8; 32],
     pub(crate) seed: [u8; 32],
+    /// The key with the list of known people, if there is a list.
+    #[zeroize(skip)]
+    knowing: Option<MasterKey>,
 }
 
 impl std::fmt::Debug for ReleaseKeys {
@@ -36,15 +42,25 @@ impl std::fmt::Debug for ReleaseKeys {
 }
 
 impl ReleaseKeys {
+    pub(crate) fn new(key: [u8; 32], seed: [u8; 32]) -> Self {
+        ReleaseKeys { key, seed, knowing: None }
+    }
+
     /// Derives the secrets for a request and a dataset from the dataset's key.
     pub(crate) fn derive(dataset: &Study, request: RequestId, id: DatasetId) -> Self {
         let (request, id) = (request.to_string(), id.to_string());
         let of = |what: &str| *dataset.subkey(&[what, &request, &id]);
-        ReleaseKeys { key: of("release-key"), seed: of("release-seed") }
+        ReleaseKeys::new(of("release-key"), of("release-seed"))
+    }
+
+    /// Adds the people whom `clean-text` looks for.
+    pub(crate) fn knowing(mut self, list: Option<KnownList>) -> Self {
+        self.knowing = list.map(|list| MasterKey::from_bytes(self.key).with_known(list));
+        self
     }
 
     pub(crate) fn master(&self) -> MasterKey {
-        MasterKey::from_bytes(self.key)
+        self.knowing.clone().unwrap_or_else(|| MasterKey::from_bytes(self.key))
     }
 
     /// The study under which a plan of a suite is run.
@@ -57,10 +73,15 @@ impl ReleaseKeys {
         Study::new(key, &release.to_string(), suite, Some(self.seed))
     }
 
-    /// The ledger's commitment to both secrets.
+    /// The ledger's commitment to both secrets, and to the list. So an owner cannot explain a
+    /// changed text with a list that is made up after the challenge.
     pub(crate) fn commitment(&self, release: ReleaseId, suite: Suite) -> Digest {
-        let seed = self.study(release, suite).seed_commitment();
-        Digest::of("medveil/release-seed/1", &[&self.master().commitment(), &seed])
+        let study = self.study(release, suite);
+        let (key, seed) = (self.master().commitment(), study.seed_commitment());
+        match study.known_commitment() {
+            None => Digest::of("medveil/release-seed/1", &[&key, &seed]),
+            Some(list) => Digest::of("medveil/release-seed-and-list/1", &[&key, &seed, &list]),
+        }
     }
 
     /// The order in which the records of a file are released, by their places in the source. `None`

@@ -10,6 +10,7 @@
 //!
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
 //!  if the plan links: for each released patient, who it is and the members' proven answers
+//!  if the release was made with a list of known people: that list
 //!  all of it sealed to the auditor's key
 //! ```
 //!
@@ -161,7 +162,14 @@ pub struct Openings {
     /// The proofs of linked pseudonyms. Without them, no byte follows the field before.
     #[borsh(serialize_with = "write_links", deserialize_with = "read_links")]
     pub links: Option<OpenedLinks>,
+    /// The list of known people that the release was made with. In the sealed bytes it precedes the
+    /// other fields, after a mark; without a list there is no mark.
+    #[borsh(skip)]
+    pub known: Option<String>,
 }
+
+/// The mark before a list. It stands where a challenge's id would, which is a hash.
+const KNOWN: &[u8; 32] = b"medveil/openings/known-people/1\n";
 
 fn write_links(links: &Option<OpenedLinks>, to: &mut impl Write) -> io::Result<()> {
     links.as_ref().map_or(Ok(()), |links| links.serialize(to))
@@ -186,6 +194,7 @@ impl Drop for Openings {
     fn drop(&mut self) {
         self.key.zeroize();
         self.seed.zeroize();
+        self.known.zeroize();
         for row in self.rows.iter_mut().chain(self.made_of.iter_mut().flatten()) {
             row.raw.record.zeroize();
         }
@@ -215,7 +224,7 @@ impl Openings {
     /// # Errors
     /// [`BadSealKey`] if the key would keep nothing secret.
     pub fn seal(&self, reader: Digest, rng: &mut impl CryptoRng) -> Result<Vec<u8>, BadSealKey> {
-        let text = Zeroizing::new(borsh::to_vec(self).expect("writing into memory does not fail"));
+        let text = self.encode();
         let sealed = Sealed::seal(&SealKey(reader.0), PURPOSE, &self.challenge.0, &text, rng)?;
         Ok(borsh::to_vec(&sealed).expect("writing into memory does not fail"))
     }
@@ -223,7 +232,7 @@ impl Openings {
     /// The digest of the unsealed openings. It stays private, since short openings could be guessed
     /// from it.
     pub(crate) fn content(&self) -> Digest {
-        let text = Zeroizing::new(borsh::to_vec(self).expect("writing into memory does not fail"));
+        let text = self.encode();
         Digest::of("medveil/openings-content/1", &[&text])
     }
 
@@ -238,7 +247,22 @@ impl Openings {
     ) -> Result<Self, OpenError> {
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
-        borsh::from_slice(&text).map_err(|_| OpenError::Unreadable)
+        Openings::decode(&text).map_err(|_| OpenError::Unreadable)
+    }
+
+    fn encode(&self) -> Zeroizing<Vec<u8>> {
+        let text = match &self.known {
+            None => borsh::to_vec(self),
+            Some(list) => borsh::to_vec(&(KNOWN, list, self)),
+        };
+        Zeroizing::new(text.expect("writing into memory does not fail"))
+    }
+
+    fn decode(text: &[u8]) -> io::Result<Self> {
+        let Some(text) = text.strip_prefix(KNOWN) else { return borsh::from_slice(text) };
+        let (list, mut openings): (String, Openings) = borsh::from_slice(text)?;
+        openings.known = Some(list);
+        Ok(openings)
     }
 }
 

@@ -1,5 +1,6 @@
 //! The named reasons why a custodian does not fulfil a grant. They contain no value of the data.
 
+use medveil_deid::report::counted;
 use medveil_ledger::{DatasetId, Digest};
 
 /// The reason why nothing was released. The digest of its name is noted on the ledger, with the
@@ -25,6 +26,14 @@ pub enum Reason {
     #[error("the release does not meet what the plan asks: {fault}")]
     PlanRefused {
         /// The requirement that is not met.
+        fault: String,
+    },
+    /// The list of known people in the settings is missing, empty or no text.
+    #[error("the list of known people, `{file}`, cannot be used: {fault}")]
+    KnownList {
+        /// The file.
+        file: String,
+        /// The fault, without an entry.
         fault: String,
     },
     /// The source differs from the registered version.
@@ -71,7 +80,7 @@ pub enum Reason {
     #[error("no record belongs to the handle that the request is about")]
     HandleUnknown,
     /// There are too few patients.
-    #[error("{patients} patients, at least {least} are asked for")]
+    #[error("{}, at least {least} are asked for", counted(patients, "patient", "patients"))]
     CohortSmall {
         /// The number of possible patients.
         patients: u64,
@@ -80,8 +89,8 @@ pub enum Reason {
     },
     /// A comparison with an earlier release would reveal a few patients.
     #[error(
-        "{difference} patients differ from an earlier release to the recipient, 0 or at least \
-         {least} are asked for"
+        "{} from an earlier release to the recipient, 0 or at least {least} are asked for",
+        counted(difference, "patient differs", "patients differ")
     )]
     Differencing {
         /// The smallest difference.
@@ -151,6 +160,7 @@ impl Reason {
             Reason::PlanFiles => "custodian.plan_files",
             Reason::PlanFailed { .. } => "custodian.plan_failed",
             Reason::PlanRefused { .. } => "custodian.plan_refused",
+            Reason::KnownList { .. } => "custodian.known_list",
             Reason::SourceChanged { .. } => "custodian.source_changed",
             Reason::Source { .. } => "custodian.source",
             Reason::SourceUnsteady { .. } => "custodian.source_unsteady",
@@ -178,6 +188,7 @@ impl Reason {
         matches!(
             self,
             Reason::PlanUnknown { .. }
+                | Reason::KnownList { .. }
                 | Reason::SourceChanged { .. }
                 | Reason::Source { .. }
                 | Reason::SourceUnsteady { .. }

@@ -14,6 +14,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use medveil_deid::known_list::KnownList;
 use medveil_deid::plan::Case;
 use medveil_ledger::action::ReleasePost;
 use medveil_ledger::encoding::Canonical as _;
@@ -178,7 +179,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (settings, study) = self.dataset(progress.dataset)?;
         let dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
         let patients = self.patients_of(progress.dataset, &dataset)?;
-        let keys = ReleaseKeys::derive(&study, progress.request, progress.dataset);
+        let list = self.known_list(id, version)?;
+        let known = list.as_ref().map(|list| list.text().to_owned());
+        let keys = ReleaseKeys::derive(&study, progress.request, progress.dataset).knowing(list);
         let folder = self.release_folder(id, version);
         make_private(&self.releases(id))?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
@@ -191,7 +194,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let link = || self.linked_codes(source, &patients, &members, &purpose, &grant.terms);
         let codes = plan.links().then(link).transpose()?;
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
-        let made = run(&dataset, &patients, &members, everyone, &purpose, &folder, &self.settings)?;
+        let mut made =
+            run(&dataset, &patients, &members, everyone, &purpose, &folder, &self.settings)?;
+        made.private.known = known;
         make_private(&folder)?;
         self.write_private(id, version, &made.private)?;
         self.interrupt.at(Point::Made)?;
@@ -230,6 +235,24 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             removed: cohort.removed,
             custody: None,
         })
+    }
+
+    /// The list of known people as its file has it now. A change since the previous version of the
+    /// release is logged, since the two may differ in more than their patients.
+    fn known_list(&self, id: ReleaseId, version: u64) -> Result<Option<KnownList>, Reason> {
+        let Some(path) = &self.settings.known else { return Ok(None) };
+        let file = path.display().to_string();
+        let unusable = |fault: String| Reason::KnownList { file: file.clone(), fault };
+        let list = KnownList::open(path).map_err(|error| unusable(error.to_string()))?;
+        // A failed export leaves an empty file, and nobody watches a custodian's run.
+        if list.known().is_empty() {
+            return Err(unusable("it is empty".into()));
+        }
+        let before = self.read_private(id, version.saturating_sub(1));
+        if before.is_ok_and(|before| before.known.as_deref() != Some(list.text())) {
+            tracing::warn!(file, %id, version, "the list of known people has changed");
+        }
+        Ok(Some(list))
     }
 
     /// The files of a version of a release: its folder, the number of its version in custody, and

@@ -41,6 +41,9 @@ pub(crate) struct Private {
     /// The names of the images that the plan withheld or dropped, for the steward.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) withheld: Vec<String>,
+    /// The list of known people as it was, since its file may change before an audit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) known: Option<String>,
 }
 
 /// The result of a run.
@@ -229,7 +232,9 @@ pub(crate) fn deidentify(
     };
     dataset::deidentify(&request, out, true, &job).map_err(|error| match error {
         DatasetError::Refused { reasons, .. } => Reason::PlanRefused { fault: reasons.join("; ") },
-        other @ DatasetError::Repeated { .. } => Reason::PlanRefused { fault: other.to_string() },
+        other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
+            Reason::PlanRefused { fault: other.to_string() }
+        }
         other => Reason::PlanFailed { fault: other.to_string() },
     })
 }

@@ -20,6 +20,8 @@ pub struct Settings {
     /// The folder with plans: `*.toml` and `*.json`. A contract names one by its digest. Built-in
     /// plans need no file.
     pub plans: PathBuf,
+    /// A list of the staff, or other names, numbers and addresses for `clean-text`: one a line.
+    pub known: Option<PathBuf>,
     /// The number of threads of a run.
     pub threads: NonZeroUsize,
     /// The memory for the data that a run processes at the same time, in MiB.
@@ -39,6 +41,7 @@ impl Default for Settings {
         Settings {
             folder: "data/custodian".into(),
             plans: "plans".into(),
+            known: None,
             threads: NonZeroUsize::MIN,
             memory_mib: NonZeroUsize::new(256).expect("256 is not 0"),
             datasets: Vec::new(),
@@ -187,6 +190,7 @@ impl Settings {
     pub fn within(mut self, home: &Path) -> Self {
         self.folder = home.join(&self.folder);
         self.plans = home.join(&self.plans);
+        self.known = self.known.map(|path| home.join(path));
         for genotypes in &mut self.genotypes {
             genotypes.path = home.join(&genotypes.path);
             genotypes.samples = genotypes.samples.as_ref().map(|path| home.join(path));

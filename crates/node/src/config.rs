@@ -479,6 +479,7 @@ open = false
 # [releases]
 #   folder = "data/custodian"      # private: copies of registered versions, releases, whose handle is whose
 #   plans = "plans"                # plans, by whose digests contracts name them
+#   known = "staff.txt"            # optional: names for clean-text to look for, one a line
 #   threads = 1
 #   memory-mib = 256
 # [[releases.dataset]]

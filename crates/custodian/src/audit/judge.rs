@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use medveil_deid::known_list::KnownList;
 use medveil_deid::linked_codes::LinkedCode;
 use medveil_deid::plan::{Knows, Plan};
 use medveil_deid::receipt::repeats;
@@ -218,7 +219,8 @@ impl Audit<'_> {
         if plan.is_none() {
             wrong.push((Verdict::OtherPlan, Fault::Plan));
         }
-        let keys = ReleaseKeys { key: openings.key, seed: openings.seed };
+        let keys = ReleaseKeys::new(openings.key, openings.seed)
+            .knowing(openings.known.as_deref().map(KnownList::of_text));
         let print = &self.case.source.fingerprint;
         let source_suite = suite(print.suite);
         let schema = SchemaFile::parse(&openings.schema).unwrap_or_default();

@@ -97,7 +97,7 @@ pub enum Fault {
     Plan,
     /// The plan fails on the rows.
     PlanFails,
-    /// The key and the seed do not match the commitment.
+    /// The key, the seed and the list of known people do not match the commitment.
     Commitment,
     /// The schema, the files or the roots of the source are not the registered ones.
     Source,

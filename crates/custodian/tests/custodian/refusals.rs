@@ -12,7 +12,7 @@ use crate::scene::{ask_about, consultation, permit, set};
 use crate::world::*;
 
 /// The reason why a request is refused. Nothing is left of it, and the reason is on its trail.
-fn refused(world: &World, request: RequestId) -> String {
+pub fn refused(world: &World, request: RequestId) -> String {
     let turn = world.keeper().turn().unwrap();
     let all = turn.ended.iter().chain(&turn.waiting);
     let (_, id, version, name) = all.last().unwrap().clone();

@@ -176,6 +176,8 @@ pub struct World {
     pub safe: Safe,
     pub dataset: DatasetId,
     pub plan: Plan,
+    /// The setting `known`.
+    pub known: Option<PathBuf>,
     /// The handles by the numbers of the patients, counted from 1.
     pub handles: BTreeMap<u8, AccountId>,
     pub consents: BTreeMap<u8, ConsentId>,
@@ -239,6 +241,7 @@ impl World {
             safe,
             dataset,
             plan,
+            known: None,
             handles: BTreeMap::new(),
             consents: BTreeMap::new(),
         }
@@ -280,7 +283,8 @@ impl World {
             hashes: state::dataset::HashSuite::International,
             watch: true,
         };
-        Settings { folder: "custodian".into(), datasets: vec![dataset], ..Settings::default() }
+        let (datasets, known) = (vec![dataset], self.known.clone());
+        Settings { folder: "custodian".into(), datasets, known, ..Settings::default() }
             .within(self.home.path())
     }
 
