@@ -49,7 +49,7 @@ mod vectors;
 
 pub use message::Message;
 pub use sm4::Sm4;
-pub use tried::{Alone, alone, announced, refuse};
+pub use tried::{Alone, alone, announced, refuse, usable};
 
 /// The chaining value of both hash functions.
 pub type State = [u32; 8];

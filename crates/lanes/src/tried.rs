@@ -32,6 +32,11 @@ pub fn announced() -> bool {
     Vectors::new().is_some()
 }
 
+/// Whether the processor has the vectors, they passed their test, and they were not refused.
+pub fn usable() -> bool {
+    vectors().is_ok()
+}
+
 /// Turns the vectors off in this process. Has no effect after their first use.
 pub fn refuse() {
     let _ = TRIED.set(Err(Alone::Refused));
