@@ -239,6 +239,11 @@ impl Executor {
         Ok(true)
     }
 
+    /// Whether an action changes only parts of a text, which must keep its lines.
+    fn cleans_text(&self, action: u16) -> bool {
+        self.rules.actions[usize::from(action)].transform.asks_who()
+    }
+
     /// The privacy loss of a message in which each action has changed this many values. Each value
     /// gets its own noise, so the losses add up.
     fn cost(&self, occurrences: &[u32]) -> (u64, u64) {
@@ -524,9 +529,11 @@ impl Walk<'_, '_> {
             Effect::Kept => self.count(decision, |counts| &mut counts.kept),
             Effect::Replaced => {
                 self.copy(value.start);
-                let message = self.message;
-                if !escape::write(&self.scratch.value, &self.separators, message.letters, self.out)
-                {
+                let write = match decision.fate {
+                    Fate::Apply(action) if self.executor.cleans_text(action) => escape::write_lines,
+                    _ => escape::write,
+                };
+                if !write(&self.scratch.value, &self.separators, self.message.letters, self.out) {
                     self.count(decision, |counts| &mut counts.removed);
                     self.copied = value.end;
                     return Ok(Left::Nothing);
@@ -564,7 +571,8 @@ impl Walk<'_, '_> {
     fn apply(&mut self, action: u16, form: Form, raw: &[u8]) -> Result<Effect, Refusal> {
         let Walk { executor, message, record, scratch, subject, separators, .. } = self;
         let prepared = &executor.rules.actions[usize::from(action)];
-        let Some(mut text) = escape::read(raw, separators, message.letters) else {
+        let read = if executor.cleans_text(action) { escape::read_lines } else { escape::read };
+        let Some(mut text) = read(raw, separators, message.letters) else {
             return Ok(Effect::Removed);
         };
         if text.trim().is_empty() {

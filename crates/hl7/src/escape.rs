@@ -17,6 +17,24 @@ pub(crate) fn read<'a>(
     separators: &Separators,
     letters: Letters,
 ) -> Option<Cow<'a, str>> {
+    decode(raw, separators, letters, b' ')
+}
+
+/// As [`read`], for a text whose lines matter: `\.br\` and `\.sp\` become line feeds.
+pub(crate) fn read_lines<'a>(
+    raw: &'a [u8],
+    separators: &Separators,
+    letters: Letters,
+) -> Option<Cow<'a, str>> {
+    decode(raw, separators, letters, b'\n')
+}
+
+fn decode<'a>(
+    raw: &'a [u8],
+    separators: &Separators,
+    letters: Letters,
+    line_end: u8,
+) -> Option<Cow<'a, str>> {
     let escape = separators.escape;
     if escape == 0 || letters.find(escape, raw).is_none() {
         return letters.decode(raw);
@@ -38,6 +56,7 @@ pub(crate) fn read<'a>(
                 bytes.extend(separator.map(|(byte, _)| byte).filter(|byte| *byte != 0));
             }
             [b'X', digits @ ..] => bytes.extend(digits.chunks(2).filter_map(hexadecimal)),
+            [b'.', b'b', b'r'] | [b'.', b's', b'p', ..] => bytes.push(line_end),
             [b'.', ..] => bytes.push(b' '),
             _ => {}
         }
@@ -88,6 +107,26 @@ pub(crate) fn write(
             None => out.extend_from_slice(format!("X{byte:02X}").as_bytes()),
         }
         out.push(separators.escape);
+    }
+    true
+}
+
+/// As [`write`], with `\.br\` for each line feed.
+pub(crate) fn write_lines(
+    text: &str,
+    separators: &Separators,
+    letters: Letters,
+    out: &mut Vec<u8>,
+) -> bool {
+    let (start, escape) = (out.len(), separators.escape);
+    for (number, line) in text.split('\n').enumerate() {
+        if number > 0 {
+            out.extend([escape, b'.', b'b', b'r', escape]);
+        }
+        if number > 0 && escape == 0 || !write(line, separators, letters, out) {
+            out.truncate(start);
+            return false;
+        }
     }
     true
 }

@@ -130,6 +130,15 @@ fn a_deleted_value_stays_deleted() {
 }
 
 #[test]
+fn a_cleaned_report_keeps_its_lines() {
+    let plan = plan(KEEP, &[("hl7 = \"NTE-3\"", "\"clean-text\"")]);
+    assert_eq!(
+        left(&plan, r"NTE|1||Na\T\K normal.\.br\Call 13812345678.\.sp 2\No change."),
+        r"NTE|1||Na\T\K normal.\.br\Call [phone].\.br\No change."
+    );
+}
+
+#[test]
 fn new_values_are_escaped_and_own_separators_kept() {
     let map = "{ generalize = { map = { \"A&B\" = \"x|y^z\" } } }";
     let plan = plan(KEEP, &[("hl7 = \"PID-5.1\"", map)]);
