@@ -429,6 +429,37 @@ pub fn is_given_name(word: &str) -> bool {
     tables().given_en.contains(word.to_lowercase().as_str())
 }
 
+/// A letter without its accents; `None` for an accent that follows its letter as a character.
+///
+/// ```
+/// use medveil_identifiers::name::unaccented;
+///
+/// assert_eq!(['ñ', '张', '\u{303}'].map(unaccented), [Some('n'), Some('张'), None]);
+/// ```
+pub fn unaccented(c: char) -> Option<char> {
+    let mut base = None;
+    match c {
+        '\u{300}'..='\u{36f}' => {}
+        // Latin, Greek and Cyrillic. In other scripts the parts of a character are no accents.
+        '\u{c0}'..='\u{4ff}' | '\u{1e00}'..='\u{1fff}' => {
+            unicode_normalization::char::decompose_canonical(c, |part| base = base.or(Some(part)));
+        }
+        _ => base = Some(c),
+    }
+    base
+}
+
+/// The common English names in lower case: given names of men, those of women, and surnames.
+pub fn english_names() -> [impl Iterator<Item = &'static str>; 3] {
+    let line = |file: &'static str, at| file.lines().nth(at).unwrap_or_default().split_whitespace();
+    [line(GIVEN_EN, 0), line(GIVEN_EN, 1), line(SURNAMES_EN, 0)]
+}
+
+/// A line each for men, for women, and for other languages.
+const GIVEN_EN: &str = include_str!("words/given_en.txt");
+/// A line for English, and one for other languages.
+const SURNAMES_EN: &str = include_str!("words/surnames_en.txt");
+
 /// Whether a word is a title: Mr, Mrs., Dr, MD …
 pub fn is_title(word: &str) -> bool {
     const TITLES: [&str; 15] = [
@@ -526,8 +557,8 @@ fn tables() -> &'static Tables {
         transcribing: include_str!("words/transcribing_zh.txt").chars().collect(),
         parts_zh: include_str!("words/name_parts_zh.txt").split_whitespace().collect(),
         surnames_ja: include_str!("words/surnames_ja.txt").split_whitespace().collect(),
-        given_en: include_str!("words/given_en.txt").split_whitespace().collect(),
-        surnames_en: include_str!("words/surnames_en.txt").split_whitespace().collect(),
+        given_en: GIVEN_EN.split_whitespace().collect(),
+        surnames_en: SURNAMES_EN.split_whitespace().collect(),
     })
 }
 

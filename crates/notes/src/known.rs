@@ -1,8 +1,8 @@
 //! Identifiers known beforehand: those in the patient's own record, and the hospital's staff.
 //!
 //! Names, numbers and addresses are looked up in the text as people write them: without regard to
-//! blanks, hyphens and other marks inside, to letter case and to full width, names also without
-//! their surname, or the surname with a title (张先生, Ms Novak).
+//! blanks, hyphens and other marks inside, to letter case, accents and full width, names also
+//! without their surname, or the surname with a title (张先生, Ms Novak).
 
 use std::cmp::Reverse;
 
@@ -152,8 +152,10 @@ pub(crate) const TITLES: [&str; 14] = [
 fn names(value: &str, add: &mut impl FnMut(&str, usize, bool)) {
     add(value, 0, false);
     if !value.chars().any(is_han) {
-        let words: Vec<&str> =
-            value.split([' ', ',']).filter(|word| word.chars().count() >= 2).collect();
+        let words: Vec<&str> = value
+            .split(|c: char| c.is_whitespace() || c == ',')
+            .filter(|word| word.chars().count() >= 2)
+            .collect();
         for word in &words {
             if !name::is_title(word) {
                 add(word.trim_end_matches('.'), 0, true);
@@ -224,7 +226,7 @@ fn addresses(value: &str, add: &mut impl FnMut(&str, usize, bool)) {
 }
 
 /// A text without what people put between the letters of a name or a number, in lower case and
-/// common width.
+/// common width, without accents.
 pub(crate) struct Squeezed {
     text: String,
     /// Where each byte stood.
@@ -253,11 +255,18 @@ impl Squeezed {
             {
                 continue;
             }
+            let end = at + text[at..].chars().next().map_or(1, char::len_utf8);
+            let Some(c) = name::unaccented(c) else {
+                // The accent goes with its letter.
+                if let Some(last) = out.ends.last_mut().filter(|last| **last == at) {
+                    *last = end;
+                }
+                continue;
+            };
             match c.is_ascii() {
                 true => out.text.push(c.to_ascii_lowercase()),
                 false => out.text.extend(c.to_lowercase()),
             }
-            let end = at + text[at..].chars().next().map_or(1, char::len_utf8);
             out.places.resize(out.text.len(), at);
             out.ends.resize(out.text.len(), end);
         }
@@ -298,6 +307,14 @@ mod tests {
         let name = [(Kind::PersonName, "Will O'Brien")];
         let text = "WILL OBRIEN; O'Brien, Will; Will will be seen, Willing";
         assert_eq!(found(&name, text), ["WILL OBRIEN", "O'Brien, Will", "Will"]);
+    }
+
+    #[test]
+    fn a_name_is_found_with_its_accents_apart_or_left_out() {
+        let spellings = ["Jose\u{301} Nun\u{303}ez", "JOSE NUNEZ", "Nuñez", "Jose\u{301}"];
+        for name in ["José Nuñez", "Jose\u{301}\u{a0}Nunez"] {
+            assert_eq!(found(&[(Kind::PersonName, name)], &spellings.join("; ")), spellings);
+        }
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Replacements for the identifiers found: tags, or surrogates that read like the original.
 
+use std::sync::LazyLock;
+
 use medveil_identifiers::code::division::{self, Level};
 use medveil_identifiers::code::resident_id::ResidentId;
 use medveil_identifiers::kind::Kind;
@@ -119,13 +121,60 @@ impl Surrogates<'_> {
         // 建国 alone begins with no surname, or with one that is a given name here.
         let alone = whole == 2 && given.chars().count() == 1 && !SURNAMES.contains(surname);
         let (surname, given) = if alone { ("", compact.as_str()) } else { (surname, given) };
+        let mut other = String::new();
         if !surname.is_empty() {
-            out.push_str(self.draw_word("surname", surname, SURNAMES));
+            let pool = if surname.chars().count() > 1 { LONG_SURNAMES } else { SURNAMES };
+            other += self.draw_other("surname", surname, pool.split(' '));
         }
-        let female = given.chars().any(|c| WOMEN.contains(c));
-        let pool: Vec<char> = if female { WOMEN } else { MEN }.chars().collect();
-        let draws = self.0.draw("given", given);
-        out.extend(given.chars().zip(draws).map(|(_, draw)| pool[usize::from(draw) % pool.len()]));
+        // The last character that tells decides: 桂林 is a man, 国英 a woman.
+        let tells = |c: &char| FEMININE.contains(*c) || MASCULINE.contains(*c);
+        let female = given.chars().rfind(tells).is_some_and(|c| FEMININE.contains(c));
+        let pool = if female { WOMEN } else { MEN }.chars().filter(|c| !given.contains(*c));
+        let pool: Vec<char> = pool.collect();
+        let draws = given.chars().zip(self.0.draw("given", given));
+        other.extend(draws.filter_map(|(_, draw)| pool.get(usize::from(draw) % pool.len().max(1))));
+        let mut other = other.chars();
+        out.extend(piece.chars().filter_map(|c| match c {
+            _ if is_han(c) => other.next(),
+            _ => (c.is_whitespace() || c == '·').then_some(c),
+        }));
+    }
+
+    /// A word of the pool that is not `word`.
+    fn draw_other(
+        &self,
+        purpose: &str,
+        word: &str,
+        pool: impl Iterator<Item = &'static str> + Clone,
+    ) -> &'static str {
+        let mut others = pool.filter(|other| *other != word);
+        let [high, low, ..] = self.0.draw(purpose, word);
+        let at = usize::from(u16::from_be_bytes([high, low])) % others.clone().count().max(1);
+        others.nth(at).unwrap_or_default()
+    }
+
+    /// Another word of a name in lower case: of the same sex, or a surname, and as long if enough
+    /// names are.
+    fn western_word(&self, word: &str) -> &'static str {
+        static NAMES: LazyLock<[Vec<&str>; 3]> = LazyLock::new(|| {
+            let is_plain = |name: &&str| name.bytes().all(|byte| byte.is_ascii_lowercase());
+            let [men, women, surnames] = name::english_names().map(|all| all.filter(is_plain));
+            let surnames = surnames.filter(|name| !name::is_given_name(name));
+            [men.collect(), women.collect(), surnames.collect()]
+        });
+        let [men, women, surnames] = &*NAMES;
+        let pool = match word {
+            _ if !name::is_given_name(word) => surnames,
+            _ if men.contains(&word) => men,
+            _ if women.contains(&word) || word.ends_with('a') => women,
+            _ if WOMEN_ELSEWHERE.split(' ').any(|name| name == word) => women,
+            _ => men,
+        };
+        // With few names of a length, the surrogate would tell which one it stands for.
+        let length = word.chars().count().min(LONGEST_NAME);
+        let within = |by| pool.iter().copied().filter(move |it| it.len().abs_diff(length) <= by);
+        let by = (0..LONGEST_NAME).find(|by| within(*by).count() >= FEWEST_NAMES);
+        self.draw_other("word", word, within(by.unwrap_or(LONGEST_NAME)))
     }
 
     fn western_name(&self, piece: &str, out: &mut String) {
@@ -136,21 +185,15 @@ impl Surrogates<'_> {
             let lower = word.to_lowercase();
             let other = match word.chars().count() {
                 0 => "",
-                1 => &self.draw_word("initial", &lower, FAMILIES)[..1],
-                _ if WOMEN_EN.split(' ').any(|name| name.eq_ignore_ascii_case(word)) => {
-                    self.draw_word("word", &lower, WOMEN_EN)
-                }
-                _ if name::is_given_name(word) && lower.ends_with('a') => {
-                    self.draw_word("word", &lower, WOMEN_EN)
-                }
-                _ if name::is_given_name(word) => self.draw_word("word", &lower, MEN_EN),
-                _ => self.draw_word("word", &lower, FAMILIES),
+                1 => self.draw_other("initial", &lower, INITIALS.split(' ')),
+                _ => self.western_word(&lower),
             };
-            match (word.chars().all(char::is_uppercase), word.starts_with(char::is_lowercase)) {
-                (true, _) => out.push_str(&other.to_uppercase()),
-                (_, true) => out.push_str(&other.to_lowercase()),
-                _ => out.push_str(other),
-            }
+            let capitals = match word {
+                _ if word.chars().all(char::is_uppercase) => other.len(),
+                _ => usize::from(!word.starts_with(char::is_lowercase)).min(other.len()),
+            };
+            out.push_str(&other[..capitals].to_ascii_uppercase());
+            out.push_str(&other[capitals..]);
             out.push_str(mark);
         }
     }
@@ -246,19 +289,30 @@ impl Surrogates<'_> {
 
 const SURNAMES: &str = "王 李 张 刘 陈 杨 赵 黄 周 吴 徐 孙 胡 朱 高 林 何 郭 马 罗 梁 宋 郑 谢 韩 \
                         唐 冯 于 董 萧 程 曹 袁 邓 许 傅 沈 曾 彭 吕";
+const LONG_SURNAMES: &str = "欧阳 司马 上官 诸葛 东方 皇甫 尉迟 公孙 慕容 夏侯 令狐 司徒";
 const MEN: &str = "伟强磊军勇杰涛明超刚平辉鹏华飞鑫波斌宇浩凯健俊帆志建国文博海峰龙东毅旭";
 const WOMEN: &str =
     "芳娜敏静丽娟艳秀英霞燕红玲桂兰梅琴芬洁婷雪颖莉倩璐菲媛欣怡诗涵萱瑶琳珍凤玉萍蓉";
+/// Characters of given names that tell the sex. Those that both have (华, 平, 文) are in neither.
+const FEMININE: &str = "芳娜敏静丽娟艳秀英霞燕红玲桂兰梅琴芬洁婷雪颖莉倩璐菲媛欣怡诗涵萱瑶琳珍凤\
+                        萍蓉淑花香翠菊莲芝娥妹娣仙贞珠琼美慧惠丹晶莹雅雯蕾薇琪梦珊娇妮婧萌露妍茜\
+                        茹莎彤蓓芸瑾瑛曼菁晴蕊姣岚姗婉璇馨婕甜娅娴婵媚茵玥嫣芙姬樱蕙妤黛悦佩荷月\
+                        彩巧素爱女姐娘姑芹苹筱妙紫依曦芷汐";
+const MASCULINE: &str = "伟强磊军勇杰涛明超刚辉鹏飞鑫波斌宇浩凯健俊帆志建国博峰龙东毅旭山林生根\
+                         福才良彬昌贵堂田宗仁祥寿财旺祖发义顺德法泉庆民兵江河忠富成武雷松亮锋宏\
+                         洪雄虎彪钢铁柱豪轩昊泽翔坤栋康权达森奎航骏腾哲铭恒振兴光胜远";
 const STREETS_ZH: &str =
     "梧桐路 长宁路 学院路 湖滨路 和平路 建业路 青年路 文昌路 临江路 翠竹路 光华路 东升路";
 const BRANDS: &str = "康宁 仁和 同济民 华安 博远 新城 东湖 南山 宏达 嘉禾 金桥 长青";
 const STREETS_EN: &str = "Oak Maple Cedar Elm Park Lake Hill Mill Church River Forest Garden";
 const PLACES_EN: &str = "Fairview Riverton Oakdale Milford Ashland Brookside Westfield Lakeside \
                          Hillcrest Northgate Eastbrook Maplewood";
-const MEN_EN: &str = "James John Robert Michael David Thomas Daniel Paul Mark Peter Steven Andrew \
-                      Kevin Brian George Edward Simon Henry Adam Luke";
-const WOMEN_EN: &str = "Mary Linda Susan Karen Nancy Lisa Helen Sandra Donna Carol Ruth Laura \
-                        Sarah Anna Emma Alice Julia Rachel Diana Clara";
+/// Given names of women in other languages that do not end in `a`.
+const WOMEN_ELSEWHERE: &str = "anke katrin birgit sabine heike chloé amélie margaux astrid sigrid \
+                               zainab mariam anjali naoko mei";
+const INITIALS: &str = "a b c d e f g h j k l m n p r s t w";
+const FEWEST_NAMES: usize = 5;
+const LONGEST_NAME: usize = 12;
 const FAMILIES: &str = "Miller Carter Harris Walker Turner Parker Evans Collins Morris Rogers \
                         Cooper Bailey Howard Foster Hughes Palmer Mason Porter Barker Lawson";
 
@@ -305,8 +359,41 @@ mod tests {
             surrogate(Kind::PersonName, "张建国").ends_with(&surrogate(Kind::PersonName, "建国"))
         );
         let western = surrogate(Kind::PersonName, "Mary O'Neill");
-        assert!(WOMEN_EN.contains(western.split(' ').next().unwrap()), "{western}");
         assert!(western.ends_with(&surrogate(Kind::PersonName, "O'Neill")));
+    }
+
+    #[test]
+    fn a_chinese_name_keeps_its_form_and_sex_and_none_of_its_characters() {
+        let names = [("王桂林", MEN), ("李淑华", WOMEN), ("欧阳国英", WOMEN), ("张 伟", MEN)];
+        for (name, pool) in names {
+            let other = surrogate(Kind::PersonName, name);
+            assert!(other.chars().map(is_han).eq(name.chars().map(is_han)), "{other}");
+            assert!(pool.contains(other.chars().next_back().unwrap()), "{other}");
+        }
+        for surname in SURNAMES.split(' ') {
+            for given in MEN.chars().chain(WOMEN.chars()) {
+                let other = surrogate(Kind::PersonName, &format!("{surname}{given}"));
+                assert!(!other.starts_with(surname) && !other.ends_with(given), "{other}");
+            }
+        }
+    }
+
+    #[test]
+    fn an_english_name_becomes_another_of_its_sex_and_length() {
+        let [men, women, surnames] = name::english_names().map(Vec::from_iter);
+        for name in men.iter().chain(&women).chain(&surnames) {
+            let other = surrogate(Kind::PersonName, name);
+            assert_ne!(other, *name);
+            if (3..=9).contains(&name.len()) && name.bytes().all(|it| it.is_ascii_lowercase()) {
+                assert_eq!(other.len(), name.len(), "{name}");
+            }
+            if let Some(sex) = [&men, &women].into_iter().find(|sex| sex.contains(name)) {
+                assert!(sex.contains(&other.as_str()), "{name}");
+            }
+        }
+        let cases = surrogate(Kind::PersonName, "GRACE J. Novak");
+        let is_upper = |text: &str| Vec::from_iter(text.chars().map(char::is_uppercase));
+        assert_eq!(is_upper(&cases), is_upper("GRACE J. Novak"));
     }
 
     #[test]
