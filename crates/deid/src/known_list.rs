@@ -107,7 +107,7 @@ fn entries<'a>(lines: &BTreeSet<&'a str>) -> Vec<&'a str> {
     for row in rows.iter().filter(|row| row.len() > 1) {
         lead.resize(lead.len().max(row.len()), 0);
         for (lead, cell) in lead.iter_mut().zip(row).filter(|(_, cell)| !cell.is_empty()) {
-            *lead += if name::whole(cell).is_some() { 1 } else { -1 };
+            *lead += if is_name(cell) { 1 } else { -1 };
         }
     }
     let has_names = lead.iter().any(|lead| *lead > 0);
@@ -116,20 +116,29 @@ fn entries<'a>(lines: &BTreeSet<&'a str>) -> Vec<&'a str> {
         let identifies = |(column, cell): &(usize, &str)| {
             row.len() == 1
                 || lead[*column] > 0
-                || *column == 0 && !has_names
+                || !has_names && (*column == 0 || name::whole(cell).is_some())
                 || name::whole(cell) >= Some(Strength::Pattern)
                 || cell.contains(|c: char| c.is_ascii_digit() || c == '@')
         };
         let found = row.iter().copied().enumerate().filter(identifies).map(|(_, cell)| cell);
         let found: Vec<&str> = found.collect();
         // `Bell,Winter` and `张 三` are one name each, and an address has commas too.
-        let is_name = |cell: &&str| cell.contains(' ') && kind(cell) == Kind::PersonName;
-        if row.len() > 1 && !found.iter().any(is_name) {
+        let is_full = |cell: &&str| cell.contains(' ') && kind(cell) == Kind::PersonName;
+        if row.len() > 1 && !found.iter().any(is_full) {
             entries.push(*line);
         }
         entries.extend(found);
     }
     entries
+}
+
+/// Whether a cell speaks for its column being one of names. Any capitalised word may be a name, so
+/// that alone does not count.
+fn is_name(cell: &str) -> bool {
+    match cell.contains(is_han) {
+        true => name::whole(cell).is_some(),
+        false => cell.split([' ', ',']).any(name::is_western_name),
+    }
 }
 
 /// The cells of a line, without their quotes. A comma before a blank belongs to its cell:
@@ -182,6 +191,7 @@ mod tests {
         }
         let found = of("\"Bell, Mary\";Cardiology\nJohn Smith;Cardiology\n\"May Field\"");
         assert_eq!(found, ["Bell, Mary", "May Field", "John Smith"]);
+        assert!(has(&of("1;Chidi Okonkwo\n2;Nkem Obi"), &["Chidi Okonkwo", "Nkem Obi"]));
         let whole = ["Bell,Winter", "张 三", "12 Main St, Springfield"];
         assert!(has(&of("Bell,Winter\n张 三\n12 Main St, Springfield"), &whole));
     }
