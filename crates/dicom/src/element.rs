@@ -134,7 +134,11 @@ impl Encoding {
             UNDEFINED => None,
             length => {
                 let end = usize::try_from(length).ok().and_then(|length| value.checked_add(length));
-                Some(end.filter(|end| *end <= bytes.len()).ok_or(fail(Fault::CutShort))?)
+                // After unknown letters, what was read as a length is probably none.
+                let is_unknown = size == 12 && VR::from_binary([e, f]).is_none();
+                let fault =
+                    || fail(if is_unknown { Fault::Representation } else { Fault::CutShort });
+                Some(end.filter(|end| *end <= bytes.len()).ok_or_else(fault)?)
             }
         };
         Ok(Element { tag, vr, start, value, end, inner })

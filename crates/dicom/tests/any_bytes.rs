@@ -24,6 +24,12 @@ fn a_file_that_was_cut_short_is_refused_by_its_element() {
 }
 
 #[test]
+fn unknown_letters_before_an_impossible_length_are_refused_as_a_representation() {
+    let image = common::with(&[element(0x0010_0010, "ZZ", b"DOE^JANE")]);
+    assert_eq!(run(&plan(""), &image).unwrap_err().fault, Fault::Representation);
+}
+
+#[test]
 fn deep_sequences_and_deflate_bombs_are_refused() {
     let mut inner = element(0x0008_1155, "UI", b"1.2");
     for _ in 0..200 {
