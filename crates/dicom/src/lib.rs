@@ -18,7 +18,7 @@
 //! # Modules
 //! | module | subject |
 //! |---|---|
-//! | `files` | folders of images: reads them, cleans them on all cores, writes them |
+//! | `files`, `leaves` | folders of images, cleaned on all cores; their Merkle leaves |
 //! | `part10`, `element`, `letters` | the file header; the elements of a data set; character sets |
 //! | `facts`, `people` | facts about an image, such as its kind; its patient |
 //! | [`profile`], `rules`, `place` | the treatment of each attribute |
@@ -26,7 +26,7 @@
 //! | `texts`, `overlays`, `remarks` | identifiers in texts that stay; overlays; comments in JPEG |
 //! | `pixels`, `picture` | text that is burnt into pixels: which images are searched; the search |
 //! | `faces` | objects that may show a face |
-//! | `packed`, `rle` | pixels that are compressed by JPEG or by run length |
+//! | `packed`, `rle`, `jpeg`, `jpeg2000` | compressed pixels; their codecs |
 //! | `devices` | areas into which known devices write who the patient is |
 //! | `survey`, `reading` | the kinds of identifiers in images; single values |
 //! | `tally`, `fault` | the counts of a run; errors |
@@ -38,6 +38,8 @@ mod faces;
 mod facts;
 mod fault;
 mod files;
+mod jpeg;
+mod jpeg2000;
 mod letters;
 mod overlays;
 mod packed;

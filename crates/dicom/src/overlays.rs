@@ -46,8 +46,17 @@ fn has_text(set: &DataSet<'_>, group: u16, limit: usize) -> Option<bool> {
         return None;
     }
     let swap = usize::from(set.encoding.big && element.vr == VR::OW);
-    let shape =
-        Shape { rows, columns, frames: 1, samples: 1, width: 1, planar: false, is_ybr: false };
+    let shape = Shape {
+        rows,
+        columns,
+        frames: 1,
+        samples: 1,
+        width: 1,
+        stored: 8,
+        is_signed: false,
+        planar: false,
+        is_ybr: false,
+    };
     let picture = Picture::new(shape, 0..size, false)?;
     Some((0..frames).any(|frame| {
         let pixel = |at: usize| (bits[(at / 8) ^ swap] >> (at % 8)) & 1;

@@ -1,25 +1,26 @@
 //! Pixels that a codec has packed: writes the file anew with plain pixels.
 //!
-//! Colours of JPEG become RGB, the only plain ones that every class of images has.
+//! Colours of JPEG Baseline and JPEG 2000 become RGB, the only plain ones that every class of
+//! images has.
+//!
+//! INVARIANT: a frame is decoded right or not at all. A frame that is decoded wrong looks like
+//! noise, and would be released with its text. So each codec reads the headers before its library
+//! does, and refuses what that library gets wrong or needs too much memory for.
 
 use std::borrow::Cow;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use dicom_core::{Tag, VR};
-use zune_jpeg::JpegDecoder;
-use zune_jpeg::zune_core::bytestream::ZCursor;
-use zune_jpeg::zune_core::colorspace::ColorSpace;
-use zune_jpeg::zune_core::options::DecoderOptions;
 
 use crate::element::{ITEM, SEQUENCE_END};
 use crate::facts::DataSet;
 use crate::picture::{PHOTOMETRIC, PLANAR, Picture, Shape};
 use crate::pixels::PIXELS;
-use crate::rle;
+use crate::{jpeg, jpeg2000, rle};
 
-/// A file whose pixels were packed.
-pub(crate) enum Unpacked {
-    /// The data set with plain pixels, in explicit little endian without a header; its picture.
-    Plain(Vec<u8>, Picture),
+/// The reasons why pixels are not unpacked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Failure {
     /// The codec, its samples or the order of its fragments are not read, or the pixels need more
     /// memory than allowed.
     Unread,
@@ -27,47 +28,75 @@ pub(crate) enum Unpacked {
     Damaged,
 }
 
-const RLE: &str = "1.2.840.10008.1.2.5";
-/// JPEG Baseline, and Extended, which may be the same with 8 bits.
-const JPEG: [&str; 2] = ["1.2.840.10008.1.2.4.50", "1.2.840.10008.1.2.4.51"];
+/// The codecs that are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Codec {
+    RunLength,
+    Baseline,
+    Lossless,
+    JpegLs,
+    Jpeg2000,
+}
+
+impl Codec {
+    /// The codec of a transfer syntax (PS3.6, Table A-1).
+    fn of(syntax: &str) -> Option<Codec> {
+        Some(match syntax.strip_prefix("1.2.840.10008.1.2.")? {
+            "5" => Codec::RunLength,
+            // JPEG Extended may be the same as Baseline if it has 8 bits.
+            "4.50" | "4.51" => Codec::Baseline,
+            "4.57" | "4.70" => Codec::Lossless,
+            "4.80" | "4.81" => Codec::JpegLs,
+            "4.90" | "4.91" => Codec::Jpeg2000,
+            _ => return None,
+        })
+    }
+}
 
 /// A small copy of the image, in which the same text can be read.
 const ICON: Tag = Tag(0x0088, 0x0200);
 
-/// Unpacks the pixels of an image, up to `limit` bytes.
-pub(crate) fn unpack(set: &DataSet<'_>, syntax: &str, limit: usize) -> Unpacked {
-    let is_jpeg = JPEG.contains(&syntax);
-    if !is_jpeg && syntax != RLE {
-        return Unpacked::Unread;
+/// Unpacks the pixels of an image. Returns the data set with plain pixels, in explicit little
+/// endian without a header, and its picture. The pixels may take `limit` bytes, and so may the work
+/// on one frame.
+pub(crate) fn unpack(
+    set: &DataSet<'_>,
+    syntax: &str,
+    limit: usize,
+) -> Result<(Vec<u8>, Picture), Failure> {
+    let (codec, shape) = Codec::of(syntax).zip(Shape::of(set)).ok_or(Failure::Unread)?;
+    if shape.size() > limit || codec == Codec::Baseline && shape.width > 1 {
+        return Err(Failure::Unread);
     }
-    let Some(shape) = Shape::of(set) else { return Unpacked::Unread };
-    if shape.size() > limit || is_jpeg && shape.width > 1 {
-        return Unpacked::Unread;
-    }
-    let Some(frames) = frames(set, shape.frames) else { return Unpacked::Unread };
+    let frames = frames(set, shape.frames).ok_or(Failure::Unread)?;
     let mut pixels = vec![0; shape.size()];
-    let said = set.text(PHOTOMETRIC);
-    let is_ybr = said.starts_with("YBR");
     for (packed, out) in frames.iter().zip(pixels.chunks_exact_mut(shape.frame_size())) {
-        let done = match is_jpeg {
-            true => jpeg(packed, &shape, is_ybr, out),
-            false => rle::unpack(packed, &shape, out),
-        };
-        if done.is_none() {
-            return Unpacked::Damaged;
-        }
+        guard(|| match codec {
+            Codec::RunLength => rle::unpack(packed, &shape, out).ok_or(Failure::Damaged),
+            Codec::Baseline => jpeg::baseline(packed, &shape, out).ok_or(Failure::Damaged),
+            Codec::Lossless => jpeg::lossless(packed, &shape, limit, out),
+            Codec::JpegLs => jpeg::ls(packed, &shape, limit, out),
+            Codec::Jpeg2000 => jpeg2000::unpack(packed, &shape, limit, out),
+        })?;
     }
+    let said = set.text(PHOTOMETRIC);
     let photometric = match said.as_str() {
-        _ if is_jpeg && shape.samples == 3 => "RGB",
-        // Run lengths have all colours of each pixel.
+        _ if codec == Codec::Baseline && shape.samples == 3 => "RGB",
+        "YBR_RCT" | "YBR_ICT" if codec == Codec::Jpeg2000 => "RGB",
+        // Unpacked frames have all colours of each pixel.
         "YBR_FULL_422" => "YBR_FULL",
         other => other,
     };
     let shape = Shape { planar: false, is_ybr: photometric.starts_with("YBR"), ..shape };
-    let file = plain(set, &shape, photometric, &pixels);
-    let picture =
-        file.and_then(|(file, start)| Some((Picture::new(shape, start..file.len(), false)?, file)));
-    picture.map_or(Unpacked::Unread, |(picture, file)| Unpacked::Plain(file, picture))
+    let (file, start) = plain(set, &shape, photometric, &pixels).ok_or(Failure::Unread)?;
+    let picture = Picture::new(shape, start..file.len(), false).ok_or(Failure::Unread)?;
+    Ok((file, picture))
+}
+
+/// Calls a decoder. Its panic is damage of this image, and ends nothing else.
+fn guard(decode: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
+    // The pixels are thrown away after a failure, so no broken state is used.
+    catch_unwind(AssertUnwindSafe(decode)).unwrap_or(Err(Failure::Damaged))
 }
 
 /// Writes the data set with plain pixels, and changes the attributes that depend on them. Returns
@@ -112,7 +141,7 @@ fn plain(
 }
 
 /// The packed frames (PS3.5, A.4). Without a table of offsets, each has one fragment, or the only
-/// frame has them all.
+/// frame has them all, or each begins with the marker of its codec.
 fn frames<'a>(set: &DataSet<'a>, count: usize) -> Option<Vec<Cow<'a, [u8]>>> {
     let (pixels, end) = set.element(PIXELS)?;
     let (inner, mut at) = (pixels.inner, pixels.value);
@@ -144,33 +173,22 @@ fn frames<'a>(set: &DataSet<'a>, count: usize) -> Option<Vec<Cow<'a, [u8]>>> {
     let mut starts = offsets.chunks_exact(4).peekable();
     for (start, bytes) in fragments {
         let offset = u32::try_from(start - first).ok()?.to_le_bytes();
-        match starts.next_if(|start| **start == offset) {
-            Some(_) => frames.push(Cow::Borrowed(*bytes)),
-            None => frames.last_mut()?.to_mut().extend_from_slice(bytes),
+        let is_marked = bytes.starts_with(&jpeg::START) || bytes.starts_with(&jpeg2000::START);
+        match starts.next_if(|start| **start == offset).is_some() || offsets.is_empty() && is_marked
+        {
+            true => frames.push(Cow::Borrowed(*bytes)),
+            false => frames.last_mut()?.to_mut().extend_from_slice(bytes),
         }
     }
     (frames.len() == count).then_some(frames)
 }
 
-/// Unpacks a frame of JPEG into grey or RGB. `is_ybr` is what the image says of its colours.
-fn jpeg(packed: &[u8], shape: &Shape, is_ybr: bool, out: &mut [u8]) -> Option<()> {
-    let options = DecoderOptions::default()
-        .set_strict_mode(true)
-        .set_max_width(shape.columns)
-        .set_max_height(shape.rows);
-    let mut decoder = JpegDecoder::new_with_options(ZCursor::new(packed), options);
-    decoder.decode_headers().ok()?;
-    let colours = decoder.input_colorspace()?;
-    let is_same = decoder.dimensions()? == (shape.columns, shape.rows)
-        && colours.num_components() == shape.samples;
-    if !is_same || shape.samples != 1 && shape.samples != 3 {
-        return None;
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_of_a_decoder_is_damage_of_the_image() {
+        assert_eq!(guard(|| panic!("out of bounds")), Err(Failure::Damaged));
     }
-    // The decoder takes colours for YBR that are not marked, and the image knows better. But some
-    // devices say RGB of YBR that they have marked as Adobe does.
-    let mark = || memchr::memmem::find(packed, b"Adobe").and_then(|at| packed.get(at + 11));
-    let converts = colours == ColorSpace::YCbCr && (is_ybr || mark() == Some(&1));
-    let wanted = if converts { ColorSpace::RGB } else { colours };
-    decoder.set_options(options.jpeg_set_out_colorspace(wanted));
-    decoder.decode_into(out).ok()
 }

@@ -18,6 +18,10 @@ pub(crate) struct Shape {
     pub samples: usize,
     /// The bytes of a sample: 1 or 2.
     pub width: usize,
+    /// The bits of a sample that are used.
+    pub stored: usize,
+    /// Whether samples may be negative.
+    pub is_signed: bool,
     /// Whether each colour has a plane of its own.
     pub planar: bool,
     /// Whether the samples are a brightness and two differences of colour.
@@ -39,6 +43,8 @@ impl Shape {
             frames: if frames.is_empty() { 1 } else { frames.parse().ok()? },
             samples: number(0x0002).unwrap_or(1),
             width: bits / 8,
+            stored: number(0x0101).unwrap_or(bits),
+            is_signed: number(0x0103) == Some(1),
             planar: set.number(PLANAR) == Some(1),
             is_ybr: set.text(PHOTOMETRIC).starts_with("YBR"),
         };
@@ -55,6 +61,14 @@ impl Shape {
     /// The bytes of all frames.
     pub fn size(&self) -> usize {
         self.frames * self.frame_size()
+    }
+
+    /// Writes a sample that was coded with `precision` bits, in little endian. Its sign fills the
+    /// bits that are not used, because many readers do not mask them.
+    pub fn put(&self, sample: u16, precision: usize, place: &mut [u8]) {
+        let unused = if self.is_signed { 16 - precision.max(self.stored).clamp(1, 16) } else { 0 };
+        let sample = (sample << unused).cast_signed() >> unused;
+        place.copy_from_slice(&sample.to_le_bytes()[..self.width]);
     }
 }
 
@@ -89,17 +103,18 @@ impl Picture {
         let lefts = columns.div_ceil(wide / 2);
         let mut is_found = vec![false; lefts * rows.div_ceil(high / 2)];
         let mut grey = vec![0u16; rows * columns];
-        for frame in 0..self.shape.frames {
-            for row in 0..rows {
-                for column in 0..columns {
-                    let at = self.place(frame, column, row);
-                    grey[row * columns + column] = match (width, self.big) {
-                        (1, _) => u16::from(bytes[at]),
-                        (_, false) => u16::from_le_bytes([bytes[at], bytes[at + 1]]),
-                        (_, true) => u16::from_be_bytes([bytes[at], bytes[at + 1]]),
-                    };
-                }
-            }
+        // Green or blue letters have no red. The brightness of YBR shows them all.
+        let colours = if self.shape.samples == 3 && !self.shape.is_ybr { 3 } else { 1 };
+        // Signed samples are read both ways. Without their sign, any negative sample hides the
+        // contrast between positive ones. With it, padding far below the picture does.
+        let signs: &[u16] =
+            if self.shape.is_signed { &[0, 0x80 << (8 * (width - 1))] } else { &[0] };
+        let views = (0..self.shape.frames).flat_map(|frame| {
+            (0..colours)
+                .flat_map(move |colour| signs.iter().map(move |sign| (frame, colour, *sign)))
+        });
+        for (frame, colour, sign) in views {
+            self.read(bytes, frame, colour, sign, &mut grey);
             let (darkest, brightest) = grey
                 .iter()
                 .fold((u16::MAX, 0), |(low, high), value| (low.min(*value), high.max(*value)));
@@ -118,6 +133,21 @@ impl Picture {
             }
         }
         found
+    }
+
+    /// Reads one colour of a frame, with the bit `sign` turned over.
+    fn read(&self, bytes: &[u8], frame: usize, colour: usize, sign: u16, grey: &mut [u16]) {
+        let width = self.shape.width;
+        let step = if self.shape.planar { grey.len() * width } else { width };
+        let samples = bytes[self.place(frame, 0, 0) + colour * step..].chunks(self.pixel());
+        for (value, sample) in grey.iter_mut().zip(samples) {
+            let sample = match (width, self.big) {
+                (1, _) => u16::from(sample[0]),
+                (_, false) => u16::from_le_bytes([sample[0], sample[1]]),
+                (_, true) => u16::from_be_bytes([sample[0], sample[1]]),
+            };
+            *value = sample ^ sign;
+        }
     }
 
     /// The areas outside of `regions`, which contain the actual image; empty if `regions` is empty.

@@ -11,7 +11,7 @@ use dicom_core::Tag;
 
 use crate::element::{ITEM, SEQUENCE_END};
 use crate::facts::{CLASS, DataSet};
-use crate::packed::{self, Unpacked};
+use crate::packed::{self, Failure};
 use crate::part10::Frame;
 use crate::picture::{Area, Picture, Shape};
 use crate::{devices, overlays};
@@ -163,12 +163,12 @@ pub(crate) fn judge(set: &DataSet<'_>, frame: &Frame, search: &Search, limit: us
         };
     }
     match packed::unpack(set, &frame.syntax, limit) {
-        Unpacked::Plain(file, picture) => match verdict(picture, &file) {
+        Ok((file, picture)) => match verdict(picture, &file) {
             Verdict::Covered(cover) => Verdict::Covered(Cover { unpacked: Some(file), ..cover }),
             other => other,
         },
-        Unpacked::Damaged => Verdict::Withheld(Withheld::Unreadable),
-        Unpacked::Unread => match said.as_str() {
+        Err(Failure::Damaged) => Verdict::Withheld(Withheld::Unreadable),
+        Err(Failure::Unread) => match said.as_str() {
             "NO" if written.is_empty() => Verdict::Clear,
             "YES" => Verdict::Withheld(Withheld::Annotated),
             _ => Verdict::Withheld(Withheld::Compressed),

@@ -8,15 +8,7 @@ use std::ops::Range;
 use crate::element::ITEM;
 use crate::facts::DataSet;
 use crate::pixels::PIXELS;
-
-/// Markers of JPEG and JPEG-LS (ITU-T T.81, Table B.1).
-const START: [u8; 2] = [0xff, 0xd8];
-const SCAN: u8 = 0xda;
-const COMMENT: u8 = 0xfe;
-/// Markers of JPEG 2000 (ITU-T T.800, Table A.2).
-const START_2000: [u8; 2] = [0xff, 0x4f];
-const TILE_2000: u8 = 0x90;
-const COMMENT_2000: u8 = 0x64;
+use crate::{jpeg, jpeg2000};
 
 /// The places of the fragments of compressed pixels; empty if the pixels are plain.
 pub(crate) fn fragments(set: &DataSet<'_>) -> Vec<Range<usize>> {
@@ -35,27 +27,62 @@ pub(crate) fn blank(file: &mut [u8], fragments: &[Range<usize>]) {
     let mut reached = 0;
     for (at, fragment) in fragments.iter().enumerate() {
         let bytes = &file[fragment.clone()];
-        if fragment.start < reached || !bytes.starts_with(&START) && !bytes.starts_with(&START_2000)
-        {
+        let is_boxed = bytes.starts_with(&jpeg2000::BOXES);
+        let is_frame = bytes.starts_with(&jpeg::START) || bytes.starts_with(&jpeg2000::START);
+        if fragment.start < reached || !is_boxed && !is_frame {
             continue;
         }
         // A header may go on in the next fragments.
         let places = fragments[at..].iter().cloned().flatten();
-        header(file, &mut places.inspect(|place| reached = *place).skip(START.len()));
+        let mut places = places.inspect(|place| reached = *place);
+        match is_boxed {
+            true => boxes(file, &mut places),
+            false => header(file, &mut places),
+        };
     }
+}
+
+/// Walks through the boxes of a JP2 file, whose bytes are at `places` (ITU-T T.800, I.4), up to
+/// the first pixels. Those that are not needed for the pixels become `free`.
+fn boxes(file: &mut [u8], places: &mut impl Iterator<Item = usize>) -> Option<()> {
+    loop {
+        let (length, kind) = (next::<4>(places)?, next::<4>(places)?);
+        let length = u32::from_be_bytes(length.map(|place| file[place])) as usize;
+        match &kind.map(|place| file[place]) {
+            b"jp2c" => return header(file, &mut places.skip(if length == 1 { 8 } else { 0 })),
+            b"jP  " | b"ftyp" | b"jp2h" => {
+                places.by_ref().take(length.checked_sub(8)?).for_each(drop)
+            }
+            _ => {
+                kind.into_iter().zip(*b"free").for_each(|(place, byte)| file[place] = byte);
+                places.by_ref().take(length.checked_sub(8)?).for_each(|place| file[place] = b' ');
+            }
+        }
+    }
+}
+
+/// The next `N` places.
+fn next<const N: usize>(places: &mut impl Iterator<Item = usize>) -> Option<[usize; N]> {
+    let mut some = [0; N];
+    for place in &mut some {
+        *place = places.next()?;
+    }
+    Some(some)
 }
 
 /// Walks through the segments of a header, whose bytes are at `places`, up to the first pixels.
 fn header(file: &mut [u8], places: &mut impl Iterator<Item = usize>) -> Option<()> {
+    // The marker with which every frame begins.
+    next::<2>(places)?;
     while file[places.next()?] == 0xff {
         let place = places.find(|place| file[*place] != 0xff)?;
         // The number of bytes that stay at the beginning of a remark.
         let kept = match file[place] {
-            SCAN | TILE_2000 => break,
-            COMMENT_2000 => 2,
+            jpeg::SCAN | jpeg2000::DATA => break,
+            jpeg2000::COMMENT => 2,
             // The applications 0, 2, 7, 8 and 14 say how to read the colours.
-            COMMENT | 0xe1 | 0xe3..=0xe6 | 0xe9..=0xed | 0xef => {
-                file[place] = COMMENT;
+            jpeg::COMMENT | 0xe1 | 0xe3..=0xe6 | 0xe9..=0xed | 0xef => {
+                file[place] = jpeg::COMMENT;
                 0
             }
             _ => usize::MAX,

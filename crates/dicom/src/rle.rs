@@ -60,6 +60,8 @@ mod tests {
         frames: 1,
         samples: 1,
         width: 2,
+        stored: 16,
+        is_signed: false,
         planar: false,
         is_ybr: false,
     };

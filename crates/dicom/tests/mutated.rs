@@ -7,6 +7,7 @@ mod common;
 use std::io::Write;
 use std::path::Path;
 
+use common::frames::Frame;
 use common::pictures::{self, JPEG, RLE, block, fragments};
 use common::{EXPLICIT, element, file, item, patient, plan, rule, run};
 use medveil_dicom::{Fault, Outcome};
@@ -43,6 +44,9 @@ fn images() -> Vec<(&'static str, Vec<u8>)> {
     vec![
         ("run-length", pictures::ultrasound(RLE, 1, "MONOCHROME2", &run_length)),
         ("jpeg", pictures::ultrasound(JPEG, 3, "YBR_FULL_422", &jpeg)),
+        ("jpeg-2000", Frame::named("lossy.j2k").image()),
+        ("jpeg-ls", Frame::named("signed.jls").image()),
+        ("lossless-jpeg", Frame::named("signed.jpg").image()),
         ("deflated", file("1.2.840.10008.1.2.1.99", &deflate.finish().unwrap())),
         ("private-in-sequences", file(EXPLICIT, &nested.concat())),
     ]
@@ -96,7 +100,7 @@ fn damaged_images_never_panic_and_never_take_more_memory_than_allowed() {
     }
     let (before, mut released) = (most_memory(), 0);
     let mut dice = Dice(1);
-    for round in 0..4000 {
+    for round in 0..7000 {
         let (name, image) = &images[round % images.len()];
         let mut image = image.clone();
         dice.damage(&mut image);
@@ -126,7 +130,10 @@ fn an_image_that_claims_more_pixels_than_memory_is_withheld() {
         }
         let outcome = run(&plan(""), &image);
         let is_refused = matches!(outcome, Ok(Outcome::Withheld(_)));
-        assert!(is_refused || !["run-length", "jpeg"].contains(&name), "{name}: {outcome:?}");
+        assert!(
+            is_refused || ["deflated", "private-in-sequences"].contains(&name),
+            "{name}: {outcome:?}"
+        );
         assert!(!matches!(outcome, Err(error) if error.fault == Fault::NotDicom));
     }
     assert!(most_memory() - before < 32 << 10);

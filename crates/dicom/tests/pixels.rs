@@ -7,6 +7,9 @@ use common::pictures::{self, COLUMNS, JPEG, RLE, ROWS, block, fragments};
 use common::{EXPLICIT, element, file, holds, patient, plan, released, rule, run, with};
 use medveil_dicom::{Outcome, Withheld};
 
+/// MPEG-4 AVC.
+const VIDEO: &str = "1.2.840.10008.1.2.4.102";
+
 /// An ultrasound image of 128 by 64 pixels, with letters in it if `letters` is set.
 fn ultrasound(letters: bool, said: &str) -> Vec<u8> {
     let mut pixels = vec![0u8; 128 * 64];
@@ -57,6 +60,36 @@ fn text_is_covered_where_the_plan_cleans_pixels() {
     let (_, out) = released(&plan("[dicom]\nclean = [\"pixel-data\"]\n"), &ultrasound(true, "YES"));
     assert!(out[out.len() - 128 * 64..].iter().all(|pixel| *pixel == 0));
     assert_eq!(common::value(&out, 0x0028_0301).as_deref(), Some("NO"));
+}
+
+#[test]
+fn letters_of_any_colour_are_found() {
+    for colour in 0..3 {
+        let pixel = |grey: u8| [0, 1, 2].map(|it| if it == colour { grey } else { 0 });
+        let pixels: Vec<u8> = pictures::pixels(true).into_iter().flat_map(pixel).collect();
+        let image = pictures::ultrasound(EXPLICIT, 3, "RGB", &element(0x7fe0_0010, "OB", &pixels));
+        assert!(
+            matches!(run(&plan(""), &image), Ok(Outcome::Withheld(Withheld::Text))),
+            "{colour}"
+        );
+    }
+}
+
+#[test]
+fn a_negative_sample_does_not_hide_letters() {
+    let mut samples: Vec<i16> = pictures::pixels(true).into_iter().map(i16::from).collect();
+    samples[ROWS * COLUMNS - 1] = -1;
+    let pixels: Vec<u8> = samples.into_iter().flat_map(i16::to_le_bytes).collect();
+    let number = |tag, number: u16| element(tag, "US", &number.to_le_bytes());
+    let image = with(&[
+        element(0x0008_0060, "CS", b"OT"),
+        number(0x0028_0010, ROWS as u16),
+        number(0x0028_0011, COLUMNS as u16),
+        number(0x0028_0100, 16),
+        number(0x0028_0103, 1),
+        element(0x7fe0_0010, "OW", &pixels),
+    ]);
+    assert!(matches!(run(&plan(""), &image), Ok(Outcome::Withheld(Withheld::Text))));
 }
 
 #[test]
@@ -159,7 +192,7 @@ fn packed_pixels_that_cannot_be_read_are_withheld() {
     assert_eq!(withheld(&image(RLE, &frame)), None);
     assert_eq!(withheld(&image(RLE, &frame[..frame.len() - 8])), Some(Withheld::Unreadable));
     assert_eq!(withheld(&image(JPEG, &frame)), Some(Withheld::Unreadable));
-    assert_eq!(withheld(&image("1.2.840.10008.1.2.4.90", &frame)), Some(Withheld::Compressed));
+    assert_eq!(withheld(&image(VIDEO, &frame)), Some(Withheld::Compressed));
 
     // A device that is known to write names there is not believed that it did not.
     let said = |model: &str| {
@@ -171,7 +204,7 @@ fn packed_pixels_that_cannot_be_read_are_withheld() {
             fragments(std::slice::from_ref(&frame)),
         ]);
         elements.sort_by_key(|it| [it[1], it[0], it[3], it[2]]);
-        withheld(&file("1.2.840.10008.1.2.4.90", &elements.concat()))
+        withheld(&file(VIDEO, &elements.concat()))
     };
     assert_eq!((said("another"), said("LOGIQ9")), (None, Some(Withheld::Compressed)));
 }

@@ -5,6 +5,7 @@
     reason = "not every test needs all of it; a test stops where something is missing"
 )]
 
+pub mod frames;
 pub mod pictures;
 
 use medveil_deid::plan::Plan;
