@@ -65,7 +65,7 @@ pub struct Released {
     pub name: String,
     head: Vec<u8>,
     set: Output,
-    source: Vec<u8>,
+    pub(crate) source: Vec<u8>,
     /// The patient, with the demographics that a neighbour may know.
     pub(crate) person: Person,
 }

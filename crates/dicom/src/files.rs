@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Read, Write};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, PoisonError};
 
 use medveil_deid::assess::{Assessor, Part};
-use medveil_deid::merkle::{Builder, Hash, LEAF};
+use medveil_deid::merkle::{Builder, Hash, leaf};
 use medveil_deid::pipeline;
 use medveil_deid::plan::Invalid;
 use medveil_deid::study::{Prf, Suite};
@@ -16,6 +17,7 @@ use medveil_deid::table::{Counts, FileKeys, Job, Side};
 
 use crate::clean::{Executor, Outcome, Released, Scratch};
 use crate::fault::{Fault, FilesError, ImageError};
+use crate::leaves::leaves;
 use crate::people::spec;
 use crate::pixels::Withheld;
 use crate::tally::Tally;
@@ -101,75 +103,76 @@ pub fn deidentify(
     let (spec, budget) = (spec(), Budget::new(job.memory));
     let mut tree = Builder::new(terms.suite);
     let (mut bytes_in, mut written, mut withheld) = (0, BTreeMap::new(), Vec::new());
-    let mut next = images.iter().enumerate();
-    let process =
-        |(at, image): (usize, &Image)| -> Result<(Hash, Result<Outcome, ImageError>), FilesError> {
-            let bytes = read(image, job)?;
-            let leaf = leaf(&terms.keys.input_leaves, &[&bytes]);
+    let buffers = Buffers::default();
+    let process = |batch: Range<usize>| {
+        let mut files = Vec::new();
+        let unread = images[batch.clone()].iter().try_for_each(|image| {
+            read_into(buffers.take(image.size), image, job).map(|bytes| files.push(bytes))
+        });
+        let parts: Vec<_> = files.iter().map(|bytes| vec![bytes.as_slice()]).collect();
+        let inputs = leaves(&terms.keys.input_leaves, &parts);
+        // A panicking thread ends the whole run, so the lock is never poisoned here.
+        let spare = scratches.lock().ok().and_then(|mut all| all.pop());
+        let mut scratch = spare.unwrap_or_else(|| terms.executor.scratch());
+        let clean = |((at, bytes), leaf): ((usize, Vec<u8>), Hash)| {
             let record = terms.keys.noise.record(at as u64, leaf);
-            // A panicking thread ends the whole run, so the lock is never poisoned here.
-            let spare = scratches.lock().ok().and_then(|mut all| all.pop());
-            let mut scratch = spare.unwrap_or_else(|| terms.executor.scratch());
             let outcome = terms.executor.image(bytes, &record, &mut scratch);
-            if let Ok(mut all) = scratches.lock() {
-                all.push(scratch);
-            }
-            Ok((leaf, outcome))
+            Cleaned { at, input: leaf, output: Hash::default(), outcome }
         };
+        let mut cleaned: Vec<Cleaned> = batch.zip(files).zip(inputs).map(clean).collect();
+        if let Ok(mut all) = scratches.lock() {
+            all.push(scratch);
+        }
+        let released = cleaned.iter_mut().filter_map(|it| match &it.outcome {
+            Ok(Outcome::Released(released)) => Some((&mut it.output, released.parts())),
+            _ => None,
+        });
+        let (places, parts): (Vec<_>, Vec<_>) = released.unzip();
+        for (place, leaf) in places.into_iter().zip(leaves(&terms.keys.output_leaves, &parts)) {
+            *place = leaf;
+        }
+        // A fault takes the same way as a result, so that threads that wait for memory learn of it.
+        Ok((cleaned, unread))
+    };
+    let mut finish = |Cleaned { at, input, output, outcome }| {
+        let image: &Image = &images[at];
+        tree.push(input);
+        bytes_in += image.size;
+        (job.progress)(image.size);
+        match outcome {
+            Ok(Outcome::Released(released)) => {
+                let mut part = Part::new(&spec);
+                released.person.observe(at as u64, &mut part);
+                patients.absorb(part);
+                let name = free_name(&released.name, &written);
+                let size = write(&released, &folder.join(&name)).map_err(FilesError::Write)?;
+                written.insert(name, (output, size, at as u64));
+                buffers.give(released.source);
+            }
+            Ok(Outcome::Dropped) => {}
+            Ok(Outcome::Withheld(reason)) => {
+                withheld.push((image.name.clone(), Reason::Pixels(reason)));
+            }
+            Err(error) if terms.invalid == Invalid::Redact => {
+                withheld.push((image.name.clone(), Reason::Fault(error)));
+            }
+            Err(error) => return Err(FilesError::Image { file: image.name.clone(), error }),
+        }
+        budget.give(image.size, false);
+        Ok(())
+    };
+    let mut batches = batches(images, job);
     pipeline::run(
         job.width(),
-        || match (job.check(), next.next()) {
-            (Err(_), _) => Err(FilesError::Interrupted),
-            (Ok(()), Some((at, image))) => {
-                budget.take(image.size);
-                Ok(Some((at, image)))
-            }
-            (Ok(()), None) => Ok(None),
+        || {
+            job.check().map_err(|_| FilesError::Interrupted)?;
+            let size = |batch: &Range<usize>| images[batch.clone()].iter().map(|it| it.size).sum();
+            Ok(batches.next().inspect(|batch| budget.take(size(batch))))
         },
-        |(at, image)| {
-            let done = process((at, image));
-            let leaves = match &done {
-                Ok((_, Ok(Outcome::Released(released)))) => {
-                    leaf(&terms.keys.output_leaves, &released.parts())
-                }
-                _ => [0; 32],
-            };
-            // A fault takes the same way as a result, so that threads that wait for memory learn of
-            // it.
-            Ok((at, done, leaves))
-        },
-        |(at, done, leaf_out)| {
-            let image = &images[at];
-            budget.give(image.size, done.is_err());
-            let (leaf_in, outcome) = done?;
-            tree.push(leaf_in);
-            bytes_in += image.size;
-            (job.progress)(image.size);
-            match outcome {
-                Ok(Outcome::Released(released)) => {
-                    let mut part = Part::new(&spec);
-                    released.person.observe(at as u64, &mut part);
-                    patients.absorb(part);
-                    let name = free_name(&released.name, &written);
-                    let size = write(&released, &folder.join(&name)).map_err(FilesError::Write);
-                    let size = size.inspect_err(|_| budget.give(0, true))?;
-                    written.insert(name, (leaf_out, size, at as u64));
-                    Ok(())
-                }
-                Ok(Outcome::Dropped) => Ok(()),
-                Ok(Outcome::Withheld(reason)) => {
-                    withheld.push((image.name.clone(), Reason::Pixels(reason)));
-                    Ok(())
-                }
-                Err(error) if terms.invalid == Invalid::Redact => {
-                    withheld.push((image.name.clone(), Reason::Fault(error)));
-                    Ok(())
-                }
-                Err(error) => {
-                    budget.give(0, true);
-                    Err(FilesError::Image { file: image.name.clone(), error })
-                }
-            }
+        process,
+        |(cleaned, unread): (Vec<Cleaned>, Result<(), FilesError>)| {
+            let done = cleaned.into_iter().try_for_each(&mut finish).and(unread);
+            done.inspect_err(|_| budget.give(0, true))
         },
     )?;
     let mut tally = Tally::default();
@@ -179,8 +182,7 @@ pub fn deidentify(
     let input = Side::new(&tree, images.len() as u64, bytes_in);
     // The images are in the order of their new names, which does not reveal the order of the input.
     let mut tree = Builder::new(terms.suite);
-    let leaves: Vec<Hash> = written.values().map(|(leaf, ..)| *leaf).collect();
-    tree.extend(&leaves);
+    tree.extend(&written.values().map(|(leaf, ..)| *leaf).collect::<Vec<Hash>>());
     let output = Side::new(&tree, tree.count(), written.values().map(|(_, size, _)| size).sum());
     let dropped = input.records - output.records;
     let origins = written.values().map(|(.., at)| *at).collect();
@@ -197,26 +199,55 @@ pub fn hash(key: &Prf, images: &[Image], suite: Suite, job: &Job<'_>) -> Result<
         if job.check().is_err() {
             return Err(FilesError::Interrupted);
         }
-        tree.push(leaf(key, &[&read(image, job)?]));
+        tree.push(leaf(key, &read(image, job)?));
         bytes += image.size;
     }
     Ok(Side::new(&tree, tree.count(), bytes))
 }
 
-/// [`medveil_deid::merkle::leaf`] for an image in several parts.
-fn leaf(key: &Prf, parts: &[&[u8]]) -> Hash {
-    let mut all: Vec<&[u8]> = vec![&[LEAF]];
-    all.extend(parts);
-    key.tag(&all)
+/// An image between its thread and the folder.
+struct Cleaned {
+    /// Its number among the images.
+    at: usize,
+    /// Its leaf as it was read.
+    input: Hash,
+    /// Its leaf as it is released, if it is.
+    output: Hash,
+    outcome: Result<Outcome, ImageError>,
+}
+
+/// The images that a thread takes at once. Large images go in pairs, to be hashed side by side, if
+/// there are enough images and enough memory to keep all threads busy.
+fn batches(images: &[Image], job: &Job<'_>) -> impl Iterator<Item = Range<usize>> + Send {
+    const LARGE: u64 = 256 << 10;
+    let threads = job.threads.get();
+    let sizes = LARGE..=(job.memory / (threads + 1) / 2) as u64;
+    let mut at = 0;
+    std::iter::from_fn(move || {
+        let rest = images.get(at..).filter(|rest| !rest.is_empty())?;
+        let is_pair = rest.len() > threads && rest[..2].iter().all(|it| sizes.contains(&it.size));
+        let start = at;
+        at += if is_pair { 2 } else { 1 };
+        Some(start..at)
+    })
 }
 
 pub(crate) fn read(image: &Image, job: &Job<'_>) -> Result<Vec<u8>, FilesError> {
+    read_into(Vec::new(), image, job)
+}
+
+/// Reads an image into an empty buffer.
+fn read_into(mut bytes: Vec<u8>, image: &Image, job: &Job<'_>) -> Result<Vec<u8>, FilesError> {
     let fail = |error| FilesError::Read { file: image.name.clone(), error };
     if image.size > job.memory as u64 {
         let error = Fault::TooLarge(job.memory).into();
         return Err(FilesError::Image { file: image.name.clone(), error });
     }
-    let mut bytes = Vec::with_capacity(usize::try_from(image.size).unwrap_or_default() + 1);
+    let size = usize::try_from(image.size).unwrap_or_default();
+    if bytes.capacity() <= size {
+        // With room for the next image of the series, whose attributes may be a little longer.
+        bytes = Vec::with_capacity(size + size / 64 + 1);
+    }
     File::open(&image.path)
         .map_err(fail)?
         .take(image.size)
@@ -245,6 +276,29 @@ fn free_name<T>(name: &str, taken: &BTreeMap<String, T>) -> String {
     let numbered = (2..).map(|number| format!("{stem}-{number}.dcm"));
     let mut all = std::iter::once(name.to_owned()).chain(numbered);
     all.find(|name| !taken.contains_key(name)).unwrap_or_default()
+}
+
+/// The buffers of images that are written. New memory for each large image would cost more than
+/// reading it, since the system clears every page.
+#[derive(Default)]
+struct Buffers(Mutex<Vec<Vec<u8>>>);
+
+impl Buffers {
+    /// An empty buffer, with room for an image of this size if one is left. If the sizes have
+    /// changed, all are freed: so they add nothing to the [`Budget`].
+    fn take(&self, size: u64) -> Vec<u8> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let fits = |buffer: &Vec<u8>| (size..size + size / 8).contains(&(buffer.capacity() as u64));
+        all.pop().filter(fits).unwrap_or_else(|| {
+            all.clear();
+            Vec::new()
+        })
+    }
+
+    fn give(&self, mut buffer: Vec<u8>) {
+        buffer.clear();
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push(buffer);
+    }
 }
 
 /// Limits the total size of the images that are processed at the same time. A larger image is
