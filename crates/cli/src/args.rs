@@ -491,6 +491,9 @@ pub struct CleanTextArgs {
         value_parser = clap::value_parser!(u8).range(0..=100)
     )]
     pub caution: u8,
+    /// Find more Chinese names with bert-base-chinese, which must be installed. Slow
+    #[arg(long)]
+    pub language_model: bool,
     /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     pub explain: Option<PathBuf>,

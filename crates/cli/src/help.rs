@@ -389,6 +389,7 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("out", "存放处理后文本的文件夹"),
             ("known", "已知姓名、号码与地址的清单，每行一个：患者、员工"),
             ("caution", "对存疑词语的谨慎程度，0 至 100"),
+            ("language_model", "用 bert-base-chinese 找出更多中文姓名；须先安装该模型，速度较慢"),
             ("explain", "将每项判定的位置、类别、识别层与理由写入此文件（JSON Lines）"),
             ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
         ],
@@ -474,6 +475,8 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
                 "与 text 合用：带标注的文书，JSON Lines 格式（见 \
                  docs/guides/notes-accuracy.md）[默认：合成文书]",
             ),
+            ("caution", "与 text 合用：对存疑词语的谨慎程度，0 至 100"),
+            ("language_model", "与 text 合用：同时使用语言模型 bert-base-chinese"),
             ("size", "生成数据的大小"),
             ("recall", "与 scan 合用：测量能识别多少公开数据模型中的列，而不是速度"),
             ("patients", "所用医院的患者人数 [默认：privacy 为 5,000，text 为 3,000]"),

@@ -15,6 +15,7 @@ const ORDER: &[&str] = &[
     "medveil-identifiers",
     "medveil-detect",
     "medveil-anonymity",
+    "medveil-encoder",
     "medveil-notes",
     "medveil-deid",
     "medveil-sheets",

@@ -11,9 +11,11 @@ use medveil_identifiers::{Span, find_spans};
 use serde::Serialize;
 
 use crate::known::{self, Known, Squeezed};
+use crate::language::LanguageModel;
 use crate::lexicon::{self, Sense};
 use crate::markup;
 use crate::model::{self, Guess, Model};
+use crate::plain::Plain;
 use crate::reason::Reason;
 use crate::stand_in::StandIns;
 use crate::token::{Sort, Token, tokens};
@@ -68,7 +70,8 @@ impl Finding {
 #[derive(Clone, Copy, Debug)]
 pub struct Cleaner<'a> {
     model: &'a Model,
-    caution: i16,
+    language: Option<&'a LanguageModel>,
+    caution: u8,
     kept: KindSet,
 }
 
@@ -85,11 +88,12 @@ impl<'a> Cleaner<'a> {
     /// A cleaner that takes doubtful words out the more readily, the higher `caution` is: from 0 to
     /// 100.
     pub fn new(model: &'a Model, caution: u8) -> Self {
-        Cleaner {
-            model,
-            caution: (i16::from(caution.min(100)) - NEUTRAL) * STEP,
-            kept: KindSet::EMPTY,
-        }
+        Cleaner { model, language: None, caution: caution.min(100), kept: KindSet::EMPTY }
+    }
+
+    /// Asks a language model too about Chinese lines, if one is given.
+    pub fn with_language_model(self, language: Option<&'a LanguageModel>) -> Self {
+        Cleaner { language, ..self }
     }
 
     /// Leaves what is of these kinds where it stands.
@@ -102,13 +106,21 @@ impl<'a> Cleaner<'a> {
         self.decide(text, known, &mut Vec::new())
     }
 
-    /// As [`find`](Self::find). Guesses that stay as medical terms are added to `terms`.
+    /// As [`find`](Self::find). `terms` is empty, and gets the guesses that stay as medical terms.
     fn decide(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
-        let mut found = Vec::new();
-        if known.iter().any(|known| !known.is_empty()) {
-            let squeezed = Squeezed::of(text);
-            found.extend(known.iter().flat_map(|known| known.find(&squeezed, text)));
+        let Some(plain) = Plain::of(text) else { return self.in_plain(text, known, terms) };
+        let mut found = self.in_plain(&plain.text, known, terms);
+        for finding in found.iter_mut().chain(terms) {
+            let Range { start, end } = plain.original(finding.start..finding.end);
+            (finding.start, finding.end) = (start, end);
         }
+        // A known value may itself have invisible characters, or be set apart only by them.
+        found.extend(find_known(text, known).into_iter().filter(|it| !self.kept.contains(it.kind)));
+        merged(found)
+    }
+
+    fn in_plain(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
+        let mut found = find_known(text, known);
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
             .partition(|span| span.kind == Kind::PersonName);
@@ -122,7 +134,8 @@ impl<'a> Cleaner<'a> {
             Kind::Phone => of(span, with_country(text, span.start)),
             _ => of(span, span.start),
         }));
-        self.guess(text, &mut found, terms);
+        let meant = self.guess(text, &mut found, terms);
+        found.extend(in_name_fields(text));
         found.retain(|finding| !self.kept.contains(finding.kind));
         let mut found = merged(found);
         if !self.kept.contains(Kind::PersonName) {
@@ -132,9 +145,9 @@ impl<'a> Cleaner<'a> {
             let missed = missed.filter(|span| !cuts_word(text, span.start));
             let missed: Vec<Finding> = missed.map(|span| of(span, span.start)).collect();
             found.extend(missed);
-            found = merged(found);
         }
-        found
+        found.extend(meant.into_iter().filter(|finding| !self.kept.contains(finding.kind)));
+        merged(found)
     }
 
     /// Appends the text with a stand-in for each piece that identifies somebody, and gives what
@@ -175,8 +188,14 @@ impl<'a> Cleaner<'a> {
         (found, terms)
     }
 
-    /// The third layer.
-    fn guess(&self, text: &str, found: &mut Vec<Finding>, terms: &mut Vec<Finding>) {
+    /// The third layer. The findings of the language model are returned, and not added to `found`.
+    fn guess(
+        &self,
+        text: &str,
+        found: &mut Vec<Finding>,
+        terms: &mut Vec<Finding>,
+    ) -> Vec<Finding> {
+        let opinion = self.language.map(|model| model.read(text));
         let tokens = tokens(text);
         let has_capitals = tokens.iter().any(|token| {
             token.sort == Sort::Word
@@ -186,7 +205,26 @@ impl<'a> Cleaner<'a> {
         let patterns: Vec<Finding> =
             found.iter().filter(|found| found.layer() == Layer::Pattern).copied().collect();
         let mut names = BTreeSet::new();
-        for guess in model::guesses(text, &tokens, self.model, self.caution) {
+        let meant = opinion.as_ref().map_or_else(Vec::new, |it| it.findings(self.caution));
+        let meant = meant.into_iter().filter(|finding| {
+            let Finding { kind, start, end, reason } = *finding;
+            let (first, name) = (tokens.partition_point(|it| it.end <= start), &text[start..end]);
+            // 桥本 is a disease, but also a man.
+            let is_somebody =
+                kind == Kind::PersonName && matches!(reason, Reason::Meaning { percent: 98.. });
+            if !is_somebody && is_protected(text, &tokens, first, name, end) {
+                terms.push(Finding { reason: Reason::MedicalTerm, ..*finding });
+                return false;
+            }
+            let is_new = !patterns.iter().any(|it| it.start <= start && end <= it.end);
+            if is_new && is_somebody && name.chars().count() > 1 && !lexicon::is_medicine(name) {
+                names.insert(name);
+            }
+            is_new
+        });
+        let meant: Vec<Finding> = meant.collect();
+        let against_staying = (i16::from(self.caution) - NEUTRAL) * STEP;
+        for guess in model::guesses(text, &tokens, self.model, against_staying) {
             for (first, mut behind) in apart(&guess, &tokens, &patterns) {
                 // `Ann felt` is no full name.
                 while guess.kind == Kind::PersonName
@@ -218,6 +256,10 @@ impl<'a> Cleaner<'a> {
                     let Some(whole) = whole_name(text, start, end) else { continue };
                     let title = title_at_end(text, start, whole);
                     end = title.as_ref().map_or(whole, |title| title.start);
+                    if opinion.as_ref().is_some_and(|it| it.rejects_name(start..end, self.caution))
+                    {
+                        continue;
+                    }
                     if (pieces.len() > 1 || whole > piece_end) && guess.lead > 0 {
                         // A surname alone is a name elsewhere only with its title.
                         let alone = name::chinese_surname(&text[start..]) == Some(end - start);
@@ -229,31 +271,55 @@ impl<'a> Cleaner<'a> {
                 found.push(Finding { kind: guess.kind, start, end, reason });
             }
         }
-        // A name that was found once is a name wherever the same words occur.
-        names.retain(|name| !name.contains('\n'));
-        if names.is_empty() {
-            return;
-        }
-        // 张伟明 is not 张伟.
-        let longest = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(&names);
-        let Ok(words) = longest else { return };
-        for hit in words.find_iter(text) {
-            let title = title_at_end(text, hit.start(), hit.end());
-            let (start, end) = (hit.start(), title.map_or(hit.end(), |title| title.start));
-            let letter = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() && !is_han(c));
-            let cut = !text[start..].starts_with(is_han)
-                && (letter(text[..start].chars().next_back())
-                    || letter(text[end..].chars().next()));
-            if !cut {
-                found.push(Finding {
-                    kind: Kind::PersonName,
-                    start,
-                    end,
-                    reason: Reason::Repeated,
-                });
-            }
+        find_again(text, names, found);
+        meant
+    }
+}
+
+/// A name that was found once is a name wherever the same words occur.
+fn find_again(text: &str, mut names: BTreeSet<&str>, found: &mut Vec<Finding>) {
+    names.retain(|name| !name.contains('\n'));
+    if names.is_empty() {
+        return;
+    }
+    // 张伟明 is not 张伟.
+    let longest = AhoCorasick::builder().match_kind(MatchKind::LeftmostLongest).build(&names);
+    let Ok(words) = longest else { return };
+    for hit in words.find_iter(text) {
+        let title = title_at_end(text, hit.start(), hit.end());
+        let (start, end) = (hit.start(), title.map_or(hit.end(), |title| title.start));
+        let letter = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() && !is_han(c));
+        let cut = !text[start..].starts_with(is_han)
+            && (letter(text[..start].chars().next_back()) || letter(text[end..].chars().next()));
+        if !cut {
+            found.push(Finding { kind: Kind::PersonName, start, end, reason: Reason::Repeated });
         }
     }
+}
+
+/// The first layer.
+fn find_known(text: &str, known: &[&Known]) -> Vec<Finding> {
+    if known.iter().all(|known| known.is_empty()) {
+        return Vec::new();
+    }
+    let squeezed = Squeezed::of(text);
+    known.iter().flat_map(|known| known.find(&squeezed, text)).collect()
+}
+
+/// The names in the fields of a form: `姓名：安静`. There even a common word is a name.
+fn in_name_fields(text: &str) -> impl Iterator<Item = Finding> + '_ {
+    text.match_indices("姓名").filter_map(|(at, field)| {
+        let value = text[at + field.len()..].strip_prefix([':', '：'])?.trim_start_matches(' ');
+        let name = value.split(|c| !is_han(c)).next()?;
+        let start = text.len() - value.len();
+        let end = start + name.len();
+        // An empty field is followed by the next one: `姓名： 年龄：`.
+        let is_name = (2..=3).contains(&name.chars().count())
+            && name::chinese_surname(name).is_some()
+            && !text[end..].starts_with([':', '：'])
+            && title_at_end(text, start, end).is_none();
+        is_name.then_some(Finding { kind: Kind::PersonName, start, end, reason: Reason::Context })
+    })
 }
 
 /// The caution with which a model decides as it has learnt to.
@@ -538,6 +604,12 @@ mod tests {
         for name in ["王小明", "李大伟", "李某"] {
             assert_eq!(title_at_end(name, 0, name.len()), None, "{name}");
         }
+    }
+
+    #[test]
+    fn a_common_word_is_a_name_in_the_field_for_names() {
+        assert_eq!(pieces("姓名：安静 性别：女，入睡后安静。"), ["安静"]);
+        assert_eq!(in_name_fields("姓名：不详；姓名： 年龄：3").count(), 0);
     }
 
     #[test]

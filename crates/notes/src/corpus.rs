@@ -142,13 +142,15 @@ impl Example {
         let ends = |span: &Value| {
             let number = |at: usize, names: &[&str]| {
                 let value = span.get(at).cloned().or_else(|| any(span, names));
-                value.and_then(|value| usize::try_from(value.as_u64()?).ok())
+                // pandas writes whole numbers as `2.0`.
+                let number = value?.as_f64().filter(|it| *it >= 0.0 && it.fract() == 0.0)?;
+                Some(number as usize)
             };
             let start = number(0, &["start", "start_position", "start_offset"]);
             let end = number(1, &["end", "end_position", "end_offset"]);
             start
                 .zip(end)
-                .ok_or_else(|| fault("a label has no `start` and `end`"))
+                .ok_or_else(|| fault("a label has no `start` and `end` as whole numbers"))
                 .and_then(|(a, b)| range(a, b))
         };
         let mut example = Example { text: text.clone(), ..Example::default() };

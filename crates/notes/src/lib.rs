@@ -22,9 +22,10 @@
 //!
 //! Words of medicine stay, also where they are called after people: 霍奇金淋巴瘤, a Foley catheter.
 //!
-//! A pure function: no clock, no randomness, no I/O, integers alone, so that a text is cleaned
-//! alike on every machine. **No method finds everything**: measure on notes of your own
-//! ([`corpus`], [`score`]).
+//! A [language model](language) can join the third layer. It finds more Chinese names, slowly.
+//!
+//! Cleaning is a pure function, with the same outcome on every machine. **No method finds
+//! everything**: measure on notes of your own ([`corpus`], [`score`]).
 //!
 //! # Modules
 //! | module | subject |
@@ -32,17 +33,20 @@
 //! | `cleaner`, `reason` | the three layers together; the reasons of their decisions |
 //! | `known` | identifiers that are known beforehand |
 //! | [`model`], `token` | the trained model; the tokens that it reads |
+//! | [`language`] | the optional language model |
 //! | `lexicon`, [`vocabulary`] | places and words of medicine; Chinese words with their rarity |
 //! | `stand_in` | tags and surrogates in the place of identifiers |
-//! | `stream`, `markup` | notes of any length; XHTML |
+//! | `stream`, `markup`, `plain` | notes of any length; XHTML; invisible characters |
 //! | [`corpus`], [`score`] | labelled notes; how well they are cleaned |
 
 mod cleaner;
 pub mod corpus;
 mod known;
+pub mod language;
 mod lexicon;
 mod markup;
 pub mod model;
+mod plain;
 mod reason;
 pub mod score;
 mod stand_in;
@@ -52,6 +56,7 @@ pub mod vocabulary;
 
 pub use cleaner::{Cleaner, Finding, Layer};
 pub use known::Known;
+pub use language::LanguageModel;
 pub use lexicon::COMMON_WORDS;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;

@@ -25,6 +25,11 @@ pub enum Reason {
         /// 0 or below are doubtful.
         lead: i32,
     },
+    /// The language model takes it for its kind.
+    Meaning {
+        /// The probability of its surest piece.
+        percent: u8,
+    },
     /// The model has found the same name at another place.
     Repeated,
     /// The model takes it for an identifier, but it is a medical term and stays.
@@ -37,7 +42,8 @@ impl Reason {
         match self {
             Reason::Known | Reason::Variant => Layer::Record,
             Reason::CheckDigit | Reason::Form | Reason::Context => Layer::Pattern,
-            Reason::Guess { .. } | Reason::Repeated | Reason::MedicalTerm => Layer::Model,
+            Reason::Guess { .. } | Reason::Meaning { .. } => Layer::Model,
+            Reason::Repeated | Reason::MedicalTerm => Layer::Model,
         }
     }
 
@@ -50,6 +56,7 @@ impl Reason {
             Reason::Form => "form",
             Reason::Context => "context",
             Reason::Guess { .. } => "guess",
+            Reason::Meaning { .. } => "meaning",
             Reason::Repeated => "repeated",
             Reason::MedicalTerm => "medical-term",
         }

@@ -18,7 +18,7 @@ use medveil_notes::model::train::{Course, train};
 use medveil_notes::score::Score;
 use medveil_notes::{Cleaner, Model};
 use medveil_synth::Hospital;
-use medveil_synth::notes::{Notes, Textbook, lessons};
+use medveil_synth::notes::{Notes, Textbook, lessons, prose, prose_lessons};
 
 #[expect(clippy::print_stdout, reason = "an example tells its result")]
 fn main() -> Result<(), Box<dyn Error>> {
@@ -26,7 +26,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let templates = here.join("src/notes/templates");
     let (mut course, mut count, mut show, mut caution) =
         (Course::default(), 20_000, 0, Cleaner::CAUTION);
-    let mut files = Vec::new();
+    let (mut files, mut proses) = (Vec::new(), 4);
     let mut out = here.join("../notes/src/model/weights.bin");
     for argument in std::env::args().skip(1) {
         match argument.split_once('=') {
@@ -39,6 +39,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             Some(("unseen-han", value)) => course.unseen_han = value.parse()?,
             Some(("unseen-plain", value)) => course.unseen_plain = value.parse()?,
             Some(("lessons", value)) => count = value.parse()?,
+            Some(("prose", value)) => proses = value.parse()?,
             Some(("show", value)) => show = value.parse()?,
             Some(("caution", value)) => caution = value.parse()?,
             Some(("out", value)) => out = value.into(),
@@ -55,7 +56,16 @@ fn main() -> Result<(), Box<dyn Error>> {
             templates: templates.each_ref().map(String::as_str),
             words: [chinese, english, chinese],
         };
-        let lessons = lessons(book, count);
+        let mut lessons = lessons(book, count);
+        let prose = prose(&here.join("src/notes/prose"))?;
+        // Names in Latin letters are learnt from English: by their letters alone, user names cannot
+        // be told from words.
+        let is_chinese = |lesson: &Example| {
+            let mut labelled = lesson.spans.iter().map(|span| &lesson.text[span.start..span.end]);
+            !labelled.any(|words| words.contains(|c: char| c.is_ascii_alphabetic()))
+        };
+        let prose = (0..proses).flat_map(|round| prose_lessons(&prose, round));
+        lessons.extend(prose.filter(is_chinese));
         println!("{:.0} s for the lessons", start.elapsed().as_secs_f64());
         let weights = train(&lessons, course);
         std::fs::write(&out, &weights)?;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use medveil_clinical::dataset::Stage;
 use medveil_deid::kind::Kind;
 use medveil_deid::known_list::KnownList;
-use medveil_notes::{Cleaner, Decision, Known, Layer, Model, Tags};
+use medveil_notes::{Cleaner, Decision, Known, LanguageModel, Layer, Model, Tags};
 use serde_json::json;
 
 use super::explanation::Explanation;
@@ -21,7 +21,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let files = files(&args.inputs)?;
     let list = args.known.as_deref().map(|it| super::known::read(it, console)).transpose()?;
     let known: Vec<&Known> = list.iter().map(KnownList::known).collect();
-    let cleaner = Cleaner::new(Model::built_in(), args.caution);
+    let cleaner = cleaner(args.caution, args.language_model)?;
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite, console);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
@@ -81,6 +81,13 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
         args.out.display()
     ));
     Ok(())
+}
+
+/// The cleaner that `--caution` and `--language-model` ask for.
+pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Failure> {
+    let language = language_model.then(LanguageModel::installed).transpose();
+    let language = language.map_err(Failure::unusable)?;
+    Ok(Cleaner::new(Model::built_in(), caution).with_language_model(language))
 }
 
 /// The files with their names in the output: those that are named, and the `.txt` files of folders.

@@ -97,8 +97,10 @@ fn object(file: &str, decided: Decided) -> Value {
         "file": file, "line": line, "column": column, "length": length, "removed": removed,
         "kind": kind.name(), "layer": reason.layer().name(), "reason": reason.name(),
     });
-    if let Reason::Guess { lead } = reason {
-        object["lead"] = lead.into();
+    match reason {
+        Reason::Guess { lead } => object["lead"] = lead.into(),
+        Reason::Meaning { percent } => object["percent"] = percent.into(),
+        _ => {}
     }
     if let Some(text) = text {
         object["text"] = text.into();

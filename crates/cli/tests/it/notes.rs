@@ -220,3 +220,59 @@ fn notes_have_no_folder_without_a_pseudonym_and_are_refused_without_a_patient() 
     let said = home.run(&["deid", "raw", "--plan", "plan.toml", "--out", "other"]);
     assert!(said.code == Some(2) && said.stderr.contains("a patient's folder"), "{}", said.all());
 }
+
+#[test]
+fn a_run_that_lacks_its_language_model_says_so_and_writes_nothing() {
+    let home = Home::new();
+    with_language_model(&home);
+    let deid = ["deid", "raw", "--plan", "plan.toml", "--key", "k.key", "--out", "out"];
+    for args in [&["clean-text", "raw", "--language-model", "--out", "out"][..], &deid] {
+        let output = home.command(args).env("MEDVEIL_MODEL", "nowhere").output().unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{said}");
+        assert!(said.contains("cannot read the language model, `nowhere/vocab.txt`"), "{said}");
+        assert!(!home.path("out").exists());
+    }
+}
+
+#[test]
+fn the_language_model_tells_people_from_words_and_its_release_is_repeated() {
+    let home = Home::new();
+    with_language_model(&home);
+    let args = ["clean-text", "raw", "--language-model", "--out", "clean", "--explain", "why"];
+    let said = home.run(&args);
+    if said.stderr.contains("is not on this machine") {
+        return println!("skipped: bert-base-chinese is not installed");
+    }
+    assert_eq!(
+        home.text("clean/a.txt"),
+        "[姓名]说她和[姓名]轮流陪夜，[姓名]只来过一次。\n窗台上的菊花开了，病人说夜里有点冷。\n\
+         [姓名]先生今日出院。桥本甲状腺炎病史五年。\nSeen by Dr. [姓名].\n"
+    );
+    assert!(home.text("why").contains(r#""reason":"meaning""#));
+    home.deid(&["raw"], "s", "out");
+    assert_eq!(home.text("out/a.txt"), home.text("clean/a.txt"));
+    let mut verify =
+        home.command(&["verify", "out/receipt.json", "--raw", "raw", "--key", "k.key"]);
+    assert!(verify.env("MEDVEIL_VECTORS", "off").output().unwrap().status.success());
+}
+
+/// A note in `raw`, and a plan that cleans it with the language model.
+fn with_language_model(home: &Home) {
+    with_surrogates(home, "");
+    let plan = home.text("plan.toml");
+    home.write("plan.toml", plan.replace("stand-ins = \"surrogates\"", "language-model = true"));
+    home.write(
+        "raw/a.txt",
+        "秋菊说她和二妞轮流陪夜，卓玛只来过一次。\n窗台上的菊花开了，病人说夜里有点冷。\n\
+         桥本先生今日出院。桥本甲状腺炎病史五年。\nSeen by Dr. Okonkwo.\n",
+    );
+}
+
+#[test]
+fn a_corpus_without_notes_gets_no_score() {
+    let home = Home::new();
+    home.write("none.jsonl", "\n");
+    let said = home.run(&["bench", "text", "--corpus", "none.jsonl"]);
+    assert!(said.code == Some(2) && said.stderr.contains("no note"), "{}", said.all());
+}

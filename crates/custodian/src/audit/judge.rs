@@ -529,6 +529,8 @@ impl Audit<'_> {
         scratch: &Path,
     ) -> Result<BTreeMap<usize, Rerun>, AuditError> {
         let plan = by_record(&context.plan);
+        let installed = plan.rules.iter().try_for_each(|rule| rule.action.check_installed());
+        installed.map_err(|error| AuditError::NotInstalled { cause: error.to_string() })?;
         let purpose = Purpose {
             release: self.case.challenge.release,
             version: self.case.challenge.version,

@@ -77,6 +77,12 @@ pub enum AuditError {
         /// The engine that made it, as the ledger says.
         engine: Slug,
     },
+    /// The plan needs a model that this machine lacks. That says nothing about the release.
+    #[error("the plan cannot be repeated here: {cause}")]
+    NotInstalled {
+        /// What is missing.
+        cause: String,
+    },
     /// The file system refuses.
     #[error("{path}: {error}")]
     File {

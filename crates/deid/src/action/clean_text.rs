@@ -9,7 +9,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use medveil_notes::{Cleaner, Key, Known, Model, StandIns, Surrogates, Tags};
+use medveil_notes::{Cleaner, Key, Known, LanguageModel, Model, StandIns, Surrogates, Tags};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -29,6 +29,7 @@ pub struct CleanText {
     stand_ins: StandInStyle,
     caution: u8,
     keep: Vec<Kind>,
+    language_model: bool,
 }
 
 /// The kind of replacement for the identifiers in a text.
@@ -41,7 +42,12 @@ enum StandInStyle {
 
 impl Default for CleanText {
     fn default() -> Self {
-        CleanText { stand_ins: StandInStyle::Tags, caution: Cleaner::CAUTION, keep: Vec::new() }
+        CleanText {
+            stand_ins: StandInStyle::Tags,
+            caution: Cleaner::CAUTION,
+            keep: Vec::new(),
+            language_model: false,
+        }
     }
 }
 
@@ -82,6 +88,16 @@ pub(super) const METHOD: Method = Method {
                 zh: "可保留的种类，如 `institution`、`event-date`",
             },
         },
+        Parameter {
+            name: "language-model",
+            shape: Shape::Boolean,
+            default: Some("false"),
+            doc: Text {
+                en: "find more Chinese names with `bert-base-chinese`, which must be installed; \
+                    slow",
+                zh: "用 `bert-base-chinese` 找出更多中文姓名；须先安装该模型，速度较慢",
+            },
+        },
     ],
     guarantee: Text {
         en: "a heuristic: it finds most of what identifies people, not all; read a sample before a \
@@ -102,6 +118,13 @@ pub(super) const METHOD: Method = Method {
     },
 };
 
+impl CleanText {
+    fn language(&self) -> Result<Option<&'static LanguageModel>, ParameterError> {
+        let model = self.language_model.then(LanguageModel::installed).transpose();
+        model.map_err(|error| ParameterError(error.to_string()))
+    }
+}
+
 impl Action for CleanText {
     fn method(&self) -> &'static Method {
         &METHOD
@@ -115,9 +138,15 @@ impl Action for CleanText {
         true
     }
 
+    fn check_installed(&self) -> Result<(), ParameterError> {
+        self.language().map(drop)
+    }
+
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
+        let language = self.language()?;
+        let cleaner = Cleaner::new(Model::built_in(), self.caution).with_language_model(language);
         Ok(Box::new(TextCleaner {
-            cleaner: Cleaner::new(Model::built_in(), self.caution).except_kinds(&self.keep),
+            cleaner: cleaner.except_kinds(&self.keep),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,

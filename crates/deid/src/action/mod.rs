@@ -277,6 +277,14 @@ pub trait Action: fmt::Debug + Send + Sync {
         false
     }
 
+    /// Checks that this machine has what the action needs besides the program.
+    ///
+    /// # Errors
+    /// What is missing. That is no fault of the plan.
+    fn check_installed(&self) -> Result<(), ParameterError> {
+        Ok(())
+    }
+
     /// The origin of its pseudonyms, if a plan can choose it.
     fn pseudonyms(&self) -> Option<Pseudonyms> {
         None

@@ -39,7 +39,7 @@ impl Default for Course {
     fn default() -> Self {
         Course {
             rounds: 5,
-            features: 110_000,
+            features: 100_000,
             least: 6,
             margins: (8.0, 12.0),
             unseen: 40,
@@ -57,11 +57,7 @@ pub fn train(examples: &[Example], course: Course) -> Vec<u8> {
     learner.choose(&lessons);
     for _ in 0..course.rounds {
         // Lessons come in another order each time.
-        let mut order: Vec<usize> = (0..lessons.len()).collect();
-        for at in (1..order.len()).rev() {
-            order.swap(at, (next(&mut noise) % (at as u64 + 1)) as usize);
-        }
-        for at in order {
+        for at in shuffled(lessons.len(), &mut noise) {
             learner.study(&lessons[at], &mut noise);
         }
     }
@@ -278,8 +274,17 @@ impl Learner {
     }
 }
 
+/// The numbers below `count` in a random order.
+pub(crate) fn shuffled(count: usize, noise: &mut u64) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..count).collect();
+    for at in (1..count).rev() {
+        order.swap(at, (next(noise) % (at as u64 + 1)) as usize);
+    }
+    order
+}
+
 /// The next of a row of numbers that look random (xorshift).
-fn next(noise: &mut u64) -> u64 {
+pub(crate) fn next(noise: &mut u64) -> u64 {
     *noise ^= *noise << 13;
     *noise ^= *noise >> 7;
     *noise ^= *noise << 17;

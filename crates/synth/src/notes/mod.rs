@@ -20,11 +20,13 @@ use crate::{Error, RUN, parallel};
 mod chinese;
 mod english;
 mod people;
+mod prose;
 mod template;
 mod vocabulary;
 
 use chinese::Chinese;
 use english::English;
+pub use prose::{prose, prose_lessons};
 use template::Templates;
 
 /// The people and details that fill the gaps of a note.
@@ -134,6 +136,12 @@ pub fn lessons(book: Textbook<'_>, count: u64) -> Vec<Example> {
         lessons.push(general.lines(&mut Chinese::invented(hospital, &mut dice), &mut dice));
     }
     lessons
+}
+
+/// Each line of the templates of Chinese notes as a lesson, with other patients in each `round`.
+pub fn note_lessons(templates: &str, round: u64) -> Vec<Example> {
+    let hospital = Hospital::new(7_000);
+    Templates::read(templates).each_line(round, |dice| Chinese::invented(&hospital, dice))
 }
 
 fn capital(word: &str) -> String {

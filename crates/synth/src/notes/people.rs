@@ -65,6 +65,11 @@ pub(super) fn anybody(dice: &mut Dice) -> String {
         }
         _ => {}
     }
+    likely_name(dice)
+}
+
+/// A Chinese name, with surnames and ideographs about as often as people have them.
+pub(super) fn likely_name(dice: &mut Dice) -> String {
     let surname = match dice.below(20) {
         0 => any_surname(dice),
         1..4 => {

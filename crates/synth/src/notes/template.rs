@@ -86,6 +86,21 @@ impl Templates {
         out.finish()
     }
 
+    /// Each line by itself, with a scene and dice of its own.
+    pub(super) fn each_line<S: Scene>(
+        &self,
+        round: u64,
+        scene: impl Fn(&mut Dice) -> S,
+    ) -> Vec<Example> {
+        let filled = |line: &String| {
+            let seed = line.bytes().fold(0_u64, |sum, it| sum.wrapping_mul(257) ^ u64::from(it));
+            let (mut dice, mut out) = (Dice::new(seed, round), Writer::default());
+            self.fill(line, &mut scene(&mut dice), &mut dice, &mut out);
+            out.finish()
+        };
+        self.notes.iter().flatten().map(filled).collect()
+    }
+
     fn fill(&self, line: &str, scene: &mut dyn Scene, dice: &mut Dice, out: &mut Writer) {
         let mut rest = line;
         while let Some(at) = rest.find(['{', '[']) {

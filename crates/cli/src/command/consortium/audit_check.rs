@@ -240,6 +240,7 @@ fn failure(error: &AuditError, console: &Console) -> Failure {
         AuditError::NotTheAnswer => "所开启的内容与账本上的答复摘要不符",
         AuditError::OtherSecret => "密钥不属于此质询",
         AuditError::OtherRules { .. } => "发布依其他版本的规则生成，须由该版本判定",
+        AuditError::NotInstalled { .. } => "本机缺少方案所需的语言模型，无法重做",
         AuditError::File { .. } => "文件无法读写",
     };
     let text = match console.lang() {
@@ -250,6 +251,7 @@ fn failure(error: &AuditError, console: &Console) -> Failure {
         AuditError::Ledger(_) | AuditError::OtherSecret | AuditError::File { .. } => {
             Failure::Unusable(text)
         }
+        AuditError::NotInstalled { .. } => Failure::Unusable(text),
         AuditError::OtherRules { .. } => Failure::OtherVersion(text),
         _ => Failure::Refused(text),
     }

@@ -28,6 +28,15 @@ pub struct BenchArgs {
     /// generated notes]
     #[arg(long, value_name = "FILE")]
     pub corpus: Option<PathBuf>,
+    /// With `text`: the readiness to remove doubtful words, from 0 to 100
+    #[arg(
+        long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,
+        value_parser = clap::value_parser!(u8).range(0..=100)
+    )]
+    pub caution: u8,
+    /// With `text`: use the language model bert-base-chinese too
+    #[arg(long)]
+    pub language_model: bool,
     /// With `privacy`: this plan, a file or a built-in one, instead of all that are built in; may
     /// be repeated
     #[arg(long, value_name = "PLAN")]

@@ -37,7 +37,10 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
                 .collect()
         }
     };
-    let cleaner = Cleaner::default();
+    if examples.iter().all(|example| example.text.is_empty()) {
+        return Err(Failure::unusable("there is no note to measure"));
+    }
+    let cleaner = crate::command::clean_text::cleaner(args.caution, args.language_model)?;
     // The first call sets the cleaner up, and is not measured.
     cleaner.find("张伟", &[]);
     let score = Score::of(&cleaner, &examples);
@@ -105,22 +108,23 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
         let said = console.text("words of medicine removed", "误删的医学术语");
         console.print(format!("{said}: {cut}/{all} ({share:.2} %)"))?;
     }
-    let unit = console.text("million characters a processor second", "百万字符/处理器秒");
-    rate.map_or(Ok(()), |rate| console.print(format!("{:.1} {unit}", rate / 1e6)))
+    let unit = console.text("characters a processor second", "字符/处理器秒");
+    rate.map_or(Ok(()), |rate| console.print(format!("{rate:.0} {unit}")))
 }
 
-/// Characters that are looked through in a second of the processor, where the system tells that;
-/// measured for a second at least.
+/// The characters that are looked through in a processor second, where the system tells that time.
+/// Notes are taken in turn, for two seconds.
 fn rate(cleaner: &Cleaner<'_>, examples: &[Example]) -> Option<f64> {
-    let characters: usize = examples.iter().map(|example| example.text.chars().count()).sum();
-    let start = cpu_seconds()?;
-    for round in 1_u32.. {
-        examples
-            .iter()
-            .for_each(|example| drop(std::hint::black_box(cleaner.find(&example.text, &[]))));
+    let (start, mut characters) = (cpu_seconds()?, 0);
+    // Asking for the time takes longer than a short note.
+    for some in examples.chunks(64).cycle() {
+        for example in some {
+            std::hint::black_box(cleaner.find(&example.text, &[]));
+            characters += example.text.chars().count();
+        }
         let spent = cpu_seconds()? - start;
-        if spent >= 1.0 || characters == 0 {
-            return Some(characters as f64 * f64::from(round) / spent.max(0.01));
+        if spent >= 2.0 {
+            return Some(characters as f64 / spent);
         }
     }
     None
