@@ -247,8 +247,9 @@ fn the_language_model_tells_people_from_words_and_its_release_is_repeated() {
     assert_eq!(
         home.text("clean/a.txt"),
         "[姓名]说她和[姓名]轮流陪夜，[姓名]只来过一次。\n窗台上的菊花开了，病人说夜里有点冷。\n\
-         [姓名]先生今日出院。桥本甲状腺炎病史五年。\nSeen by Dr. [姓名].\n"
+         桥本甲状腺炎病史五年。\nSeen by Dr. [姓名].\n"
     );
+    assert_eq!(home.text("clean/b.txt"), "[姓名]先生今日出院。\n");
     assert!(home.text("why").contains(r#""reason":"meaning""#));
     home.deid(&["raw"], "s", "out");
     assert_eq!(home.text("out/a.txt"), home.text("clean/a.txt"));
@@ -257,15 +258,16 @@ fn the_language_model_tells_people_from_words_and_its_release_is_repeated() {
     assert!(verify.env("MEDVEIL_VECTORS", "off").output().unwrap().status.success());
 }
 
-/// A note in `raw`, and a plan that cleans it with the language model.
+/// Notes in `raw`, and a plan that cleans them with the language model.
 fn with_language_model(home: &Home) {
     with_surrogates(home, "");
     let plan = home.text("plan.toml");
     home.write("plan.toml", plan.replace("stand-ins = \"surrogates\"", "language-model = true"));
+    home.write("raw/b.txt", "桥本先生今日出院。\n");
     home.write(
         "raw/a.txt",
         "秋菊说她和二妞轮流陪夜，卓玛只来过一次。\n窗台上的菊花开了，病人说夜里有点冷。\n\
-         桥本先生今日出院。桥本甲状腺炎病史五年。\nSeen by Dr. Okonkwo.\n",
+         桥本甲状腺炎病史五年。\nSeen by Dr. Okonkwo.\n",
     );
 }
 
