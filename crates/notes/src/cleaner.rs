@@ -209,10 +209,11 @@ impl<'a> Cleaner<'a> {
         let meant = meant.into_iter().filter(|finding| {
             let Finding { kind, start, end, reason } = *finding;
             let (first, name) = (tokens.partition_point(|it| it.end <= start), &text[start..end]);
-            // 桥本 is a disease, but also a man.
             let is_somebody =
                 kind == Kind::PersonName && matches!(reason, Reason::Meaning { percent: 98.. });
-            if !is_somebody && is_protected(text, &tokens, first, name, end) {
+            // The model takes 桥本 for a man even in the name of his disease. Only a title tells.
+            let is_titled = is_somebody && begins_with_title(&text[end..]);
+            if !is_titled && is_protected(text, &tokens, first, name, end) {
                 terms.push(Finding { reason: Reason::MedicalTerm, ..*finding });
                 return false;
             }
@@ -388,11 +389,7 @@ fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> {
         if after.starts_with('某') {
             return Some(end + masked(after));
         }
-        let titled = known::TITLES
-            .iter()
-            .chain(&name::TITLES)
-            .chain(&OFFICES)
-            .any(|title| after.starts_with(title));
+        let titled = begins_with_title(after);
         let apart = |c: Option<char>| c.is_none_or(|c| !c.is_alphanumeric());
         let familiar = matches!(before, Some('老' | '小' | '阿'));
         if titled || familiar || apart(before) && apart(after.chars().next()) {
@@ -413,6 +410,11 @@ fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> {
         given += 1;
     }
     (given > 0).then_some(at)
+}
+
+/// Whether a text begins with a Chinese title or office.
+fn begins_with_title(text: &str) -> bool {
+    known::TITLES.iter().chain(&name::TITLES).chain(&OFFICES).any(|title| text.starts_with(title))
 }
 
 /// The title in which the guess of a Chinese name ends: 女士 in 李女士, and 小姐 if only 王小 of
