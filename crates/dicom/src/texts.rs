@@ -8,7 +8,7 @@ use std::cell::OnceCell;
 use dicom_core::dictionary::{DataDictionary, DataDictionaryEntry};
 use dicom_core::{Tag, VR};
 use dicom_dictionary_std::StandardDataDictionary;
-use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
+use medveil_deid::detect::{Strength, detect_value, find_spans, hidden_identifier};
 use medveil_deid::kind::Kind;
 use medveil_notes::{Cleaner, Finding, Known, Layer};
 
@@ -72,12 +72,18 @@ impl<'a> Identifiers<'a> {
 }
 
 /// Whether a finding counts. The model has learnt from sentences, and takes many terms of devices
-/// for names: `Topogram`, `Cor STIR`. So its guess must also be a whole name by the lists of names.
+/// for names: `Topogram`, `Cor STIR`. So its guess must also be a whole name by the lists of names,
+/// or be one by a pattern too: `Dr. Hall`.
 fn is_sure(text: &str, found: &Finding) -> bool {
     let piece = &text[found.start..found.end];
     let is_name =
         |(kind, sure): (Kind, Strength)| kind == Kind::PersonName && sure >= Strength::Pattern;
+    let by_pattern = || {
+        let mut names = find_spans(text).filter(|span| span.kind == Kind::PersonName);
+        names.any(|span| (found.start..found.end).contains(&span.start))
+    };
     found.layer() != Layer::Model
+        || by_pattern()
         || found.kind == Kind::PersonName
             && (piece.contains(' ') || !piece.is_ascii())
             && detect_value(piece).into_iter().any(is_name)
