@@ -53,8 +53,8 @@ const ORDER: &[&str] = &[
 ];
 
 /// The crates that do not forbid `unsafe`: one asks for vector instructions, the other takes
-/// pointers from Python.
-const WITH_UNSAFE: &[&str] = &["lanes", "python"];
+/// pointers from Python. Each stands with the number of its calls.
+const WITH_UNSAFE: &[(&str, usize)] = &[("lanes", 2), ("python", 1)];
 
 #[test]
 fn dependencies_point_down_only() {
@@ -82,16 +82,17 @@ fn every_crate_takes_the_lints_and_the_licence_of_the_workspace() {
         assert_eq!(package["license"], "Apache-2.0", "{}", package["name"]);
         let manifest = std::fs::read_to_string(package["manifest_path"].as_str().unwrap()).unwrap();
         // A crate that forbids `unsafe` cannot make an exception for a single call.
-        let denies = WITH_UNSAFE.iter().any(|name| package["name"] == format!("medveil-{name}"))
-            && manifest.contains("unsafe_code = \"deny\"");
+        let denies =
+            WITH_UNSAFE.iter().any(|(name, _)| package["name"] == format!("medveil-{name}"))
+                && manifest.contains("unsafe_code = \"deny\"");
         let shared = manifest.contains("[lints]\nworkspace = true");
         assert!(shared || denies, "{} sets its own lints", package["name"]);
     }
 }
 
 #[test]
-fn two_crates_have_one_unsafe_call_each() {
-    for name in WITH_UNSAFE {
+fn three_calls_in_two_crates_are_unsafe() {
+    for (name, calls) in WITH_UNSAFE {
         let folder = format!("{}/../{name}/src", env!("CARGO_MANIFEST_DIR"));
         let files = std::fs::read_dir(folder)
             .unwrap()
@@ -99,7 +100,7 @@ fn two_crates_have_one_unsafe_call_each() {
             .filter(|path| path.is_file());
         let allowed = files
             .map(|file| std::fs::read_to_string(file).unwrap().matches("(unsafe_code").count());
-        assert_eq!(allowed.sum::<usize>(), 1, "{name}");
+        assert_eq!(allowed.sum::<usize>(), *calls, "{name}");
     }
 }
 

@@ -4,7 +4,8 @@
 //! A run hashes every record twice, all nodes of two trees above the records, and every pseudonym.
 //! These are short, independent messages. A processor without instructions for the hash function
 //! can hash eight of them side by side, one in each lane of its vectors. This is five times as fast
-//! as one after the other. A processor with instructions for SHA-256 hashes two at once.
+//! as one after the other, and with AVX-512VL ten times. A processor with instructions for SHA-256
+//! hashes two at once.
 //!
 //! [`Lanes::new`] tells whether this machine can do either. If not, callers hash one message at a
 //! time and get the same digests.
@@ -17,6 +18,7 @@
 //! |---|---|
 //! | `message` | a message and its padding |
 //! | `sha256`, `sm3` | the compression functions, for eight messages side by side |
+//! | `transpose` | eight messages as vectors, and back |
 //! | `twins` | SHA-256 of two messages by special instructions |
 //! | `sm4` | the encryption of many blocks |
 //! | `vectors` | the vectors of a processor (`avx2.rs`), or their absence (`none.rs`) |
@@ -37,6 +39,8 @@ mod sha256;
 #[cfg(target_arch = "x86_64")]
 mod sm3;
 mod sm4;
+#[cfg(target_arch = "x86_64")]
+mod transpose;
 mod tried;
 #[cfg(target_arch = "x86_64")]
 mod twins;
@@ -48,8 +52,9 @@ mod vectors;
 mod vectors;
 
 pub use message::Message;
+use message::Room;
 pub use sm4::Sm4;
-pub use tried::{Alone, alone, announced, refuse, usable};
+pub use tried::{Alone, alone, announced, refuse, refuse_avx512, usable};
 
 /// The chaining value of both hash functions.
 pub type State = [u32; 8];
@@ -135,11 +140,6 @@ impl Lanes {
             .map(|twins| Lanes { function: Function::Sha256, way: Method::Two(twins) })
     }
 
-    /// Whether more than two messages are hashed at once.
-    pub fn is_wide(self) -> bool {
-        matches!(self.way, Method::Eight(_))
-    }
-
     /// The method with vectors, if the processor has them.
     pub fn forced(function: Function) -> Option<Lanes> {
         tried::vectors().ok().map(|vectors| Lanes { function, way: Method::Eight(vectors) })
@@ -156,7 +156,7 @@ impl Lanes {
             Method::Eight(vectors) => {
                 let mut states = state.map(|word| Words([word; WIDTH]));
                 for block in blocks {
-                    vectors.compress(self.function, &mut states, &words(&[block; WIDTH]));
+                    vectors.compress(self.function, &mut states, &vectors.words(&[block; WIDTH]));
                 }
                 *state = states.map(|word| word.0[0]);
             }
@@ -198,38 +198,42 @@ impl Lanes {
     ) {
         let mut order: Vec<(u32, u32)> =
             messages.iter().zip(0..).map(|(message, place)| (message.blocks(), place)).collect();
-        order.sort_unstable_by(|a, b| b.cmp(a));
+        order.sort_unstable_by_key(|(blocks, _)| *blocks);
+        let mut rooms = [Room::EMPTY; WIDTH];
+        // The outer hash takes one block: the words of the inner hash and the padding.
+        let mut outer = [Words([0; WIDTH]); 16];
+        outer[8] = Words([0x8000_0000; WIDTH]);
+        outer[15] = Words([(BLOCK as u32 + 32) * 8; WIDTH]);
         for group in order.chunks(WIDTH) {
             let lane = |lane: usize| group[lane.min(group.len() - 1)];
             let lanes: [&Message<'_>; WIDTH] =
                 std::array::from_fn(|l| &messages[lane(l).1 as usize]);
             let ends: [u32; WIDTH] = std::array::from_fn(|l| lane(l).0);
-            let mut states = side_by_side(|l| lanes[l].inner);
-            let mut rooms = [[0; BLOCK]; WIDTH];
-            for k in 0..ends[0] {
-                let mut rooms = rooms.iter_mut();
-                let blocks: [&[u8; BLOCK]; WIDTH] = std::array::from_fn(|l| {
-                    let room = rooms.next().expect("a room for each lane");
-                    if k < ends[l] { lanes[l].block(k, room) } else { room }
-                });
+            let mut states = vectors.states(&lanes.map(|message| message.inner));
+            for k in 0..ends[WIDTH - 1] {
+                let mut blocks = [&[0; BLOCK]; WIDTH];
+                for (l, room) in rooms.iter_mut().enumerate().filter(|(l, _)| k < ends[*l]) {
+                    blocks[l] = lanes[l].block(k, room);
+                }
+                let words = vectors.words(&blocks);
+                if k < ends[0] {
+                    vectors.compress(self.function, &mut states, &words);
+                    continue;
+                }
                 // A lane whose message has ended keeps its state.
-                let before = (k >= ends[WIDTH - 1]).then_some(states);
-                vectors.compress(self.function, &mut states, &words(&blocks));
-                for (word, before) in states.iter_mut().zip(before.iter().flatten()) {
-                    (0..WIDTH).filter(|l| k >= ends[*l]).for_each(|l| word.0[l] = before.0[l]);
+                let mut next = states;
+                vectors.compress(self.function, &mut next, &words);
+                for (word, next) in states.iter_mut().zip(next) {
+                    (0..WIDTH).filter(|l| k < ends[*l]).for_each(|l| word.0[l] = next.0[l]);
                 }
             }
             if keyed {
-                // The outer hash takes one block: the words of the inner hash and the padding.
-                let mut words = [Words([0; WIDTH]); 16];
-                words[..8].copy_from_slice(&states);
-                words[8] = Words([0x8000_0000; WIDTH]);
-                words[15] = Words([(BLOCK as u32 + 32) * 8; WIDTH]);
-                states = side_by_side(|l| lanes[l].outer);
-                vectors.compress(self.function, &mut states, &words);
+                outer[..8].copy_from_slice(&states);
+                states = vectors.states(&lanes.map(|message| message.outer));
+                vectors.compress(self.function, &mut states, &outer);
             }
-            for (l, (_, place)) in group.iter().enumerate() {
-                out[*place as usize] = digest(&states, l);
+            for ((_, place), digest) in group.iter().zip(&vectors.digests(&states)) {
+                out[*place as usize] = *digest;
             }
         }
     }
@@ -265,15 +269,13 @@ impl Lanes {
                 first[1..].copy_from_slice(&pair(lane).as_flattened()[..BLOCK - 1]);
             }
             let mut states = self.function.initial().map(|word| Words([word; WIDTH]));
-            vectors.compress(self.function, &mut states, &words(&firsts.each_ref()));
+            vectors.compress(self.function, &mut states, &vectors.words(&firsts.each_ref()));
             let mut words = [Words([0; WIDTH]); 16];
             words[0] =
                 Words(std::array::from_fn(|lane| u32::from(pair(lane)[1][31]) << 24 | 0x0080_0000));
             words[15] = Words([(BLOCK as u32 + 1) * 8; WIDTH]);
             vectors.compress(self.function, &mut states, &words);
-            for (lane, out) in out.iter_mut().enumerate() {
-                *out = digest(&states, lane);
-            }
+            out.copy_from_slice(&vectors.digests(&states)[..out.len()]);
         }
     }
 }
@@ -306,7 +308,7 @@ fn hashes<const N: usize>(
     keyed: bool,
 ) -> [Digest; N] {
     let mut states = messages.map(|message| *message.inner);
-    let mut rooms = [[0; BLOCK]; N];
+    let mut rooms = [Room::EMPTY; N];
     for k in 0..messages.first().map_or(0, |message| message.blocks()) {
         let mut rooms = rooms.iter_mut();
         let blocks =
@@ -362,35 +364,6 @@ fn bytes(state: &State) -> Digest {
     bytes
 }
 
-/// The words of the blocks, side by side.
-// Not inlined, and written one word at a time, since the compiler's own vectors are slower here.
-#[inline(never)]
-fn words(blocks: &[&[u8; BLOCK]; WIDTH]) -> [Words; 16] {
-    let mut words = [Words([0; WIDTH]); 16];
-    for (lane, block) in blocks.iter().enumerate() {
-        for (word, bytes) in words.iter_mut().zip(block.as_chunks().0) {
-            word.0[lane] = u32::from_be_bytes(*bytes);
-        }
-    }
-    words
-}
-
-fn side_by_side<'a>(state: impl Fn(usize) -> &'a State) -> [Words; 8] {
-    let mut words = [Words([0; WIDTH]); 8];
-    for lane in 0..WIDTH {
-        words.iter_mut().zip(state(lane)).for_each(|(words, word)| words.0[lane] = *word);
-    }
-    words
-}
-
-fn digest(states: &[Words; 8], lane: usize) -> Digest {
-    let mut digest = [0; 32];
-    for (bytes, words) in digest.as_chunks_mut().0.iter_mut().zip(states) {
-        *bytes = words.0[lane].to_be_bytes();
-    }
-    digest
-}
-
 #[cfg(test)]
 mod tests {
     use ::sm3::Sm3;
@@ -420,9 +393,12 @@ mod tests {
 
     /// Every method that this processor has. If it has none, there is nothing to test.
     fn all() -> impl Iterator<Item = (Function, Lanes)> {
-        let lanes = |function| Some((function, Lanes::forced(function)?));
-        let twins = Lanes::twins().map(|lanes| (Function::Sha256, lanes));
-        [Function::Sha256, Function::Sm3].into_iter().filter_map(lanes).chain(twins)
+        let vectors = vectors::Vectors::new().into_iter().flat_map(|best| [best, best.basic()]);
+        let eight = vectors.flat_map(|vectors| {
+            let way = Method::Eight(vectors);
+            [Function::Sha256, Function::Sm3].map(|function| Lanes { function, way })
+        });
+        eight.chain(Lanes::twins()).map(|lanes| (lanes.function, lanes))
     }
 
     fn states(lanes: Lanes, function: Function, key: &[u8; BLOCK]) -> [State; 2] {
@@ -475,7 +451,7 @@ mod tests {
     fn instructions_for_sha_256_are_preferred() {
         assert!(
             !vectors::has_sha256()
-                || Lanes::new(Function::Sha256).is_some_and(|lanes| !lanes.is_wide())
+                || Lanes::new(Function::Sha256).is_some_and(|it| matches!(it.way, Method::Two(_)))
         );
         assert_eq!(Lanes::new(Function::Sm3).is_some(), Lanes::forced(Function::Sm3).is_some());
     }

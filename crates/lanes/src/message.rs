@@ -17,6 +17,21 @@ pub struct Message<'a> {
     pub body: &'a [u8],
 }
 
+/// Memory for the blocks that don't lie within a body.
+#[derive(Clone, Copy)]
+pub(crate) struct Room([[u8; BLOCK]; 2]);
+
+impl Room {
+    pub(crate) const EMPTY: Room = Room([[0; BLOCK]; 2]);
+}
+
+/// The bytes after a message, but for its length.
+const PADDING: [u8; BLOCK] = {
+    let mut padding = [0; BLOCK];
+    padding[0] = 0x80;
+    padding
+};
+
 impl<'a> Message<'a> {
     fn len(&self) -> usize {
         self.lead.len() + self.body.len()
@@ -31,23 +46,47 @@ impl<'a> Message<'a> {
     /// Block `k`. It is read in place if it lies within the body, and otherwise put together in
     /// `room`.
     #[inline]
-    pub(crate) fn block<'b>(&self, k: u32, room: &'b mut [u8; BLOCK]) -> &'b [u8; BLOCK]
+    pub(crate) fn block<'b>(&self, k: u32, room: &'b mut Room) -> &'b [u8; BLOCK]
     where
         'a: 'b,
     {
-        let whole = (k as usize * BLOCK).checked_sub(self.lead.len());
-        if let Some(block) = whole.and_then(|from| self.body.get(from..)?.first_chunk()) {
+        let at = k as usize * BLOCK;
+        let rest = at.checked_sub(self.lead.len()).and_then(|from| self.body.get(from..));
+        match rest.and_then(<[u8]>::first_chunk) {
+            Some(block) => block,
+            None => self.edge(at, rest.map(<[u8]>::len), room),
+        }
+    }
+
+    /// The block at `at`, which is one of the first or last. `rest` is the number of bytes of the
+    /// body from there on, if the block begins within it. The usual cases copy a fixed number of
+    /// bytes, which needs neither a call nor a branch.
+    fn edge<'b>(&self, at: usize, rest: Option<usize>, room: &'b mut Room) -> &'b [u8; BLOCK] {
+        if let (Some(rest), Some(last)) = (rest, self.body.last_chunk()) {
+            room.0 = [*last, PADDING];
+            let block = room.0.as_flattened_mut()[BLOCK - rest..].first_chunk_mut();
+            let block = block.expect("the padding follows the rest");
+            self.write_length(at, block);
             return block;
         }
-        self.put_together(k as usize * BLOCK, room);
-        room
+        let [block, _] = &mut room.0;
+        match (at, self.lead, self.body.first_chunk::<{ BLOCK - 1 }>()) {
+            (0, [lead], Some(first)) => {
+                block[0] = *lead;
+                block[1..].copy_from_slice(first);
+            }
+            _ => self.put_together(at, block),
+        }
+        block
     }
 
     fn put_together(&self, at: usize, room: &mut [u8; BLOCK]) {
         *room = [0; BLOCK];
         let lead = self.lead.get(at..).unwrap_or_default();
         let lead = &lead[..lead.len().min(BLOCK)];
-        room[..lead.len()].copy_from_slice(lead);
+        if !lead.is_empty() {
+            room[..lead.len()].copy_from_slice(lead);
+        }
         let body =
             self.body.get((at + lead.len()).saturating_sub(self.lead.len())..).unwrap_or_default();
         let body = &body[..body.len().min(BLOCK - lead.len())];
@@ -56,9 +95,15 @@ impl<'a> Message<'a> {
         if (at..at + BLOCK).contains(&length) {
             room[length - at] = 0x80;
         }
-        if length + 9 <= at + BLOCK {
-            let bits = (self.absorbed + length as u64) * 8;
-            room[BLOCK - 8..].copy_from_slice(&bits.to_be_bytes());
+        self.write_length(at, room);
+    }
+
+    /// Writes the length of the message into the block at `at`, if that is the last.
+    #[inline]
+    fn write_length(&self, at: usize, block: &mut [u8; BLOCK]) {
+        if self.len() + 9 <= at + BLOCK {
+            let bits = (self.absorbed + self.len() as u64) * 8;
+            block[BLOCK - 8..].copy_from_slice(&bits.to_be_bytes());
         }
     }
 }

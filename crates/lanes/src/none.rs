@@ -2,7 +2,7 @@
 //! SHA-256.
 
 use crate::sm4::{self, Sm4};
-use crate::{BLOCK, Function, State, Words};
+use crate::{BLOCK, Digest, Function, State, WIDTH, Words};
 
 /// Does not exist on this processor.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +29,22 @@ pub(crate) fn has_sha256() -> bool {
 impl Vectors {
     pub(crate) fn new() -> Option<Vectors> {
         None
+    }
+
+    pub(crate) fn basic(self) -> Vectors {
+        self
+    }
+
+    pub(crate) fn words(self, _: &[&[u8; BLOCK]; WIDTH]) -> [Words; 16] {
+        match self {}
+    }
+
+    pub(crate) fn states(self, _: &[&State; WIDTH]) -> [Words; 8] {
+        match self {}
+    }
+
+    pub(crate) fn digests(self, _: &[Words; 8]) -> [Digest; WIDTH] {
+        match self {}
     }
 
     pub(crate) fn compress(self, _: Function, _: &mut [Words; 8], _: &[Words; 16]) {

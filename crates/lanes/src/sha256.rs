@@ -23,40 +23,50 @@ fn right<S: Simd>(x: u32x8<S>, by: u32) -> u32x8<S> {
 
 #[inline(always)]
 pub(crate) fn compress<S: Simd>(simd: S, states: &mut [Words; 8], words: &[Words; 16]) {
-    let mut w = words.map(|word| u32x8::from_slice(simd, &word.0));
+    let mut w = [u32x8::splat(simd, 0); 16];
     let start = states.map(|word| u32x8::from_slice(simd, &word.0));
     let [mut a, mut b, mut c, mut d, mut e, mut f, mut g, mut h] = start;
-    for t in 0..4 {
-        if t > 0 {
-            for i in 0..16 {
-                let (x, y) = (w[(i + 1) % 16], w[(i + 14) % 16]);
-                let x = right(x, 7) ^ right(x, 18) ^ (x >> 3);
-                let y = right(y, 17) ^ right(y, 19) ^ (y >> 10);
-                w[i] = w[i] + w[(i + 9) % 16] + x + y;
+    // Sixteen rounds are written out by name, since a loop would keep the variables in memory.
+    macro_rules! rounds {
+        ($constants:expr, $word:ident) => {
+            rounds! { $constants, $word:
+                0 a b c d e f g h; 1 h a b c d e f g; 2 g h a b c d e f; 3 f g h a b c d e;
+                4 e f g h a b c d; 5 d e f g h a b c; 6 c d e f g h a b; 7 b c d e f g h a;
+                8 a b c d e f g h; 9 h a b c d e f g; 10 g h a b c d e f; 11 f g h a b c d e;
+                12 e f g h a b c d; 13 d e f g h a b c; 14 c d e f g h a b; 15 b c d e f g h a;
             }
-        }
-        // The variables are written out by name, since a loop would keep them in memory.
-        macro_rules! rounds {
-            (
-                $(
-                    $i:literal $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident
-                        $h:ident;
-                )*
-            ) => { $(
-                let choice = $g ^ ($e & ($f ^ $g));
-                let majority = ($a & $b) | ($c & ($a | $b));
-                let t1 = $h + (w[$i] + u32x8::splat(simd, K[t * 16 + $i])) + choice
-                    + (right($e, 6) ^ right($e, 11) ^ right($e, 25));
-                $d += t1;
-                $h = t1 + (right($a, 2) ^ right($a, 13) ^ right($a, 22)) + majority;
-            )* };
-        }
-        rounds! {
-            0 a b c d e f g h; 1 h a b c d e f g; 2 g h a b c d e f; 3 f g h a b c d e;
-            4 e f g h a b c d; 5 d e f g h a b c; 6 c d e f g h a b; 7 b c d e f g h a;
-            8 a b c d e f g h; 9 h a b c d e f g; 10 g h a b c d e f; 11 f g h a b c d e;
-            12 e f g h a b c d; 13 d e f g h a b c; 14 c d e f g h a b; 15 b c d e f g h a;
-        }
+        };
+        (
+            $constants:expr, $word:ident:
+            $(
+                $i:literal $a:ident $b:ident $c:ident $d:ident $e:ident $f:ident $g:ident $h:ident;
+            )*
+        ) => { $(
+            w[$i] = $word!($i);
+            let choice = $g ^ ($e & ($f ^ $g));
+            let majority = $b ^ (($a ^ $b) & ($b ^ $c));
+            let t1 = $h + (w[$i] + u32x8::splat(simd, $constants[$i])) + choice
+                + (right($e, 6) ^ right($e, 11) ^ right($e, 25));
+            $d += t1;
+            $h = t1 + (right($a, 2) ^ right($a, 13) ^ right($a, 22)) + majority;
+        )* };
+    }
+    macro_rules! given {
+        ($i:literal) => {
+            u32x8::from_slice(simd, &words[$i].0)
+        };
+    }
+    macro_rules! derived {
+        ($i:literal) => {{
+            let (x, y) = (w[($i + 1) % 16], w[($i + 14) % 16]);
+            let x = right(x, 7) ^ right(x, 18) ^ (x >> 3);
+            let y = right(y, 17) ^ right(y, 19) ^ (y >> 10);
+            w[$i] + w[($i + 9) % 16] + x + y
+        }};
+    }
+    rounds!(K, given);
+    for constants in K[16..].as_chunks::<16>().0 {
+        rounds!(constants, derived);
     }
     for ((state, start), end) in states.iter_mut().zip(start).zip([a, b, c, d, e, f, g, h]) {
         (start + end).store_slice(&mut state.0);

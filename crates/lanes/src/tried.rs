@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 
 use crate::vectors::{Vectors, has_sha256};
-use crate::{Digest, Function, Sm4, Words, digest};
+use crate::{Digest, Function, Sm4, Words};
 
 /// The reason why messages are hashed one at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,11 +20,12 @@ static TRIED: OnceLock<Result<Vectors, Alone>> = OnceLock::new();
 
 /// The vectors, after a test.
 pub(crate) fn vectors() -> Result<Vectors, Alone> {
-    *TRIED.get_or_init(|| match Vectors::new() {
-        None => Err(Alone::Missing),
-        Some(vectors) if is_right(vectors) => Ok(vectors),
-        Some(_) => Err(Alone::Wrong),
-    })
+    *TRIED.get_or_init(|| tested(Vectors::new()))
+}
+
+fn tested(vectors: Option<Vectors>) -> Result<Vectors, Alone> {
+    let best = vectors.ok_or(Alone::Missing)?;
+    [best, best.basic()].into_iter().find(|vectors| is_right(*vectors)).ok_or(Alone::Wrong)
 }
 
 /// Whether the processor reports that it has the vectors. They are not tested.
@@ -40,6 +41,11 @@ pub fn usable() -> bool {
 /// Turns the vectors off in this process. Has no effect after their first use.
 pub fn refuse() {
     let _ = TRIED.set(Err(Alone::Refused));
+}
+
+/// Uses AVX2 alone in this process. Has no effect after the first use of the vectors.
+pub fn refuse_avx512() {
+    TRIED.get_or_init(|| tested(Vectors::new().map(Vectors::basic)));
 }
 
 /// The reason why SHA-256 is slow on this machine; `None` if it is not.
@@ -75,7 +81,7 @@ fn is_right(vectors: Vectors) -> bool {
         words[0] = Words([0x8000_0000; 8]);
         let mut states = function.initial().map(|word| Words([word; 8]));
         vectors.compress(function, &mut states, &words);
-        (0..8).all(|lane| digest(&states, lane) == expected)
+        vectors.digests(&states) == [expected; 8]
     };
     gives(Function::Sha256, SHA_256) && gives(Function::Sm3, SM3) && Sm4::is_right(vectors)
 }
@@ -96,6 +102,6 @@ mod tests {
 
     #[test]
     fn vectors_that_are_there_give_what_the_standards_say() {
-        assert!(Vectors::new().is_none_or(is_right));
+        assert!(Vectors::new().is_none_or(|best| is_right(best) && is_right(best.basic())));
     }
 }

@@ -73,8 +73,10 @@ fn read(py: Python<'_>, path: PathBuf) -> PyResult<Bound<'_, PyCapsule>> {
 /// The compiled part of `medveil`.
 #[pymodule]
 fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
-    if std::env::var_os("MEDVEIL_VECTORS").is_some_and(|value| value == "off") {
-        medveil_lanes::refuse();
+    match std::env::var("MEDVEIL_VECTORS").as_deref() {
+        Ok("off") => medveil_lanes::refuse(),
+        Ok("avx2") => medveil_lanes::refuse_avx512(),
+        _ => {}
     }
     module.add_function(wrap_pyfunction!(run, module)?)?;
     module.add_function(wrap_pyfunction!(read, module)?)?;
