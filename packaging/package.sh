@@ -11,6 +11,8 @@ out=${2:-target/packages}
 mkdir -p "$out"
 out=$(realpath "$out")
 export LC_ALL=C.UTF-8
+# Packages of another profile are for trying, and are packed quickly.
+[[ $profile == dist ]] && gzip=9 xz=6 || gzip=1 xz=0
 
 cargo build --locked --quiet --profile "$profile"
 version=$(cargo pkgid -p medveil | sed 's/.*[#@]//')
@@ -53,7 +55,7 @@ sed -e '/^#   install/d; s:/usr/local/bin/:/usr/bin/:' packaging/medveil-node@.s
 install -D -m 644 -t "$units" packaging/journald@medveil.conf
 
 tar -C "$scratch" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -cf - medveil |
-  gzip -9n >"$out/medveil-$version-$machine-linux.tar.gz"
+  gzip "-${gzip}n" >"$out/medveil-$version-$machine-linux.tar.gz"
 
 if command -v dpkg-deb >/dev/null; then
   mkdir "$root/DEBIAN"
@@ -74,7 +76,7 @@ Description: shares medical data that stays private
  hospital or regulator in a consortium's ledger.
 END
   install -m 755 packaging/postinst "$root/DEBIAN/postinst"
-  dpkg-deb --root-owner-group -Zxz --build "$root" "$out/medveil_${version}_$(dpkg --print-architecture).deb" >/dev/null
+  dpkg-deb --root-owner-group -Zxz "-z$xz" --build "$root" "$out/medveil_${version}_$(dpkg --print-architecture).deb" >/dev/null
 fi
 ls -l "$out"
 echo "the program has $(stat -c %s "$program") bytes, and needs glibc $libc or newer"
