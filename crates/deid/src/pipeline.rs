@@ -1,17 +1,17 @@
 //! An ordered parallel map with bounded memory.
 //!
 //! ```text
-//!   source (1 thread)  ->  work (n threads)  ->  sink (the caller's thread, in source order)
+//!   source (in turn), then work (n threads)  ->  sink (the caller's thread, in source order)
 //! ```
+//!
+//! Each thread reads the item on which it works, so the item is still in the cache of its core.
 //!
 //! At most `in_flight` items exist at any time. So the settings limit the memory, not the size of
 //! the file. The result does not depend on timing. Results reach the sink in source order. If there
 //! are several failures, the first one *in the source* is returned.
 
-use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-
-use crossbeam_channel::bounded;
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
 /// The number of threads and items in use at once.
 #[derive(Clone, Copy, Debug)]
@@ -41,7 +41,7 @@ impl Width {
 /// The first failure in source order. All results before it have reached the sink.
 pub fn run<I, O, E>(
     width: Width,
-    mut source: impl FnMut() -> Result<Option<I>, E> + Send,
+    source: impl FnMut() -> Result<Option<I>, E> + Send,
     work: impl Fn(I) -> Result<O, E> + Sync,
     mut sink: impl FnMut(O) -> Result<(), E>,
 ) -> Result<(), E>
@@ -50,58 +50,132 @@ where
     O: Send,
     E: Send,
 {
-    // INVARIANT: an item holds one ticket from before it is read until the sink has consumed it.
-    let (give_ticket, take_ticket) = bounded::<()>(width.in_flight.get());
-    let (send_item, items) = bounded::<(u64, Result<I, E>)>(width.in_flight.get());
-    let (send_result, results) = bounded::<(u64, Result<O, E>)>(width.in_flight.get());
-    for _ in 0..width.in_flight.get() {
-        // The channel has exactly this capacity, so this never blocks.
-        let _ = give_ticket.send(());
-    }
+    let source = Mutex::new(source);
+    let results: Vec<_> = (0..width.in_flight.get()).map(|_| Mutex::new(None)).collect();
+    let mut failure = None;
+    let produce = |ring: &Ring| {
+        // A source that has panicked is not called again.
+        let mut source = source.lock().ok()?;
+        let place = ring.admit()?;
+        let item = source().transpose();
+        if !matches!(item, Some(Ok(_))) {
+            ring.change(|state| state.ended = true);
+        }
+        drop(source);
+        let result = item.map(|item| item.and_then(&work));
+        *lock(&results[place]) = result;
+        Some(place)
+    };
+    let mut consume = |place: usize| {
+        let Some(result) = lock(&results[place]).take() else { return false };
+        failure = result.and_then(&mut sink).err();
+        failure.is_none()
+    };
+    drive(width, &produce, &mut consume);
+    failure.map_or(Ok(()), Err)
+}
+
+/// Runs the threads. It knows nothing of the items, so it is compiled only once. `produce` fills a
+/// place, and `consume` empties one and tells whether to go on.
+fn drive(
+    width: Width,
+    produce: &(dyn Fn(&Ring) -> Option<usize> + Sync),
+    consume: &mut dyn FnMut(usize) -> bool,
+) {
+    let state = State { filled: vec![false; width.in_flight.get()], ..State::default() };
+    let ring = Ring { state: Mutex::new(state), freed: Condvar::new(), filled: Condvar::new() };
     std::thread::scope(|scope| {
-        scope.spawn(move || {
-            for sequence in 0.. {
-                if take_ticket.recv().is_err() {
-                    return;
-                }
-                let (item, last) = match source() {
-                    Ok(Some(item)) => (Ok(item), false),
-                    Ok(None) => return,
-                    Err(error) => (Err(error), true),
-                };
-                if send_item.send((sequence, item)).is_err() || last {
-                    return;
-                }
-            }
-        });
+        // However the caller's thread leaves, the others end. The scope waits for them.
+        let _stop = Stop(&ring);
         for _ in 0..width.threads.get() {
-            let (items, send_result, work) = (items.clone(), send_result.clone(), &work);
-            scope.spawn(move || {
-                for (sequence, item) in items {
-                    if send_result.send((sequence, item.and_then(work))).is_err() {
-                        return;
-                    }
+            scope.spawn(|| {
+                // After a panic, nobody may wait for this thread's item.
+                let stop = Stop(&ring);
+                while let Some(place) = produce(&ring) {
+                    ring.fill(place);
                 }
+                std::mem::forget(stop);
             });
         }
-        drop((items, send_result));
-
-        // This closure owns them, so that an early return drops them. That ends the other threads,
-        // for which the scope waits.
-        let (results, give_ticket) = (results, give_ticket);
-        let mut early = BTreeMap::new();
-        let mut next = 0;
-        for (sequence, result) in &results {
-            early.insert(sequence, result);
-            while let Some(result) = early.remove(&next) {
-                sink(result?)?;
-                next += 1;
-                // The source may have ended. Then nobody waits for the ticket.
-                let _ = give_ticket.send(());
-            }
+        while ring.next().is_some_and(&mut *consume) {
+            ring.free();
         }
-        Ok(())
-    })
+    });
+}
+
+/// The places of the items in flight. Item `i` has place `i` modulo their number, from before it is
+/// read until the sink has consumed it.
+struct Ring {
+    state: Mutex<State>,
+    freed: Condvar,
+    filled: Condvar,
+}
+
+#[derive(Default)]
+struct State {
+    /// Whether each place has its result.
+    filled: Vec<bool>,
+    /// The place of the item that the sink takes next.
+    first: usize,
+    /// The number of places in use.
+    used: usize,
+    /// Whether the source has given its last item.
+    ended: bool,
+    /// Whether the run is over.
+    stopped: bool,
+}
+
+impl Ring {
+    /// Waits for a free place; `None` if nothing more is to be read.
+    fn admit(&self) -> Option<usize> {
+        let is_open = |state: &State| !state.ended && !state.stopped;
+        let is_full = |state: &mut State| is_open(state) && state.used == state.filled.len();
+        let mut state = self.freed.wait_while(lock(&self.state), is_full).ok()?;
+        let place = (state.first + state.used) % state.filled.len();
+        state.used += usize::from(is_open(&state));
+        is_open(&state).then_some(place)
+    }
+
+    fn fill(&self, place: usize) {
+        self.change(|state| state.filled[place] = true);
+        self.filled.notify_one();
+    }
+
+    /// Waits for the next result in source order; `None` if a thread has panicked.
+    fn next(&self) -> Option<usize> {
+        let is_missing = |state: &mut State| !state.stopped && !state.filled[state.first];
+        let state = self.filled.wait_while(lock(&self.state), is_missing).ok()?;
+        (!state.stopped).then_some(state.first)
+    }
+
+    /// Frees the place that [`next`](Ring::next) gave.
+    fn free(&self) {
+        self.change(|state| {
+            state.filled[state.first] = false;
+            state.first = (state.first + 1) % state.filled.len();
+            state.used -= 1;
+        });
+        self.freed.notify_one();
+    }
+
+    fn change(&self, change: impl FnOnce(&mut State)) {
+        change(&mut lock(&self.state));
+    }
+}
+
+/// Ends the run when it is dropped.
+struct Stop<'a>(&'a Ring);
+
+impl Drop for Stop<'_> {
+    fn drop(&mut self) {
+        self.0.change(|state| state.stopped = true);
+        self.0.freed.notify_all();
+        self.0.filled.notify_all();
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -177,6 +251,35 @@ mod tests {
         )
         .unwrap();
         assert!(most.load(Ordering::SeqCst) <= 5);
+    }
+
+    #[test]
+    fn a_panic_in_any_part_ends_the_run() {
+        for (threads, part) in [1, 2, 8].into_iter().flat_map(|n| [(n, 0), (n, 1), (n, 2)]) {
+            let pass = |at: u32, i: u64| {
+                assert!(at != part || i != 30, "as the test wants");
+                Ok::<_, ()>(i)
+            };
+            let ran = std::panic::catch_unwind(|| {
+                let mut numbers = 0..;
+                let source = || numbers.next().map(|i| pass(0, i)).transpose();
+                run(width(threads), source, |i| pass(1, i), |i| pass(2, i).map(drop))
+            });
+            assert!(ran.is_err(), "{threads} threads, part {part}");
+        }
+    }
+
+    #[test]
+    fn a_source_is_not_called_after_its_end() {
+        for last in [Ok(None), Err(())] {
+            let mut calls = 0;
+            let source = || {
+                calls += 1;
+                if calls < 40 { Ok(Some(calls)) } else { last }
+            };
+            assert_eq!(run(width(8), source, Ok, |_| Ok(())), last.map(drop));
+            assert_eq!(calls, 40);
+        }
     }
 
     #[test]

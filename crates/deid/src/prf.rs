@@ -50,12 +50,16 @@ impl Prf {
     /// The tag of `lead` followed by each body. The tags are those of [`Prf::tag`], but several are
     /// computed in parallel if that is faster.
     pub fn tags<'a>(&self, lead: &[u8], bodies: impl Iterator<Item = &'a [u8]>) -> Vec<[u8; 32]> {
-        match self.lanes() {
-            None => bodies.map(|body| self.tag(&[lead, body])).collect(),
-            Some(_) => {
-                tags(&bodies.map(|body| Keyed { prf: self, lead, body }).collect::<Vec<_>>())
-            }
+        let (Some(lanes), Some(empty)) = (self.lanes(), self.message(lead, &[])) else {
+            return bodies.map(|body| self.tag(&[lead, body])).collect();
+        };
+        let messages: Vec<_> = bodies.map(|body| Message { body, ..empty }).collect();
+        if let [only] = messages[..] {
+            return vec![self.tag(&[lead, only.body])];
         }
+        let mut tags = vec![[0; 32]; messages.len()];
+        lanes.macs(&messages, &mut tags);
+        tags
     }
 
     /// The means to compute many tags in parallel, if that is faster than one by one.

@@ -116,12 +116,14 @@ fn is_one_of(header: &str, words: &[&str]) -> bool {
     words.contains(&header.trim())
 }
 
+/// The number of bytes of the shortest value that [may hide](may_hide) an identifier.
+pub const SHORTEST_HIDDEN: usize = 9;
+
 /// Whether a value may contain an identifier. It must be long enough, and have enough digits, an
 /// `@`, or text that may name a person.
 #[inline]
 pub fn may_hide(value: &[u8]) -> bool {
-    const SHORTEST: usize = 9;
-    if value.len() < SHORTEST {
+    if value.len() < SHORTEST_HIDDEN {
         return false;
     }
     // A full-width digit has the byte 0xBC. A measurement has a decimal point.

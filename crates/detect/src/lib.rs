@@ -61,7 +61,8 @@ pub use column::Readings;
 pub use column::{Options, TableScanner, Thoroughness};
 pub use finding::{ColumnFinding, Evidence, Fact, Language, Statistics};
 pub use hidden::{
-    hidden_identifier, holds_values, labelled_identifier, may_hide, names_values, tells_day,
+    SHORTEST_HIDDEN, hidden_identifier, holds_values, labelled_identifier, may_hide, names_values,
+    tells_day,
 };
 pub use medveil_identifiers::{Span, Strength, find_spans};
 pub use statistics::are_digits;

@@ -221,6 +221,15 @@ pub fn legible(text: &str) -> Option<(String, Vec<usize>)> {
     Some((out, places))
 }
 
+/// Appends a few characters of ASCII. That is faster than checking them as UTF-8.
+#[inline(always)]
+pub fn push_ascii<const N: usize>(ascii: &[u8; N], out: &mut String) {
+    debug_assert!(ascii.is_ascii());
+    out.reserve(N);
+    // The mask shows the compiler that each character is one byte.
+    ascii.iter().for_each(|byte| out.push(char::from(byte & 0x7f)));
+}
+
 /// Whether two texts are equal, byte for byte. Cells are short, so they are compared in overlapping
 /// words, without a function call.
 #[inline]

@@ -401,7 +401,8 @@ pub trait Tagged {
     /// The keyed hash function.
     fn prf(&self) -> &Prf;
 
-    /// The text of a cell that is to be hashed.
+    /// The text of a cell that is to be hashed. If the action [reads](Reads::Subject) the patient,
+    /// the text depends on the patient alone.
     fn text<'a>(&self, cell: &Cell<'a>) -> Cow<'a, str>;
 
     /// [`Transform::apply`], with the tag of that text given.

@@ -66,7 +66,13 @@ enum Values {
     Held(Vec<(u32, u32)>),
     /// At least [`COUNTED`] values.
     Enough,
+    /// As `Held`, while there are few pairs. Most classes are small, and so need no memory of their
+    /// own.
+    Few { count: u8, pairs: [(u32, u32); FEW] },
 }
+
+/// The number of pairs that take as much memory as [`Values::Distinct`].
+const FEW: usize = COUNTED / 2;
 
 impl Diversity {
     /// Follows at most `cap` classes. Beyond that, it follows a sample of them, as
@@ -107,6 +113,9 @@ impl Diversity {
                 Values::Held(patient_values) => {
                     patient_values.into_iter().for_each(|(who, it)| values.add(who, it))
                 }
+                Values::Few { count, pairs } => {
+                    pairs[..usize::from(count)].iter().for_each(|(who, it)| values.add(*who, *it));
+                }
                 Values::Enough => *values = Values::Enough,
             }
         }
@@ -127,14 +136,22 @@ impl Diversity {
     /// The lowest number of values in a followed class. It is 1 if no value of the class is known,
     /// because its records are then all alike.
     pub(crate) fn min(&self) -> Option<u64> {
-        self.classes.values().map(|values| values.count().max(1) as u64).min()
+        let mut least = None;
+        for values in self.classes.values() {
+            let count = values.count().max(1) as u64;
+            if count == 1 {
+                return Some(1);
+            }
+            least = Some(least.map_or(count, |least: u64| least.min(count)));
+        }
+        least
     }
 }
 
 impl Values {
     fn none(by_patient: bool) -> Values {
         match by_patient {
-            true => Values::Held(Vec::new()),
+            true => Values::Few { count: 0, pairs: [(0, 0); FEW] },
             false => Values::Distinct { count: 0, values: [0; COUNTED] },
         }
     }
@@ -148,6 +165,14 @@ impl Values {
                     *count += 1;
                 }
             }
+            Values::Few { count, pairs } => match usize::from(*count) {
+                known if pairs[..known].contains(&(patient, value)) => {}
+                FEW => *self = Values::Held([&pairs[..], &[(patient, value)]].concat()),
+                known => {
+                    pairs[known] = (patient, value);
+                    *count += 1;
+                }
+            },
             Values::Held(patient_values) => {
                 // A patient with COUNTED values has one to spare, whichever values the others get.
                 // The same holds for a value with COUNTED patients. More pairs change no matching,
@@ -174,6 +199,7 @@ impl Values {
         match self {
             Values::Distinct { count, .. } => usize::from(*count),
             Values::Held(patient_values) => matching(patient_values).min(COUNTED),
+            Values::Few { count, pairs } => matching(&pairs[..usize::from(*count)]),
             Values::Enough => COUNTED,
         }
     }

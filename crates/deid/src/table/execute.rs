@@ -1,13 +1,12 @@
 //! Applies a [`Binding`] to one block of records of any format.
 
-use medveil_lanes::Lanes;
-
 use super::bind::{Binding, BoundColumn, Fate};
 use super::error::{TableError, Trouble};
 use super::job::Counts;
 use super::names;
+pub(super) use super::new_column::{NewColumn, Value};
 use super::watch::{is_watched, without_identifiers};
-use crate::action::{Cell, Effect, Reads, Refusal, Secret};
+use crate::action::{Cell, Effect, Reads, Refusal, Secret, Tagged};
 use crate::assess::{Assessment, Followed, NOBODY, Part, Spec, Whose, class_of, classes, person};
 use crate::cell::{identity, is_same};
 use crate::kind::{Class, Kind};
@@ -102,6 +101,7 @@ impl Transformed {
     }
 
     /// The released text of a cell. It is empty if nothing is released.
+    #[inline]
     pub(super) fn released<'a>(
         &'a self,
         binding: &Binding,
@@ -121,23 +121,6 @@ impl Transformed {
     }
 }
 
-/// The new values of a column.
-pub(super) struct NewColumn {
-    text: String,
-    ends: Vec<u32>,
-    effects: Vec<Effect>,
-}
-
-/// A value after its action.
-pub(super) enum Value<'a> {
-    /// The value is unchanged.
-    Kept,
-    /// The value is removed.
-    Removed,
-    /// The value is replaced by this text.
-    New(&'a str),
-}
-
 /// The result of an action for a cell.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outcome {
@@ -150,14 +133,6 @@ enum Outcome {
 }
 
 impl Outcome {
-    fn effect(self) -> Effect {
-        match self {
-            Outcome::Empty => Effect::Kept,
-            Outcome::Invalid => Effect::Removed,
-            Outcome::Done(effect) => effect,
-        }
-    }
-
     fn count(self, counts: &mut Counts) {
         match self {
             Outcome::Empty => counts.empty += 1,
@@ -166,47 +141,6 @@ impl Outcome {
             Outcome::Done(Effect::Replaced) => counts.changed += 1,
             Outcome::Done(Effect::Removed) => counts.removed += 1,
             Outcome::Done(Effect::DropRecord) => {}
-        }
-    }
-}
-
-impl NewColumn {
-    /// Makes an empty column with room for `rows` values.
-    pub(super) fn with_capacity(rows: usize) -> NewColumn {
-        NewColumn {
-            text: String::with_capacity(rows * 12),
-            ends: Vec::with_capacity(rows),
-            effects: Vec::with_capacity(rows),
-        }
-    }
-
-    /// Appends a value. `text` counts only if the effect replaces the value.
-    pub(super) fn push(&mut self, effect: Effect, text: &str) {
-        if effect == Effect::Replaced {
-            self.text.push_str(text);
-        }
-        self.ends
-            .push(u32::try_from(self.text.len()).expect("a block's new text stays below 4 GiB"));
-        self.effects.push(effect);
-    }
-
-    /// Repeats the new text of the record before.
-    fn repeat(&mut self) {
-        if let [.., start, end] = *self.ends {
-            self.text.extend_from_within(start as usize..end as usize);
-        } else if let [end] = *self.ends {
-            self.text.extend_from_within(..end as usize);
-        }
-    }
-
-    pub(super) fn get(&self, row: usize) -> Value<'_> {
-        match self.effects[row] {
-            Effect::Kept => Value::Kept,
-            Effect::Replaced => {
-                let start = if row == 0 { 0 } else { self.ends[row - 1] };
-                Value::New(&self.text[start as usize..self.ends[row] as usize])
-            }
-            Effect::Removed | Effect::DropRecord => Value::Removed,
         }
     }
 }
@@ -278,20 +212,17 @@ pub(super) fn transform(
                 occurrence: 0,
             }
         };
-        // The patient seldom changes from row to row. Unless the processor hashes more than two
-        // values at once, it is faster to remember the last results.
-        let gathers = |lanes: Lanes| lanes.is_wide() || reads == Reads::Value;
-        let tagged = transform.tagged().filter(|tagged| tagged.prf().lanes().is_some_and(gathers));
+        let tagged = transform.tagged().filter(|tagged| tagged.prf().lanes().is_some());
         // The records of a patient stand together, and most of their values are equal.
         let mut known = if reads < Reads::Record { rows.repeated(c) } else { vec![false; n] };
         if subject.is_some() {
             known.iter_mut().zip(&same_subject).for_each(|(known, same)| *known &= same);
         }
         let mut tags = tagged.map(|tagged| {
-            let asked = (0..n).filter(|r| !known[*r]).map(|r| (r, rows.text(r, c)));
-            let asked = asked.filter(|(_, value)| !value.is_empty());
-            let texts: Vec<_> = asked.map(|(r, value)| tagged.text(&cell(r, value))).collect();
-            tagged.prf().tags(&[], texts.iter().map(|text| text.as_bytes())).into_iter()
+            let cells = known.iter().zip(rows.column(c)).enumerate();
+            let asked = cells.filter(|(_, (known, value))| !**known && !value.is_empty());
+            let shared = if reads == Reads::Subject { same_subject.as_slice() } else { &[] };
+            tags_of(tagged, asked.map(|(r, (_, value))| (r, value)), shared, &cell)
         });
         if reads == Reads::Record {
             prepare((0..n).filter(|r| !rows.text(*r, c).is_empty()).map(|r| &records[r]));
@@ -299,22 +230,16 @@ pub(super) fn transform(
         let mut before = Outcome::Empty;
         for (r, (repeated, value)) in known.into_iter().zip(rows.column(c)).enumerate() {
             let outcome = if repeated {
-                if before == Outcome::Done(Effect::Replaced) {
-                    new.repeat();
-                }
+                new.repeat();
                 before
             } else if value.is_empty() {
+                new.push(Effect::Kept, "");
                 Outcome::Empty
             } else {
-                let start = new.text.len();
-                let tag = tags.as_mut().and_then(Iterator::next);
-                let done = match tagged.zip(tag) {
-                    Some((tagged, tag)) => tagged.apply_tag(&cell(r, value), &tag, &mut new.text),
-                    None => transform.apply(&cell(r, value), &mut new.text),
-                };
-                if done != Ok(Effect::Replaced) {
-                    new.text.truncate(start);
-                }
+                let done = new.write(|out| match tagged.zip(tags.as_mut().and_then(Tags::next)) {
+                    Some((tagged, tag)) => tagged.apply_tag(&cell(r, value), tag, out),
+                    None => transform.apply(&cell(r, value), out),
+                });
                 match done {
                     Ok(effect) => Outcome::Done(effect),
                     Err(refusal) if invalid == Invalid::Redact && !refusal.stops() => {
@@ -340,15 +265,44 @@ pub(super) fn transform(
             before = outcome;
             done.dropped[r] |= outcome == Outcome::Done(Effect::DropRecord);
             outcome.count(counts);
-            new.ends
-                .push(u32::try_from(new.text.len()).expect("a block's new text stays below 4 GiB"));
-            new.effects.push(outcome.effect());
         }
         done.columns.push(Some(new));
     }
     match failure {
         Some((_, error)) => Err(error),
         None => Ok(done),
+    }
+}
+
+/// The tag of each value in `asked`, which come with their rows. A row for which `shared` holds has
+/// the tag of the row before it.
+fn tags_of<'a, 'b>(
+    tagged: &dyn Tagged,
+    asked: impl Iterator<Item = (usize, &'a str)>,
+    shared: &[bool],
+    cell: &impl Fn(usize, &'a str) -> Cell<'b>,
+) -> Tags {
+    let (mut texts, mut places, mut last) = (Vec::new(), Vec::new(), None);
+    for (row, value) in asked {
+        let between = last.replace(row).and_then(|last| shared.get(last + 1..=row));
+        if between.is_none_or(|between| between.contains(&false)) {
+            texts.push(tagged.text(&cell(row, value)));
+        }
+        places.push(texts.len() - 1);
+    }
+    let tags = tagged.prf().tags(&[], texts.iter().map(|text| text.as_bytes()));
+    Tags { tags, places: places.into_iter() }
+}
+
+/// The tags of a column, in the order of its cells.
+struct Tags {
+    tags: Vec<[u8; 32]>,
+    places: std::vec::IntoIter<usize>,
+}
+
+impl Tags {
+    fn next(&mut self) -> Option<&[u8; 32]> {
+        self.tags.get(self.places.next()?)
     }
 }
 

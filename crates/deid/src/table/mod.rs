@@ -12,10 +12,10 @@
 //! | [`csv`], `parquet` | the formats, a folder each |
 //! | `by_name` | the functions that name a format |
 //! | `job`, `keys`, `error`, `names` | the limits of a run; its keys; faults; columns by name |
-//! | `bind`, `execute` | the decision for each column; applying it to a block |
+//! | `bind`, `execute`, `new_column` | the decision for each column; applying it; the result |
 //! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
-//! | `order` | shuffles the records |
+//! | `order`, `copy` | shuffles the records; copies their cells |
 //! | `alike`, `repeated`, `linkage`, `contributions` | several tables in one run |
 //! | `measure`, `columns`, `distinct`, `dictionary` | risk, columns and values, without a release |
 
@@ -24,6 +24,7 @@ mod bind;
 mod by_name;
 mod columns;
 mod contributions;
+mod copy;
 pub mod csv;
 mod dictionary;
 mod distinct;
@@ -36,6 +37,7 @@ mod keys;
 mod linkage;
 mod measure;
 mod names;
+mod new_column;
 mod order;
 mod parquet;
 mod reader;

@@ -13,7 +13,8 @@ use super::reader::Reader;
 use crate::action::{Change, Effect};
 use crate::assess::{SEED, push};
 use crate::detect::{
-    hidden_identifier, holds_values, labelled_identifier, may_hide, names_values, tells_day,
+    SHORTEST_HIDDEN, hidden_identifier, holds_values, labelled_identifier, may_hide, names_values,
+    tells_day,
 };
 use crate::kind::{Class, Kind};
 use crate::plan::{Match, Plan, Unmatched};
@@ -101,13 +102,14 @@ struct Harmless(Vec<u64>);
 impl Harmless {
     const SEEN: usize = 1 << 12;
 
+    #[inline]
     fn identifier_in(&mut self, text: &str) -> Option<Kind> {
-        if !may_hide(text.as_bytes()) {
+        if text.len() < SHORTEST_HIDDEN {
             return None;
         }
         let value = push(SEED, text);
         let place = &mut self.0[value as usize % Harmless::SEEN];
-        if *place == value {
+        if *place == value || !may_hide(text.as_bytes()) {
             return None;
         }
         let found = hidden_identifier(text);

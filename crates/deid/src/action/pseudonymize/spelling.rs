@@ -1,5 +1,7 @@
 //! Writes pseudonyms as base32, digits and UUIDs.
 
+use crate::cell::push_ascii;
+
 pub(super) const HEX: &[u8; 16] = b"0123456789abcdef";
 
 /// Crockford's base32, which has no characters that look alike.
@@ -15,7 +17,8 @@ pub(super) fn write_base32(bytes: &[u8], length: usize, out: &mut String) {
         let letters: [u8; 8] =
             std::array::from_fn(|i| BASE32[(word >> (35 - 5 * i) & 31) as usize]);
         let written = left.min(letters.len());
-        out.push_str(std::str::from_utf8(&letters[..written]).expect("the letters are ASCII"));
+        push_ascii(&letters, out);
+        out.truncate(out.len() - (letters.len() - written));
         left -= written;
         if left == 0 {
             return;

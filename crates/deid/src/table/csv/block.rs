@@ -76,6 +76,29 @@ impl Fields {
     }
 }
 
+/// The places of the raw fields of one record.
+pub(super) struct RawRow<'a> {
+    /// The raw bytes of the whole block.
+    pub bytes: &'a [u8],
+    /// The record's part of [`Fields::bounds`].
+    bounds: &'a [u32],
+    end: usize,
+}
+
+impl RawRow<'_> {
+    /// The place of neighbouring fields, with the delimiters between them.
+    #[inline]
+    pub(super) fn fields(&self, first: usize, last: usize) -> Range<usize> {
+        self.bounds[first].wrapping_add(1) as usize..self.bounds[last + 1] as usize
+    }
+
+    /// The place of the line end.
+    #[inline]
+    pub(super) fn line_end(&self) -> Range<usize> {
+        self.bounds[self.bounds.len() - 1] as usize..self.end
+    }
+}
+
 impl<'a> Block<'a> {
     /// Finds the fields. Every record must have `columns` fields; `None` takes the number of the
     /// first record.
@@ -193,7 +216,17 @@ impl<'a> Block<'a> {
         }
     }
 
+    /// The places of the raw fields of a record.
+    #[inline]
+    pub(super) fn raw_row(&self, record: usize) -> RawRow<'_> {
+        let (bytes, fields) = self.as_it_stands();
+        let width = fields.columns + 1;
+        let bounds = &fields.bounds[record * width..][..width];
+        RawRow { bytes, bounds, end: fields.record(record).end }
+    }
+
     /// The raw bytes of a record, with its line end.
+    #[inline]
     pub fn record(&self, record: usize) -> &[u8] {
         let (raw, fields) = self.as_it_stands();
         &raw[fields.record(record)]
@@ -256,14 +289,17 @@ impl<'a> Block<'a> {
     #[inline]
     pub(super) fn cells(&self, records: Range<usize>, column: usize) -> impl Iterator<Item = &str> {
         let (text, quoted, first) = (&*self.text, self.fields.quoted, records.start);
-        self.fields.column(records, column).enumerate().map(move |(record, place)| {
-            let field = &text[place];
-            if quoted && field.starts_with('"') {
-                self.unquoted(field, (first + record) * self.fields.columns + column)
-            } else {
-                field
-            }
-        })
+        self.fields.column(records, column).enumerate().map(
+            #[inline(always)]
+            move |(record, place)| {
+                let field = &text[place];
+                if quoted && field.starts_with('"') {
+                    self.unquoted(field, (first + record) * self.fields.columns + column)
+                } else {
+                    field
+                }
+            },
+        )
     }
 
     /// The bytes of the texts of a column in these records. That spares a look at where characters

@@ -1,8 +1,7 @@
 //! Reads a CSV file without releasing it: the kinds of its columns and its Merkle root.
 
 use std::io::Read;
-
-use crossbeam_channel::unbounded;
+use std::sync::Mutex;
 
 use super::dialect::Dialect;
 use super::open::{Opened, open};
@@ -34,7 +33,7 @@ pub fn scan(
     let columns = names.len();
     let mut scanner: Option<TableScanner> = None;
     // The scanner of one block passes its readings of single values on to that of another.
-    let (leave, take) = unbounded::<Readings>();
+    let spare: Mutex<Vec<Readings>> = Mutex::default();
     pipeline::run(
         job.width(),
         || opened.next_block(job),
@@ -46,10 +45,11 @@ pub fn scan(
                 true => TableScanner::new(&names, options),
                 false => TableScanner::continuing(&names, options),
             };
-            part.remember(take.try_recv().unwrap_or_default());
+            part.remember(spare.lock().ok().and_then(|mut all| all.pop()).unwrap_or_default());
             scan_block(&block, &mut part);
-            // Both ends of the channel are open.
-            let _ = leave.send(part.readings());
+            if let Ok(mut spare) = spare.lock() {
+                spare.push(part.readings());
+            }
             Ok((part, size))
         },
         |(part, size)| {

@@ -13,7 +13,8 @@
 //! | `format`, `reader` | the two interfaces of a table |
 //! | `open`, `encoding`, `dialect` | opens a file; its encoding; its delimiter and header |
 //! | `heading`, `rows`, `sieve`, `sums` | finds the records among titles, blank rows and totals |
-//! | `blocks`, `block`, `marks`, `write` | cuts records; splits fields; finds delimiters; writes |
+//! | `blocks`, `block`, `marks` | cuts records; splits fields; finds delimiters |
+//! | `records`, `write` | writes released records; writes a field |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 
 mod block;
@@ -27,6 +28,7 @@ mod marks;
 pub(super) mod open;
 pub(super) mod reader;
 pub(super) mod recode;
+mod records;
 pub(super) mod rows;
 pub(super) mod run;
 mod sieve;

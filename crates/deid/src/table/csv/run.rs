@@ -6,7 +6,8 @@ use std::path::Path;
 use super::dialect::Dialect;
 use super::look::detect_columns;
 use super::open::{Opened, open};
-use super::{Block, RawBlock, write_field};
+use super::records::RecordWriter;
+use super::{Block, RawBlock};
 use crate::action::Refusal;
 use crate::assess::{Assessment, Assessor, Followed, Part, Spec};
 use crate::detect::ColumnFinding;
@@ -15,10 +16,10 @@ use crate::pipeline;
 use crate::plan::Plan;
 use crate::study::{Prf, Study};
 use crate::table::alike::{Beside, Look, Terms, left_out};
-use crate::table::bind::{Binding, Fate};
+use crate::table::bind::Binding;
 use crate::table::contributions::{self, Contributions};
 use crate::table::error::{TableError, Trouble};
-use crate::table::execute::{self, Transformed, Value, transform};
+use crate::table::execute::{self, transform};
 use crate::table::generalise::{self, Generalisation};
 use crate::table::job::{Counts, Job, Protection, Side, TableOutcome};
 use crate::table::keys::FileKeys;
@@ -193,7 +194,6 @@ pub(super) fn deidentify_in(
         binding: &binding,
         generalisation: generalisation.as_ref(),
         follow: follow.as_ref(),
-        pieces: pieces(&binding),
         spec: &spec,
         followed: assessor.followed(),
         dialect: &dialect,
@@ -341,7 +341,6 @@ struct Run<'a> {
     binding: &'a Binding,
     generalisation: Option<&'a Generalisation>,
     follow: Option<&'a Follow<'a>>,
-    pieces: Vec<OutputPiece>,
     spec: &'a Spec,
     followed: Followed,
     dialect: &'a Dialect,
@@ -378,27 +377,9 @@ impl Run<'_> {
         let bytes_in: usize = (0..n).map(|r| block.record(r).len()).sum();
         let mut out = Vec::with_capacity(bytes_in + bytes_in / 8);
         let (mut ends, mut ranks) = (Vec::with_capacity(n), Vec::new());
-        // If a cell of a kept column was removed, the columns of the block are written one by one.
-        let whole = |piece: &OutputPiece| match piece {
-            OutputPiece::Kept(first, last) => {
-                done.columns[*first..=*last].iter().all(Option::is_none)
-            }
-            OutputPiece::New(_) => true,
-        };
-        let apart: Vec<OutputPiece>;
-        let pieces = match self.pieces.iter().all(whole) {
-            true => &self.pieces,
-            false => {
-                let released = |c: &usize| self.binding.columns[*c].released();
-                apart = (0..self.binding.columns.len())
-                    .filter(released)
-                    .map(OutputPiece::New)
-                    .collect();
-                &apart
-            }
-        };
+        let writer = RecordWriter::new(self.binding, block, &done, self.dialect);
         for r in (0..n).filter(|r| !done.dropped[*r]) {
-            self.write_record(pieces, block, r, &done, &mut out);
+            writer.write(r, &mut out);
             if let Some(order) = self.order {
                 if block.line_end(r).is_empty() {
                     out.extend_from_slice(&self.line_end);
@@ -434,55 +415,6 @@ impl Run<'_> {
             bytes_in,
         })
     }
-
-    fn write_record(
-        &self,
-        pieces: &[OutputPiece],
-        block: &Block<'_>,
-        r: usize,
-        done: &Transformed,
-        out: &mut Vec<u8>,
-    ) {
-        let alone = pieces.len() == 1;
-        for (i, piece) in pieces.iter().enumerate() {
-            if i > 0 {
-                out.push(self.dialect.delimiter);
-            }
-            match piece {
-                OutputPiece::Kept(first, last) => {
-                    out.extend_from_slice(block.raw_fields(r, *first, *last))
-                }
-                OutputPiece::New(c) => match done.columns[*c].as_ref().map(|new| new.get(r)) {
-                    None | Some(Value::Kept) => out.extend_from_slice(block.raw_field(r, *c)),
-                    Some(Value::Removed) => write_field("", self.dialect, alone, out),
-                    Some(Value::New(text)) => write_field(text, self.dialect, alone, out),
-                },
-            }
-        }
-        out.extend_from_slice(block.line_end(r));
-    }
-}
-
-/// A part of an output record.
-enum OutputPiece {
-    /// Neighbouring columns that leave unchanged, copied at once.
-    Kept(usize, usize),
-    /// A column that went through its action or was generalised.
-    New(usize),
-}
-
-fn pieces(binding: &Binding) -> Vec<OutputPiece> {
-    let mut pieces: Vec<OutputPiece> = Vec::new();
-    for (c, column) in binding.columns.iter().enumerate() {
-        match (&column.fate, pieces.last_mut()) {
-            (Fate::Drop, _) => {}
-            (Fate::Keep, _) if column.level > 0 => pieces.push(OutputPiece::New(c)),
-            (Fate::Keep, Some(OutputPiece::Kept(_, last))) if *last + 1 == c => *last = c,
-            (Fate::Keep, _) => pieces.push(OutputPiece::Kept(c, c)),
-            (Fate::Apply { .. }, _) => pieces.push(OutputPiece::New(c)),
-        }
-    }
-    pieces
 }
 
 pub(super) fn name_column(mut error: TableError, binding: &Binding) -> TableError {

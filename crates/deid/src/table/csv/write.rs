@@ -27,6 +27,12 @@ pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>
     }
 }
 
+/// Whether [`write_field`] would write each part of `text` byte for byte, among other fields.
+pub(super) fn is_verbatim(text: &str, dialect: &Dialect) -> bool {
+    !has_marks(text.as_bytes(), dialect.delimiter)
+        && (!matches!(dialect.encoding, Encoding::Gb18030) || text.is_ascii())
+}
+
 /// Whether a text has a byte that makes quotes necessary.
 #[inline]
 fn has_marks(text: &[u8], delimiter: u8) -> bool {

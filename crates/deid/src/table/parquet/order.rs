@@ -82,7 +82,7 @@ impl<'a> OutgoingBatches<'a> {
         match &mut self.shuffle {
             Some(shuffle) => shuffle.add(records, leaves, ranks),
             None => {
-                leaves.iter().for_each(|leaf| self.tree.push(*leaf));
+                self.tree.extend(leaves);
                 self.sink.write(records)
             }
         }
@@ -95,9 +95,9 @@ impl<'a> OutgoingBatches<'a> {
             let last = shuffle.take_sorted()?;
             let released: Vec<usize> = (0..shuffle.schema.fields().len() - 1).collect();
             let mut write = |sorted: &RecordBatch| {
-                marks(sorted).iter().flatten().for_each(|mark| {
-                    self.tree.push(mark[16..].try_into().expect("a leaf has 32 bytes"));
-                });
+                let leaf = |mark: &[u8]| mark[16..].try_into().expect("a leaf has 32 bytes");
+                let leaves: Vec<Hash> = marks(sorted).iter().flatten().map(leaf).collect();
+                self.tree.extend(&leaves);
                 self.sink.write(&sorted.project(&released).map_err(lost)?)
             };
             if shuffle.runs.is_empty() {

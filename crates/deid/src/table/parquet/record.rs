@@ -19,6 +19,7 @@ use arrow_cast::display::{ArrayFormatter, FormatOptions};
 use arrow_schema::{ArrowError, DataType, Schema};
 
 use super::text;
+use crate::table::copy::copy;
 
 /// The canonical bytes of a schema.
 pub(super) fn header(schema: &Schema) -> Vec<u8> {
@@ -163,7 +164,10 @@ impl Column {
             return out.extend_from_slice(&u32::MAX.to_be_bytes());
         }
         cell(out, |out| match self {
-            Column::Text(texts) => out.extend_from_slice(texts.value(row).as_bytes()),
+            Column::Text(texts) => {
+                let bound = |row: usize| texts.value_offsets()[row] as usize;
+                copy(texts.value_data(), bound(row)..bound(row + 1), out);
+            }
             Column::Bytes(bytes) => out.extend_from_slice(bytes.value(row)),
             Column::List { bounds, items, .. } => {
                 let (start, end) = bounds[row];

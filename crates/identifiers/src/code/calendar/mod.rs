@@ -151,13 +151,14 @@ impl fmt::Debug for Date {
 pub fn days_from_civil(year: i32, month: u8, day: u8) -> i32 {
     let y = if month <= 2 { year - 1 } else { year };
     let era = y.div_euclid(400);
-    let year_of_era = y.rem_euclid(400);
+    // Numbers without a sign are divided faster.
+    let year_of_era = y.rem_euclid(400) as u32;
     // March is month 0, so that the leap day is the last day of its year.
-    let shifted_month = (i32::from(month) + 9) % 12;
-    let day_of_year = (153 * shifted_month + 2) / 5 + i32::from(day) - 1;
+    let shifted_month = (u32::from(month) + 9) % 12;
+    let day_of_year = (153 * shifted_month + 2) / 5 + u32::from(day);
     let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-    // An `i64` avoids overflow in intermediate results.
-    (i64::from(era) * 146_097 + i64::from(day_of_era) - 719_468) as i32
+    // An `i64` avoids overflow in intermediate results. The days above count from 1.
+    (i64::from(era) * 146_097 + i64::from(day_of_era) - 719_469) as i32
 }
 
 /// The date with a day number. This is the inverse of [`days_from_civil`].
@@ -165,14 +166,14 @@ pub fn civil_from_days(days: i32) -> (i32, u8, u8) {
     // An `i64` avoids overflow.
     let z = i64::from(days) + 719_468;
     let era = z.div_euclid(146_097);
-    let day_of_era = z.rem_euclid(146_097);
+    let day_of_era = z.rem_euclid(146_097) as u32;
     let year_of_era =
         (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
     let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
     let shifted_month = (5 * day_of_year + 2) / 153;
     let day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
     let month = if shifted_month < 10 { shifted_month + 3 } else { shifted_month - 9 };
-    let year = year_of_era + era * 400 + i64::from(month <= 2);
+    let year = i64::from(year_of_era) + era * 400 + i64::from(month <= 2);
     (year as i32, month as u8, day as u8)
 }
 

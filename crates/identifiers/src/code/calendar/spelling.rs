@@ -110,7 +110,7 @@ pub(super) fn write_date(date: Date, precision: Precision, spelling: Spelling, o
             let [y0, y1, y2, y3] = year_digits(year);
             let ([m0, m1], [d0, d1]) = (two_digits(month), two_digits(day));
             let written = [y0, y1, y2, y3, separator, m0, m1, separator, d0, d1];
-            out.push_str(std::str::from_utf8(&written).expect("digits and an ASCII separator"));
+            crate::cell::push_ascii(&written, out);
         }
         Spelling::YearFirst { separator, padding } => {
             push_year(year, out);
