@@ -29,7 +29,7 @@ use crate::world::{Book, Hook, LABEL};
 
 /// The member that asks, and the patients of each hospital. The men are the cases.
 const ASKER: u8 = 5;
-const PATIENTS: u32 = 60;
+const PATIENTS: u32 = 150;
 const RULES: AnswerRules =
     AnswerRules { preset: Preset::Cms, hospitals: 3, noise: false, patience_s: 600 };
 
@@ -172,7 +172,7 @@ impl Consortium {
         let folder = self.folder(number);
         std::fs::create_dir_all(folder.join("genes")).unwrap();
         let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).unwrap();
-        let patients = (1..=PATIENTS).map(|n| (100 * u32::from(number) + n, format!("P{n:04}")));
+        let patients = (1..=PATIENTS).map(|n| (200 * u32::from(number) + n, format!("P{n:04}")));
         write("visits.csv", &tumours::table(patients));
         write("hospital.key", &MasterKey::from_bytes([number; 32]).to_text());
         let (samples, letter) = (1..=PATIENTS + 1, if number == 2 { 'S' } else { 'P' });
@@ -392,7 +392,10 @@ fn a_contract_that_asks_for_noise_gets_it_and_the_budget_pays() {
     );
     let (variants, check) = it.answer();
     let (noisy, exact) = (&variants[0]["association"]["alleles"], pooled(&[1, 2, 3], &[]));
-    // The standard deviation is 4.9 and the smallest count is far above the rules' least.
+    // The noise is drawn anew in each run, with a standard deviation of 4.9. Within its bound it
+    // must not hide the variant: a count is shown from 33 alleles on, which are 17 patients.
+    assert_eq!(check["rules"]["fewest"], 17);
+    assert!((0..4).all(|at| exact[at].as_u64().unwrap() >= 33 + 40));
     assert!(
         (0..4).all(|at| noisy[at].as_u64().unwrap().abs_diff(exact[at].as_u64().unwrap()) < 40)
     );
