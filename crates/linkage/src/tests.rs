@@ -208,6 +208,8 @@ fn a_patient_without_a_code_stops_the_run_even_if_the_plan_removes_bad_values() 
         ("study", "visits.ndjson", observation("A7").as_str()),
     ] {
         let refused = run(study, name, text).err().unwrap().to_string();
+        // The random name of the folder may hold anything.
+        let refused = refused.replace(folder.to_str().unwrap(), "");
         assert!(refused.contains("no pseudonym of the consortium"), "{refused}");
         assert!(!refused.contains("A7") && !out.exists());
     }

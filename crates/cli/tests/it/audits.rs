@@ -142,13 +142,19 @@ fn a_release_made_by_a_running_custodian_is_fetched_challenged_and_caught_when_i
     an_edited_release_is_caught_and_used_no_more(&trial, &release);
 }
 
+/// Whether a text has a patient's name or id. A pseudonym may have a part of an id by chance.
+pub(super) fn names_somebody(text: &str) -> bool {
+    let is_id = |word: &str| (1..=PATIENTS).any(|number| word == format!("P{number:04}"));
+    text.contains("王某") || text.split(|letter: char| !letter.is_ascii_alphanumeric()).any(is_id)
+}
+
 fn it_is_fetched_by_who_asked_through_any_node(trial: &Trial, release: &str) {
     let fetched = trial.ok(RESEARCHER, &["release", "fetch", release, "--out", "own"]);
     assert_eq!(fetched["version"], 1);
     let home = &trial.network.home;
     let text = home.text("own/visits.csv");
     assert_eq!(text.lines().count() as u32, 2 * PATIENTS + 1);
-    assert!(!text.contains("王某") && !text.contains("P0001"));
+    assert!(!names_somebody(&text));
     home.ok(&["verify", "own/receipt.json"]);
     // An institute without a node uses another member's. It gets the objects whose keys were
     // granted to it ...
@@ -180,7 +186,7 @@ fn it_passes_though_its_owner_restarts_in_the_middle(trial: &mut Trial, release:
     assert!(!names.iter().any(|name| name.ends_with(".secret")), "{names:?}");
 
     trial.network.kill(0);
-    let challenged = trial.ok(AUDITOR, &["audit", "challenge", release, "--rows", "200"]);
+    let challenged = trial.ok(AUDITOR, &["audit", "challenge", release, "--rows", "240"]);
     let challenge = challenged["challenge"].as_str().unwrap().to_owned();
     let secret = format!("challenge-{challenge}.secret");
     assert_eq!(
@@ -206,8 +212,8 @@ fn it_passes_though_its_owner_restarts_in_the_middle(trial: &mut Trial, release:
     assert_eq!(checked["verdict"], "passed");
     assert!(checked["judgement"]["checked"]["run_again"].as_u64().unwrap() > 80, "{checked}");
     let sample = &checked["soundness"];
-    assert_eq!(sample["rows"], 200);
-    assert!((sample["confidence_for_1_percent"].as_f64().unwrap() - 0.866).abs() < 1e-3);
+    assert_eq!(sample["rows"], 240);
+    assert!((sample["confidence_for_1_percent"].as_f64().unwrap() - 0.910).abs() < 1e-3);
     let home = &trial.network.home;
     assert!(!home.path(&secret).exists(), "the secret is gone with the verdict");
     let report = home.text(&format!("challenge-{challenge}.json"));

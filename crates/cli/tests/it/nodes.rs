@@ -570,9 +570,9 @@ fn a_member_without_a_seat_begins_with_a_snapshot_and_follows() {
     assert!(!network.folder(4).join("data/restored.snapshot").exists());
 }
 
-/// The first of seven consecutive free ports.
+/// The first of seven consecutive free ports, above those of [`free_ports`].
 fn seven_ports() -> u16 {
-    let start = 12_000 + (std::process::id() % 700) as u16 * 10;
+    let start = 18_000 + (std::process::id() % 100) as u16 * 10;
     let free = |first: &u16| {
         (*first..first + 7).all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok())
     };

@@ -3,8 +3,10 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
 use std::time::Duration;
 
+use chrono::{DateTime, Local};
 use serde_json::json;
 
 use super::Home;
@@ -123,7 +125,9 @@ impl Drop for Receiver {
 }
 
 fn visit(patient: usize, diagnosis: &str) -> String {
-    let now = chrono::Local::now().format("%Y%m%d%H%M%S");
+    // All visits have one time. A patient who came before and after midnight would count twice.
+    static NOW: LazyLock<DateTime<Local>> = LazyLock::new(Local::now);
+    let now = NOW.format("%Y%m%d%H%M%S");
     format!(
         "MSH|^~\\&|HIS|X|||{now}||ADT^A04|{patient}|P|2.5\rPID|1||{patient}^^^X^PI||DOE^JANE||||||\
          x^^Leeds\rPV1|1|E\rDG1|1||{diagnosis}\r"

@@ -25,6 +25,8 @@ fn release(home: &Home, inputs: &[&str], out: &str, more: &[&str]) -> super::Sai
 #[test]
 fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
     let home = Home::new();
+    // The key shifts the dates, and so has a say in the levels.
+    home.write("k.key", format!("medveil-key-v1\n{}\n", "05".repeat(32)));
     home.ok(&["synth", "--patients", "1000", "--seed", "1", "--out", "raw", "--formats", "csv"]);
     for plan in ["gbt-37964-controlled", "diabetes-research", "gbt-37964-public"] {
         for file in ["patients.csv", "visits.csv"] {

@@ -16,7 +16,7 @@ use parquet::arrow::ArrowWriter;
 use parquet::arrow::arrow_reader::ParquetRecordBatchReaderBuilder;
 use serde_json::Value;
 
-use super::audits::{PATIENTS, RESEARCHER, Trial, registry};
+use super::audits::{PATIENTS, RESEARCHER, Trial, names_somebody, registry};
 use super::nodes::{signal, wait_for};
 
 const FHIR: &str = r#"
@@ -108,11 +108,6 @@ fn write(records: &RecordBatch, path: &Path) {
 fn read(path: &Path) -> RecordBatch {
     let reader = ParquetRecordBatchReaderBuilder::try_new(File::open(path).unwrap()).unwrap();
     reader.with_batch_size(1 << 20).build().unwrap().next().unwrap().unwrap()
-}
-
-/// Whether JSON has a patient's name or id. A pseudonym may have a part of an id by chance.
-fn names_somebody(json: &str) -> bool {
-    json.contains("王某") || (1..=PATIENTS).any(|number| json.contains(&format!("P{number:04}\"")))
 }
 
 fn another_program_reads_it_as_fhir_bulk_data(trial: &Trial, release: &str) {

@@ -139,7 +139,7 @@ fn a_granted_request_becomes_a_release_and_once_only() {
             datasets: only(dataset),
             plan: Digest(Plan::from_toml(PLAN).unwrap().digest()),
             ethics: Digest([4; 32]),
-            now_ms: 1_767_225_600_000,
+            now_ms: medveil_node::clock::now_ms(),
             committee: BoundedSet::new([]).unwrap(),
         };
         let mut terms = Template::ClinicalResearch.terms(&particulars);
