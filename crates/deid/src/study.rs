@@ -203,18 +203,10 @@ impl Study {
         Study { day, ..self }
     }
 
-    /// Sets the day for which ages are calculated to the last day of the current year. `seconds` is
-    /// the current time in seconds since 1970.
-    ///
-    /// So all runs of a year agree, and no age is lower than the one that the patient reaches in
-    /// that year.
+    /// Sets the day for which ages are calculated to the [`day_of_run`] at this time.
     #[must_use]
     pub fn in_year_of(self, seconds: u64) -> Self {
-        let days = i32::try_from(seconds / 86_400).ok().and_then(Date::from_day_number);
-        // No run is older than the first version of Medveil, so an earlier time comes from a wrong
-        // clock.
-        let day = days.map_or(FIRST_DAY, |day| day.end_of_year().max(FIRST_DAY));
-        self.at(day)
+        self.at(day_of_run(seconds))
     }
 
     /// The day for which ages are calculated if the plan names none.
@@ -285,8 +277,20 @@ impl fmt::Debug for Study {
     }
 }
 
-/// The day for runs whose receipts name none.
-const FIRST_DAY: Date = match Date::new(2026, 12, 31) {
+/// The day for which a run calculates ages: the last of its year. `seconds` is the time of the run
+/// in seconds since 1970.
+///
+/// So all runs of a year agree, and no age is lower than the one that the patient reaches in that
+/// year.
+pub fn day_of_run(seconds: u64) -> Date {
+    let days = i32::try_from(seconds / 86_400).ok().and_then(Date::from_day_number);
+    // No run is older than the first version of Medveil, so an earlier time comes from a wrong
+    // clock.
+    days.map_or(FIRST_DAY, |day| day.end_of_year().max(FIRST_DAY))
+}
+
+/// The day for runs that name none, and whose receipts name none.
+pub const FIRST_DAY: Date = match Date::new(2026, 12, 31) {
     Some(day) => day,
     None => panic!("a day of the calendar"),
 };

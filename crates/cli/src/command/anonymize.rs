@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use comfy_table::{ContentArrangement, presets};
-use medveil_clinical::dataset::{self, Anonymization, Table, count_by};
+use medveil_clinical::dataset::{self, Anonymization, Table, count_at};
 use medveil_deid::report::SearchReport;
 use medveil_deid::search::{
     Effort, Explanation, FrontierPoint, LocalOutcome, Outcome, Recoding, explain, frontier, solve,
@@ -15,7 +15,7 @@ use medveil_deid::table::Recoded;
 use medveil_deid::utility::{Workload, WorkloadReport};
 use serde_json::{Map, Value, json};
 
-use super::{job, total_size, write_new};
+use super::{age_day, job, total_size, write_new};
 use crate::args::AnonymizeArgs;
 use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
@@ -52,7 +52,7 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
             "{shown}: exists; choose another name, or say --overwrite"
         )));
     }
-    let mut table = count_by(&request(args)?, args.subject.as_deref(), &job)?;
+    let mut table = count_at(&request(args)?, args.subject.as_deref(), age_day(), &job)?;
     for (column, method) in &table.drafted {
         console.note(match console.text("en", "zh") {
             "zh" => format!("`{}` 没有泛化层次文件，已自动起草：{method}", column.escape_debug()),

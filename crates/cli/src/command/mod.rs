@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use medveil_clinical::key_file;
-use medveil_deid::study::MasterKey;
+use medveil_deid::code::calendar::Date;
+use medveil_deid::study::{MasterKey, day_of_run};
 use medveil_deid::table::Job;
 use zeroize::Zeroizing;
 
@@ -65,6 +66,11 @@ fn job<'a>(
 /// The number of cores of this machine.
 pub(super) fn cores() -> NonZeroUsize {
     std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
+}
+
+/// The day for which a command that runs now computes ages.
+fn age_day() -> Date {
+    day_of_run(chrono::Utc::now().timestamp().unsigned_abs())
 }
 
 /// The total size of all files under `inputs`, for progress bars.

@@ -11,6 +11,7 @@ use medveil_deid::study::{MasterKey, Study};
 use medveil_deid::table::text_of;
 use serde_json::json;
 
+use super::age_day;
 use super::plan_file::load_plan;
 use crate::args::{ImportFrom, PlanArgs, PlanCommand};
 use crate::console::Console;
@@ -79,6 +80,13 @@ fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
             "需要总体的表，因此 `deid` 会拒绝此方案",
         );
         console.note(format_args!("`{model}` {said}"));
+    }
+    if let Some(place) = plan.stale(age_day()) {
+        let said = console.text(
+            "`as-of` lies in an earlier year, so `deid` refuses this plan",
+            "`as-of` 早于今年，因此 `deid` 会拒绝此方案",
+        );
+        console.note(format_args!("{place}: {said}"));
     }
     let digest: String = plan.digest().iter().map(|byte| format!("{byte:02x}")).collect();
     if json {

@@ -13,7 +13,7 @@ use medveil_deid::plan::ReleaseModel;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{job, total_size, write_new};
+use super::{age_day, job, total_size, write_new};
 use crate::args::ScanArgs;
 use crate::console::{Console, Lang, interruptible};
 use crate::failure::Failure;
@@ -171,7 +171,7 @@ fn write_hierarchies(
             continue;
         }
         let unordered: Vec<&str> = values.iter().map(String::as_str).collect();
-        let spec = hierarchy::draft(kinds.get(column).copied().flatten(), &unordered);
+        let spec = hierarchy::draft_at(kinds.get(column).copied().flatten(), &unordered, age_day());
         let mut values = values.clone();
         spec.arrange(&mut values);
         let values: Vec<&str> = values.iter().map(String::as_str).collect();

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use chrono::Datelike as _;
 use medveil_deid::hierarchy::file::read_directory;
 
 use super::{Home, Said};
@@ -44,6 +45,19 @@ fn every_value_of_every_quasi_identifier_is_in_its_hierarchy() {
         assert!(values.iter().all(|value| hierarchy.code(value).is_some()), "{column}");
         assert!(hierarchy.has_root(), "{column}");
     }
+}
+
+#[test]
+fn drafts_pool_the_births_of_all_who_turn_90_this_year() {
+    let newest = chrono::Utc::now().year() - 90;
+    let births = (1..=9).flat_map(|day| [newest, 1980].map(|year| format!("{year}-12-0{day},F\n")));
+    let (home, pool) =
+        (home(&format!("birth_date,sex\n{}", String::from_iter(births))), format!("<={newest}"));
+    home.ok(&["scan", "t.csv", "--write-hierarchies", "h"]);
+    assert_eq!(home.text("h/hierarchy_birth_date.csv").matches(&format!("{pool};*")).count(), 9);
+    let asked = ["--quasi-identifiers", "birth_date,sex", "--model", "k=5", "--out", "out.csv"];
+    home.ok(&[&["anonymize", "t.csv"], &asked[..]].concat());
+    assert_eq!(home.text("out.csv").matches(&pool).count(), 9);
 }
 
 #[test]

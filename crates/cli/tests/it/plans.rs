@@ -158,6 +158,18 @@ fn a_model_that_needs_a_population_is_refused_before_the_data_are_read() {
 }
 
 #[test]
+fn a_check_warns_of_a_day_for_ages_that_a_run_would_refuse() {
+    let home = Home::new();
+    let plan = "[plan]\nname = \"a\"\nversion = 1\nrelease-model = \"controlled\"\n[[rule]]\n\
+        match = { kind = \"birth-date\" }\n\
+        action = { generalize = { to = \"year\", top = 90, as-of = \"2020-06-30\" } }\n";
+    home.write("a.toml", plan);
+    assert!(home.ok(&["plan", "check", "a.toml"]).stderr.contains("rule 1: `as-of` lies in"));
+    home.write("a.toml", plan.replace("2020", "2200"));
+    assert!(!home.ok(&["plan", "check", "a.toml"]).stderr.contains("as-of"));
+}
+
+#[test]
 fn one_of_a_thing_is_told_in_the_singular() {
     let home = Home::new();
     let head = "[plan]\nname = \"a\"\nversion = 1\nrelease-model = \"controlled\"\n";

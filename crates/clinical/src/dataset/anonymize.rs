@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use medveil_deid::cell::same_header;
+use medveil_deid::code::calendar::Date;
 use medveil_deid::detect::{ColumnFinding, Evidence};
 use medveil_deid::hierarchy::file::{FileTrouble, read_directory};
 use medveil_deid::hierarchy::{self, Hierarchy};
@@ -16,6 +17,7 @@ use medveil_deid::metric::Metric;
 use medveil_deid::model::Model;
 use medveil_deid::plan::Knows;
 use medveil_deid::search::{Attribute, Problem, Recoding};
+use medveil_deid::study::FIRST_DAY;
 use medveil_deid::table::{
     self, Column, Counted, Distinct, Hidden, Job, Recoded, Roles, Sought, Survey, TableError,
     Trouble,
@@ -74,22 +76,36 @@ pub struct Table {
 const MOST_VALUES: usize = 1_000_000;
 
 /// Counts a table. The patients are identified by the column that looks most like a patient's
-/// number.
+/// number. Ages are computed for [`FIRST_DAY`]; [`count_at`] takes the day of the run.
 ///
 /// # Errors
-/// As [`count_by`].
+/// As [`count_at`].
 pub fn count(request: &Anonymization<'_>, job: &Job<'_>) -> Result<Table, DatasetError> {
     count_by(request, None, job)
 }
 
-/// Counts a table. `subject` names the column that identifies the patients.
+/// Counts a table. `subject` names the column that identifies the patients. Ages are computed for
+/// [`FIRST_DAY`].
+///
+/// # Errors
+/// As [`count_at`].
+pub fn count_by(
+    request: &Anonymization<'_>,
+    subject: Option<&str>,
+    job: &Job<'_>,
+) -> Result<Table, DatasetError> {
+    count_at(request, subject, FIRST_DAY, job)
+}
+
+/// Like [`count_by`]. Drafted hierarchies pool the births of all who are very old at `day`.
 ///
 /// # Errors
 /// Faults of the table, of the hierarchies or of the named columns. Also a column that is not named
 /// and looks like a direct identifier, and patients' numbers that a spreadsheet has rounded.
-pub fn count_by(
+pub fn count_at(
     request: &Anonymization<'_>,
     subject: Option<&str>,
+    day: Date,
     job: &Job<'_>,
 ) -> Result<Table, DatasetError> {
     let source = table_source(request.input)?;
@@ -128,7 +144,8 @@ pub fn count_by(
             TableError::new(Trouble::HiddenIdentifier { name, kind, cells }),
         ));
     }
-    let (hierarchies, drafted) = hierarchies(&given, &survey, &columns, population.as_ref(), job)?;
+    let (hierarchies, drafted) =
+        hierarchies(&given, &survey, &columns, population.as_ref(), day, job)?;
     let roles = Roles {
         quasi_identifiers: request.quasi_identifiers.iter().cloned().zip(hierarchies).collect(),
         sensitive,
@@ -420,6 +437,7 @@ fn hierarchies(
     survey: &Survey,
     columns: &[ColumnFinding],
     population: Option<&Source>,
+    day: Date,
     job: &Job<'_>,
 ) -> Result<Hierarchies, DatasetError> {
     let missing =
@@ -437,7 +455,7 @@ fn hierarchies(
         let values: Vec<&str> = values.into_iter().collect();
         let kind =
             columns.iter().find(|finding| finding.name == *name).and_then(|finding| finding.kind);
-        let spec = hierarchy::draft(kind, &values);
+        let spec = hierarchy::draft_at(kind, &values, day);
         let hierarchy = spec.build(&values, None).map_err(|error| DatasetError::Hierarchy {
             column: name.clone(),
             error: error.to_string(),

@@ -35,7 +35,7 @@ mod terms;
 mod together;
 mod verify;
 
-pub use anonymize::{Anonymization, Table, count, count_by};
+pub use anonymize::{Anonymization, Table, count, count_at, count_by};
 pub use assess::{Assessed, assess, measure};
 pub use columns::{TableColumns, columns, select};
 pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify_and_deliver};

@@ -25,22 +25,38 @@ pub fn job(cancelled: &AtomicBool) -> Job<'_> {
     }
 }
 
-/// Releases files for a study. `leaves` is the key of the output's leaves.
+/// The study of that name.
+pub fn study(plan: &Plan, name: &str) -> Study {
+    Study::new(&MasterKey::from_bytes(KEY), name, plan.head.suite, None)
+}
+
+/// Releases files for the study of that name.
 pub fn release(
     plan: &Plan,
-    study: &str,
+    name: &str,
+    leaves: [u8; 32],
+    inputs: &[PathBuf],
+    out: &Path,
+    job: &Job<'_>,
+) -> Released {
+    release_for(plan, &study(plan, name), leaves, inputs, out, job)
+}
+
+/// Releases files for a study. `leaves` is the key of the output's leaves.
+pub fn release_for(
+    plan: &Plan,
+    study: &Study,
     leaves: [u8; 32],
     inputs: &[PathBuf],
     out: &Path,
     job: &Job<'_>,
 ) -> Released {
     let key = MasterKey::from_bytes(KEY);
-    let study = Study::new(&key, study, plan.head.suite, None);
     let request = Request {
         inputs,
         plan,
         key: &key,
-        study: &study,
+        study,
         folder: None,
         earlier: &[],
         output_leaf_key: leaves,

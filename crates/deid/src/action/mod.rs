@@ -319,7 +319,7 @@ pub struct Pseudonyms {
     pub linked: bool,
 }
 
-/// The day for which an action computes ages.
+/// The day for which an action or a hierarchy computes ages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AgeDay<'a> {
     /// The day of the run.
@@ -330,7 +330,7 @@ pub enum AgeDay<'a> {
 
 impl<'a> AgeDay<'a> {
     /// The day by the setting `as-of`. Its default stands for the day of the run.
-    fn of(as_of: &'a str, computes_ages: bool) -> Option<Self> {
+    pub(crate) fn of(as_of: &'a str, computes_ages: bool) -> Option<Self> {
         match as_of == AS_OF {
             true => computes_ages.then_some(AgeDay::OfRun),
             false => Some(AgeDay::Named(as_of)),

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
-use crate::action::{Parameter, ParameterError, Refusal, Shape, parameters};
+use crate::action::{AgeDay, Parameter, ParameterError, Refusal, Shape, parameters};
 pub use crate::code::calendar::Order as DateOrder;
 use crate::code::calendar::{Date, Order, Precision, days_from_civil};
 use crate::kind::Text;
@@ -24,7 +24,8 @@ pub struct Dates {
     pub order: DateOrder,
     /// The birth years of everyone who has reached this age at `as-of` form one class.
     pub top: Option<u8>,
-    /// The day for which ages are computed.
+    /// The day for which ages are computed. The default stands for the day of the run, which
+    /// [`HierarchySpec::at`] puts in its place.
     pub as_of: String,
     /// The label for values that are no date.
     pub other: Option<String>,
@@ -106,10 +107,11 @@ pub(super) const METHOD: Method = Method {
         Parameter {
             name: "as-of",
             shape: Shape::Text,
-            default: Some("\"2026-12-31\""),
+            default: None,
             doc: Text {
-                en: "the day at which ages are reckoned; a later day pools more",
-                zh: "计算年龄的基准日；越晚则归并越多",
+                en: "the day at which ages are reckoned, if not that of the run; a later day pools \
+                    more",
+                zh: "计算年龄的基准日（默认为运行之日）；越晚则归并越多",
             },
         },
         super::OTHER,
@@ -124,6 +126,11 @@ pub(super) const METHOD: Method = Method {
 };
 
 impl Dates {
+    /// The day for which ages are computed, if the oldest form a class.
+    pub(crate) fn age_day(&self) -> Option<AgeDay<'_>> {
+        self.top.and(AgeDay::of(&self.as_of, true))
+    }
+
     pub(super) fn build(&self, values: &[&str]) -> Result<Hierarchy, BuildError> {
         let builder = self
             .label_builder()
@@ -318,6 +325,23 @@ mod tests {
         assert_eq!(row_of(&given, "<=1940"), Err(Reason::Across));
         let earlier = json!({ "dates": { "levels": ["year"], "top": 90, "as-of": "2020-06-30" } });
         assert_eq!(between(&earlier, "1930-01-01"), "<=1930");
+    }
+
+    #[test]
+    fn the_oldest_are_those_of_the_day_of_the_run_unless_the_plan_names_one() {
+        let in_2027 = |settings| {
+            let spec = HierarchySpec::from_json(json!({ "dates": settings })).unwrap();
+            spec.at(Date::new(2027, 12, 31).unwrap()).to_json()
+        };
+        for value in ["1937-12-31", "<=1937", "<=1936"] {
+            assert_eq!(
+                between(&in_2027(json!({ "levels": ["year"], "top": 90 })), value),
+                "<=1937"
+            );
+        }
+        let named = in_2027(json!({ "levels": ["year"], "top": 90, "as-of": "2030-01-01" }));
+        assert_eq!(between(&named, "1937-12-31"), "<=1940");
+        assert_eq!(in_2027(json!({})), "dates", "it computes no ages");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! The kind of the column decides which builders may fit, and the values decide which one does. A
 //! builder fits if it can read at least 95 of 100 distinct values. The other values get the label
 //! `*` from the first level. Levels that merge no labels are left out. The draft depends only on
-//! the kind and the values.
+//! the kind, the values and the day for which ages are computed.
 
 use medveil_identifiers::decimal::Decimal;
 
@@ -16,20 +16,27 @@ use super::intervals::Intervals;
 use super::ordering::Ordering;
 use super::prefix::Prefix;
 use super::{Hierarchy, HierarchySpec, ROOT};
-use crate::code::calendar::Order;
+use crate::code::calendar::{Date, Order};
 use crate::code::{postcode, zip3};
 use crate::kind::Kind;
+use crate::study::FIRST_DAY;
 
 /// Drafts the hierarchy of a column. `values` are its distinct values. Without values, the kind
 /// alone decides.
 ///
-/// If nothing else fits, the draft is `flat`.
+/// If nothing else fits, the draft is `flat`. It names no day for ages, so a plan can keep it for
+/// years.
 pub fn draft(kind: Option<Kind>, values: &[&str]) -> HierarchySpec {
+    draft_at(kind, values, FIRST_DAY)
+}
+
+/// Like [`draft`], for one run that computes ages for `day`.
+pub fn draft_at(kind: Option<Kind>, values: &[&str], day: Date) -> HierarchySpec {
     let values: Vec<&str> =
         values.iter().copied().filter(|value| !value.trim().is_empty()).collect();
     candidates(kind, &values)
         .into_iter()
-        .find_map(|candidate| fit(candidate, &values))
+        .find_map(|candidate| fit(candidate.at(day), &values))
         .unwrap_or(HierarchySpec::Flat(Flat {}))
 }
 

@@ -30,7 +30,7 @@ mod spec;
 
 pub use builder::{BuildError, ROOT, Reason};
 pub(crate) use dates::days_of;
-pub use draft::draft;
+pub use draft::{draft, draft_at};
 pub use medveil_anonymity::hierarchy::{Hierarchy, HierarchyError};
 use spec::OTHER;
 pub use spec::{HierarchySpec, METHODS, Method};

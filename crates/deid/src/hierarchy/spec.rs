@@ -12,7 +12,8 @@ use serde_json::{Map, Value};
 
 use super::builder::BuildError;
 use super::{Hierarchy, age, dates, division, flat, from_file, icd10, intervals, ordering, prefix};
-use crate::action::{Parameter, ParameterError, Shape};
+use crate::action::{AgeDay, Parameter, ParameterError, Shape};
+use crate::code::calendar::Date;
 use crate::kind::Text;
 use crate::plan::{suggest, unknown_field_help};
 
@@ -177,6 +178,26 @@ impl HierarchySpec {
             HierarchySpec::Icd10(spec) => spec.other = label,
             HierarchySpec::Ordering(spec) => spec.other = label,
             HierarchySpec::Flat(_) | HierarchySpec::File(_) => {}
+        }
+    }
+
+    /// The day for which this hierarchy computes ages, if it computes any.
+    pub(crate) fn age_day(&self) -> Option<AgeDay<'_>> {
+        match self {
+            HierarchySpec::Dates(spec) => spec.age_day(),
+            _ => None,
+        }
+    }
+
+    /// The hierarchy of a run that computes ages for `day`. A day that it names itself stays.
+    /// Without either, it uses [`FIRST_DAY`](crate::study::FIRST_DAY).
+    #[must_use]
+    pub fn at(self, day: Date) -> Self {
+        match self {
+            HierarchySpec::Dates(spec) if spec.age_day() == Some(AgeDay::OfRun) => {
+                HierarchySpec::Dates(dates::Dates { as_of: day.to_iso(), ..spec })
+            }
+            other => other,
         }
     }
 

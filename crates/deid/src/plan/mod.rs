@@ -467,19 +467,14 @@ impl Plan {
     /// The rule or hierarchy that computes ages for a day before the year of the run, if there is
     /// one. It would miss persons who have joined the oldest since.
     pub fn stale(&self, run: Date) -> Option<String> {
-        let is_stale = |day: &str| Date::parse(day).is_some_and(|day| day.date.year() < run.year());
-        let rule = self.rules.iter().position(
-            |rule| matches!(rule.action.age_day(), Some(AgeDay::Named(day)) if is_stale(day)),
-        );
-        let hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
-        let hierarchy = hierarchies.filter_map(|(column, spec)| match spec {
-            HierarchySpec::Dates(dates) if dates.top.is_some() && is_stale(&dates.as_of) => {
-                Some(column)
-            }
-            _ => None,
-        });
+        let is_earlier =
+            |day: &str| Date::parse(day).is_some_and(|day| day.date.year() < run.year());
+        let is_stale = |day| matches!(day, Some(AgeDay::Named(day)) if is_earlier(day));
+        let rule = self.rules.iter().position(|rule| is_stale(rule.action.age_day()));
+        let mut hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
+        let hierarchy = hierarchies.find(|(_, spec)| is_stale(spec.age_day()));
         rule.map(|rule| format!("rule {}", rule + 1))
-            .or_else(|| hierarchy.map(|column| format!("hierarchy of `{column}`")).next())
+            .or_else(|| hierarchy.map(|(column, _)| format!("hierarchy of `{column}`")))
     }
 
     /// A model that needs a table of the population, if there is one. A release has no such table.
@@ -504,9 +499,11 @@ impl Plan {
         self.rule_for_column(name, kind).is_some_and(|rule| self.rules[rule].links())
     }
 
-    /// Whether a rule computes ages on the day of the run.
+    /// Whether a rule or a hierarchy of the plan computes ages on the day of the run.
     pub fn reckons_ages(&self) -> bool {
-        self.rules.iter().any(|rule| rule.action.age_day() == Some(AgeDay::OfRun))
+        let rules = self.rules.iter().map(|rule| rule.action.age_day());
+        let hierarchies = self.privacy.iter().flat_map(|privacy| privacy.hierarchies.values());
+        rules.chain(hierarchies.map(HierarchySpec::age_day)).any(|day| day == Some(AgeDay::OfRun))
     }
 
     /// The kinds that the rules match.
@@ -595,13 +592,19 @@ mod tests {
             "it is the day of the run"
         );
         assert_eq!(stale("{ age-from-date = { at = \"2020-01-01\" } }", 2040), None);
-        let hierarchy = "[privacy.hierarchies]\nborn = { dates = { top = 90 } }\n";
-        let plan = Plan::from_toml(&format!(
-            "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"public\"\n{hierarchy}"
-        ));
-        let plan = plan.unwrap();
-        assert_eq!(plan.stale(Date::new(2026, 12, 31).unwrap()), None);
-        assert!(plan.stale(Date::new(2027, 12, 31).unwrap()).unwrap().contains("`born`"));
+        let births = |settings: &str| {
+            let plan = Plan::from_toml(&format!(
+                "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"public\"\n\
+                 [privacy.hierarchies]\nborn = {{ dates = {{ {settings} }} }}\n"
+            ));
+            plan.unwrap()
+        };
+        let stale = |settings, year| births(settings).stale(Date::new(year, 12, 31).unwrap());
+        let named = "top = 90, as-of = \"2026-06-30\"";
+        assert_eq!(stale(named, 2026), None);
+        assert_eq!(stale(named, 2027).unwrap(), "hierarchy of `born`");
+        assert_eq!(stale("top = 90", 2040), None, "it is the day of the run");
+        assert!(births("top = 90").reckons_ages() && !births(named).reckons_ages());
     }
 
     #[test]

@@ -6,8 +6,8 @@
 //!   pass 2: rules -> levels that were found -> output; records of suppressed classes are dropped
 //! ```
 //!
-//! The result depends only on the table, the plan, the key and the seed. The optimum is unique,
-//! because the levels break ties. A column at level 0 leaves exactly as the rules released it.
+//! The result depends only on the table, the plan and the study. The optimum is unique, because the
+//! levels break ties. A column at level 0 leaves exactly as the rules released it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use std::sync::atomic::Ordering;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
+use super::alike::Terms;
 use super::bind::Binding;
 use super::error::{TableError, Trouble};
 use super::execute::{NewColumn, Rows, Transformed, Value};
@@ -23,8 +24,9 @@ use super::recode::ranks;
 use super::survey::{Focus, Survey};
 use crate::action::Effect;
 use crate::assess::measured_in_one_pass;
+use crate::code::calendar::Date;
 use crate::detect::ColumnFinding;
-use crate::hierarchy::{BuildError, Hierarchy, draft};
+use crate::hierarchy::{BuildError, Hierarchy, HierarchySpec, draft_at};
 use crate::metric::Metric;
 use crate::model::{Distance, Model, ModelKind};
 use crate::plan::{Plan, Privacy};
@@ -102,18 +104,18 @@ impl Generalisation {
     /// A hierarchy cannot be made (with the place of the value), or the run was interrupted. It is
     /// no error if nothing satisfies the models.
     pub(super) fn search(
-        plan: &Plan,
+        terms: &Terms<'_>,
         binding: &Binding,
         focus: &Focus,
         survey: &Survey,
         folder: Option<&Path>,
         job: &Job<'_>,
     ) -> Result<Option<Generalisation>, TableError> {
-        let Some(privacy) = plan.privacy.as_ref().filter(|_| survey.kept > 0) else {
+        let Some(privacy) = terms.plan.privacy.as_ref().filter(|_| survey.kept > 0) else {
             return Ok(None);
         };
         let Some(models) = asked(privacy) else { return Ok(None) };
-        let table = Table::new(privacy, models, binding, focus, survey, folder)?;
+        let table = Table::new(privacy, models, binding, focus, survey, folder, terms.study.day())?;
         let (result, levels, recoding) = match table.decide(job)? {
             Ok((searched, levels, recoding)) => {
                 (SearchResult::Found(Box::new(searched)), levels, recoding)
@@ -225,6 +227,8 @@ struct Table<'a> {
     focus: &'a Focus,
     survey: &'a Survey,
     folder: Option<&'a Path>,
+    /// The day for which ages are computed.
+    day: Date,
     sensitive: Vec<Sensitive>,
     /// For each sensitive attribute: the problem's code for each code of the survey.
     sensitive_codes: Vec<Vec<u32>>,
@@ -252,6 +256,7 @@ impl<'a> Table<'a> {
         focus: &'a Focus,
         survey: &'a Survey,
         folder: Option<&'a Path>,
+        day: Date,
     ) -> Result<Table<'a>, TableError> {
         let name = |c: &usize| &binding.columns[*c].finding.name;
         // A column that is not released cannot be learnt.
@@ -269,6 +274,7 @@ impl<'a> Table<'a> {
             focus,
             survey,
             folder,
+            day,
             sensitive: Vec::new(),
             sensitive_codes: Vec::new(),
             allowed: limit.saturating_sub(survey.records - survey.kept),
@@ -300,9 +306,9 @@ impl<'a> Table<'a> {
             }
             _ => false,
         };
-        let given = self.privacy.hierarchies.get(&finding.name).cloned();
-        let drafted = || self.models.iter().any(by_tree).then(|| draft(finding.kind, &values));
-        let Some(spec) = given.or_else(drafted) else {
+        let drafted =
+            || self.models.iter().any(by_tree).then(|| draft_at(finding.kind, &values, self.day));
+        let Some(spec) = self.given(finding).or_else(drafted) else {
             let sensitive =
                 Sensitive { name: finding.name.clone(), values: values.len(), hierarchy: None };
             return Ok((sensitive, order));
@@ -329,6 +335,11 @@ impl<'a> Table<'a> {
             hierarchy: Some(Arc::new(hierarchy)),
         };
         Ok((sensitive, codes))
+    }
+
+    /// The hierarchy that the plan gives a column.
+    fn given(&self, column: &ColumnFinding) -> Option<HierarchySpec> {
+        Some(self.privacy.hierarchies.get(&column.name)?.clone().at(self.day))
     }
 
     fn hierarchy_error(&self, column: usize, row: Option<u64>, error: BuildError) -> TableError {
@@ -418,8 +429,8 @@ impl<'a> Table<'a> {
             let dictionary = &self.survey.values[i];
             let values = dictionary.values();
             let finding = &self.binding.columns[*c].finding;
-            let given = self.privacy.hierarchies.get(&finding.name).cloned();
-            let spec = given.unwrap_or_else(|| draft(finding.kind, &values));
+            let drafted = || draft_at(finding.kind, &values, self.day);
+            let spec = self.given(finding).unwrap_or_else(drafted);
             let hierarchy = spec.build(&values, self.folder).map_err(|error| {
                 let row =
                     value_of(&error).and_then(|number| dictionary.rows.get(number - 1).copied());

@@ -5,12 +5,13 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use medveil_clinical::dataset::{Anonymization, DatasetError, Stage, count_by};
+use medveil_clinical::dataset::{Anonymization, DatasetError, Stage, count_at};
 use medveil_deid::detect::Language;
 use medveil_deid::metric::Metric;
 use medveil_deid::model::Model;
 use medveil_deid::report::SearchReport;
 use medveil_deid::search::{Effort, LocalOutcome, Outcome, solve, solve_locally};
+use medveil_deid::study::day_of_run;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -66,7 +67,8 @@ impl Run for Anonymize {
         let job = self.reading.job(cancelled)?;
         let stage = inputs.cluster.as_ref().map(|_| Stage::new(&self.out, &[], self.overwrite));
         let stage = stage.transpose().map_err(DatasetError::from)?;
-        let table = count_by(&request, self.subject.as_deref(), &job)?;
+        let day = day_of_run(chrono::Utc::now().timestamp().unsigned_abs());
+        let table = count_at(&request, self.subject.as_deref(), day, &job)?;
         if table.is_large() && self.deadline.is_none() {
             return Err(Fault::data(
                 "the hierarchies span too many combinations of levels to search to the end; give a \

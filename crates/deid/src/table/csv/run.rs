@@ -90,7 +90,7 @@ pub(super) fn search_in(
             survey.absorb(part)
         },
     )?;
-    Generalisation::search(plan, &binding, &focus, &survey.finish(), folder, job)
+    Generalisation::search(terms, &binding, &focus, &survey.finish(), folder, job)
 }
 
 /// Opens a table's plan: the decision for every column.

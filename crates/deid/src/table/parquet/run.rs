@@ -75,7 +75,7 @@ pub(super) fn search_in(
     job: &Job<'_>,
 ) -> Result<Option<Generalisation>, TableError> {
     let Some((binding, focus, survey)) = survey(file, terms, job)? else { return Ok(None) };
-    Generalisation::search(terms.plan, &binding, &focus, &survey, folder, job)
+    Generalisation::search(terms, &binding, &focus, &survey, folder, job)
 }
 
 /// Counts what the rules release; `None` if the plan asks for no search.

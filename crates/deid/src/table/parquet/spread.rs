@@ -177,7 +177,7 @@ impl TableFormat for Spread {
         self.ask(Round::Read, &errand, |part: Option<SurveyPart>| {
             survey.absorb(part.ok_or_else(changed)?)
         })?;
-        Generalisation::search(terms.plan, &binding, &focus, &survey.finish(), folder, job)
+        Generalisation::search(terms, &binding, &focus, &survey.finish(), folder, job)
     }
 
     fn deidentify(
