@@ -61,8 +61,12 @@ impl Rehearsal {
         let signer = SigningKey::ed25519([7; 32]);
         let keys = KeySet::of(signer.public());
         self.assume(app, &account, |account: &mut Account| account.keys = keys).await?;
-        let (tip, nonce) = app.node().engine().get(vec![key_of(key::nonce(&account))]).await?;
-        let nonce = nonce.into_iter().next().flatten().map_or(Ok(0), |bytes| u64::decode(&bytes));
+        let nonce_key = key::nonce(&account);
+        let (tip, values) = app.node().engine().get(vec![key_of(nonce_key)]).await?;
+        let stored = values.into_iter().next().flatten().map(|bytes| bytes.to_vec());
+        let nonce = stored.as_deref().map_or(Ok(0), u64::decode);
+        // The rules must see this nonce, also if the account acts meanwhile.
+        self.0.insert(nonce_key, stored);
         let nonce = nonce.map_err(|_| Problem::of("state.unreadable"))?;
         let (chain, height) = (app.node().rules().chain(), tip.height + 1);
         let signed =

@@ -19,7 +19,10 @@ use medveil_ledger::{
 use serde_json::{Value, json};
 
 use crate::{
-    fixture::{Actor, Answer, ELSEWHERE, Server, folder, key, private_actor, register, wallet},
+    fixture::{
+        Actor, Answer, ELSEWHERE, Server, external, folder, key, note, private_actor, register,
+        wallet,
+    },
     life::{PLAN, ask, consent, id_of, set},
 };
 
@@ -275,6 +278,25 @@ fn a_forecast_is_the_ledgers_answer_without_the_number_of_consents() {
     forecast(Some(&researcher), other).problem(403, "access.role");
     forecast(None, about(*reviewed)).problem(401, "access.sign_in");
     forecast(Some(&researcher), json!({ "ask": 1 })).problem(400, "request.malformed");
+}
+
+#[test]
+fn forecasts_are_answered_while_their_account_acts() {
+    let (server, steward) = (Server::start_closed(folder("forecasts")), private_actor(1));
+    let token = token(&server, &steward);
+    let body = json!({ "ask": ask(ContractId([9; 32]), DatasetId([9; 32])) }).to_string();
+    std::thread::scope(|scope| {
+        let acting = scope.spawn(|| {
+            for id in 0..20 {
+                server.act(&steward, note(external(id), id));
+            }
+        });
+        while !acting.is_finished() {
+            let answer =
+                server.elsewhere("POST", "/api/v1/forecasts", Some(&token), body.as_bytes());
+            assert_eq!(answer.status, 200, "{}", answer.json());
+        }
+    });
 }
 
 #[test]
