@@ -283,7 +283,9 @@ fn a_forecast_is_the_ledgers_answer_without_the_number_of_consents() {
 #[test]
 fn forecasts_are_answered_while_their_account_acts() {
     let (server, steward) = (Server::start_closed(folder("forecasts")), private_actor(1));
-    let token = token(&server, &steward);
+    // From this machine, where the rate has no limit.
+    let bearer = format!("Bearer {}", token(&server, &steward));
+    let headers = [("authorization", &*bearer)];
     let body = json!({ "ask": ask(ContractId([9; 32]), DatasetId([9; 32])) }).to_string();
     std::thread::scope(|scope| {
         let acting = scope.spawn(|| {
@@ -292,8 +294,7 @@ fn forecasts_are_answered_while_their_account_acts() {
             }
         });
         while !acting.is_finished() {
-            let answer =
-                server.elsewhere("POST", "/api/v1/forecasts", Some(&token), body.as_bytes());
+            let answer = server.ask("POST", "/api/v1/forecasts", &headers, body.as_bytes());
             assert_eq!(answer.status, 200, "{}", answer.json());
         }
     });

@@ -9,7 +9,7 @@ use medveil_ledger::{
 };
 use serde_json::{Value, json};
 
-use crate::fixture::{Answer, Server, actor, external, note, register};
+use crate::fixture::{Answer, Server, actor, external, folder, note, private_actor, register};
 
 const EVIDENCE: &str = "application/vnd.medveil.evidence";
 
@@ -42,7 +42,8 @@ fn key(key: medveil_ledger::Key) -> Vec<u8> {
 
 #[test]
 fn what_is_in_force_was_in_force_and_never_was_is_proven() {
-    let (server, actor) = (Server::shared(), actor(12));
+    // On the shared server, another test counts the datasets of this organisation.
+    let (server, actor) = (&Server::start(folder("proven"), |_| {}), private_actor(12));
     let organisation = OrganisationId::new("research-1").unwrap();
     let id =
         DatasetId::derive(server.node.rules().chain(), organisation, Slug::new("proven").unwrap());
