@@ -26,16 +26,12 @@
 //! | `signing` | transactions that people sign in their browsers |
 //! | `rehearsal` | what the ledger would say to them |
 //! | `reasons` | why it refuses, in plain words |
-//! | `plan` | de-identification plans: what they do, and changes of them |
 //! | `records` | records of the ledger for which the API has no resource |
 //! | `enrolment_code` | codes with which patients bind their wallets |
 //! | `pages` | the pages, one file for each subject |
-//! | `assets` | style and scripts |
 //! | [`desk`] | pages for files on this machine, without a node |
 
 mod actor;
-mod assets;
-pub mod desk;
 mod enrolment_code;
 mod fields;
 mod form;
@@ -44,7 +40,6 @@ mod node;
 mod page;
 mod pages;
 mod parts;
-mod plan;
 mod reasons;
 mod records;
 mod rehearsal;
@@ -56,8 +51,11 @@ mod words;
 use std::sync::Arc;
 
 use axum::Router;
+use medveil_desk::plan;
+use medveil_web::assets;
 
 pub use assets::POLICY;
+pub use medveil_desk as desk;
 pub use node::{Answer, Ask, Node, Problem};
 
 /// The node behind the pages.

@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use medveil_console::desk::{serve, tools::Program};
+use medveil_desk::{serve, tools::Program};
 
 use crate::args::DeskArgs;
 use crate::console::Console;

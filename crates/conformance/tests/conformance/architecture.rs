@@ -32,6 +32,8 @@ const ORDER: &[&str] = &[
     "medveil-outbreaks",
     "medveil-syndromes",
     "medveil-synth",
+    "medveil-web",
+    "medveil-desk",
     "medveil-quorum",
     "medveil-facts",
     "medveil-policy",
@@ -102,6 +104,21 @@ fn three_calls_in_two_crates_are_unsafe() {
         let allowed = files
             .map(|file| std::fs::read_to_string(file).unwrap().matches("(unsafe_code").count());
         assert_eq!(allowed.sum::<usize>(), *calls, "{name}");
+    }
+}
+
+#[test]
+fn the_desk_builds_without_the_ledger() {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--offline", "--package", "medveil", "--edges", "normal,build"])
+        .args(["--no-default-features", "--features", "desk", "--prefix", "none"])
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .output()
+        .expect("cargo runs");
+    let tree = String::from_utf8_lossy(&output.stdout);
+    assert!(tree.contains("medveil-desk"), "{}", String::from_utf8_lossy(&output.stderr));
+    for name in ["medveil-ledger", "cedar-policy", "commonware"] {
+        assert!(!tree.contains(name), "the desk depends on {name}");
     }
 }
 

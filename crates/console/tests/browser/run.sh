@@ -17,7 +17,7 @@ if ! npm ls --prefix "$packages" --silent >/dev/null; then
 fi
 
 # The scripts of the pages say their types in JSDoc.
-"$packages/node_modules/.bin/tsc" --project "$here/../../assets"
+"$packages/node_modules/.bin/tsc" --project "$here/../../../web/assets"
 
 folder=$(mktemp -d)
 port=$(((RANDOM % 200) * 10 + 21000))

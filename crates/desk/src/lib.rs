@@ -21,6 +21,7 @@
 //! | `job` | a command that runs while pages wait |
 //! | `failure` | what went wrong, and the way out |
 //! | `upload`, `columns`, `purpose`, `editor`, `release` | the pages, in the order of the work |
+//! | `plan` | the plan editor: what a plan does, and changes to it |
 //! | `sample` | the first rows, before and after |
 //! | `publication` | the files as a dataset of a consortium |
 //! | `fetch` | a release that a consortium keeps for the visitor |
@@ -28,18 +29,24 @@
 
 mod columns;
 mod editor;
-pub(crate) mod failure;
+#[doc(hidden)]
+pub mod failure;
 mod fetch;
 mod files;
 mod guard;
 mod job;
+mod parts;
+// A node's console embeds the plan editor.
+#[doc(hidden)]
+pub mod plan;
 mod publication;
 mod purpose;
 mod release;
 mod sample;
+mod site;
 pub mod tools;
 mod upload;
-pub(crate) mod work;
+mod work;
 
 use std::{
     collections::BTreeMap,
@@ -57,13 +64,12 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
 };
 use maud::{Markup, html};
+use medveil_web::assets;
+use medveil_web::page::{self, Page};
+use medveil_web::{Look, parameters};
 use tokio::net::TcpListener;
 
-use crate::{
-    assets,
-    page::{self, Page, Site},
-    visit::{Look, parameters},
-};
+use crate::site::SITE;
 use failure::FailurePage;
 use fetch::Fetch;
 use tools::{Failed, Tools};
@@ -195,7 +201,7 @@ impl Visitor {
     }
 
     fn page(&self, title: impl Into<String>) -> Page {
-        Page::new(self.look.clone(), title.into()).of(Site::Desk)
+        Page::new(&SITE, self.look.clone(), title.into())
     }
 
     /// The page about a failure, with the way back to a work if there is one.

@@ -11,10 +11,10 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use maud::{Markup, html};
+use medveil_web::{Look, part};
 use tokio::io::AsyncReadExt as _;
 
 use super::tools::Failed;
-use crate::visit::{Look, part};
 
 /// A file, with its name in the folder that is handed over.
 #[derive(Clone, Debug)]

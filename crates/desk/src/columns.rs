@@ -16,6 +16,7 @@ use maud::{Markup, html};
 use medveil_clinical::dataset::formats::{Format, Structure};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::{Schema, table_name};
+use medveil_web::Look;
 use serde::Deserialize as _;
 use serde_json::Value;
 
@@ -28,7 +29,6 @@ use super::{
 use crate::{
     parts::{self, Tone, mark},
     plan::{Column, Model},
-    visit::Look,
 };
 
 pub(super) fn routes() -> Router<Desk> {

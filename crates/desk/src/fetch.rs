@@ -12,6 +12,7 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
+use medveil_web::Look;
 
 use super::{
     Desk, Visitor,
@@ -24,10 +25,7 @@ use super::{
     waiting,
     work::{Folder, json},
 };
-use crate::{
-    parts::{Tone, mark, text},
-    visit::Look,
-};
+use crate::parts::{Tone, mark, text};
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new()

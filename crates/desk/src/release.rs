@@ -16,6 +16,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_deid::report::Warning;
+use medveil_web::Look;
 use serde_json::Value;
 
 use super::{
@@ -37,7 +38,6 @@ use crate::{
         Plan,
         effect::{first, information_kept, named_people},
     },
-    visit::Look,
 };
 
 pub(super) fn routes() -> Router<Desk> {

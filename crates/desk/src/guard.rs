@@ -14,12 +14,11 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
 };
 use maud::html;
+use medveil_web::page::Page;
+use medveil_web::{Look, cookie, parameters};
 use sha2::{Digest as _, Sha256};
 
-use crate::{
-    page::{Page, Site},
-    visit::{Look, cookie, parameters},
-};
+use crate::site::SITE;
 
 /// The port and the token that a visitor's request must have.
 pub(super) struct Guard {
@@ -32,7 +31,7 @@ impl Guard {
     pub(super) fn new(port: u16) -> Result<Self, getrandom::Error> {
         let mut bytes = [0; 16];
         getrandom::fill(&mut bytes)?;
-        let token = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
+        let token = hex::encode(bytes);
         Ok(Self { port, token })
     }
 
@@ -114,7 +113,7 @@ fn stranger(request: Request) -> Response {
             ))
         }
     };
-    Page::new(look, title).of(Site::Desk).status(403).body(content)
+    Page::new(&SITE, look, title).status(403).body(content)
 }
 
 #[cfg(test)]

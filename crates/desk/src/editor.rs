@@ -10,6 +10,7 @@ use axum::{
     routing::get,
 };
 use maud::{Markup, html};
+use medveil_web::Look;
 
 use super::{
     Desk, Visitor, columns::tables, failure::FailurePage, purpose::distinct, sample::ROWS, steps,
@@ -20,7 +21,6 @@ use crate::{
         Plan, action,
         effect::{Effect, SHOWN, named_people},
     },
-    visit::Look,
 };
 
 pub(super) fn routes() -> Router<Desk> {

@@ -2,10 +2,11 @@
 
 use maud::{Markup, html};
 use medveil_deid::action::{CLASSES, METHODS, Parameter, Shape, method};
+use medveil_web::Look;
 use serde_json::{Map, Value, json};
 
 use super::{Column, INFER, name_of, settings_of};
-use crate::{parts, visit::Look};
+use crate::parts;
 
 /// A setting of the chosen action.
 struct Setting {
@@ -15,7 +16,7 @@ struct Setting {
 }
 
 /// The fields of a column. Their names begin with the column's number.
-pub(crate) fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
+pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
     let chosen = name_of(action);
     let titled = METHODS.iter().filter_map(|method| Some((method.name, method.title?)));
     let others = METHODS.iter().filter(|method| method.title.is_none() && method.name != INFER);
@@ -122,7 +123,7 @@ fn label<'a>(look: &Look, name: &'a str) -> &'a str {
 }
 
 /// The classes to choose from, and some widths of intervals.
-pub(crate) fn classes() -> Markup {
+pub fn classes() -> Markup {
     html! {
         datalist #classes {
             @for class in CLASSES.iter().chain(&["5", "10", "100"]) { option value=(class) {} }
@@ -131,7 +132,7 @@ pub(crate) fn classes() -> Markup {
 }
 
 /// Reads the action of a column from its fields. `None` if the form does not have them.
-pub(crate) fn read<'a>(column: &Column, field: impl Fn(&str) -> Option<&'a str>) -> Option<Value> {
+pub fn read<'a>(column: &Column, field: impl Fn(&str) -> Option<&'a str>) -> Option<Value> {
     let name = field("action")?;
     let Some(method) = method(name) else { return Some(Value::Null) };
     // The fields on the page are those of the former action.

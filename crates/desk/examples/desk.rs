@@ -1,12 +1,12 @@
 //! The pages for files, with a program that is built already: only this crate is compiled.
 //!
 //! ```text
-//! cargo run --release -p medveil-console --example desk -- target/release/medveil 8091
+//! cargo run --release -p medveil-desk --example desk -- target/release/medveil 8091
 //! ```
 
 use std::{error::Error, io::Write as _, path::PathBuf, sync::Arc};
 
-use medveil_console::desk::{serve, tools::Program};
+use medveil_desk::{serve, tools::Program};
 
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);

@@ -30,7 +30,7 @@ use super::{
     Column, Plan,
     trial::{NUMBER, Rows, Trial, Tried, numbered, parse},
 };
-use crate::desk::{tools::Failed, work::PRIVATE};
+use crate::{tools::Failed, work::PRIVATE};
 
 /// The size of the table: some 4,000 visits. Of much fewer, most plans release nothing.
 const BYTES: u64 = 1_000_000;
@@ -38,14 +38,14 @@ const BYTES: u64 = 1_000_000;
 const LONGEST: Duration = Duration::from_secs(120);
 
 /// The table, with what its columns seem to be.
-pub(crate) struct MadeUp {
-    pub(crate) rows: Rows,
+pub struct MadeUp {
+    pub rows: Rows,
     /// One column of each kind, since plans of contracts decide about kinds.
-    pub(crate) columns: Vec<Column>,
+    pub columns: Vec<Column>,
 }
 
 impl MadeUp {
-    pub(crate) fn get() -> &'static Self {
+    pub fn get() -> &'static Self {
         static VISITS: LazyLock<MadeUp> = LazyLock::new(MadeUp::new);
         &VISITS
     }
@@ -69,7 +69,7 @@ impl MadeUp {
     }
 
     /// Runs a plan on the rows. Only one runs at a time, and it ends with whoever waits for it.
-    pub(crate) async fn attempt(&'static self, plan: &Plan) -> Result<Trial, Failed> {
+    pub async fn attempt(&'static self, plan: &Plan) -> Result<Trial, Failed> {
         static ONE: Semaphore = Semaphore::const_new(1);
         let plan = plan.clone();
         let stopped = Stopped::default();

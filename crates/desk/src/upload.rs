@@ -109,7 +109,7 @@ async fn files(visitor: Visitor) -> Response {
     })
 }
 
-fn row(look: &crate::visit::Look, work: &Work) -> Markup {
+fn row(look: &medveil_web::Look, work: &Work) -> Markup {
     html! {
         a href={ "/data/" (work.id) } { bdi { (work.names.join(", ")) } }
         span .note { (size(work.bytes)) }

@@ -2,7 +2,7 @@
 //!
 //! An address has a digest of the content, so browsers keep a file until it changes.
 
-use std::{fmt::Write as _, sync::LazyLock};
+use std::sync::LazyLock;
 
 use axum::{
     Router,
@@ -59,11 +59,7 @@ assets! {
 
 /// The first 12 hexadecimal digits of a file's SHA-256.
 fn digest(content: &str) -> String {
-    let mut text = String::new();
-    for byte in &Sha256::digest(content)[..6] {
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
+    hex::encode(&Sha256::digest(content)[..6])
 }
 
 /// The address of a file.
@@ -72,7 +68,7 @@ pub(crate) fn address(name: &str) -> String {
     format!("/assets/{}/{name}", digest.unwrap_or("-"))
 }
 
-pub(crate) fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
+pub fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
     Router::new().route("/assets/{digest}/{name}", get(send))
 }
 

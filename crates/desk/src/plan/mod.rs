@@ -11,60 +11,61 @@
 //! | `made_up` | the rows of a hospital that does not exist |
 //! | `effect` | what a plan does, in figures and examples |
 
-pub(crate) mod action;
-pub(crate) mod effect;
-pub(crate) mod made_up;
-pub(crate) mod trial;
+pub mod action;
+pub mod effect;
+pub mod made_up;
+pub mod trial;
 
 use std::collections::BTreeMap;
 
 use medveil_deid::{action::Change, plan::builtin::Builtin};
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_web::Look;
 use serde_json::{Map, Value, json};
 
-use crate::{desk::tools::Failed, parts, visit::Look};
+use crate::{parts, tools::Failed};
 
 /// The action that turns on the schema stage. It is no action on a column.
 const INFER: &str = "infer";
 
 /// A column of a table.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Column {
-    pub(crate) name: String,
-    pub(crate) kind: Option<Kind>,
-    pub(crate) confidence: u64,
-    pub(crate) facts: Value,
+pub struct Column {
+    pub name: String,
+    pub kind: Option<Kind>,
+    pub confidence: u64,
+    pub facts: Value,
     /// Its place in the schema, if it has one. `kind` is then the schema's.
-    pub(crate) model: Option<Model>,
+    pub model: Option<Model>,
 }
 
 /// What the schema adds to a column.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Model {
+pub struct Model {
     /// The name of its table in rules.
-    pub(crate) table: String,
+    pub table: String,
     /// The kind that a plan without `infer` sees.
-    pub(crate) detected: Option<Kind>,
-    pub(crate) is_key: bool,
+    pub detected: Option<Kind>,
+    pub is_key: bool,
     /// Whether another table has a column of this name and another kind.
-    pub(crate) is_ambiguous: bool,
+    pub is_ambiguous: bool,
 }
 
 impl Column {
     /// The name in a rule for it: `table.column` if the name alone is ambiguous.
-    pub(crate) fn rule_name(&self) -> String {
+    pub fn rule_name(&self) -> String {
         match &self.model {
             Some(model) if model.is_ambiguous => format!("{}.{}", model.table, self.name),
             _ => self.name.clone(),
         }
     }
 
-    pub(crate) fn class(&self) -> Option<Class> {
+    pub fn class(&self) -> Option<Class> {
         self.kind.map(Kind::class)
     }
 
     /// The name of the column's kind, for people.
-    pub(crate) fn title<'a>(&self, look: &'a Look) -> &'a str {
+    pub fn title<'a>(&self, look: &'a Look) -> &'a str {
         match self.kind {
             Some(kind) => look.say(kind.title().en, kind.title().zh),
             None => look.say("Not recognised", "未识别"),
@@ -74,7 +75,7 @@ impl Column {
 
 /// A plan, and what the visitor has decided otherwise.
 #[derive(Clone, Debug)]
-pub(crate) struct Plan {
+pub struct Plan {
     text: String,
     parsed: Value,
     changes: BTreeMap<Subject, Value>,
@@ -100,7 +101,7 @@ impl Subject {
 
 impl Plan {
     /// Reads a plan in TOML or JSON. Whether it is valid, the program says.
-    pub(crate) fn read(text: &str) -> Result<Self, Failed> {
+    pub fn read(text: &str) -> Result<Self, Failed> {
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
         if let Ok(parsed) = serde_json::from_str::<Value>(&text) {
             let text = toml::to_string(&parsed).map_err(Failed::new)?;
@@ -111,23 +112,23 @@ impl Plan {
     }
 
     /// A plan of the program.
-    pub(crate) fn built_in(plan: &Builtin) -> Self {
+    pub fn built_in(plan: &Builtin) -> Self {
         Self::read(plan.text).expect("a test reads every built-in plan")
     }
 
     /// The same plan, whose changes hold for all data of a kind, whatever a column is called.
-    pub(crate) fn general(self) -> Self {
+    pub fn general(self) -> Self {
         Self { is_general: true, ..self }
     }
 
     /// The number of people among whom the plan hides each one, if it promises that.
-    pub(crate) fn group(&self) -> Option<u32> {
+    pub fn group(&self) -> Option<u32> {
         let models = parts::items(&self.privacy()["models"]).iter().filter_map(Value::as_str);
         models.filter_map(|model| model.strip_prefix("k=")).next()?.parse().ok()
     }
 
     /// The same plan with another such number, if it has one.
-    pub(crate) fn hiding_among(self, group: u32) -> Result<Self, Failed> {
+    pub fn hiding_among(self, group: u32) -> Result<Self, Failed> {
         let Some(before) = self.group().filter(|before| group > 0 && *before != group) else {
             return Ok(self);
         };
@@ -154,21 +155,21 @@ impl Plan {
     }
 
     /// A field of `[plan]`.
-    pub(crate) fn head(&self, field: &str) -> &Value {
+    pub fn head(&self, field: &str) -> &Value {
         &self.parsed["plan"][field]
     }
 
     /// The plan's privacy requirements for the release as a whole.
-    pub(crate) fn privacy(&self) -> &Value {
+    pub fn privacy(&self) -> &Value {
         &self.parsed["privacy"]
     }
 
-    pub(crate) fn name(&self) -> String {
+    pub fn name(&self) -> String {
         parts::text(self.head("name"))
     }
 
     /// The action for a column, or `null` if the column is left out.
-    pub(crate) fn action(&self, column: &Column) -> Value {
+    pub fn action(&self, column: &Column) -> Value {
         match self.changes.get(&self.subject(column)) {
             Some(action) => action.clone(),
             None => self.own_action(column),
@@ -176,7 +177,7 @@ impl Plan {
     }
 
     /// Whether a run of this plan uses the schema.
-    pub(crate) fn infers_schema(&self) -> bool {
+    pub fn infers_schema(&self) -> bool {
         parts::items(&self.parsed["rule"]).iter().any(|rule| name_of(&rule["action"]) == INFER)
     }
 
@@ -216,7 +217,7 @@ impl Plan {
     }
 
     /// Those of the columns that identify people directly and stay as they are.
-    pub(crate) fn kept_identifiers<'a>(&self, columns: &'a [Column]) -> Vec<&'a Column> {
+    pub fn kept_identifiers<'a>(&self, columns: &'a [Column]) -> Vec<&'a Column> {
         let is_kept = |column: &&Column| {
             column.class() == Some(Class::DirectIdentifier)
                 && Change::of(name_of(&self.action(column))) == Change::Kept
@@ -225,7 +226,7 @@ impl Plan {
     }
 
     /// Decides about a column. `null` leaves the decision to the plan.
-    pub(crate) fn change(&mut self, column: &Column, action: Value) {
+    pub fn change(&mut self, column: &Column, action: Value) {
         let subject = self.subject(column);
         if action.is_null() || same(&action, &self.own_action(column)) {
             self.changes.remove(&subject);
@@ -235,12 +236,12 @@ impl Plan {
     }
 
     /// The columns for which something else was decided.
-    pub(crate) fn is_changed(&self, column: &Column) -> bool {
+    pub fn is_changed(&self, column: &Column) -> bool {
         self.changes.contains_key(&self.subject(column))
     }
 
     /// The text. An unchanged plan keeps its own, to the byte, and so its digest.
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         if self.changes.is_empty() {
             return self.text.clone();
         }
@@ -263,7 +264,7 @@ impl Plan {
 
     /// The plan for rows that bear numbers in a column, which must stay, in their order. Without
     /// the promise about the release as a whole, only the rules are left.
-    pub(crate) fn for_rows(&self, numbers: &str, promise: bool) -> Result<String, Failed> {
+    pub fn for_rows(&self, numbers: &str, promise: bool) -> Result<String, Failed> {
         let mut plan = self.parsed.clone();
         let rule = |(subject, action): (&Subject, &Value)| {
             json!(
@@ -300,13 +301,13 @@ fn same(one: &Value, other: &Value) -> bool {
 }
 
 /// The name of an action.
-pub(crate) fn name_of(action: &Value) -> &str {
+pub fn name_of(action: &Value) -> &str {
     let named = || action.as_object()?.keys().next().map(String::as_str);
     action.as_str().or_else(named).unwrap_or_default()
 }
 
 /// The settings of an action.
-pub(crate) fn settings_of(action: &Value) -> Map<String, Value> {
+pub fn settings_of(action: &Value) -> Map<String, Value> {
     action[name_of(action)].as_object().cloned().unwrap_or_default()
 }
 

@@ -7,34 +7,34 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::{desk::tools::Failed, parts};
+use crate::{parts, tools::Failed};
 
 /// The column with the numbers of rows.
-pub(crate) const NUMBER: &str = "medveil row";
+pub const NUMBER: &str = "medveil row";
 
 /// Rows of a table.
-pub(crate) struct Rows {
-    pub(crate) columns: Vec<String>,
-    pub(crate) rows: Vec<Vec<String>>,
+pub struct Rows {
+    pub columns: Vec<String>,
+    pub rows: Vec<Vec<String>>,
     /// Whether the table has more rows.
-    pub(crate) is_part: bool,
+    pub is_part: bool,
 }
 
 /// The result of trying a plan on some rows.
-pub(crate) struct Trial {
+pub struct Trial {
     /// The output of `deid`.
-    pub(crate) figures: Value,
+    pub figures: Value,
     /// The rows by their numbers, each by the names of its columns. Dropped ones are missing.
-    pub(crate) rows: BTreeMap<usize, BTreeMap<String, String>>,
-    pub(crate) tried: Tried,
+    pub rows: BTreeMap<usize, BTreeMap<String, String>>,
+    pub tried: Tried,
     /// Why these rows would not be released. Then the rules alone were tried, so that people see
     /// what they do.
-    pub(crate) refused: Option<Failed>,
+    pub refused: Option<Failed>,
 }
 
 /// The data that a plan was tried on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Tried {
+pub enum Tried {
     /// All data.
     All,
     /// So many rows at the beginning.
@@ -45,7 +45,7 @@ pub(crate) enum Tried {
 
 impl Trial {
     /// The outcome of a run on numbered rows, which has written the table `left`.
-    pub(crate) fn read(
+    pub fn read(
         figures: Value,
         left: &[u8],
         tried: Tried,
@@ -63,7 +63,7 @@ impl Trial {
 }
 
 /// Reads a table that the program has written.
-pub(crate) fn parse(bytes: &[u8], format: &str) -> Vec<Vec<String>> {
+pub fn parse(bytes: &[u8], format: &str) -> Vec<Vec<String>> {
     let says = |word: &str| format.contains(word);
     let delimiter = match () {
         () if says("semicolon") => b';',
@@ -94,7 +94,7 @@ pub(crate) fn parse(bytes: &[u8], format: &str) -> Vec<Vec<String>> {
 }
 
 /// The rows as a table, each with its number from 1.
-pub(crate) fn numbered(rows: &Rows) -> String {
+pub fn numbered(rows: &Rows) -> String {
     let quoted = |cell: &str| format!("\"{}\"", cell.replace('"', "\"\""));
     let line = |first: &str, row: &[String]| {
         let cells: Vec<String> =

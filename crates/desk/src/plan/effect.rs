@@ -4,34 +4,31 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use medveil_deid::action::Change;
+use medveil_web::Look;
 use serde_json::Value;
 
 use super::{
     Column, Plan, name_of,
     trial::{Rows, Trial, Tried},
 };
-use crate::{
-    desk::{failure, tools::Failed},
-    parts,
-    visit::Look,
-};
+use crate::{failure, parts, tools::Failed};
 
 /// How many rows are shown at a time.
-pub(crate) const SHOWN: usize = 3;
+pub const SHOWN: usize = 3;
 
 /// The view of a trial on a page.
-pub(crate) struct Effect<'a> {
-    pub(crate) look: &'a Look,
-    pub(crate) plan: &'a Plan,
-    pub(crate) trial: Option<&'a Trial>,
-    pub(crate) rows: Option<&'a Rows>,
+pub struct Effect<'a> {
+    pub look: &'a Look,
+    pub plan: &'a Plan,
+    pub trial: Option<&'a Trial>,
+    pub rows: Option<&'a Rows>,
     /// The first row whose values are shown. Without it, none are.
-    pub(crate) from: Option<usize>,
+    pub from: Option<usize>,
 }
 
 impl Effect<'_> {
     /// Risk and use of the release, as far as the rows tell.
-    pub(crate) fn figures(&self, failed: Option<&Failed>) -> Markup {
+    pub fn figures(&self, failed: Option<&Failed>) -> Markup {
         let look = self.look;
         let Some(trial) = self.trial else {
             return html! {
@@ -95,7 +92,7 @@ impl Effect<'_> {
     }
 
     /// Shows the effect of the trial on a column.
-    pub(crate) fn column(&self, column: &Column) -> Markup {
+    pub fn column(&self, column: &Column) -> Markup {
         let look = self.look;
         let Some(trial) = self.trial else { return html! {} };
         let utility = parts::items(&first(&trial.figures["utility"])["columns"]);
@@ -127,7 +124,7 @@ impl Effect<'_> {
 }
 
 /// Warns of columns that identify people and are released as they are.
-pub(crate) fn named_people(look: &Look, columns: &[String]) -> Markup {
+pub fn named_people(look: &Look, columns: &[String]) -> Markup {
     html! {
         @if !columns.is_empty() {
             p .notice {
@@ -228,7 +225,7 @@ fn share(column: &Value) -> f64 {
 }
 
 /// The share of information that all columns keep on average.
-pub(crate) fn information_kept(utility: &Value) -> String {
+pub fn information_kept(utility: &Value) -> String {
     let columns = parts::items(&utility["columns"]);
     match columns.len() {
         0 => "–".to_owned(),
@@ -240,6 +237,6 @@ pub(crate) fn information_kept(utility: &Value) -> String {
 }
 
 /// The figures of the first file. They are listed by name.
-pub(crate) fn first(figures: &Value) -> &Value {
+pub fn first(figures: &Value) -> &Value {
     figures.as_object().and_then(|files| files.values().next()).unwrap_or(&Value::Null)
 }

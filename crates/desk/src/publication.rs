@@ -16,6 +16,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_identifiers::kind::Kind;
+use medveil_web::Look;
 use serde_json::Value;
 
 use super::{
@@ -30,7 +31,7 @@ use super::{
     waiting,
     work::{Work, json},
 };
-use crate::{parts, visit::Look};
+use crate::parts;
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new().route("/data/{id}/publish", get(show).post(begin))

@@ -2,13 +2,12 @@
 
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use medveil_ledger::Text;
+use medveil_web::Look;
+use medveil_web::page::Page;
+use medveil_words::Text;
 
 use super::{tools::Failed, work::PRIVATE};
-use crate::{
-    page::{Page, Site},
-    visit::Look,
-};
+use crate::site::SITE;
 
 /// A failure that is shown as a page.
 pub(super) struct FailurePage {
@@ -46,12 +45,12 @@ impl IntoResponse for FailurePage {
                 }
             }
         };
-        Page::new(look, title).of(Site::Desk).status(status).body(content)
+        Page::new(&SITE, look, title).status(status).body(content)
     }
 }
 
 /// A short title for a failure.
-pub(crate) fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
+pub fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
     match () {
         () if failed.message == GONE => look.say("There is nothing here", "此处没有内容"),
         () if failed.message.contains(NOT_YOURS) => {
@@ -63,7 +62,7 @@ pub(crate) fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
 }
 
 /// The way out, and the program's own message.
-pub(crate) fn explained(look: &Look, failed: &Failed) -> Markup {
+pub fn explained(look: &Look, failed: &Failed) -> Markup {
     html! {
         p { (look.text(&way_out(&failed.message))) }
         @if failed.message != GONE && !failed.message.contains(NOT_YOURS) {

@@ -11,6 +11,7 @@ use axum::{
 use maud::{Markup, html};
 use medveil_deid::action::Change;
 use medveil_deid::plan::builtin::{self, Builtin};
+use medveil_web::Look;
 use serde_json::Value;
 
 use super::{
@@ -24,7 +25,6 @@ use super::{
 use crate::{
     parts::{self, Tone, mark},
     plan::{Column, Plan, name_of},
-    visit::Look,
 };
 
 pub(super) fn routes() -> Router<Desk> {

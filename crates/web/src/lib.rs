@@ -1,0 +1,12 @@
+//! The page frame, style sheet and scripts shared by the local desk and a node's console.
+//!
+//! This crate is internal to those two: its items may change in any release.
+
+#![allow(missing_docs, reason = "internal to the desk and the console")]
+
+pub mod assets;
+mod look;
+pub mod page;
+pub mod parts;
+
+pub use look::{Look, cookie, parameters, part};
