@@ -15,7 +15,7 @@ test:
 
 # The tests of the de-identification crates alone.
 test-deid *ARGUMENTS:
-    cargo test -p=medveil-{words,lanes,privacy,identifiers,detect,anonymity,encoder,notes,deid,sheets,databases,hl7,dicom,dicomweb,clinical,synth} {{ ARGUMENTS }}
+    cargo test -p=medveil-{words,lanes,privacy,identifiers,detect,anonymity,encoder,notes,schema,deid-core,table,report,fhir,run,deid,sheets,databases,hl7,dicom,dicomweb,clinical,synth} {{ ARGUMENTS }}
 
 # The gate that a change must pass, or some of its sections.
 pre-pr *SECTIONS:

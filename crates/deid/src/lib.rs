@@ -3,7 +3,8 @@
 //! The result depends only on the data, the [plan], the [key and the study](study), and the seed.
 //! The same inputs give the same bytes on every machine, so that a [receipt] can be proved.
 //!
-//! The modules, in the order of the work:
+//! This crate is a facade: it re-exports `medveil-deid-core`, `medveil-table` and `medveil-report`
+//! under stable paths. The modules, in the order of the work:
 //!
 //! - [`detect`] finds the [`kind`] of each column. [`code`] reads identifiers and codes.
 //! - [`plan`] reads the rules, and [`action`] has one module for each action. [`fhirpath`] is the
@@ -20,7 +21,7 @@
 //! - [`receipt`] binds input, plan and output by their [`merkle`] roots.
 //!
 //! [`cell`] has the types for a single value. [`reidentify`] turns reversible pseudonyms back into
-//! values, for those who may. `prf`, `sha256` and `sm3` are the cryptographic primitives.
+//! values, for those who may.
 //!
 //! # A table in memory
 //!
@@ -71,27 +72,13 @@
 //!
 //! Whole runs over files, with their receipt and report, are in `medveil_clinical::dataset`.
 
-pub mod action;
-pub mod assess;
-pub mod codes;
-pub mod decisions;
-pub mod detect;
-pub mod extract;
-pub mod fhirpath;
-pub mod hierarchy;
-pub mod known_list;
-pub mod linked_codes;
-pub mod merkle;
-pub mod pipeline;
-pub mod plan;
-mod prf;
-pub mod receipt;
-pub mod reidentify;
-pub mod report;
-mod sha256;
-mod sm3;
-pub mod study;
-pub mod table;
-
-pub use medveil_anonymity::{metric, model, risk, search, utility};
-pub use medveil_identifiers::{cell, code, kind};
+#[doc(inline)]
+pub use medveil_deid_core::{
+    action, assess, cell, code, codes, decisions, detect, extract, fhirpath, hierarchy, kind,
+    known_list, linked_codes, merkle, metric, model, pipeline, plan, receipt, reidentify, risk,
+    search, study, utility,
+};
+#[doc(inline)]
+pub use medveil_report as report;
+#[doc(inline)]
+pub use medveil_table as table;

@@ -22,10 +22,12 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::assess::Assessor;
-use medveil_deid::plan::{Invalid, builtin};
-use medveil_deid::study::{MasterKey, Prf, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job};
+use medveil_deid_core::assess::Assessor;
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::{Invalid, builtin};
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_dicom::{Executor, Image, Terms, deidentify, spec};
 
 const PYTHON: &str = r#"

@@ -5,11 +5,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use dicom_core::{Tag, VR};
-use medveil_deid::action::{Cell, Effect, Refusal, Secret};
-use medveil_deid::known_list::KnownList;
-use medveil_deid::plan::{Invalid, Plan};
-use medveil_deid::study::{Record, Study};
-use medveil_deid::table::Counts;
+use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
+use medveil_deid_core::job::Counts;
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::plan::{Invalid, Plan};
+use medveil_deid_core::study::{Record, Study};
 
 use crate::element::{Element, Encoding, ITEM, ITEM_END, SEQUENCE_END, is_text};
 use crate::facts::{CHARACTER_SET, CLASS, DataSet, INSTANCE, SERIES, STUDY, index};

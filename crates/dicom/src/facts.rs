@@ -1,7 +1,7 @@
 //! Reads facts from a data set: its patient, its kind of image, and the words that name somebody.
 
 use dicom_core::{Tag, VR};
-use medveil_deid::kind::{Class, Kind};
+use medveil_deid_core::kind::{Class, Kind};
 
 use crate::element::{Element, Encoding, ITEM, is_text};
 use crate::fault::{Fault, ImageError};

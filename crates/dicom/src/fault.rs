@@ -1,7 +1,7 @@
 //! The faults of images, with their places. They contain no values.
 
 use dicom_core::Tag;
-use medveil_deid::action::{ParameterError, Refusal};
+use medveil_deid_core::action::{ParameterError, Refusal};
 
 use crate::place::PlaceError;
 

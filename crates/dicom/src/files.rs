@@ -8,12 +8,13 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, PoisonError};
 
-use medveil_deid::assess::{Assessor, Part};
-use medveil_deid::merkle::{Builder, Hash, leaf};
-use medveil_deid::pipeline;
-use medveil_deid::plan::Invalid;
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Counts, FileKeys, Job, Side};
+use medveil_deid_core::assess::{Assessor, Part};
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::{Builder, Hash, leaf};
+use medveil_deid_core::pipeline;
+use medveil_deid_core::plan::Invalid;
+use medveil_deid_core::study::{Prf, Suite};
 
 use crate::clean::{Executor, Outcome, Released, Scratch};
 use crate::fault::{Fault, FilesError, ImageError};

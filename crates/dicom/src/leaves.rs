@@ -3,15 +3,15 @@
 //! Hashing is most of the work on a large image. A processor hashes two messages side by side
 //! almost as fast as one, so images are hashed together.
 
-use medveil_deid::merkle::{Hash, LEAF};
-use medveil_deid::study::{Keyed, Prf, tags};
+use medveil_deid_core::merkle::{Hash, LEAF};
+use medveil_deid_core::study::{Keyed, Prf, tags};
 
 /// The size of the blocks of SHA-256 and SM3, in bytes.
 const BLOCK: usize = 64;
 /// The least padding of a message, in bytes (FIPS 180-4, 5.1.1).
 const PADDING: usize = 9;
 
-/// [`medveil_deid::merkle::leaf`] of each image. An image is given in parts.
+/// [`medveil_deid_core::merkle::leaf`] of each image. An image is given in parts.
 pub(crate) fn leaves(key: &Prf, images: &[Vec<&[u8]>]) -> Vec<Hash> {
     let key = key.after(&[LEAF]);
     let images: Vec<_> = images.iter().map(|parts| split_last(parts)).collect();
@@ -38,8 +38,8 @@ fn split_last<'a, 'b>(parts: &'a [&'b [u8]]) -> (&'a [&'b [u8]], &'b [u8]) {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::merkle::leaf;
-    use medveil_deid::study::Suite;
+    use medveil_deid_core::merkle::leaf;
+    use medveil_deid_core::study::Suite;
 
     use super::*;
 

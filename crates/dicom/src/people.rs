@@ -1,8 +1,8 @@
 //! The patient of an image, with the demographics that a neighbour may know.
 
 use dicom_core::Tag;
-use medveil_deid::assess::{ColumnSpec, Part, Spec, Whose};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::assess::{ColumnSpec, Part, Spec, Whose};
+use medveil_deid_core::kind::Kind;
 
 use crate::element::Encoding;
 use crate::facts::DataSet;

@@ -1,6 +1,6 @@
 //! Single values of an image, for programs that choose or compare images instead of releasing them.
 
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 
 use crate::facts::{DataSet, PATIENT_ID, index};
 use crate::fault::ImageError;

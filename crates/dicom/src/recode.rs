@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use dicom_core::{Tag, VR};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 
 use crate::clean::Output;
 use crate::element::{Encoding, representation};

@@ -5,11 +5,11 @@
 
 use dicom_core::{Tag, VR};
 use foldhash::{HashMap, HashMapExt};
-use medveil_deid::action::{Action, Change, Effect, METHODS, Reads, Site, Transform};
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::{BurnedIn, Clean, Images, Match, Plan, Retain};
-use medveil_deid::report::Loss;
-use medveil_deid::study::Study;
+use medveil_deid_core::action::{Action, Change, Effect, METHODS, Reads, Site, Transform};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::loss::Loss;
+use medveil_deid_core::plan::{BurnedIn, Clean, Images, Match, Plan, Retain};
+use medveil_deid_core::study::Study;
 
 use crate::element::{is_known, representation};
 use crate::fault::{PlanFault, RuleFault};
@@ -172,7 +172,7 @@ struct Builder<'a> {
 
 impl<'a> Builder<'a> {
     fn new(plan: &'a Plan, study: &'a Study) -> Result<Builder<'a>, PlanFault> {
-        let place = |(rule, found): (usize, &medveil_deid::plan::Rule)| match &found.matcher {
+        let place = |(rule, found): (usize, &medveil_deid_core::plan::Rule)| match &found.matcher {
             Match::Dicom(text) => text
                 .parse()
                 .map(Some)

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use dicom_core::{Tag, VR};
-use medveil_deid::detect::{ColumnFinding, Options, TableScanner, Thoroughness};
-use medveil_deid::kind::Kind;
-use medveil_deid::table::Job;
+use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner, Thoroughness};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 
 use crate::element::{Encoding, ITEM, is_text};
 use crate::facts::{CHARACTER_SET, DataSet, index};

@@ -1,7 +1,7 @@
 //! Counts of a run, without values.
 
-use medveil_deid::report::Loss;
-use medveil_deid::table::Counts;
+use medveil_deid_core::job::Counts;
+use medveil_deid_core::loss::Loss;
 
 use crate::rules::NO_RULE;
 

@@ -8,8 +8,8 @@ use std::cell::OnceCell;
 use dicom_core::dictionary::{DataDictionary, DataDictionaryEntry};
 use dicom_core::{Tag, VR};
 use dicom_dictionary_std::StandardDataDictionary;
-use medveil_deid::detect::{Strength, detect_value, find_spans, hidden_identifier};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::detect::{Strength, detect_value, find_spans, hidden_identifier};
+use medveil_deid_core::kind::Kind;
 use medveil_notes::{Cleaner, Finding, Known, Layer};
 
 use crate::element::representation;

@@ -18,10 +18,13 @@ use std::num::NonZeroUsize;
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::assess::Assessor;
-use medveil_deid::plan::builtin;
-use medveil_deid::study::{MasterKey, Prf, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job, Outgoing};
+use medveil_deid_core::assess::Assessor;
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::order::Outgoing;
+use medveil_deid_core::plan::builtin;
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_hl7::{Executor, Terms, deidentify, spec};
 
 const PYTHON: &str = r#"

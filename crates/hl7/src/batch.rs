@@ -3,7 +3,7 @@
 
 use std::io::Read;
 
-use medveil_deid::table::Job;
+use medveil_deid_core::job::Job;
 
 use crate::fault::FileError;
 use crate::records::{Block, Records};

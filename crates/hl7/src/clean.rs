@@ -10,15 +10,13 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use foldhash::quality::FixedState;
-use medveil_deid::action::{Cell, Effect, Refusal, Secret};
-use medveil_deid::detect::hidden_identifier;
-use medveil_deid::plan::{Invalid, Match, Plan};
-use medveil_deid::study::{Record, Study};
-use medveil_deid::table::Counts;
+use medveil_deid_core::action::{Cell, Effect, Refusal, Secret};
+use medveil_deid_core::detect::hidden_identifier;
+use medveil_deid_core::job::Counts;
+use medveil_deid_core::plan::{Invalid, Match, Plan};
+use medveil_deid_core::study::{Record, Study};
 
-use crate::escape;
 use crate::fault::{Fault, MessageError, PlanFault};
-use crate::kept;
 use crate::letters::Letters;
 use crate::message::{FRAME, FRAME_END, Line, MARK, Message, find, is_header, is_of_batch};
 use crate::model::{Name, kind_of_number};
@@ -29,6 +27,7 @@ use crate::recode::{self, Recoder};
 use crate::rules::{Asked, Decision, Fate, FieldRule, Form, NO_RULE, PartRule, Parts, Rules};
 use crate::separators::Separators;
 use crate::tally::Tally;
+use crate::{escape, kept};
 
 /// A plan's rules for messages, bound to a study. Threads share it, and each thread has its own
 /// [`Scratch`].
@@ -87,7 +86,7 @@ impl Executor {
         letters: Option<Letters>,
     ) -> Result<Executor, PlanFault> {
         let rules = Rules::new(plan, study)?;
-        let drops = |rule: &medveil_deid::plan::Rule| {
+        let drops = |rule: &medveil_deid_core::plan::Rule| {
             rule.action.drops_records() && matches!(rule.matcher, Match::Kind(_) | Match::Hl7(_))
         };
         Ok(Executor {

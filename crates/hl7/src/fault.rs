@@ -1,6 +1,6 @@
 //! The faults of messages, with their places. They contain no values.
 
-use medveil_deid::action::{ParameterError, Refusal};
+use medveil_deid_core::action::{ParameterError, Refusal};
 
 use crate::place::PlaceError;
 

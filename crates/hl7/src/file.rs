@@ -5,11 +5,13 @@ use std::io::Read;
 use std::sync::Mutex;
 use std::sync::atomic::Ordering;
 
-use medveil_deid::assess::{Assessor, Part, Spec};
-use medveil_deid::merkle::{self, Builder, Hash};
-use medveil_deid::pipeline;
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Counts, FileKeys, Job, Order, Outgoing, Side};
+use medveil_deid_core::assess::{Assessor, Part, Spec};
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::order::{Order, Outgoing};
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::{merkle, pipeline};
 
 use crate::batch::{self, Batch, Event};
 use crate::clean::{Executor, Scratch};

@@ -26,8 +26,8 @@
 //! | `tally`, `fault` | the counts of a run; errors |
 //!
 //! ```
-//! use medveil_deid::plan::Plan;
-//! use medveil_deid::study::{MasterKey, Study, Suite};
+//! use medveil_deid_core::plan::Plan;
+//! use medveil_deid_core::study::{MasterKey, Study, Suite};
 //! use medveil_hl7::Executor;
 //!
 //! let plan = Plan::from_toml(r#"

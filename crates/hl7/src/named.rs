@@ -3,8 +3,8 @@
 use std::io::Read;
 use std::ops::Range;
 
-use medveil_deid::kind::Kind;
-use medveil_deid::table::Job;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 
 use crate::message::{Line, Message};
 use crate::people::{pieces, read};

@@ -7,8 +7,8 @@
 
 use std::ops::Range;
 
-use medveil_deid::assess::{ColumnSpec, Part, Spec, Whose};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::assess::{ColumnSpec, Part, Spec, Whose};
+use medveil_deid_core::kind::Kind;
 
 use crate::escape;
 use crate::message::{Line, Message, find};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 
 use crate::escape;
 use crate::message::Message;

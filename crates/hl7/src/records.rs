@@ -7,7 +7,7 @@
 use std::io::Read;
 use std::ops::Range;
 
-use medveil_deid::table::Job;
+use medveil_deid_core::job::Job;
 
 use crate::clean::line_ends;
 use crate::fault::FileError;

@@ -7,11 +7,11 @@
 
 use std::collections::HashMap;
 
-use medveil_deid::action::{Change, Effect, Method, Reads, Site, Takes, Transform};
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::{Match, Plan, Unmatched};
-use medveil_deid::report::Loss;
-use medveil_deid::study::Study;
+use medveil_deid_core::action::{Change, Effect, Method, Reads, Site, Takes, Transform};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::loss::Loss;
+use medveil_deid_core::plan::{Match, Plan, Unmatched};
+use medveil_deid_core::study::Study;
 
 use crate::fault::{PlanFault, RuleFault};
 use crate::model::{Field, Meaning, Model, NUMBERS, Name, Part};
@@ -183,7 +183,7 @@ struct Builder<'a> {
 
 impl<'a> Builder<'a> {
     fn new(plan: &'a Plan, study: &'a Study) -> Result<Builder<'a>, PlanFault> {
-        let place = |(rule, found): (usize, &medveil_deid::plan::Rule)| match &found.matcher {
+        let place = |(rule, found): (usize, &medveil_deid_core::plan::Rule)| match &found.matcher {
             Match::Hl7(text) => text
                 .parse()
                 .map(Some)

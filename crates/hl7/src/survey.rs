@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::io::Read;
 
-use medveil_deid::detect::{ColumnFinding, Options, TableScanner, Thoroughness};
-use medveil_deid::kind::Kind;
-use medveil_deid::table::Job;
+use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner, Thoroughness};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 
 use crate::escape;
 use crate::fault::FileError;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::report::Loss;
-use medveil_deid::table::Counts;
+use medveil_deid_core::job::Counts;
+use medveil_deid_core::loss::Loss;
 
 use crate::clean::larger;
 use crate::place::Place;

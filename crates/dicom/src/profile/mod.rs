@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use dicom_core::Tag;
 use foldhash::{HashMap, HashMapExt};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 
 /// The rules of the profile and its options for one attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,9 +4,11 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::assess::Assessor;
-use medveil_deid::plan::Invalid;
-use medveil_deid::table::{FileKeys, Hints, Job};
+use medveil_deid_core::assess::Assessor;
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::Invalid;
 use medveil_dicom::{Done, Executor, FilesError, Image, Terms, deidentify, hash, spec};
 
 use crate::common::{element, plan, released, study, with};

@@ -208,7 +208,7 @@ fn packed_pixels_that_cannot_be_read_are_withheld() {
     assert_eq!((said("another"), said("LOGIQ9")), (None, Some(Withheld::Compressed)));
 }
 
-fn clean_pixels(action: &str) -> medveil_deid::plan::Plan {
+fn clean_pixels(action: &str) -> medveil_deid_core::plan::Plan {
     plan(&rule("dicom = \"PixelData\"", action))
 }
 

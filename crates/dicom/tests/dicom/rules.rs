@@ -1,6 +1,6 @@
 //! Tests how a plan treats attributes.
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 
 use crate::common::{
     EXPLICIT, element, file, holds, item, patient, plan, released, rule, value, with,

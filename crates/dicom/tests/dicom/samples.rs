@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
 use medveil_dicom::Outcome;
 
 use crate::common::{plan, run};

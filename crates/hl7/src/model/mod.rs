@@ -2,7 +2,7 @@
 //! `segments.txt` and `types.txt`.
 //!
 //! ```
-//! use medveil_deid::kind::Kind;
+//! use medveil_deid_core::kind::Kind;
 //! use medveil_hl7::model::{Meaning, Model};
 //!
 //! let birth = Model::get().field(b"PID", 7).unwrap();
@@ -12,7 +12,7 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 
 /// The name of a segment.
 pub type Name = [u8; 3];

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_hl7::{Executor, Fault, MessageError};
 use proptest::prelude::*;
 

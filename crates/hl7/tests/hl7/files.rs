@@ -1,6 +1,6 @@
 //! Files as systems write them, and files that are damaged.
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_hl7::{FileError, hash};
 
 use crate::common;

@@ -11,7 +11,7 @@ fn message(lines: &str) -> String {
 }
 
 /// The remainder of one segment.
-fn left(plan: &medveil_deid::plan::Plan, segment: &str) -> String {
+fn left(plan: &medveil_deid_core::plan::Plan, segment: &str) -> String {
     let out = text(plan, &message(segment));
     out.split('\r').nth(1).unwrap_or_default().to_owned()
 }

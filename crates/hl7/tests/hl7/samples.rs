@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
 use medveil_hl7::Executor;
 
 use crate::common::{job, plan, run_with, study};

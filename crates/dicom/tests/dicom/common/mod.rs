@@ -8,8 +8,8 @@
 pub mod frames;
 pub mod pictures;
 
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_dicom::{Executor, ImageError, Outcome};
 
 /// An element in explicit little endian. Some representations have a length of four bytes.

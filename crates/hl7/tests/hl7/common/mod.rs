@@ -3,10 +3,13 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::assess::{Assessment, Assessor};
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Prf, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job, Order, Outgoing};
+use medveil_deid_core::assess::{Assessment, Assessor};
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::order::{Order, Outgoing};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_hl7::{Executor, FileError, Outcome, Terms, deidentify, spec};
 
 /// Never set, since nobody interrupts a test.

@@ -1,0 +1,765 @@
+//! Measures the risk and utility of a table, before and after a plan, in one pass and bounded
+//! memory.
+//!
+//! Each worker thread feeds records to a [`Part`]. An [`Assessor`] [absorbs](Assessor::absorb) the
+//! parts in source order, and returns an [`Assessment`].
+//!
+//! # Modules
+//! - `classes`, `risk` and `diversity` compute the risk figures. `tally`, `groups` and
+//!   `fingerprint` count in bounded memory, and `followed` tells the threads what is still counted.
+//! - `found` looks for single persons. `joined` and `views` join tables and releases. `population`
+//!   takes the table as a sample.
+//! - `utility` computes the utility figures from a `sample`.
+//! - `check` compares the figures with the plan, and `threshold` has the usual limits. `assessment`
+//!   has the results. `share` carries the counts of a partition to another machine.
+//!
+//! # Persons, not records
+//! The figures count persons. If the table says [whose](Whose) a record is, a patient counts once
+//! in each of his classes, however many records he has: k records of one patient hide nobody.
+//! Records that name no patient may all belong to one, so they count as one person in each class.
+//! If no column names the patients, each record counts as a person, and reports must say so.
+//!
+//! # Exact and estimated figures
+//! Records, and classes up to [`Spec::max_classes`], are counted exactly. Patients are counted
+//! exactly while there are at most twice as many pairs of a patient and a class.
+//!
+//! Above that, the sizes of the largest classes become lower bounds, so that no risk seems smaller
+//! than it is. Then a uniform sample of classes is followed ([`Classes`]). Shares and averages are
+//! then unbiased estimates with a 95 % interval, and are labelled as estimates. Extremes are those
+//! of the sample. Utility figures come from a uniform sample of records.
+//!
+//! Every figure depends only on the table and the [`Spec`]. Threads, memory and block size do not
+//! change a bit.
+//!
+//! # Limits
+//! An assessment contains no value of the data: no category, no minimum or maximum, no mean. It
+//! measures the risk only for the quasi-identifiers that were named. A small risk under these
+//! attacks does not prove anonymity against others.
+
+use std::borrow::Cow;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use crate::action::Change;
+use crate::cell::{identity, is_same, meaning, text};
+use crate::hierarchy::days_of;
+use crate::kind::Kind;
+
+mod assessment;
+mod check;
+mod diversity;
+mod followed;
+mod found;
+mod identified;
+mod joined;
+mod overall;
+mod population;
+mod recipient;
+mod risk;
+mod sample;
+mod share;
+mod threshold;
+mod utility;
+mod views;
+
+pub use assessment::Assessment;
+pub use check::{Breach, Evaluation, check, evaluate};
+#[doc(hidden)]
+pub use check::{level, measured_in_one_pass};
+use diversity::{Diversity, Pair};
+pub use followed::Followed;
+use followed::Levels;
+pub use found::{Found, Known};
+#[doc(hidden)]
+pub use found::{Search, Sighting, Target};
+pub use joined::{Earlier, EarlierRelease, Join, Joined, required_class};
+pub use medveil_anonymity::classes::{Attack, Classes, Estimate};
+pub(crate) use medveil_anonymity::fingerprint::{self, SEED, both, push, spread};
+pub(crate) use medveil_anonymity::groups::Groups;
+pub(crate) use medveil_anonymity::tally::{self, FingerprintMap, Tally, under};
+pub(crate) use medveil_anonymity::threshold::cell_size;
+#[doc(hidden)]
+pub use overall::Basis;
+pub use overall::OverallRisk;
+pub use population::{Census, InPopulation};
+#[doc(hidden)]
+pub use recipient::{Context, Rating};
+pub use recipient::{Recipient, RecipientError};
+pub use risk::{AtRisk, Bucket, Diverse, Risk};
+use sample::{Choice, Row, Sample};
+#[doc(hidden)]
+pub use share::Share;
+pub use threshold::{BENCHMARKS, Benchmark, Level, convention};
+pub use utility::{ColumnUtility, Correlation, Numeric, Treatment, Utility};
+pub use views::Views;
+
+/// The specification of an assessment.
+#[derive(Clone, Debug)]
+pub struct Spec {
+    /// One entry for each column, in order.
+    pub columns: Vec<ColumnSpec>,
+    /// The columns that an attacker may know.
+    pub quasi_identifiers: Vec<usize>,
+    /// The columns that an attacker wants to learn.
+    pub sensitive: Vec<usize>,
+    /// The source of each record's patient.
+    pub whose: Whose,
+    /// Whether the table is itself a release. Then both sides of each record are the same, and are
+    /// counted once. In a release, a record whose quasi-identifiers are all `*` was suppressed, and
+    /// belongs to nobody.
+    pub is_release: bool,
+    /// The columns that a recipient may know when he looks for persons; `None` if the plan doesn't
+    /// say.
+    pub known: Option<Known>,
+    /// The highest number of classes that are counted exactly. Each takes about 32 bytes, both
+    /// before and after.
+    pub max_classes: usize,
+    /// About every n-th record feeds the utility figures.
+    pub utility_stride: u64,
+}
+
+/// The source of each record's patient.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Whose {
+    /// There is none. Each record counts as a person.
+    #[default]
+    Unknown,
+    /// A column of the table.
+    Column(usize),
+    /// The caller gives the patient [with each record](Part::row_of). The text names the source.
+    Given(&'static str),
+}
+
+/// A column of the table.
+#[derive(Clone, Debug)]
+pub struct ColumnSpec {
+    /// The name.
+    pub name: String,
+    /// The kind of its values.
+    pub kind: Option<Kind>,
+    /// The plan's action for it.
+    pub action: String,
+    /// Whether it is released.
+    pub released: bool,
+}
+
+impl Spec {
+    /// The specification for a table that is measured as it is. [`Part::row`] then gets each record
+    /// as both its raw and its released form.
+    pub fn as_it_stands(
+        columns: Vec<(String, Option<Kind>)>,
+        quasi_identifiers: Vec<usize>,
+        sensitive: Vec<usize>,
+        max_classes: usize,
+    ) -> Spec {
+        let columns = columns
+            .into_iter()
+            .map(|(name, kind)| ColumnSpec { name, kind, action: "keep".into(), released: true })
+            .collect();
+        Spec {
+            columns,
+            quasi_identifiers,
+            sensitive,
+            whose: Whose::Unknown,
+            is_release: true,
+            known: None,
+            max_classes,
+            utility_stride: u64::MAX,
+        }
+    }
+}
+
+/// The lowest number of members that a class keeps when there are too many patients for exact
+/// counts. It is above every usual cell size.
+const FEWEST_PATIENTS: usize = 128;
+
+/// The text of a suppressed value, as in ARX.
+#[doc(hidden)]
+pub const SUPPRESSED: &str = "*";
+
+/// The fingerprint of a patient, from the text that [identifies](crate::cell::identity) him.
+#[doc(hidden)]
+pub fn person(identity: &str) -> u64 {
+    push(SEED, identity)
+}
+
+/// The class of a record, by its quasi-identifiers.
+#[doc(hidden)]
+pub fn class_of<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {
+    cells.fold(SEED, |state, cell| push(state, &text(cell)))
+}
+
+/// The class of each record by the cells of some columns. Cells that a reader takes for the same
+/// are equal.
+#[doc(hidden)]
+pub fn classes<'a, C: Iterator<Item = &'a str>>(
+    records: usize,
+    columns: impl Iterator<Item = C>,
+) -> Vec<u64> {
+    let mut classes = vec![SEED; records];
+    for column in columns {
+        // Neighbouring records often have the same value.
+        let (mut last, mut read) = ("", Cow::Borrowed(""));
+        for (class, cell) in classes.iter_mut().zip(column) {
+            if !is_same(cell.as_bytes(), last.as_bytes()) {
+                (last, read) = (cell, text(cell));
+            }
+            *class = push(*class, &read);
+        }
+    }
+    classes
+}
+
+/// The fingerprint of a record without a patient.
+#[doc(hidden)]
+pub const NOBODY: u64 = fingerprint::EMPTY;
+
+/// The data that one thread gathers from one block of records.
+pub struct Part {
+    quasi_identifiers: Vec<usize>,
+    sensitive: Vec<usize>,
+    whose: Whose,
+    is_release: bool,
+    columns: usize,
+    choice: Choice,
+    records: u64,
+    released: u64,
+    empty: u64,
+    suppressed: u64,
+    before: SidePart,
+    after: SidePart,
+    seen: Option<Seen>,
+    sample: Vec<Row>,
+}
+
+/// The data for looking for persons in a release.
+struct Seen {
+    known: Known,
+    /// The sampling levels of persons and looks. Each is followed with probability `2^-level`.
+    levels: (u32, u32),
+    targets: Vec<Target>,
+    sightings: Vec<Sighting>,
+}
+
+impl Seen {
+    fn record<'a>(
+        &mut self,
+        person: u64,
+        index: u64,
+        raw: &impl Fn(usize) -> &'a str,
+        released: Option<&impl Fn(usize) -> &'a str>,
+    ) {
+        let shifted = || self.known.shifted.iter().take(2).map(|(column, _)| *column);
+        let (mut look, mut shown) = (None, [None; 2]);
+        if let Some(released) = released {
+            let mut state =
+                self.known.values.iter().fold(SEED, |state, column| push(state, released(*column)));
+            for (shown, column) in shown.iter_mut().zip(shifted()) {
+                // The time of day is not shifted.
+                let (days, time) =
+                    days_of(released(column)).map_or((None, ""), |(days, time)| (Some(days), time));
+                (*shown, state) = (days, push(state, time));
+            }
+            look = Some(state);
+        }
+        if under(person, self.levels.0) {
+            let mut known = [None; 2];
+            for (known, column) in known.iter_mut().zip(shifted()) {
+                *known = days_of(raw(column)).map(|((from, _), _)| from);
+            }
+            self.targets.push(Target { person, rank: spread(index), look, known });
+        }
+        if let Some(look) = look.filter(|look| under(*look, self.levels.1)) {
+            let seen = Sighting { look, person, shown };
+            if self.sightings.last() != Some(&seen) {
+                self.sightings.push(seen);
+            }
+        }
+    }
+}
+
+#[derive(Debug)]
+struct SidePart {
+    levels: Levels,
+    /// Each class with its number of records, or with a patient if patients are known. Equal
+    /// neighbours have one entry. The entries are counted only when the part is absorbed. A map in
+    /// each part would be slower, because most classes have one record.
+    classes: Vec<(u64, u64)>,
+    /// One entry for each sensitive column.
+    pairs: Vec<Vec<Pair>>,
+    present: Vec<bool>,
+    meanings: Meanings,
+}
+
+/// Maps the fingerprint of each spelling to the fingerprint of its meaning. A column has few
+/// spellings, which repeat.
+#[derive(Debug, Default)]
+struct Meanings(Vec<(u64, Option<u64>)>);
+
+impl Meanings {
+    /// The fingerprint of a value's meaning; `None` if the value says that nothing is known.
+    #[inline]
+    fn of(&mut self, value: &str) -> Option<u64> {
+        const SEEN: usize = 256;
+        let spelling = push(SEED, value);
+        if self.0.is_empty() {
+            self.0 = vec![(push(SEED, ""), None); SEEN];
+        }
+        let place = &mut self.0[spelling as usize % SEEN];
+        if place.0 != spelling {
+            let meaning = meaning(value);
+            *place = (spelling, (!meaning.is_empty()).then(|| push(SEED, &meaning)));
+        }
+        place.1
+    }
+}
+
+impl std::fmt::Debug for Part {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Part")
+            .field("records", &self.records)
+            .field("released", &self.released)
+            .finish_non_exhaustive()
+    }
+}
+
+impl Part {
+    /// An empty part.
+    pub fn new(spec: &Spec) -> Part {
+        Part::of(spec, &Followed::default())
+    }
+
+    /// An empty part that leaves out the classes that the [assessor](Assessor::followed) no longer
+    /// follows. The figures are the same.
+    pub fn of(spec: &Spec, followed: &Followed) -> Part {
+        let side = |levels| SidePart {
+            levels,
+            classes: Vec::new(),
+            pairs: vec![Vec::new(); spec.sensitive.len()],
+            present: vec![false; spec.sensitive.len()],
+            meanings: Meanings::default(),
+        };
+        Part {
+            quasi_identifiers: spec.quasi_identifiers.clone(),
+            sensitive: spec.sensitive.clone(),
+            whose: spec.whose,
+            is_release: spec.is_release,
+            columns: spec.columns.len(),
+            choice: Choice::every(spec.utility_stride),
+            records: 0,
+            released: 0,
+            empty: 0,
+            suppressed: 0,
+            before: side(followed.before()),
+            after: side(followed.after()),
+            seen: spec.known.clone().map(|known| Seen {
+                known,
+                levels: followed.search(),
+                targets: Vec::new(),
+                sightings: Vec::new(),
+            }),
+            sample: Vec::new(),
+        }
+    }
+
+    /// Adds a record. `index` is its number in the table, from 0. `raw` and `released` give the
+    /// text of each column before and after the plan. An empty text is a missing or removed value.
+    /// `released` is `None` for a dropped record.
+    pub fn row<'a>(
+        &mut self,
+        index: u64,
+        raw: impl Fn(usize) -> &'a str,
+        released: Option<impl Fn(usize) -> &'a str>,
+    ) {
+        let patient = match self.whose {
+            Whose::Column(column) => identity(raw(column)),
+            _ => Cow::Borrowed(""),
+        };
+        self.row_of(&patient, index, raw, released);
+    }
+
+    /// Like [`row`](Part::row), with the record's patient. The text is empty if the record names
+    /// none.
+    pub fn row_of<'a>(
+        &mut self,
+        patient: &str,
+        index: u64,
+        raw: impl Fn(usize) -> &'a str,
+        released: Option<impl Fn(usize) -> &'a str>,
+    ) {
+        let before = self.class(&raw);
+        let after = match &released {
+            Some(released) if !self.is_release => self.class(released),
+            _ => before,
+        };
+        let classes = [before, after];
+        self.row_of_classes(person(patient), classes, index, raw, released);
+    }
+
+    fn class<'a>(&self, cell: &impl Fn(usize) -> &'a str) -> u64 {
+        class_of(self.quasi_identifiers.iter().map(|c| cell(*c)))
+    }
+
+    /// Adds a record whose [patient](person) and [classes](classes) are known. The classes are
+    /// those before and after the plan.
+    #[inline]
+    #[doc(hidden)]
+    pub fn row_of_classes<'a>(
+        &mut self,
+        patient: u64,
+        [before, after]: [u64; 2],
+        index: u64,
+        raw: impl Fn(usize) -> &'a str,
+        released: Option<impl Fn(usize) -> &'a str>,
+    ) {
+        self.records += 1;
+        self.released += u64::from(released.is_some());
+        let suppressed = || self.quasi_identifiers.iter().all(|c| raw(*c) == SUPPRESSED);
+        if self.quasi_identifiers.is_empty() {
+        } else if self.is_release && suppressed() {
+            self.suppressed += 1;
+        } else {
+            let patient = (self.whose != Whose::Unknown).then_some(patient);
+            self.before.record(before, &self.sensitive, patient, &raw);
+            if let Some(released) = released.as_ref().filter(|_| !self.is_release) {
+                self.after.record(after, &self.sensitive, patient, released);
+            }
+        }
+        if let Some(seen) = &mut self.seen {
+            let person = spread(if patient == NOBODY { index } else { patient });
+            seen.record(person, index, &raw, released.as_ref());
+        }
+        self.sample.extend(self.choice.take(index, self.columns, raw, released));
+    }
+
+    /// Adds a record without any value, which belongs to nobody.
+    pub fn empty_row(&mut self) {
+        self.empty += 1;
+    }
+}
+
+impl SidePart {
+    #[inline]
+    fn record<'a>(
+        &mut self,
+        class: u64,
+        sensitive: &[usize],
+        patient: Option<u64>,
+        cell: &impl Fn(usize) -> &'a str,
+    ) {
+        if under(class, self.levels.classes) {
+            match (patient, self.classes.last_mut()) {
+                (None, Some((last, records))) if *last == class => *records += 1,
+                (None, _) => self.classes.push((class, 1)),
+                (Some(patient), last) => {
+                    // A large class keeps only its smallest entries. Mixing in the class makes
+                    // these different patients in each class.
+                    let entry = (class, both(patient, class));
+                    if last.is_none_or(|last| *last != entry) {
+                        self.classes.push(entry);
+                    }
+                }
+            }
+        }
+        for (i, c) in sensitive.iter().enumerate() {
+            let value = self.meanings.of(cell(*c));
+            self.present[i] |= value.is_some();
+            if under(class, self.levels.pairs) {
+                let pair = match value {
+                    None => Pair::unknown(class),
+                    Some(value) => Pair::new(class, value, patient),
+                };
+                if self.pairs[i].last() != Some(&pair) {
+                    self.pairs[i].push(pair);
+                }
+            }
+        }
+    }
+}
+
+/// Combines the parts of a table.
+pub struct Assessor {
+    spec: Spec,
+    records: u64,
+    released: u64,
+    empty: u64,
+    suppressed: u64,
+    before: Side,
+    after: Side,
+    search: Option<Search>,
+    sample: Sample,
+    /// The classes of another table. They are counted even if others are no longer followed.
+    wanted: Option<Wanted>,
+    followed: Followed,
+}
+
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Side {
+    classes: Count,
+    diversity: Vec<Diversity>,
+    present: Vec<bool>,
+}
+
+/// The counts of the classes.
+#[derive(BorshSerialize, BorshDeserialize)]
+enum Count {
+    /// Counts records, each as a person.
+    Records(Tally),
+    /// Counts patients.
+    Patients(Groups),
+}
+
+impl Count {
+    fn new(spec: &Spec) -> Count {
+        match spec.whose {
+            Whose::Unknown => Count::Records(Tally::new(spec.max_classes)),
+            _ => Count::Patients(Groups::new(spec.max_classes.saturating_mul(2), FEWEST_PATIENTS)),
+        }
+    }
+
+    fn absorb(&mut self, classes: Vec<(u64, u64)>) {
+        match self {
+            Count::Records(tally) => classes.into_iter().for_each(|(class, n)| tally.add(class, n)),
+            Count::Patients(groups) => {
+                classes.into_iter().for_each(|(class, who)| groups.add(class, who))
+            }
+        }
+    }
+
+    fn level(&self) -> u32 {
+        match self {
+            Count::Records(tally) => tally.level(),
+            Count::Patients(groups) => groups.level(),
+        }
+    }
+
+    fn finish(self) -> Tally {
+        match self {
+            Count::Records(tally) => tally,
+            Count::Patients(groups) => groups.sizes(),
+        }
+    }
+}
+
+/// Classes that are counted because another table has them.
+struct Wanted {
+    classes: Tally,
+    /// The patients of these classes, if patients are known.
+    patients: Option<Groups>,
+}
+
+impl Wanted {
+    fn new(classes: Tally, spec: &Spec) -> Wanted {
+        let groups = || Groups::new(spec.max_classes.saturating_mul(2), FEWEST_PATIENTS);
+        Wanted { classes, patients: (spec.whose != Whose::Unknown).then(groups) }
+    }
+
+    fn absorb(&mut self, classes: &[(u64, u64)]) {
+        for (class, n) in classes {
+            match &mut self.patients {
+                None => self.classes.add_known(*class, *n),
+                Some(patients) if self.classes.has(*class) => patients.add(*class, *n),
+                Some(_) => {}
+            }
+        }
+    }
+
+    fn finish(mut self) -> Tally {
+        if let Some(patients) = self.patients {
+            let found = patients.sizes();
+            found.iter().for_each(|(class, n)| self.classes.add_known(class, n));
+            return self.classes.at_level(found.level());
+        }
+        self.classes
+    }
+}
+
+impl std::fmt::Debug for Assessor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Assessor").field("records", &self.records).finish_non_exhaustive()
+    }
+}
+
+impl Assessor {
+    /// An assessor without any data.
+    pub fn new(spec: Spec) -> Assessor {
+        let by_patient = spec.whose != Whose::Unknown;
+        let side = || Side {
+            classes: Count::new(&spec),
+            // An entry here is four times as large as one of `classes`, and there is a map for each
+            // sensitive attribute.
+            diversity: vec![Diversity::new(spec.max_classes / 8, by_patient); spec.sensitive.len()],
+            present: vec![false; spec.sensitive.len()],
+        };
+        let (before, after) = (side(), side());
+        let sample = Sample::new(spec.columns.len());
+        let followed = Followed::default();
+        let search = spec.known.as_ref().map(Search::new);
+        Assessor {
+            spec,
+            records: 0,
+            released: 0,
+            empty: 0,
+            suppressed: 0,
+            before,
+            after,
+            search,
+            sample,
+            wanted: None,
+            followed,
+        }
+    }
+
+    /// An assessor for the population of `table`, which must be
+    /// [counted](Assessor::finish_counted). It follows every class of the table, however many
+    /// classes the population has.
+    pub fn of_population(spec: Spec, table: &Assessment) -> Assessor {
+        let counted = table.before.as_ref().and_then(|risk| risk.counted.as_ref());
+        let wanted = counted.map(|counted| Wanted::new(counted.cleared(), &spec));
+        Assessor { wanted, ..Assessor::new(spec) }
+    }
+
+    /// The classes that are still followed, for [parts](Part::of) that are filled while others are
+    /// absorbed.
+    pub fn followed(&self) -> Followed {
+        match self.wanted {
+            None => self.followed.clone(),
+            // Every part must count all classes of the other table.
+            Some(_) => Followed::default(),
+        }
+    }
+
+    /// Adds a part. Parts must come in source order.
+    pub fn absorb(&mut self, part: Part) {
+        self.records += part.records;
+        self.released += part.released;
+        self.empty += part.empty;
+        self.suppressed += part.suppressed;
+        if let Some(wanted) = &mut self.wanted {
+            wanted.absorb(&part.before.classes);
+        }
+        self.before.absorb(part.before);
+        self.after.absorb(part.after);
+        self.followed.set(self.before.levels(), self.after.levels());
+        if let (Some(search), Some(seen)) = (&mut self.search, part.seen) {
+            search.absorb(seen.targets, seen.sightings);
+            self.followed.set_search(search.levels());
+        }
+        self.sample.extend(part.sample);
+    }
+
+    /// Computes the figures.
+    pub fn finish(self) -> Assessment {
+        self.finish_with_classes().0
+    }
+
+    /// Computes the figures, and returns the classes of the original table with them.
+    fn finish_with_classes(self) -> (Assessment, Tally) {
+        let Assessor {
+            spec,
+            records,
+            released,
+            empty,
+            suppressed,
+            before,
+            after,
+            search,
+            sample,
+            ..
+        } = self;
+        let name = |c: &usize| spec.columns[*c].name.clone();
+        let identified = spec
+            .columns
+            .iter()
+            .filter(|column| column.is_plain_identifier())
+            .map(|column| column.name.clone())
+            .collect();
+        let (before, classes) = before.risk(&spec, records - suppressed);
+        let after = match spec.is_release {
+            true => before.clone(),
+            false => after.risk(&spec, released - suppressed).0,
+        };
+        let assessment = Assessment {
+            records,
+            released,
+            empty,
+            suppressed_records: suppressed,
+            followed: 0,
+            subject: match spec.whose {
+                Whose::Unknown => None,
+                Whose::Column(column) => Some(spec.columns[column].name.clone()),
+                Whose::Given(origin) => Some(origin.to_owned()),
+            },
+            quasi_identifiers: spec.quasi_identifiers.iter().map(name).collect(),
+            sensitive: spec.sensitive.iter().map(name).collect(),
+            identified,
+            before,
+            after,
+            found: search.and_then(Search::finish),
+            utility: utility::measure(&spec, &sample.rows, records),
+        };
+        (assessment, classes)
+    }
+
+    /// Computes the figures, and keeps the classes of the original table. So the table can be
+    /// [counted in](Assessment::count_in) a population, or be a population itself.
+    pub fn finish_counted(mut self) -> Assessment {
+        let wanted = self.wanted.take().map(Wanted::finish);
+        let (mut assessment, own) = self.finish_with_classes();
+        let classes = wanted.unwrap_or(own);
+        if let Some(risk) = &mut assessment.before {
+            risk.counted = Some(population::Counted::new(classes));
+        }
+        assessment
+    }
+}
+
+impl ColumnSpec {
+    /// Whether the column releases direct identifiers unchanged.
+    fn is_plain_identifier(&self) -> bool {
+        self.released
+            && Change::of(&self.action) == Change::Kept
+            && self.kind.is_some_and(|kind| kind.class() == crate::kind::Class::DirectIdentifier)
+    }
+}
+
+impl Side {
+    fn absorb(&mut self, part: SidePart) {
+        self.classes.absorb(part.classes);
+        for (i, pairs) in part.pairs.into_iter().enumerate() {
+            self.present[i] |= part.present[i];
+            self.diversity[i].absorb(&pairs);
+        }
+    }
+
+    fn levels(&self) -> Levels {
+        // All attributes follow the same classes.
+        let pairs = self.diversity.iter().map(Diversity::level).min().unwrap_or(0);
+        Levels { classes: self.classes.level(), pairs }
+    }
+
+    /// The risk figures, and the counts behind them.
+    fn risk(self, spec: &Spec, records: u64) -> (Option<Risk>, Tally) {
+        let by_patient = matches!(self.classes, Count::Patients(_));
+        let tally = self.classes.finish();
+        let persons = match by_patient {
+            true => tally.total(),
+            false => records,
+        };
+        let Some(classes) = Classes::sampled(&tally.sizes(), tally.level(), persons) else {
+            return (None, tally);
+        };
+        let diverse = spec
+            .sensitive
+            .iter()
+            .enumerate()
+            // A sensitive attribute that is not released cannot be learnt.
+            .filter(|(i, _)| self.present[*i])
+            .filter_map(|(i, c)| Diverse::new(&spec.columns[*c].name, &self.diversity[i]))
+            .collect();
+        (Some(Risk { records, ..Risk::new(classes, diverse) }), tally)
+    }
+}
+
+#[cfg(test)]
+mod tests;

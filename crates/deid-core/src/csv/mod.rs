@@ -1,0 +1,12 @@
+//! The syntax of CSV: encodings, dialects, records and fields.
+//!
+//! Hierarchy files and lists of known people are CSV, too. `medveil-table` builds on this module to
+//! de-identify CSV tables.
+
+pub mod block;
+pub mod blocks;
+pub mod dialect;
+pub mod encoding;
+pub mod marks;
+pub mod rows;
+pub mod write;

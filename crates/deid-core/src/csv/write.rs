@@ -1,0 +1,65 @@
+//! Writes a field of CSV.
+
+use encoding_rs::GB18030;
+
+use super::blocks::QUOTE;
+use super::dialect::Dialect;
+use super::encoding::Encoding;
+
+/// Appends `text` as a field, with quotes if it needs them.
+pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>) {
+    let quoted = has_marks(text.as_bytes(), dialect.delimiter) || (alone && text.is_empty());
+    if quoted {
+        out.push(QUOTE);
+    }
+    match dialect.encoding {
+        Encoding::Utf8 | Encoding::Other(_) if quoted => {
+            out.extend_from_slice(text.replace('"', "\"\"").as_bytes())
+        }
+        Encoding::Utf8 | Encoding::Other(_) => out.extend_from_slice(text.as_bytes()),
+        Encoding::Gb18030 => {
+            // GB 18030 has every character of Unicode.
+            out.extend_from_slice(&GB18030.encode(&text.replace('"', "\"\"")).0);
+        }
+    }
+    if quoted {
+        out.push(QUOTE);
+    }
+}
+
+/// Whether [`write_field`] would write each part of `text` byte for byte, among other fields.
+pub fn is_verbatim(text: &str, dialect: &Dialect) -> bool {
+    !has_marks(text.as_bytes(), dialect.delimiter)
+        && (!matches!(dialect.encoding, Encoding::Gb18030) || text.is_ascii())
+}
+
+/// Whether a text has a byte that makes quotes necessary.
+#[inline]
+fn has_marks(text: &[u8], delimiter: u8) -> bool {
+    let is_mark = |byte: u8| (byte == delimiter) | matches!(byte, QUOTE | b'\n' | b'\r');
+    // The subtraction finds equal bytes in a whole word at once. An equal byte becomes zero, and
+    // borrows from its highest bit. A false hit can only come from the borrow of a true one, so the
+    // answer stays right.
+    const ONES: u64 = u64::from_le_bytes([1; 8]);
+    let marks = |word: u64| {
+        [delimiter, QUOTE, b'\n', b'\r'].iter().fold(0, |found, mark| {
+            let equal = word ^ (ONES * u64::from(*mark));
+            found | equal.wrapping_sub(ONES) & !equal
+        })
+    };
+    let found = match text.len() {
+        // No early return, so that the compiler compares many bytes at once.
+        0..=3 | 17.. => return text.iter().fold(false, |any, byte| any | is_mark(*byte)),
+        4..=8 => {
+            let half = |part: Option<&[u8; 4]>| {
+                part.map_or(0, |part| u64::from(u32::from_le_bytes(*part)))
+            };
+            marks(half(text.first_chunk()) << 32 | half(text.last_chunk()))
+        }
+        _ => {
+            let word = |part: Option<&[u8; 8]>| part.map_or(0, |part| u64::from_le_bytes(*part));
+            marks(word(text.first_chunk())) | marks(word(text.last_chunk()))
+        }
+    };
+    found & (ONES << 7) != 0
+}

@@ -1,0 +1,106 @@
+//! What a run knows of its whole input before it changes a cell, and what it notices on the way.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, PoisonError};
+
+use medveil_schema::{Index, Schema};
+
+use crate::kind::Kind;
+
+/// The schema and index of a run. A [`Study`](crate::study::Study) carries it to every action.
+#[derive(Default)]
+pub struct Extract {
+    schema: Schema,
+    is_final: bool,
+    index: Index,
+    workbooks: BTreeSet<String>,
+    withheld: BTreeMap<String, BTreeSet<String>>,
+    /// By file.
+    notices: Mutex<BTreeMap<String, FirstRecords>>,
+}
+
+/// The first record of each notice, by column.
+type FirstRecords = BTreeMap<(String, Notice), u64>;
+
+/// Something in a cell that the steward should know.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Notice {
+    /// The residual check removed one of the run's own identifiers.
+    Residual(Kind),
+    /// A cell of a kept column was of another kind, and was removed or cleaned.
+    Stray(Kind),
+    /// A spreadsheet would run the cell as a formula.
+    Formula,
+}
+
+impl Extract {
+    /// Declarations by the steward. The run infers what they leave open.
+    pub fn declared(schema: Schema) -> Extract {
+        Extract { schema, ..Extract::default() }
+    }
+
+    /// A complete schema, such as that of a receipt. The run infers nothing.
+    pub fn fixed(schema: Schema) -> Extract {
+        Extract { schema, is_final: true, ..Extract::default() }
+    }
+
+    /// Adds the facts from all rows. Without them, each record is judged alone.
+    #[must_use]
+    pub fn with_index(self, index: Index) -> Extract {
+        Extract { index, ..self }
+    }
+
+    /// Names the tables that are released as workbooks, whose text cells are never formulas.
+    #[must_use]
+    pub fn with_workbooks(self, workbooks: BTreeSet<String>) -> Extract {
+        Extract { workbooks, ..self }
+    }
+
+    /// Names columns, by file, that are dropped whatever the plan says.
+    #[must_use]
+    pub fn with_withheld(self, withheld: BTreeMap<String, BTreeSet<String>>) -> Extract {
+        Extract { withheld, ..self }
+    }
+
+    /// The [withheld](Extract::with_withheld) columns, by file.
+    pub fn withheld(&self) -> &BTreeMap<String, BTreeSet<String>> {
+        &self.withheld
+    }
+
+    /// The model of the tables.
+    pub fn schema(&self) -> &Schema {
+        &self.schema
+    }
+
+    /// Whether the schema is [complete](Extract::fixed).
+    pub fn is_final(&self) -> bool {
+        self.is_final
+    }
+
+    /// The facts from all rows.
+    pub fn index(&self) -> &Index {
+        &self.index
+    }
+
+    /// The notices on a file so far: column, notice and first record, counted from 1.
+    pub fn notices(&self, file: &str) -> Vec<(String, Notice, u64)> {
+        let notices = self.notices.lock().unwrap_or_else(PoisonError::into_inner);
+        let notices = notices.get(file).into_iter().flatten();
+        notices.map(|((column, notice), row)| (column.clone(), *notice, *row)).collect()
+    }
+
+    /// `record` counts from 0.
+    #[doc(hidden)]
+    pub fn notice(&self, file: &str, column: &str, notice: Notice, record: u64) {
+        let mut notices = self.notices.lock().unwrap_or_else(PoisonError::into_inner);
+        let notices = notices.entry(file.to_owned()).or_default();
+        let first = notices.entry((column.to_owned(), notice)).or_insert(u64::MAX);
+        *first = (record + 1).min(*first);
+    }
+
+    #[doc(hidden)]
+    pub fn is_workbook(&self, file: &str) -> bool {
+        self.workbooks.contains(file)
+    }
+}

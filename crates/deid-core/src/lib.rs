@@ -1,0 +1,46 @@
+//! The format-independent core of de-identification: plans, actions, keys, assessment, receipts.
+//!
+//! Each format has a crate on top of this one, and `medveil-run` runs them over files. Applications
+//! use the stable paths in `medveil-deid`. Items that are hidden from the documentation serve the
+//! other crates of the workspace, and may change.
+//!
+//! | modules | subject |
+//! |---|---|
+//! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
+//! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
+//! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
+//! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
+//! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
+//! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
+
+pub mod action;
+pub mod assess;
+pub mod codes;
+pub mod csv;
+pub mod decisions;
+pub mod detect;
+pub mod error;
+pub mod extract;
+pub mod fhirpath;
+pub mod file_keys;
+pub mod hierarchy;
+pub mod job;
+pub mod known_list;
+pub mod linked_codes;
+pub mod loss;
+pub mod merkle;
+pub mod order;
+pub mod persons;
+pub mod pipeline;
+pub mod plan;
+mod prf;
+pub mod receipt;
+pub mod reidentify;
+pub mod rounding;
+mod sha256;
+mod sm3;
+pub mod study;
+pub mod workload;
+
+pub use medveil_anonymity::{metric, model, risk, search, utility};
+pub use medveil_identifiers::{cell, code, kind};

@@ -1,0 +1,292 @@
+//! Changes the order in which records leave.
+//!
+//! The order of the source reveals facts about patients:
+//!
+//! - In a table sorted by admission, a patient stands among others of the same week, however far
+//!   the dates are shifted.
+//! - Row numbers link the releases of two studies.
+//! - Without a column that names the patient, the visits of a patient still stand together.
+//!
+//! So records may leave in an order that depends on the key. A block cipher turns the place of each
+//! record into its rank, so no two ranks are equal.
+//!
+//! Memory is bounded. Records go into buckets by rank, and each bucket is sorted and written by
+//! itself. Data that does not fit waits in unnamed temporary files beside the release. They hold
+//! only data that will be released, and vanish with the process.
+
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::ops::Range;
+
+use aes::Aes128;
+use aes::cipher::{Array, BlockCipherEncrypt, KeyInit};
+
+use crate::file_keys::FileKeys;
+use crate::job::Side;
+use crate::merkle::{Builder, Hash};
+use crate::study::{NoiseKey, Suite};
+
+/// Makes temporary files.
+pub type Scratch<'a> = dyn Fn() -> io::Result<File> + Sync + 'a;
+
+/// An order of records that depends on a key.
+#[derive(Clone)]
+pub struct Order(Aes128);
+
+impl Order {
+    /// The order for a file of `size` bytes. A file that lost a record gets another order, so that
+    /// comparing the two versions doesn't show where the record was. Parts of a larger file share
+    /// the order of the whole.
+    pub fn new(noise: &NoiseKey, size: u64) -> Order {
+        Order(Aes128::new(&Array::from(noise.order(size))))
+    }
+
+    /// The order for a table that is no file, and has no size. The key of the output's leaves takes
+    /// its place, so each release has an order of its own.
+    #[doc(hidden)]
+    pub fn of_parts(keys: &FileKeys) -> Order {
+        let tag = keys.output_leaves.tag(&[b"order"]);
+        Order::new(&keys.noise, u64::from_be_bytes(std::array::from_fn(|at| tag[at])))
+    }
+
+    /// The rank of the record at this place in the source.
+    pub fn rank(&self, place: u64) -> u128 {
+        let mut block = Array::from(u128::from(place).to_be_bytes());
+        self.0.encrypt_block(&mut block);
+        u128::from_be_bytes(block.into())
+    }
+}
+
+impl std::fmt::Debug for Order {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Order(..)")
+    }
+}
+
+/// Writes records, and builds the Merkle tree over them.
+pub struct Outgoing<'a> {
+    output: &'a mut dyn Write,
+    tree: Builder,
+    headers: u64,
+    bytes: u64,
+    shuffle: Option<Shuffle<'a>>,
+}
+
+struct Shuffle<'a> {
+    buckets: Vec<Bucket>,
+    /// The highest number of bytes of a bucket that wait in memory. The rest is in its file.
+    piece: usize,
+    scratch: Option<&'a Scratch<'a>>,
+}
+
+#[derive(Default)]
+struct Bucket {
+    waiting: Vec<u8>,
+    file: Option<File>,
+}
+
+/// The size of a bucket, chosen so that it is sorted in the processor's cache.
+const BUCKET: u64 = 4 << 20;
+/// The highest number of buckets. Each may have a file.
+const MOST_BUCKETS: u64 = 256;
+/// The length of the rank, the leaf and the record length, which stand before each record in a
+/// bucket.
+const HEAD: usize = 16 + 32 + 4;
+
+impl<'a> Outgoing<'a> {
+    /// Writes records in the order in which they come.
+    pub fn new(output: &'a mut dyn Write, suite: Suite) -> Self {
+        Outgoing { output, tree: Builder::new(suite), headers: 0, bytes: 0, shuffle: None }
+    }
+
+    /// Writes records in the order of their ranks. The output has about `size` bytes, of which at
+    /// most `memory` are held. Without `scratch`, all are held in memory.
+    #[must_use]
+    pub fn shuffled(self, size: u64, memory: usize, scratch: Option<&'a Scratch<'a>>) -> Self {
+        let room = (memory as u64 / 4).max(1 << 16);
+        let buckets = size.div_ceil(room.min(BUCKET)).clamp(1, MOST_BUCKETS).next_power_of_two();
+        let piece = if size < room { usize::MAX } else { (room / buckets).max(1 << 12) as usize };
+        let buckets = std::iter::repeat_with(Bucket::default).take(buckets as usize).collect();
+        Outgoing { shuffle: Some(Shuffle { buckets, piece, scratch }), ..self }
+    }
+
+    /// Whether each record needs a rank.
+    pub fn is_shuffled(&self) -> bool {
+        self.shuffle.is_some()
+    }
+
+    /// Writes bytes that stand before the records, and adds their leaf if there is one.
+    pub fn head(&mut self, bytes: &[u8], leaf: Option<Hash>) -> io::Result<()> {
+        if let Some(leaf) = leaf {
+            self.tree.push(leaf);
+            self.headers += 1;
+        }
+        self.write(bytes)
+    }
+
+    /// Adds the records that follow each other in `text`. Each has an end, a leaf and, if records
+    /// are shuffled, a rank.
+    pub fn records(
+        &mut self,
+        text: &[u8],
+        ends: &[usize],
+        leaves: &[Hash],
+        ranks: &[u128],
+    ) -> io::Result<()> {
+        let Some(shuffle) = &mut self.shuffle else {
+            self.tree.extend(leaves);
+            return self.write(text);
+        };
+        let mut start = 0;
+        for ((end, leaf), rank) in ends.iter().zip(leaves).zip(ranks) {
+            shuffle.add(&text[start..*end], leaf, *rank)?;
+            start = *end;
+        }
+        Ok(())
+    }
+
+    /// Writes the waiting records, and returns a summary of the output.
+    pub fn finish(mut self) -> io::Result<Side> {
+        let buckets = self.shuffle.take().map(|shuffle| shuffle.buckets).unwrap_or_default();
+        // All buckets use the same buffer, because the system clears new memory first.
+        let mut buffer = Vec::new();
+        for bucket in buckets {
+            bucket.read_into(&mut buffer)?;
+            let mut places = places(&buffer).ok_or(io::ErrorKind::InvalidData)?;
+            places.sort_unstable_by_key(|(rank, _)| *rank);
+            let leaf = |place: &Range<usize>| -> Hash {
+                buffer[place.start - 36..place.start - 4].try_into().expect("a leaf has 32 bytes")
+            };
+            self.tree.extend(&places.iter().map(|(_, place)| leaf(place)).collect::<Vec<_>>());
+            for (_, place) in places {
+                self.write(&buffer[place])?;
+            }
+        }
+        self.output.flush()?;
+        let records = self.tree.count() - self.headers;
+        Ok(Side::new(&self.tree, records, self.bytes))
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.bytes += bytes.len() as u64;
+        self.output.write_all(bytes)
+    }
+}
+
+impl Shuffle<'_> {
+    fn add(&mut self, record: &[u8], leaf: &Hash, rank: u128) -> io::Result<()> {
+        // The first bits of the rank choose the bucket, because the number of buckets is a power of
+        // two.
+        let at = ((rank >> 64) * self.buckets.len() as u128) >> 64;
+        let bucket = &mut self.buckets[at as usize];
+        bucket.waiting.extend_from_slice(&rank.to_be_bytes());
+        bucket.waiting.extend_from_slice(leaf);
+        let length = u32::try_from(record.len()).map_err(|_| io::ErrorKind::InvalidInput)?;
+        bucket.waiting.extend_from_slice(&length.to_be_bytes());
+        bucket.waiting.extend_from_slice(record);
+        if let Some(scratch) = self.scratch.filter(|_| bucket.waiting.len() > self.piece) {
+            let file = match &mut bucket.file {
+                Some(file) => file,
+                none => none.insert(scratch()?),
+            };
+            file.write_all(&bucket.waiting)?;
+            bucket.waiting.clear();
+        }
+        Ok(())
+    }
+}
+
+impl Bucket {
+    /// Replaces the content of `buffer` by all data of the bucket.
+    fn read_into(self, buffer: &mut Vec<u8>) -> io::Result<()> {
+        let Some(mut file) = self.file else {
+            *buffer = self.waiting;
+            return Ok(());
+        };
+        buffer.clear();
+        file.seek(SeekFrom::Start(0))?;
+        file.read_to_end(buffer)?;
+        buffer.extend_from_slice(&self.waiting);
+        Ok(())
+    }
+}
+
+/// The rank and the place of each record in a bucket. `None` if the bytes are no valid bucket.
+fn places(buffer: &[u8]) -> Option<Vec<(u128, Range<usize>)>> {
+    let (mut places, mut at) = (Vec::new(), 0);
+    while at < buffer.len() {
+        let head = buffer.get(at..at + HEAD)?;
+        let rank = u128::from_be_bytes(head[..16].try_into().ok()?);
+        let length = u32::from_be_bytes(head[48..].try_into().ok()?) as usize;
+        let start = at + HEAD;
+        at = start.checked_add(length).filter(|end| *end <= buffer.len())?;
+        places.push((rank, start..at));
+    }
+    Some(places)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::study::{MasterKey, Study};
+
+    const RECORDS: u64 = 5000;
+
+    fn order(study: &str, size: u64) -> Order {
+        let study = Study::new(&MasterKey::from_bytes([1; 32]), study, Suite::International, None);
+        Order::new(&study.noise("t.csv"), size)
+    }
+
+    fn written(
+        order: Option<&Order>,
+        memory: usize,
+        scratch: Option<&Scratch<'_>>,
+    ) -> (Vec<u64>, Hash) {
+        let mut out = Vec::new();
+        let mut outgoing = Outgoing::new(&mut out, Suite::International);
+        if order.is_some() {
+            outgoing = outgoing.shuffled(RECORDS * 60, memory, scratch);
+        }
+        outgoing.head(b"n\n", Some([0; 32])).unwrap();
+        for first in (0..RECORDS).step_by(100) {
+            let (mut text, mut ends, mut leaves, mut ranks) =
+                (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+            for record in first..first + 100 {
+                text.extend_from_slice(format!("{record}\n").as_bytes());
+                ends.push(text.len());
+                leaves.push([record as u8; 32]);
+                ranks.extend(order.map(|order| order.rank(record)));
+            }
+            outgoing.records(&text, &ends, &leaves, &ranks).unwrap();
+        }
+        let side = outgoing.finish().unwrap();
+        assert_eq!((side.records, side.bytes), (RECORDS, out.len() as u64));
+        let text = String::from_utf8(out).unwrap();
+        (text.lines().skip(1).map(|line| line.parse().unwrap()).collect(), side.root)
+    }
+
+    #[test]
+    fn the_order_depends_on_key_and_size_and_on_nothing_else() {
+        let scratch: &Scratch<'_> = &tempfile::tempfile;
+        let of =
+            |study: &str, size, memory| written(Some(&order(study, size)), memory, Some(scratch));
+        let first = of("a", 1, 1 << 30);
+        assert_eq!(first, of("a", 1, 0), "in memory or in files");
+        assert_eq!(first, written(Some(&order("a", 1)), 0, None));
+        assert_ne!(first.0, of("b", 1, 0).0);
+        assert_ne!(first.0, of("a", 2, 0).0);
+        let mut sorted = first.0.clone();
+        sorted.sort_unstable();
+        assert!(sorted.iter().copied().eq(0..RECORDS) && sorted != first.0);
+        assert_eq!(written(None, 0, None).0, sorted);
+    }
+
+    #[test]
+    fn neighbours_of_the_source_do_not_stand_together() {
+        let (records, _) = written(Some(&order("a", 1)), 0, None);
+        let near = records.windows(2).filter(|pair| pair[0].abs_diff(pair[1]) <= 3).count();
+        // About 6 of 4,999 neighbouring pairs are this close by chance. In the order of the source,
+        // all are.
+        assert!(near < 20, "{near}");
+    }
+}

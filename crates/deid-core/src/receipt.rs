@@ -1,0 +1,515 @@
+//! Receipts: the evidence about a release that anyone can check, or that the key holder can prove.
+//!
+//! A [`Receipt`] accompanies its release. By digest, commitment or Merkle root, it binds the plan,
+//! the version of the engine, the key and the seed (without revealing them). It also binds every
+//! input and output record in order, the counts, and the figures of risk and utility.
+//!
+//! - Anyone with the release can check that it is the one in the receipt. The receipt has the key
+//!   for the leaves of the *output*, because whoever has that key has the output anyway. A ledger
+//!   only gets the roots.
+//! - The key for the leaves of the *input* is derived from the master key. Without it, the root
+//!   reveals nothing about the input.
+//! - With the raw data and the key, the plan can be run again and compared
+//!   (`medveil verify --raw --key`). The whole receipt has a MAC. So it is also noticed if a
+//!   receipt was changed consistently.
+
+use medveil_schema::{Schema, Table};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use sha2::{Digest, Sha256};
+
+use crate::assess::{Earlier, Joined};
+use crate::code::calendar::Date;
+use crate::extract::Extract;
+use crate::job::{Counts, Side};
+use crate::merkle::{Builder, Hash, hex_hash};
+use crate::persons::PatientColumns;
+use crate::plan::{Plan, canonical};
+use crate::search::Searched;
+use crate::study::{MasterKey, Prf, Study, Suite};
+
+mod compact;
+
+/// The format's name, in the field `format`.
+pub const FORMAT: &str = "medveil-receipt-v1";
+
+/// The version of the engine in receipts. It also means the rules by which a release was made (see
+/// [`RULES`]).
+pub const ENGINE: &str = concat!("medveil ", env!("CARGO_PKG_VERSION"));
+
+/// The first version with the present rules. From that version on, the same data, plan, key and
+/// seed give the same release, with the same counts and figures.
+///
+/// If a change affects these results, even a correction, raise this to the version of the
+/// workspace. If that version has already been released, raise the version of the workspace first.
+/// If an older run then gives another result, its check names the version that can repeat it
+/// ([`repeats`]), and does not call the release false.
+pub const RULES: [u32; 3] = [0, 3, 0];
+
+/// The highest number of files for which receipt and report describe each file in full.
+pub const MAX_DETAILED_FILES: usize = 1_000;
+
+/// Whether this version gives the same results as `engine`, for the same data. Receipts name
+/// engines like [`ENGINE`]. On a ledger, the name is a slug: `medveil-0-2-0`.
+pub fn repeats(engine: &str) -> bool {
+    let version = |engine: &str| -> Option<[u32; 3]> {
+        let mut numbers =
+            engine.strip_prefix("medveil")?.split([' ', '.', '-']).skip(1).map(str::parse::<u32>);
+        let mut next = || numbers.next()?.ok();
+        Some([next()?, next()?, next()?])
+    };
+    version(engine).is_some_and(|of| of >= RULES && Some(of) <= version(ENGINE))
+}
+
+/// A receipt (see the [module](self)).
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Receipt {
+    /// [`FORMAT`].
+    pub format: String,
+    /// The name and version of the program that made the release.
+    pub engine: String,
+    /// The study whose pseudonyms and offsets apply.
+    pub study: String,
+    /// The cryptographic suite.
+    pub suite: Suite,
+    /// The plan in canonical form.
+    pub plan: Value,
+    /// SHA-256 of the plan's canonical text.
+    #[serde(with = "hex_hash")]
+    pub plan_sha256: Hash,
+    /// The commitment to the key.
+    #[serde(with = "hex_hash")]
+    pub key_commitment: Hash,
+    /// The commitment to the seed of the noise.
+    #[serde(with = "hex_hash")]
+    pub seed_commitment: Hash,
+    /// The commitment to the list of known people in hexadecimal, if the run had one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub known_commitment: Option<String>,
+    /// The key for the leaves of the output.
+    #[serde(with = "hex_hash")]
+    pub output_leaf_key: Hash,
+    /// The day for which ages are computed if the plan names none. Older releases have no such
+    /// field, and used 2026-12-31.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub day: Option<String>,
+    /// The files, in the order of their names.
+    pub files: Vec<FileReceipt>,
+    /// The root over the roots of the input files.
+    #[serde(with = "hex_hash")]
+    pub input_root: Hash,
+    /// The root over the roots of the output files.
+    #[serde(with = "hex_hash")]
+    pub output_root: Hash,
+    /// The risk figures before and after.
+    pub risk: Value,
+    /// The utility figures.
+    pub utility: Value,
+    /// The joined classes of patients over the tables that share them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub linked: Vec<Joined>,
+    /// The earlier releases that were considered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub earlier: Option<Earlier>,
+    /// The HMAC of all other fields under the study's key.
+    #[serde(with = "hex_hash")]
+    pub mac: Hash,
+}
+
+/// The part of a receipt for one file.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FileReceipt {
+    /// The path inside the release.
+    pub path: String,
+    /// The format, such as `csv (utf-8, comma)`.
+    pub format: String,
+    /// A summary of the input.
+    pub input: Side,
+    /// A summary of the output.
+    pub output: Side,
+    /// The number of dropped records.
+    pub dropped: u64,
+    /// The effect of each rule.
+    pub rules: Vec<RuleReceipt>,
+    /// The generalisation of the quasi-identifiers after the rules. `None` if the plan doesn't ask
+    /// for one, or if the format cannot be searched.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub search: Option<Searched>,
+    /// The columns that identify the patients. A later release is compared by them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub patients: Option<PatientColumns>,
+}
+
+/// The effect of one rule in one file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RuleReceipt {
+    /// The number of the rule, from 1; `None` for data that no rule matched.
+    #[serde(skip_serializing_if = "Option::is_none", default)]
+    pub rule: Option<usize>,
+    /// The rule's pattern, or the column that no rule matched.
+    pub matched: String,
+    /// The action.
+    pub action: String,
+    /// The number of values that were kept, changed or removed.
+    #[serde(flatten)]
+    pub counts: Counts,
+}
+
+/// The data for a receipt.
+pub struct Draft<'a> {
+    /// The plan that was applied.
+    pub plan: &'a Plan,
+    /// The key.
+    pub key: &'a MasterKey,
+    /// The study.
+    pub study: &'a Study,
+    /// The key for the leaves of the output.
+    pub output_leaf_key: [u8; 32],
+    /// The files.
+    pub files: Vec<FileReceipt>,
+    /// The risk figures.
+    pub risk: Value,
+    /// The utility figures.
+    pub utility: Value,
+    /// The joined classes of patients over the tables that share them.
+    pub linked: Vec<Joined>,
+    /// The earlier releases that were considered.
+    pub earlier: Option<Earlier>,
+}
+
+impl Draft<'_> {
+    /// Completes and authenticates the receipt.
+    pub fn seal(self) -> Receipt {
+        let suite = self.study.suite();
+        let mut receipt = Receipt {
+            format: FORMAT.to_owned(),
+            engine: ENGINE.to_owned(),
+            study: self.study.id().to_owned(),
+            suite,
+            plan: self.plan.to_json(),
+            plan_sha256: self.plan.digest(),
+            key_commitment: self.key.commitment(),
+            seed_commitment: self.study.seed_commitment(),
+            known_commitment: self.study.known_commitment().map(hex::encode),
+            output_leaf_key: self.output_leaf_key,
+            day: Some(self.study.day().to_iso()),
+            input_root: dataset_root(suite, &self.files, |file| &file.input),
+            output_root: dataset_root(suite, &self.files, |file| &file.output),
+            files: self.files,
+            risk: self.risk,
+            utility: with_schema(self.utility, self.study),
+            linked: self.linked,
+            earlier: self.earlier,
+            mac: [0; 32],
+        };
+        receipt.mac = receipt.expected_mac(self.study);
+        receipt
+    }
+}
+
+/// The reason why a text cannot be read as a receipt.
+#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+pub enum ReceiptError {
+    /// The text is not JSON with the right structure.
+    #[error("not a receipt: line {line}, column {column}: {message}")]
+    Shape {
+        /// The line, from 1.
+        line: usize,
+        /// The column, from 1.
+        column: usize,
+        /// The message.
+        message: String,
+    },
+    /// The receipt has another format version.
+    #[error("not a receipt that this version reads: its format is not `{FORMAT}`")]
+    Format,
+    /// The plan in the receipt is invalid.
+    #[error("the plan in the receipt cannot be read: {0}")]
+    Plan(crate::plan::PlanError),
+}
+
+/// A contradiction inside a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Contradiction {
+    /// The plan was exchanged or edited.
+    #[error("the plan is not the one that the digest names: it was exchanged or edited")]
+    Plan,
+    /// The input root does not follow from the roots of the files.
+    #[error(
+        "the input root does not follow from the roots of the files: a file was left out, added or \
+         exchanged"
+    )]
+    InputRoot,
+    /// The output root does not follow from the roots of the files.
+    #[error(
+        "the output root does not follow from the roots of the files: a file was left out, added \
+         or exchanged"
+    )]
+    OutputRoot,
+    /// The receipt was made with another key.
+    #[error("the key is not the one that the receipt was made with")]
+    Key,
+    /// The receipt was made with another seed.
+    #[error("the seed is not the one that the receipt was made with")]
+    Seed,
+    /// The receipt was made with another list of known people, or without one.
+    #[error("`--known` must name the list that the run had, and be left out if it had none")]
+    Known,
+    /// The receipt was changed.
+    #[error("the receipt was changed after it was made: its authentication code does not hold")]
+    Mac,
+}
+
+impl Receipt {
+    /// Reads the JSON text of a receipt.
+    pub fn parse(text: &str) -> Result<Receipt, ReceiptError> {
+        let parsed = serde_json::from_str(text).or_else(|error| compact::read(text).ok_or(error));
+        let receipt: Receipt = parsed.map_err(|error| {
+            let message = error.to_string();
+            let message = message.split(" at line").next().unwrap_or_default().to_owned();
+            ReceiptError::Shape { line: error.line(), column: error.column(), message }
+        })?;
+        if receipt.format != FORMAT {
+            return Err(ReceiptError::Format);
+        }
+        Ok(receipt)
+    }
+
+    /// The JSON text. With more than [`MAX_DETAILED_FILES`] files it has a compact form.
+    pub fn to_text(&self) -> String {
+        let text = if self.files.len() > MAX_DETAILED_FILES {
+            compact::write(self)
+        } else {
+            serde_json::to_string_pretty(self)
+        };
+        let mut text = text.expect("a receipt has string keys and finite numbers only");
+        text.push('\n');
+        text
+    }
+
+    /// The plan.
+    pub fn plan(&self) -> Result<Plan, ReceiptError> {
+        Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
+    }
+
+    /// The schema of the run, if it had one. Each table's model is in `utility`, under its file. A
+    /// model that is equal to an earlier file's is given by that file's name.
+    pub fn schema(&self) -> Option<Schema> {
+        let table = |file: &FileReceipt| {
+            let model = &self.utility[&file.path]["schema"];
+            let model = model.as_str().map_or(model, |other| &self.utility[other]["schema"]);
+            let mut table = Table::deserialize(model).ok()?;
+            table.file.clone_from(&file.path);
+            Some(table)
+        };
+        let tables: Vec<Table> = self.files.iter().filter_map(table).collect();
+        (!tables.is_empty()).then(|| Schema::new(tables))
+    }
+
+    /// The study for repeating the run, with its schema and the day for which ages were computed.
+    pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
+        let study = Study::new(key, &self.study, self.suite, seed);
+        let study = match self.schema() {
+            Some(schema) => study.with_extract(Extract::fixed(schema)),
+            None => study,
+        };
+        match self.day.as_deref().and_then(Date::parse) {
+            Some(day) => study.at(day.date),
+            None => study,
+        }
+    }
+
+    /// The function that makes the leaves of the output.
+    pub fn output_leaves(&self) -> Prf {
+        Prf::new(self.suite, &self.output_leaf_key)
+    }
+
+    /// The contradictions within the receipt. Anyone can check them.
+    pub fn contradictions(&self) -> Vec<Contradiction> {
+        let mut found = Vec::new();
+        let digest: Hash = Sha256::digest(canonical(self.plan.clone()).to_string()).into();
+        if digest != self.plan_sha256 {
+            found.push(Contradiction::Plan);
+        }
+        if dataset_root(self.suite, &self.files, |file| &file.input) != self.input_root {
+            found.push(Contradiction::InputRoot);
+        }
+        if dataset_root(self.suite, &self.files, |file| &file.output) != self.output_root {
+            found.push(Contradiction::OutputRoot);
+        }
+        found
+    }
+
+    /// The contradictions between the receipt and the key. Only the key holder can check them.
+    pub fn contradictions_under(&self, key: &MasterKey, study: &Study) -> Vec<Contradiction> {
+        if key.commitment() != self.key_commitment {
+            return vec![Contradiction::Key];
+        }
+        let mut found = Vec::new();
+        if study.seed_commitment() != self.seed_commitment {
+            found.push(Contradiction::Seed);
+        }
+        if study.known_commitment().map(hex::encode) != self.known_commitment {
+            found.push(Contradiction::Known);
+        }
+        if self.expected_mac(study) != self.mac {
+            found.push(Contradiction::Mac);
+        }
+        found
+    }
+
+    fn expected_mac(&self, study: &Study) -> Hash {
+        let bare = Receipt { mac: [0; 32], ..self.clone() };
+        let json =
+            serde_json::to_value(&bare).expect("a receipt has string keys and finite numbers only");
+        study.prf(&["receipt"]).tag(&[canonical(json).to_string().as_bytes()])
+    }
+}
+
+/// Adds the models of the tables, as [`Receipt::schema`] reads them.
+fn with_schema(mut utility: Value, study: &Study) -> Value {
+    let mut firsts = std::collections::BTreeMap::new();
+    for table in study.extract().iter().flat_map(|extract| extract.schema().tables()) {
+        let mut bare = table.clone();
+        bare.file.clear();
+        bare.columns.iter_mut().for_each(|column| column.label = None);
+        let model = serde_json::json!(bare);
+        let first = *firsts.entry(model.to_string()).or_insert(table.file.as_str());
+        utility[&table.file]["schema"] = if first == table.file { model } else { first.into() };
+    }
+    utility
+}
+
+fn dataset_root(suite: Suite, files: &[FileReceipt], side: impl Fn(&FileReceipt) -> &Side) -> Hash {
+    files_root(suite, files.iter().map(|file| (file.path.as_str(), side(file))))
+}
+
+/// The root over files. Each leaf binds the path of a file, its number of records and its root. The
+/// files must be sorted by path.
+pub fn files_root<'a>(suite: Suite, files: impl IntoIterator<Item = (&'a str, &'a Side)>) -> Hash {
+    let mut tree = Builder::new(suite);
+    for (path, side) in files {
+        let leaf = Sha256::new_with_prefix(b"\x00medveil/file/v1")
+            .chain_update((path.len() as u64).to_be_bytes())
+            .chain_update(path)
+            .chain_update(side.records.to_be_bytes())
+            .chain_update(side.root)
+            .finalize();
+        tree.push(leaf.into());
+    }
+    tree.root()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PLAN: &str = r#"{"plan":{"name":"t","version":1,"release-model":"public"},"rule":[{"match":{"column":"x"},"action":"keep"}]}"#;
+
+    fn key() -> MasterKey {
+        MasterKey::from_bytes([3; 32])
+    }
+
+    fn study() -> Study {
+        Study::new(&key(), "s", Suite::International, None)
+    }
+
+    fn side(records: u64) -> Side {
+        let mut tree = Builder::new(Suite::International);
+        (0..records).for_each(|i| tree.push([i as u8; 32]));
+        Side::new(&tree, records, 10)
+    }
+
+    fn receipt() -> Receipt {
+        let plan = Plan::from_json(PLAN).unwrap();
+        let file = FileReceipt {
+            path: "a.csv".into(),
+            format: "csv".into(),
+            input: side(3),
+            output: side(2),
+            dropped: 1,
+            rules: vec![RuleReceipt {
+                rule: Some(1),
+                matched: "column x".into(),
+                action: "keep".into(),
+                counts: Counts { kept: 2, ..Counts::default() },
+            }],
+            search: None,
+            patients: None,
+        };
+        let (key, study) = (key(), study());
+        Draft {
+            plan: &plan,
+            key: &key,
+            study: &study,
+            output_leaf_key: [1; 32],
+            files: vec![file],
+            risk: Value::Null,
+            utility: Value::Null,
+            linked: Vec::new(),
+            earlier: None,
+        }
+        .seal()
+    }
+
+    #[test]
+    fn a_receipt_reads_back_and_holds() {
+        let receipt = receipt();
+        let again = Receipt::parse(&receipt.to_text()).unwrap();
+        assert_eq!(again, receipt);
+        assert!(again.contradictions().is_empty());
+        assert!(again.contradictions_under(&key(), &study()).is_empty());
+    }
+
+    #[test]
+    fn only_engines_of_the_same_rules_are_repeated() {
+        let [major, minor, patch] = RULES;
+        for engine in [ENGINE.to_owned(), format!("medveil-{major}-{minor}-{patch}")] {
+            assert!(repeats(&engine), "{engine}");
+        }
+        for engine in
+            ["medveil 0.1.0", "medveil-0-1-0", "medveil 999.0.0", "medveil", "other 0.2.0", ""]
+        {
+            assert!(!repeats(engine), "{engine}");
+        }
+    }
+
+    #[test]
+    fn figures_read_back_to_the_last_bit() {
+        let mut receipt = receipt();
+        receipt.risk = (1..5000).map(|i| f64::from(i) / 997.0).collect();
+        assert_eq!(Receipt::parse(&receipt.to_text()).unwrap(), receipt);
+    }
+
+    #[test]
+    fn a_swapped_plan_is_named() {
+        let mut receipt = receipt();
+        receipt.plan["rule"][0]["action"] = "redact".into();
+        assert_eq!(receipt.contradictions(), [Contradiction::Plan]);
+        // Even if the digest fits, the authentication code does not.
+        receipt.plan_sha256 = receipt.plan().unwrap().digest();
+        assert_eq!(receipt.contradictions(), []);
+        assert_eq!(receipt.contradictions_under(&key(), &study()), [Contradiction::Mac]);
+    }
+
+    #[test]
+    fn a_left_out_file_and_another_key_are_named() {
+        let mut receipt = receipt();
+        receipt.files.clear();
+        assert_eq!(receipt.contradictions(), [Contradiction::InputRoot, Contradiction::OutputRoot]);
+        let other = MasterKey::from_bytes([4; 32]);
+        assert_eq!(receipt.contradictions_under(&other, &study()), [Contradiction::Key]);
+    }
+
+    #[test]
+    fn what_is_no_receipt_is_refused_with_its_place() {
+        assert!(
+            Receipt::parse("{\"format\": 1}").unwrap_err().to_string().contains("line 1, column")
+        );
+        let text = receipt().to_text().replace(FORMAT, "medveil-receipt-v9");
+        assert_eq!(Receipt::parse(&text).unwrap_err(), ReceiptError::Format);
+    }
+}

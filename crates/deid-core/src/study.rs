@@ -1,0 +1,600 @@
+//! Keys, studies, and the secrets derived from them.
+//!
+//! An organisation has one [`MasterKey`]. A [`Study`] derives all its secrets from this key and the
+//! id of the study:
+//!
+//! - Within a study, a patient has the same pseudonym and the same date offset in every file and
+//!   format.
+//! - Two studies give a patient different pseudonyms and offsets, which nobody can link without the
+//!   key.
+//!
+//! HKDF-SHA256 (RFC 5869) with a different `info` for each purpose gives independent keys. HMAC
+//! (RFC 2104) under these keys is a pseudorandom function.
+//!
+//! # If the key leaks
+//! An attacker who has the key can undo everything that this module hides:
+//!
+//! - Recompute pseudonyms from guessed identities. There are few enough Chinese resident ids to try
+//!   them all.
+//! - Undo the date offsets.
+//! - Subtract the noise.
+//!
+//! So the key file is as sensitive as the raw data.
+
+use std::cell::OnceCell;
+use std::fmt;
+use std::sync::Arc;
+
+use chacha20::ChaCha20Rng;
+use hkdf::Hkdf;
+use rand_core::SeedableRng;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use zeroize::Zeroizing;
+
+use crate::assess::Recipient;
+use crate::code::calendar::Date;
+use crate::codes::CodeTable;
+use crate::decisions::Decisions;
+use crate::extract::Extract;
+use crate::kind::Kind;
+use crate::known_list::KnownList;
+use crate::linked_codes::{LinkedPatients, UsedCodes};
+pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
+use crate::utility::Task;
+use crate::workload::WorkloadTrial;
+
+/// The secret of the organisation: 256 uniformly random bits.
+#[derive(Clone)]
+pub struct MasterKey {
+    bytes: Zeroizing<[u8; 32]>,
+    codes: Option<Arc<CodeTable>>,
+    known: Option<Arc<KnownList>>,
+}
+
+/// The reason why a key file can't be used. The message shows nothing of the file's content.
+#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+pub enum KeyError {
+    /// The first line is not [`KEY_HEADER`].
+    #[error(
+        "not a key file: the first line must be `{KEY_HEADER}`; make one with `medveil key new \
+         --out FILE`"
+    )]
+    Header,
+    /// The second line is not 64 hexadecimal digits.
+    #[error("damaged key file: line 2 must be 64 hexadecimal digits")]
+    Digits,
+}
+
+/// The first line of a key file.
+pub const KEY_HEADER: &str = "medveil-key-v1";
+
+impl MasterKey {
+    /// Makes a key of these bytes, which must come from a cryptographic generator.
+    pub fn from_bytes(bytes: [u8; 32]) -> Self {
+        MasterKey { bytes: Zeroizing::new(bytes), codes: None, known: None }
+    }
+
+    /// Adds the random codes that are stored with the key. `pseudonymize = { codes = "random" }`
+    /// uses them.
+    #[must_use]
+    pub fn with_codes(self, codes: CodeTable) -> Self {
+        MasterKey { codes: Some(Arc::new(codes)), ..self }
+    }
+
+    /// Adds the people whom the organisation knows. Like the key, the list is secret, and is needed
+    /// to repeat a run.
+    #[must_use]
+    pub fn with_known(self, known: KnownList) -> Self {
+        MasterKey { known: Some(Arc::new(known)), ..self }
+    }
+
+    /// The random codes that are stored with the key.
+    pub fn codes(&self) -> Option<&Arc<CodeTable>> {
+        self.codes.as_ref()
+    }
+
+    /// Reads a key file. An editor may have added a byte-order mark or saved the file in UTF-16.
+    pub fn read(file: &[u8]) -> Result<Self, KeyError> {
+        // A key file is ASCII, so UTF-16 only adds zeros to it.
+        let file = file
+            .strip_prefix(b"\xff\xfe")
+            .or_else(|| file.strip_prefix(b"\xfe\xff"))
+            .unwrap_or(file);
+        let text =
+            Zeroizing::new(file.iter().copied().filter(|byte| *byte != 0).collect::<Vec<u8>>());
+        MasterKey::parse(std::str::from_utf8(&text).unwrap_or_default())
+    }
+
+    /// Reads the text of a key file.
+    pub fn parse(text: &str) -> Result<Self, KeyError> {
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+        if lines.next() != Some(KEY_HEADER) {
+            return Err(KeyError::Header);
+        }
+        let mut bytes = Zeroizing::new([0u8; 32]);
+        let digits = lines.next().unwrap_or_default();
+        hex::decode_to_slice(digits, bytes.as_mut_slice()).map_err(|_| KeyError::Digits)?;
+        Ok(MasterKey { bytes, codes: None, known: None })
+    }
+
+    /// The text of a key file.
+    pub fn to_text(&self) -> Zeroizing<String> {
+        Zeroizing::new(format!("{KEY_HEADER}\n{}\n", hex::encode(self.bytes.as_slice())))
+    }
+
+    /// A value for receipts that commits to the key and reveals nothing of it.
+    pub fn commitment(&self) -> [u8; 32] {
+        let mut out = [0; 32];
+        expand(&self.bytes, &[b"key-commitment"], &mut out);
+        Sha256::digest(out).into()
+    }
+}
+
+impl fmt::Debug for MasterKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("MasterKey(..)")
+    }
+}
+
+/// The family of cryptographic functions (R26).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Suite {
+    /// HMAC-SHA256.
+    #[default]
+    International,
+    /// HMAC-SM3 (GB/T 32905-2016, GB/T 15852.2-2012).
+    National,
+}
+
+/// The secrets of one study. No other study has the same pseudonyms, date offsets or noise.
+#[derive(Clone)]
+pub struct Study {
+    id: String,
+    suite: Suite,
+    root: Zeroizing<[u8; 32]>,
+    seed: Zeroizing<[u8; 32]>,
+    day: Date,
+    codes: Option<Arc<CodeTable>>,
+    used: Arc<UsedCodes>,
+    known: Option<Arc<KnownList>>,
+    decisions: Option<Arc<Decisions>>,
+    extract: Option<Arc<Extract>>,
+    recipient: Recipient,
+    workload: Option<Arc<WorkloadTrial>>,
+}
+
+impl Study {
+    /// Derives the secrets of the study `id` from `key`.
+    ///
+    /// A different `seed` changes only the noise. Without a seed, the noise depends on the key and
+    /// the study alone, so the key is enough to repeat a run.
+    pub fn new(key: &MasterKey, id: &str, suite: Suite, seed: Option<[u8; 32]>) -> Self {
+        let mut root = Zeroizing::new([0; 32]);
+        expand(&key.bytes, &[b"study", id.as_bytes()], root.as_mut_slice());
+        let seed = Zeroizing::new(seed.unwrap_or_else(|| {
+            let mut seed = [0; 32];
+            expand(&root, &[b"seed"], &mut seed);
+            seed
+        }));
+        let (codes, used) = (key.codes.clone(), Arc::default());
+        let (id, known) = (id.to_owned(), key.known.clone());
+        Study {
+            id,
+            suite,
+            root,
+            seed,
+            day: FIRST_DAY,
+            codes,
+            used,
+            known,
+            decisions: None,
+            extract: None,
+            recipient: Recipient::default(),
+            workload: None,
+        }
+    }
+
+    /// Lets `clean-text` add its decisions to `decisions`. The release does not change.
+    #[must_use]
+    pub fn explaining(self, decisions: Option<Arc<Decisions>>) -> Self {
+        Study { decisions, ..self }
+    }
+
+    /// Gives a run the schema of its input. Only a plan with `infer` uses it.
+    #[must_use]
+    pub fn with_extract(self, extract: impl Into<Arc<Extract>>) -> Self {
+        Study { extract: Some(extract.into()), ..self }
+    }
+
+    /// What is known of the whole input.
+    pub fn extract(&self) -> Option<&Arc<Extract>> {
+        self.extract.as_ref()
+    }
+
+    /// States the facts about the recipient for the report. The released data do not change.
+    #[must_use]
+    pub fn with_recipient(self, recipient: Recipient) -> Self {
+        Study { recipient, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn recipient(&self) -> Recipient {
+        self.recipient
+    }
+
+    /// Lets a run measure its effect on these analyses. The release does not change.
+    #[must_use]
+    pub fn with_workload(self, tasks: Vec<Task>) -> Self {
+        Study { workload: (!tasks.is_empty()).then(|| Arc::new(WorkloadTrial::new(tasks))), ..self }
+    }
+
+    /// The measurement of the study's analyses, if it has any.
+    pub fn workload(&self) -> Option<&WorkloadTrial> {
+        self.workload.as_deref()
+    }
+
+    pub(crate) fn decisions(&self) -> Option<&Arc<Decisions>> {
+        self.decisions.as_ref()
+    }
+
+    /// The people whom the organisation knows, if the key came with a list.
+    pub fn known(&self) -> Option<&Arc<KnownList>> {
+        self.known.as_ref()
+    }
+
+    /// A value for receipts that commits to that list and hides it.
+    pub fn known_commitment(&self) -> Option<[u8; 32]> {
+        self.known.as_ref().map(|list| self.prf(&["known-list"]).tag(&[list.digest()]))
+    }
+
+    /// Sets the day for which ages are calculated. The study never reads the clock. The receipt
+    /// names the day, so that the run can be repeated.
+    #[must_use]
+    pub fn at(self, day: Date) -> Self {
+        Study { day, ..self }
+    }
+
+    /// Sets the day for which ages are calculated to the [`day_of_run`] at this time.
+    #[must_use]
+    pub fn in_year_of(self, seconds: u64) -> Self {
+        self.at(day_of_run(seconds))
+    }
+
+    /// The day for which ages are calculated if the plan names none.
+    pub fn day(&self) -> Date {
+        self.day
+    }
+
+    /// The id of the study.
+    pub fn id(&self) -> &str {
+        &self.id
+    }
+
+    /// The random codes that are stored with the key.
+    pub(crate) fn codes(&self) -> Option<&Arc<CodeTable>> {
+        self.codes.as_ref()
+    }
+
+    pub(crate) fn used_codes(&self) -> &Arc<UsedCodes> {
+        &self.used
+    }
+
+    /// The patients who have been given linked pseudonyms with this value of the study.
+    pub fn linked_patients(&self) -> LinkedPatients {
+        self.used.count()
+    }
+
+    /// The family of cryptographic functions that the study uses.
+    pub fn suite(&self) -> Suite {
+        self.suite
+    }
+
+    /// A value for receipts that commits to the seed of the noise and hides it.
+    pub fn seed_commitment(&self) -> [u8; 32] {
+        Sha256::new_with_prefix(b"medveil/seed-commitment/v1")
+            .chain_update(self.seed.as_slice())
+            .finalize()
+            .into()
+    }
+
+    /// Derives the key for one purpose. Each part is preceded by its length, so `["ab", "c"]` and
+    /// `["a", "bc"]` give different keys.
+    pub fn subkey(&self, purpose: &[&str]) -> Zeroizing<[u8; 32]> {
+        let mut out = Zeroizing::new([0; 32]);
+        let parts: Vec<&[u8]> = purpose.iter().map(|part| part.as_bytes()).collect();
+        expand(&self.root, &parts, out.as_mut_slice());
+        out
+    }
+
+    /// The keyed pseudorandom function for one purpose.
+    pub fn prf(&self, purpose: &[&str]) -> Prf {
+        Prf::new(self.suite, &self.subkey(purpose))
+    }
+
+    /// The key of all random choices for the records of one file.
+    pub fn noise(&self, file: &str) -> NoiseKey {
+        let mut key = Zeroizing::new([0; 32]);
+        expand(&self.root, &[b"noise", self.seed.as_slice(), file.as_bytes()], key.as_mut_slice());
+        NoiseKey { prf: Prf::new(self.suite, &key), file: file.into(), first: 0, positions: None }
+    }
+}
+
+impl fmt::Debug for Study {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Study")
+            .field("id", &self.id)
+            .field("suite", &self.suite)
+            .finish_non_exhaustive()
+    }
+}
+
+/// The day for which a run calculates ages: the last of its year. `seconds` is the time of the run
+/// in seconds since 1970.
+///
+/// So all runs of a year agree, and no age is lower than the one that the patient reaches in that
+/// year.
+pub fn day_of_run(seconds: u64) -> Date {
+    let days = i32::try_from(seconds / 86_400).ok().and_then(Date::from_day_number);
+    // No run is older than the first version of Medveil, so an earlier time comes from a wrong
+    // clock.
+    days.map_or(FIRST_DAY, |day| day.end_of_year().max(FIRST_DAY))
+}
+
+/// The day for runs that name none, and whose receipts name none.
+pub const FIRST_DAY: Date = match Date::new(2026, 12, 31) {
+    Some(day) => day,
+    None => panic!("a day of the calendar"),
+};
+
+fn expand(secret: &[u8; 32], parts: &[&[u8]], out: &mut [u8]) {
+    let mut info = b"medveil/v1".to_vec();
+    for part in parts {
+        info.extend_from_slice(&(part.len() as u64).to_be_bytes());
+        info.extend_from_slice(part);
+    }
+    Hkdf::<Sha256>::new(None, secret)
+        .expand(&info, out)
+        .expect("HKDF-SHA256 gives up to 255 * 32 bytes and every key here has 32");
+}
+
+/// The key of the random choices for the records of one file.
+#[derive(Clone, Debug)]
+pub struct NoiseKey {
+    prf: Prf,
+    file: Arc<str>,
+    /// The index of the first record of the file.
+    first: u64,
+    positions: Option<Arc<[u64]>>,
+}
+
+impl NoiseKey {
+    #[doc(hidden)]
+    pub fn file(&self) -> &str {
+        &self.file
+    }
+
+    /// Returns the key for a file that is a part of a larger file. `positions` has the place of
+    /// each record in the larger file, and `first` is the index of the first record in this one.
+    ///
+    /// Each record gets the random choices of its place in the larger file. So it keeps its noise
+    /// when it is released again in another part.
+    pub fn at(self, first: u64, positions: Arc<[u64]>) -> Self {
+        NoiseKey { first, positions: Some(positions), ..self }
+    }
+
+    /// The place of a record in the larger file. If this file is no part of another, its place in
+    /// this file.
+    pub fn place(&self, index: u64) -> u64 {
+        let place = |positions: &Arc<[u64]>| {
+            let place = usize::try_from(index.checked_sub(self.first)?).ok()?;
+            positions.get(place).copied()
+        };
+        self.positions.as_ref().and_then(place).unwrap_or(index)
+    }
+
+    /// The key of the order in which the records of a file of `size` bytes are released. All parts
+    /// of a larger file share one key.
+    pub(crate) fn order(&self, size: u64) -> [u8; 16] {
+        let size = if self.positions.is_some() { 0 } else { size };
+        let tag = self.prf.tag(&[b"order", &size.to_be_bytes()]);
+        tag[..16].try_into().expect("a tag has 32 bytes")
+    }
+
+    /// The random choices for one record. They depend on its position and on its leaf, which covers
+    /// every byte of it.
+    ///
+    /// - A record that is released again unchanged gets the same noise. So nobody can remove the
+    ///   noise by averaging releases.
+    /// - A changed record gets new noise. So the difference between two releases doesn't show the
+    ///   change.
+    pub fn record(&self, index: u64, leaf: [u8; 32]) -> Record<'_> {
+        Record {
+            noise: self,
+            index: self.place(index),
+            leaf,
+            key: OnceCell::new(),
+            told: OnceCell::new(),
+        }
+    }
+
+    /// The random choices for consecutive records.
+    pub fn records(&self, first: u64, leaves: &[[u8; 32]]) -> Vec<Record<'_>> {
+        leaves.iter().zip(first..).map(|(leaf, index)| self.record(index, *leaf)).collect()
+    }
+}
+
+/// Makes the keys of the [random streams](Record::rng) of several records at once, if this machine
+/// can do that faster than one by one.
+#[doc(hidden)]
+pub fn prepare<'a>(records: impl Iterator<Item = &'a Record<'a>>) {
+    let mut records = records.peekable();
+    let Some(prf) =
+        records.peek().map(|first| &first.noise.prf).filter(|prf| prf.lanes().is_some())
+    else {
+        return;
+    };
+    let records: Vec<_> = records.filter(|record| record.key.get().is_none()).collect();
+    let seeds: Vec<[u8; 40]> = records.iter().map(|record| record.seed()).collect();
+    let keys = prf.tags(&[], seeds.iter().map(<[u8; 40]>::as_slice));
+    for (record, key) in records.iter().zip(keys) {
+        record.key.get_or_init(|| key);
+    }
+}
+
+/// The random choices for one record, and the people whom it names if an action asks for them.
+pub struct Record<'a> {
+    noise: &'a NoiseKey,
+    index: u64,
+    leaf: [u8; 32],
+    key: OnceCell<[u8; 32]>,
+    told: OnceCell<Vec<(Kind, String)>>,
+}
+
+impl Record<'_> {
+    /// Tells the names, numbers and addresses of the people in the record. The first call counts.
+    pub fn tell(&self, said: impl FnOnce() -> Vec<(Kind, String)>) {
+        self.told.get_or_init(said);
+    }
+
+    /// The identifiers of people that the record was [told](Record::tell).
+    pub fn told(&self) -> &[(Kind, String)] {
+        self.told.get().map_or(&[], Vec::as_slice)
+    }
+
+    /// The file of the record, and its index there.
+    #[doc(hidden)]
+    pub fn origin(&self) -> (Arc<str>, u64) {
+        (Arc::clone(&self.noise.file), self.index)
+    }
+
+    /// The message from which the key of the record's random streams is derived.
+    fn seed(&self) -> [u8; 40] {
+        let mut seed = [0; 40];
+        seed[..8].copy_from_slice(&self.index.to_be_bytes());
+        seed[8..].copy_from_slice(&self.leaf);
+        seed
+    }
+
+    /// The random stream for one place in the record (see [`site`]): ChaCha20 with the block
+    /// function of RFC 8439.
+    pub fn rng(&self, site: u64) -> ChaCha20Rng {
+        let key = self.key.get_or_init(|| self.noise.prf.tag(&[&self.seed()]));
+        let mut rng = ChaCha20Rng::from_seed(*key);
+        rng.set_stream(site);
+        rng
+    }
+}
+
+impl fmt::Debug for Record<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Record").field("index", &self.index).finish_non_exhaustive()
+    }
+}
+
+/// The stream number of a column or path. `occurrence` distinguishes repeated elements of one
+/// record.
+pub fn site(label: &str, occurrence: u32) -> u64 {
+    let digest = Sha256::new_with_prefix(b"medveil/site/v1")
+        .chain_update(occurrence.to_be_bytes())
+        .chain_update(label.as_bytes())
+        .finalize();
+    u64::from_be_bytes(digest[..8].try_into().expect("a SHA-256 digest has 32 bytes"))
+}
+
+#[cfg(test)]
+mod tests {
+    use rand_core::Rng;
+
+    use super::*;
+
+    fn study(id: &str) -> Study {
+        Study::new(&MasterKey::from_bytes([7; 32]), id, Suite::International, None)
+    }
+
+    #[test]
+    fn all_runs_of_a_year_reckon_ages_at_its_end() {
+        let day = |seconds| study("a").in_year_of(seconds).day().to_iso();
+        assert_eq!(study("a").day().to_iso(), "2026-12-31");
+        assert_eq!(day(0), "2026-12-31");
+        assert_eq!(day(1_798_761_599), "2026-12-31");
+        assert_eq!(day(1_798_761_600), "2027-12-31");
+        assert_eq!(day(u64::MAX), "2026-12-31");
+    }
+
+    #[test]
+    fn key_file_round_trips_and_names_what_is_wrong() {
+        let key = MasterKey::from_bytes([0xa5; 32]);
+        assert_eq!(MasterKey::parse(&key.to_text()).unwrap().commitment(), key.commitment());
+        let text = key.to_text().replace('\n', "\r\n");
+        let marked = [b"\xef\xbb\xbf\r\n", text.as_bytes()].concat();
+        let wide: Vec<u8> =
+            [0xfeff].into_iter().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();
+        for saved in [text.as_bytes(), &marked, &wide] {
+            assert_eq!(MasterKey::read(saved).unwrap().commitment(), key.commitment());
+        }
+        assert_eq!(MasterKey::read(b"\xff\xfe\0\0").unwrap_err(), KeyError::Header);
+        assert_eq!(MasterKey::parse("hello").unwrap_err(), KeyError::Header);
+        assert_eq!(MasterKey::parse("medveil-key-v1\n12xy").unwrap_err(), KeyError::Digits);
+        assert!(!format!("{key:?}").contains("a5"));
+    }
+
+    #[test]
+    fn studies_are_unlinkable_and_repeatable() {
+        let tag = |id| study(id).prf(&["pseudonym", "record"]).tag(&[b"P1"]);
+        assert_eq!(tag("a"), tag("a"));
+        assert_ne!(tag("a"), tag("b"));
+    }
+
+    #[test]
+    fn remembered_tags_are_those_of_the_function() {
+        let (one, other) = (study("a").prf(&["x"]), study("b").prf(&["x"]));
+        let (recent, recent_other) = (RecentPrf::new(one.clone()), RecentPrf::new(other.clone()));
+        for round in 0..3 {
+            for n in 0..200u32 {
+                let value = (n / (round + 1)).to_be_bytes();
+                assert_eq!(recent.tag(&value), one.tag(&[&value]));
+                assert_eq!(recent_other.tag(&value), other.tag(&[&value]));
+            }
+        }
+        assert_eq!(recent.tag(b""), one.tag(&[b""]));
+    }
+
+    #[test]
+    fn a_prefix_that_is_absorbed_counts_in_both_suites() {
+        for suite in [Suite::International, Suite::National] {
+            let prf = Study::new(&MasterKey::from_bytes([7; 32]), "a", suite, None).prf(&["x"]);
+            let (a, b) = ([1; 100], [2; 70]);
+            assert_eq!(prf.after(&a).tag(&[&b]), prf.tag(&[&a, &b]));
+        }
+    }
+
+    #[test]
+    fn purposes_are_length_prefixed() {
+        let s = study("a");
+        assert_ne!(*s.subkey(&["ab", "c"]), *s.subkey(&["a", "bc"]));
+    }
+
+    #[test]
+    fn noise_changes_with_any_byte_of_the_record_and_with_the_seed_only() {
+        let draw = |study: &Study, index, leaf, label| {
+            study.noise("f").record(index, leaf).rng(site(label, 0)).next_u64()
+        };
+        let s = study("a");
+        let first = draw(&s, 0, [1; 32], "glucose");
+        assert_eq!(first, draw(&s, 0, [1; 32], "glucose"));
+        assert_ne!(first, draw(&s, 0, [2; 32], "glucose"));
+        assert_ne!(first, draw(&s, 1, [1; 32], "glucose"));
+        assert_ne!(first, draw(&s, 0, [1; 32], "hba1c"));
+        let part = s.noise("f").at(1, [7, 0].into());
+        let of_part = |index| part.record(index, [1; 32]).rng(site("glucose", 0)).next_u64();
+        assert_eq!(first, of_part(2), "a record of a part has the noise of its place in the whole");
+        assert_eq!(draw(&s, 7, [1; 32], "glucose"), of_part(1));
+        let reseeded =
+            Study::new(&MasterKey::from_bytes([7; 32]), "a", Suite::International, Some([9; 32]));
+        assert_ne!(first, draw(&reseeded, 0, [1; 32], "glucose"));
+        assert_eq!(*s.subkey(&["x"]), *reseeded.subkey(&["x"]));
+    }
+}

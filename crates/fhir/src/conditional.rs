@@ -1,0 +1,172 @@
+//! Resolves conditional references, such as `Organization?identifier=system|value`, across files.
+//!
+//! If a plan removes the identifiers of a resource, a search for them finds nothing in the release.
+//! Such a reference becomes `Organization/id`. One pass over the input collects the searches. If
+//! there are any, a second one finds their targets, so only referenced resources take memory.
+
+use std::io::Read;
+
+use foldhash::HashMap;
+use medveil_deid_core::job::Job;
+use memchr::memmem;
+
+use crate::file::{FhirFileError, Lines};
+use crate::node::Node;
+use crate::reference::decoded;
+use crate::{FhirExecutor, scan};
+
+/// The searches of a run, with their targets.
+#[derive(Default)]
+#[doc(hidden)]
+pub struct ConditionalReferences {
+    /// By resource type, then by `system|value` or by the value alone.
+    searches: HashMap<String, HashMap<String, Target>>,
+    count: usize,
+    is_over_limit: bool,
+}
+
+enum Target {
+    Missing,
+    Unique { id: String, loses_identifier: bool },
+    Ambiguous,
+}
+
+impl ConditionalReferences {
+    /// The highest number of different searches that are resolved.
+    #[doc(hidden)]
+    pub const LIMIT: usize = 1_000_000;
+
+    /// Collects the searches in a file.
+    #[doc(hidden)]
+    pub fn collect(
+        &mut self,
+        input: impl Read,
+        lines: bool,
+        job: &Job<'_>,
+    ) -> Result<(), FhirFileError> {
+        // Without the equals sign, which some JSON writers escape.
+        let finder = memmem::Finder::new("?identifier");
+        for_each_record(input, lines, job, |record| {
+            let mut from = 0;
+            while let Some(offset) = finder.find(&record[from..]) {
+                let Some(quote) = memchr::memrchr(b'"', &record[..from + offset]) else { return };
+                let Ok(string) = scan::string(record, quote) else { return };
+                from = string.end;
+                if let Some((ty, token)) = parse(&string.text(record)) {
+                    self.insert(ty, token);
+                }
+            }
+        })
+    }
+
+    /// Looks for the targets of the collected searches in a file.
+    #[doc(hidden)]
+    pub fn resolve(
+        &mut self,
+        input: impl Read,
+        lines: bool,
+        executor: &FhirExecutor,
+        job: &Job<'_>,
+    ) -> Result<(), FhirFileError> {
+        let mut scratch = executor.scratch();
+        for_each_record(input, lines, job, |record| {
+            Node::resources(record, &mut |ty, resource| {
+                let Some(searches) = self.searches.get_mut(ty) else { return };
+                let Some(id) = resource.member_text("id") else { return };
+                for identifier in resource.children("identifier") {
+                    let Some(value) = identifier.member_text("value") else { continue };
+                    let system = identifier.member_text("system").unwrap_or_default();
+                    for token in [format!("{system}|{value}"), value.into_owned()] {
+                        let Some(target) = searches.get_mut(&token) else { continue };
+                        *target = match target {
+                            Target::Missing => Target::Unique {
+                                id: id.to_string(),
+                                loses_identifier: executor.removes_identifier(
+                                    ty,
+                                    &system,
+                                    &mut scratch,
+                                ),
+                            },
+                            Target::Unique { id: known, .. } if *known == id => continue,
+                            _ => Target::Ambiguous,
+                        };
+                    }
+                }
+            });
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    #[doc(hidden)]
+    pub fn is_over_limit(&self) -> bool {
+        self.is_over_limit
+    }
+
+    /// The number of different searches that match no resource, or several.
+    #[doc(hidden)]
+    pub fn unresolved(&self) -> usize {
+        let targets = self.searches.values().flat_map(HashMap::values);
+        targets.filter(|target| !matches!(target, Target::Unique { .. })).count()
+    }
+
+    /// The reference as `Type/id`, if the search would fail in the release.
+    pub(super) fn literal(&self, reference: &str) -> Option<String> {
+        match self.target(reference)? {
+            (ty, Target::Unique { id, loses_identifier: true }) => Some(format!("{ty}/{id}")),
+            _ => None,
+        }
+    }
+
+    /// The id of the patient whom a search finds.
+    pub(super) fn patient(&self, reference: &str) -> Option<&str> {
+        match self.target(reference)? {
+            ("Patient", Target::Unique { id, .. }) => Some(id),
+            _ => None,
+        }
+    }
+
+    fn target<'a>(&self, reference: &'a str) -> Option<(&'a str, &Target)> {
+        if self.is_empty() {
+            return None;
+        }
+        let (ty, token) = parse(reference)?;
+        Some((ty, self.searches.get(ty)?.get(&token)?))
+    }
+
+    fn insert(&mut self, ty: &str, token: String) {
+        if self.searches.get(ty).is_some_and(|searches| searches.contains_key(&token)) {
+            return;
+        }
+        self.is_over_limit = self.count == Self::LIMIT;
+        if !self.is_over_limit {
+            self.searches.entry(ty.to_owned()).or_default().insert(token, Target::Missing);
+            self.count += 1;
+        }
+    }
+}
+
+/// The resource type and the identifier of a search that has no other parameter.
+fn parse(reference: &str) -> Option<(&str, String)> {
+    let (path, token) = reference.split_once("?identifier=")?;
+    let ty = path.rsplit('/').next()?;
+    crate::Model::r4().find_resource(ty)?;
+    (!token.contains('&')).then(|| (ty, decoded(token)))
+}
+
+fn for_each_record(
+    input: impl Read,
+    lines: bool,
+    job: &Job<'_>,
+    mut visit: impl FnMut(&[u8]),
+) -> Result<(), FhirFileError> {
+    let mut source = Lines::new(input, lines, job);
+    while let Some(block) = source.next_block()? {
+        job.check().map_err(|_| FhirFileError::Interrupted)?;
+        block.records().for_each(|(_, record)| visit(record));
+    }
+    Ok(())
+}

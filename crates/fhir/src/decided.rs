@@ -1,0 +1,146 @@
+//! Outcomes of criteria, remembered for content that was met before.
+//!
+//! Criteria test few members of a node, such as the code of an Observation, and the same members
+//! recur. So these members are copied into a node of their own, on which the criteria are decided.
+//! The outcome is remembered under the bytes of that node. This only saves time and never changes
+//! an outcome.
+
+use crate::automaton::StateId;
+use crate::criteria::{is_named, members};
+use crate::model::{Model, TypeId};
+
+/// The outcomes of one state.
+#[derive(Debug)]
+pub(super) struct CriteriaCache {
+    /// The names of the members that decide. `None` if the whole node decides; then no outcome is
+    /// remembered.
+    names: Option<Vec<String>>,
+    /// Whether each name has one spelling in a node of this type, so that a node has at most one
+    /// such member.
+    plain: bool,
+    /// An object made of these members of the current node, as they are written.
+    found: Vec<u8>,
+    slots: Vec<(Vec<u8>, StateId)>,
+}
+
+/// The number of remembered outcomes; a power of two.
+const SLOTS: usize = 1024;
+
+/// The longest members, in bytes, whose outcome is remembered.
+const LONGEST: usize = 512;
+
+impl CriteriaCache {
+    /// Creates the memory for nodes of type `ty`, in which the members `names` decide.
+    pub(super) fn new(names: Option<Vec<String>>, ty: TypeId) -> Self {
+        // `code` has one spelling in an Observation and several in a DeviceRequest.
+        let model = Model::r4();
+        let is_plain = |name: &String| model.element(ty, name).is_some() || !model.is_choice(name);
+        let plain = names.iter().flatten().all(is_plain);
+        CriteriaCache { names, plain, found: Vec::new(), slots: Vec::new() }
+    }
+
+    /// Copies the deciding members of the node at `at`, and returns the state that equal members
+    /// led to before.
+    pub(super) fn find(&mut self, bytes: &[u8], at: usize) -> Option<StateId> {
+        self.found.clear();
+        let names = self.names.as_ref()?;
+        let mut missing = names.len();
+        self.found.push(b'{');
+        for (key, value) in members(bytes, at) {
+            let decides = match self.plain && !key.escaped {
+                true => names.iter().any(|name| name.as_bytes() == key.raw(bytes)),
+                false => names.iter().any(|name| is_named(&key.text(bytes), name)),
+            };
+            if !decides {
+                continue;
+            }
+            let Some(end) = crate::scan::pass(bytes, value) else { break };
+            if self.found.len() > 1 {
+                self.found.push(b',');
+            }
+            self.found.extend_from_slice(&bytes[key.start - 1..end]);
+            missing = missing.saturating_sub(1);
+            if missing == 0 && self.plain {
+                break;
+            }
+        }
+        self.found.push(b'}');
+        let place = place(&self.found);
+        let mut met = [place, place ^ 1].into_iter().filter_map(|place| self.slots.get(place));
+        met.find(|(found, _)| *found == self.found).map(|(_, state)| *state)
+    }
+
+    /// Returns the members that `find` copied, unless the whole node decides.
+    pub(super) fn take(&mut self) -> Option<Vec<u8>> {
+        self.names.is_some().then(|| std::mem::take(&mut self.found))
+    }
+
+    /// Remembers the state that a node with these members led to.
+    pub(super) fn remember(&mut self, found: Vec<u8>, state: StateId) {
+        if found.len() <= LONGEST {
+            if self.slots.is_empty() {
+                self.slots.resize_with(SLOTS, Default::default);
+            }
+            // The old outcome moves to the neighbouring slot, so that two outcomes with the same
+            // place do not displace each other.
+            let place = place(&found);
+            self.slots.swap(place, place ^ 1);
+            let slot = &mut self.slots[place];
+            slot.0.clear();
+            slot.0.extend_from_slice(&found);
+            slot.1 = state;
+        }
+        self.found = found;
+    }
+}
+
+fn place(bytes: &[u8]) -> usize {
+    let mix =
+        |hash: u64, word: u64| (hash.rotate_left(5) ^ word).wrapping_mul(0x517c_c1b7_2722_0a95);
+    let (words, rest) = bytes.as_chunks();
+    let hash =
+        words.iter().fold(bytes.len() as u64, |hash, word| mix(hash, u64::from_le_bytes(*word)));
+    let rest = rest.iter().fold(0, |word, byte| word << 8 | u64::from(*byte));
+    (mix(hash, rest) >> 32) as usize % SLOTS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn came_to(decided: &mut CriteriaCache, node: &str, state: StateId) {
+        assert_eq!(decided.find(node.as_bytes(), 0), None, "{node}");
+        let found = decided.take().unwrap();
+        decided.remember(found, state);
+    }
+
+    #[test]
+    fn an_outcome_is_found_by_the_members_that_decide_and_by_no_others() {
+        let mut decided = CriteriaCache::new(Some(vec!["code".into()]), TypeId::UNKNOWN);
+        let node = |code: &str, id: u32| {
+            format!(r#"{{"id":"{id}","code":{{"coding":[{{"code":"{code}"}}]}},"x":1}}"#)
+        };
+        came_to(&mut decided, &node("a", 1), 7);
+        assert_eq!(decided.find(node("a", 2).as_bytes(), 0), Some(7));
+        came_to(&mut decided, &node("b", 1), 8);
+        assert_eq!(decided.find(node("b", 3).as_bytes(), 0), Some(8));
+        came_to(&mut decided, r#"{"id":"1"}"#, 9);
+        assert_eq!(decided.find(br#"{"id":"2"}"#, 0), Some(9), "neither has a code");
+    }
+
+    #[test]
+    fn what_stands_behind_the_members_that_decide_is_not_read() {
+        let ty = Model::r4().find("Observation").unwrap();
+        let mut decided = CriteriaCache::new(Some(vec!["code".into()]), ty);
+        came_to(&mut decided, r#"{"status":"final","code":"a","id":"1"}"#, 7);
+        assert_eq!(decided.find(br#"{"code":"a",malformed"#, 0), Some(7));
+    }
+
+    #[test]
+    fn members_are_remembered_wherever_the_type_of_a_choice_differs() {
+        let mut decided = CriteriaCache::new(Some(vec!["value".into()]), TypeId::UNKNOWN);
+        came_to(&mut decided, r#"{"valueCode":"a"}"#, 3);
+        assert_eq!(decided.find(br#"{"valueString":"a"}"#, 0), None);
+        assert_eq!(decided.find(br#"{"x":1,"valueCode":"a"}"#, 0), Some(3));
+    }
+}

@@ -1,0 +1,514 @@
+//! FHIR files: NDJSON is streamed line by line on all cores; a resource or Bundle file is one
+//! record.
+
+use std::io::{Read, Write};
+use std::ops::Range;
+use std::sync::Mutex;
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::{Assessor, Part, Spec};
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::order::{Order, Outgoing};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::{merkle, pipeline};
+
+use crate::opening::Openings;
+use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
+
+/// The faults of a FHIR file, with their places. They contain no values.
+#[derive(Debug, thiserror::Error)]
+pub enum FhirFileError {
+    /// Reading failed.
+    #[error("cannot read: {0}")]
+    Read(std::io::Error),
+    /// Writing failed.
+    #[error("cannot write: {0}")]
+    Write(std::io::Error),
+    /// The run was interrupted.
+    #[error("interrupted")]
+    Interrupted,
+    /// There is no record.
+    #[error("the file is empty")]
+    Empty,
+    /// A line of NDJSON that is longer than the limit.
+    #[error("line {line}: longer than {limit} bytes; raise `--max-record` if it is meant")]
+    TooLong {
+        /// From 1.
+        line: u64,
+        /// The limit in bytes.
+        limit: usize,
+    },
+    /// A resource or Bundle that is larger than the memory it may use.
+    #[error(
+        "larger than the {limit} bytes of memory that may be used; raise `--memory`, or give the \
+         data as NDJSON, which is streamed"
+    )]
+    TooLarge {
+        /// The limit in bytes.
+        limit: usize,
+    },
+    /// A record that cannot be processed.
+    #[error("line {line}, {error}")]
+    Record {
+        /// From 1; 1 for files of one record.
+        line: u64,
+        /// The fault, with the byte in the record and the FHIR path.
+        error: RecordError,
+    },
+}
+
+impl FhirFileError {
+    /// Whether the run was stopped from outside.
+    pub fn is_interrupt(&self) -> bool {
+        matches!(self, FhirFileError::Interrupted)
+    }
+}
+
+/// The outcome of de-identifying one FHIR file.
+#[derive(Debug)]
+pub struct FhirOutcome {
+    /// The format, for reports.
+    pub format: &'static str,
+    /// The records that were read.
+    pub input: Side,
+    /// The records that were written.
+    pub output: Side,
+    /// Records that were dropped.
+    pub dropped: u64,
+    /// The numbers of the dropped records, counted from 0, if the file is a part of another;
+    /// otherwise empty.
+    pub dropped_records: Vec<u64>,
+    /// The counts of what the rules did.
+    pub tally: Tally,
+}
+
+impl FhirOutcome {
+    /// The number of elements that each FHIR rule of the plan touched; `None` stands for elements
+    /// that no rule matched.
+    pub fn rule_counts(&self, plan: &Plan) -> Vec<(Option<usize>, Counts)> {
+        let touched = self.tally.rules.iter().enumerate().filter(|(_, count)| **count > 0);
+        let mut all: Vec<_> = touched
+            .map(|(rule, count)| {
+                let mut counts = Counts::default();
+                match plan.rules[rule].action.method().change {
+                    Change::Kept => counts.kept = *count,
+                    Change::Removed => counts.removed = *count,
+                    _ => counts.changed = *count,
+                }
+                (Some(rule), counts)
+            })
+            .collect();
+        if self.tally.unmatched > 0 {
+            all.push((None, Counts { removed: self.tally.unmatched, ..Counts::default() }));
+        }
+        if self.tally.invalid > 0 {
+            all.push((None, Counts { invalid: self.tally.invalid, ..Counts::default() }));
+        }
+        all
+    }
+}
+
+/// Applies a plan's FHIR rules to one file: NDJSON with `lines`, else one resource or Bundle. The
+/// demographics of its patients are added to `patients`, whose spec is [`demographics::spec`].
+///
+/// # Errors
+/// The first fault in source order, with its place. The output is then incomplete, and the caller
+/// must throw it away.
+#[expect(
+    clippy::too_many_arguments,
+    reason = "each is one thing that a run needs; a struct would only rename them"
+)]
+pub fn deidentify(
+    input: impl Read + Send,
+    lines: bool,
+    output: &mut dyn Write,
+    executor: &FhirExecutor,
+    suite: Suite,
+    keys: &FileKeys,
+    patients: &mut Assessor,
+    job: &Job<'_>,
+) -> Result<FhirOutcome, FhirFileError> {
+    deidentify_to(
+        Outgoing::new(output, suite),
+        None,
+        input,
+        lines,
+        executor,
+        suite,
+        keys,
+        patients,
+        job,
+    )
+}
+
+/// Like [`deidentify`], but writes through `outgoing`, and in the given order if there is one.
+///
+/// # Errors
+/// Those of [`deidentify`].
+#[expect(
+    clippy::too_many_arguments,
+    reason = "each is one thing that a run needs; a struct would only rename them"
+)]
+pub fn deidentify_to(
+    mut outgoing: Outgoing<'_>,
+    order: Option<&Order>,
+    input: impl Read + Send,
+    lines: bool,
+    executor: &FhirExecutor,
+    suite: Suite,
+    keys: &FileKeys,
+    patients: &mut Assessor,
+    job: &Job<'_>,
+) -> Result<FhirOutcome, FhirFileError> {
+    let spec = demographics::spec();
+    let scratches: ReusedValues<(Scratch, Openings)> = ReusedValues::default();
+    let buffers = ReusedValues::default();
+    let mut tree = Builder::new(suite);
+    let mut bytes_in = 0;
+    let mut source = Lines::new(input, lines, job);
+    let mut dropped_records = Vec::new();
+    pipeline::run(
+        job.width(),
+        || {
+            if job.check().is_err() {
+                return Err(FhirFileError::Interrupted);
+            }
+            source.next_block_in(buffers.take())
+        },
+        |block: Block| {
+            let mut scratch = scratches
+                .take()
+                .unwrap_or_else(|| (executor.scratch(), Openings::new(&keys.output_leaves)));
+            let out = buffers.take().unwrap_or_default();
+            let done = process(&block, executor, &mut scratch, keys, order, &spec, out);
+            scratches.give(scratch);
+            buffers.give(block.bytes);
+            done
+        },
+        |done: BlockResult| {
+            let first = tree.count();
+            dropped_records.extend(done.dropped.iter().map(|record| first + record));
+            tree.extend(&done.leaves_in);
+            bytes_in += done.bytes_in;
+            patients.absorb(done.part);
+            (job.progress)(done.bytes_in);
+            let written = outgoing.records(&done.out, &done.ends, &done.leaves_out, &done.ranks);
+            written.map_err(FhirFileError::Write)?;
+            buffers.give(done.out);
+            Ok(())
+        },
+    )?;
+    let output = outgoing.finish().map_err(FhirFileError::Write)?;
+    let mut tally = Tally::default();
+    while let Some((scratch, _)) = scratches.take() {
+        tally.add(&executor.tally(&scratch));
+    }
+    let records_in = tree.count();
+    if records_in == 0 {
+        return Err(FhirFileError::Empty);
+    }
+    Ok(FhirOutcome {
+        format: format_name(lines),
+        input: Side::new(&tree, records_in, bytes_in),
+        dropped: records_in - output.records,
+        output,
+        dropped_records,
+        tally,
+    })
+}
+
+/// Shows the patients of a file to the executor's recoder, and writes nothing.
+#[doc(hidden)]
+pub fn dry_run(
+    input: impl Read + Send,
+    lines: bool,
+    executor: &FhirExecutor,
+    keys: &FileKeys,
+    job: &Job<'_>,
+) -> Result<(), FhirFileError> {
+    let (spec, mut source) = (demographics::spec(), Lines::new(input, lines, job));
+    pipeline::run(
+        job.width(),
+        || job.check().map_err(|_| FhirFileError::Interrupted).and_then(|()| source.next_block()),
+        |block: Block| {
+            if recode::may_hold_patient(&block.bytes) {
+                let mut scratch = (executor.scratch(), Openings::new(&keys.output_leaves));
+                process(&block, executor, &mut scratch, keys, None, &spec, Vec::new())?;
+            }
+            Ok(())
+        },
+        |()| Ok(()),
+    )
+}
+
+/// Values that are used again, so that the system need not allocate and clear memory for each
+/// block.
+struct ReusedValues<T>(Mutex<Vec<T>>);
+
+impl<T> Default for ReusedValues<T> {
+    fn default() -> Self {
+        ReusedValues(Mutex::new(Vec::new()))
+    }
+}
+
+impl<T> ReusedValues<T> {
+    // A panicking thread ends the whole run, so the lock is never poisoned here.
+    fn take(&self) -> Option<T> {
+        self.0.lock().ok().and_then(|mut spare| spare.pop())
+    }
+
+    fn give(&self, spare: T) {
+        if let Ok(mut all) = self.0.lock() {
+            all.push(spare);
+        }
+    }
+}
+
+/// The Merkle root of a FHIR file over its records. `leaf_of` computes the leaf of a record.
+///
+/// [`hash_under`] is faster for leaves under a key.
+pub fn hash(
+    input: impl Read + Send,
+    lines: bool,
+    suite: Suite,
+    leaf_of: &(dyn Fn(&[u8]) -> Hash + Sync),
+    job: &Job<'_>,
+) -> Result<Side, FhirFileError> {
+    hash_blocks(
+        input,
+        lines,
+        suite,
+        |block| block.records().map(|(_, record)| leaf_of(record)).collect(),
+        job,
+    )
+}
+
+/// The Merkle root of a FHIR file over its records, with leaves under `key`.
+pub fn hash_under(
+    key: &Prf,
+    input: impl Read + Send,
+    lines: bool,
+    suite: Suite,
+    job: &Job<'_>,
+) -> Result<Side, FhirFileError> {
+    let leaves = |block: &Block| merkle::leaves(key, block.records().map(|(_, record)| record));
+    hash_blocks(input, lines, suite, leaves, job)
+}
+
+fn hash_blocks(
+    input: impl Read + Send,
+    lines: bool,
+    suite: Suite,
+    leaves_of: impl Fn(&Block) -> Vec<Hash>,
+    job: &Job<'_>,
+) -> Result<Side, FhirFileError> {
+    let mut source = Lines::new(input, lines, job);
+    let mut tree = Builder::new(suite);
+    let mut bytes = 0;
+    while let Some(block) = source.next_block()? {
+        if job.check().is_err() {
+            return Err(FhirFileError::Interrupted);
+        }
+        bytes += block.bytes.len() as u64;
+        tree.extend(&leaves_of(&block));
+    }
+    Ok(Side::new(&tree, tree.count(), bytes))
+}
+
+fn format_name(lines: bool) -> &'static str {
+    if lines { "fhir r4 (ndjson)" } else { "fhir r4 (json)" }
+}
+
+/// Whole records, in source order.
+pub(super) struct Block {
+    bytes: Vec<u8>,
+    /// The line of the first record, from 1.
+    first_line: u64,
+    lines: bool,
+}
+
+impl Block {
+    /// The records with their line numbers, without blank lines.
+    pub(super) fn records(&self) -> impl Iterator<Item = (u64, &[u8])> {
+        self.places().map(|(line, place)| (line, &self.bytes[place]))
+    }
+
+    /// The line and the byte range of each record.
+    fn places(&self) -> impl Iterator<Item = (u64, Range<usize>)> {
+        let mut start = 0;
+        let places = std::iter::from_fn(move || {
+            let rest = &self.bytes[start..];
+            let end = match memchr::memchr(b'\n', rest).filter(|_| self.lines) {
+                Some(at) => start + at + 1,
+                None if rest.is_empty() => return None,
+                None => self.bytes.len(),
+            };
+            Some(std::mem::replace(&mut start, end)..end)
+        });
+        let numbered = (self.first_line..).zip(places);
+        numbered.filter(|(_, place)| !self.bytes[place.clone()].trim_ascii_start().is_empty())
+    }
+}
+
+/// Cuts NDJSON into blocks at line ends, or takes a file as one block.
+pub(super) struct Lines<R> {
+    input: R,
+    lines: bool,
+    block_size: usize,
+    limit: usize,
+    carry: Vec<u8>,
+    next_line: u64,
+    done: bool,
+}
+
+impl<R: Read> Lines<R> {
+    pub(super) fn new(input: R, lines: bool, job: &Job<'_>) -> Self {
+        let limit = if lines { job.max_record } else { job.memory };
+        Lines {
+            input,
+            lines,
+            block_size: job.block_size(),
+            limit,
+            carry: Vec::new(),
+            next_line: 1,
+            done: false,
+        }
+    }
+
+    pub(super) fn next_block(&mut self) -> Result<Option<Block>, FhirFileError> {
+        self.next_block_in(None)
+    }
+
+    /// Reads the next block, into the memory of one that is no longer needed.
+    fn next_block_in(&mut self, spare: Option<Vec<u8>>) -> Result<Option<Block>, FhirFileError> {
+        let mut buffer = spare.unwrap_or_default();
+        buffer.clear();
+        buffer.append(&mut self.carry);
+        let mut wanted = if self.lines { self.block_size } else { self.limit.saturating_add(1) };
+        while !self.done {
+            let missing = wanted.saturating_sub(buffer.len());
+            if self.lines {
+                buffer.reserve(missing);
+            }
+            let read = self.input.by_ref().take(missing as u64).read_to_end(&mut buffer);
+            self.done = read.map_err(FhirFileError::Read)? < missing;
+            if self.done {
+                break;
+            }
+            if !self.lines {
+                return Err(FhirFileError::TooLarge { limit: self.limit });
+            }
+            if let Some(end) = memchr::memrchr(b'\n', &buffer) {
+                self.carry.extend_from_slice(&buffer[end + 1..]);
+                buffer.truncate(end + 1);
+                break;
+            }
+            if buffer.len() > self.limit {
+                return Err(FhirFileError::TooLong { line: self.next_line, limit: self.limit });
+            }
+            wanted = buffer.len() * 2;
+        }
+        if buffer.is_empty() {
+            return Ok(None);
+        }
+        let block = Block { first_line: self.next_line, lines: self.lines, bytes: buffer };
+        self.next_line += memchr::memchr_iter(b'\n', &block.bytes).count() as u64;
+        Ok(Some(block))
+    }
+}
+
+/// The results for one block.
+struct BlockResult {
+    out: Vec<u8>,
+    /// The end of each record and its rank, if the records are written in another order.
+    ends: Vec<usize>,
+    ranks: Vec<u128>,
+    leaves_in: Vec<Hash>,
+    leaves_out: Vec<Hash>,
+    /// The numbers of the dropped records in the block, counted from 0.
+    dropped: Vec<u64>,
+    part: Part,
+    bytes_in: u64,
+}
+
+fn process(
+    block: &Block,
+    executor: &FhirExecutor,
+    (scratch, openings): &mut (Scratch, Openings),
+    keys: &FileKeys,
+    order: Option<&Order>,
+    spec: &Spec,
+    mut out: Vec<u8>,
+) -> Result<BlockResult, FhirFileError> {
+    out.clear();
+    out.reserve(block.bytes.len() + block.bytes.len() / 8);
+    let mut done = BlockResult {
+        out,
+        ends: Vec::new(),
+        ranks: Vec::new(),
+        leaves_in: merkle::leaves(&keys.input_leaves, block.records().map(|(_, record)| record)),
+        leaves_out: Vec::new(),
+        dropped: Vec::new(),
+        part: Part::new(spec),
+        bytes_in: block.bytes.len() as u64,
+    };
+    // Checking the whole block for UTF-8 is quicker. If it fails, each record is checked, so that
+    // the error names the right one.
+    let text = simdutf8::basic::from_utf8(&block.bytes).ok();
+    let mut written = Vec::with_capacity(done.leaves_in.len());
+    for (n, (line, place)) in block.places().enumerate() {
+        let bytes = &block.bytes[place.clone()];
+        // The line number is part of the record's identity, so that equal lines get different
+        // noise.
+        let record = keys.noise.record(line, done.leaves_in[n]);
+        // A byte-order mark and the line end are not JSON; the line end stays.
+        let json = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii();
+        let end = &bytes[bytes.trim_ascii_end().len()..];
+        let start = done.out.len();
+        let outcome = match text {
+            Some(text) => {
+                let text = &text[place];
+                let text = text.strip_prefix('\u{feff}').unwrap_or(text).trim_ascii();
+                executor.text(text, &record, scratch, &mut done.out)
+            }
+            None => executor.record(json, &record, scratch, &mut done.out),
+        };
+        let outcome = outcome.map_err(|error| FhirFileError::Record { line, error })?;
+        let is_written = outcome == RecordOutcome::Written;
+        if let Some(recoder) = &executor.recoder
+            && let Some(recoded) = recode::record(json, &done.out[start..], recoder)
+        {
+            done.out.truncate(start);
+            done.out.extend(recoded);
+        }
+        if scratch.may_hold_patients() {
+            executor.kept.observe(json, &done.out[start..]);
+            demographics::observe(
+                json,
+                is_written.then(|| &done.out[start..]),
+                line,
+                &mut done.part,
+            );
+        }
+        if is_written {
+            done.out.extend_from_slice(end);
+            if let Some(order) = order {
+                if end.is_empty() {
+                    done.out.push(b'\n');
+                }
+                done.ends.push(done.out.len());
+                done.ranks.push(order.rank(keys.noise.place(line)));
+            }
+            written.push((start..done.out.len(), scratch.opening().min(done.out.len() - start)));
+        } else if keys.kinds.is_some() {
+            done.dropped.push(n as u64);
+        }
+    }
+    let records: Vec<_> =
+        written.into_iter().map(|(place, opening)| (&done.out[place], opening)).collect();
+    done.leaves_out = openings.leaves(&records);
+    Ok(done)
+}

@@ -1,0 +1,468 @@
+//! Plans applied to FHIR R4 (4.0.1) JSON.
+//!
+//! Rules name elements by [paths](path) (`match = { fhir = "Patient.name" }`). They are compiled
+//! over the [model] of FHIR into an [automaton]. A record is a resource or a Bundle of resources.
+//! The [walk] reads it once, validates every byte and notes the changes. Then the [splice] computes
+//! the replacements and copies the record with them in place. It cannot do so earlier, because the
+//! patient may be named after the first date.
+//!
+//! # Guarantees
+//! - **First rule wins**: the first rule that matches an element, or anything above it, governs the
+//!   element ([automaton]).
+//! - **Fail closed**: under `unmatched = "drop"`, three things are not released: elements that no
+//!   rule governs, elements that FHIR R4 does not have, and JSON of a shape that its element cannot
+//!   have. A resource type that FHIR R4 does not have is refused under any plan.
+//! - **Links survive**: an action on ids replaces the id in
+//!   `Resource.id`, in references and in `fullUrl` by one function ([reference](mod@reference)).
+//! - **Valid stays valid**: the output is FHIR wherever the input was. The exception is elements
+//!   that a resource must have and a rule removes ([splice]). Changed resources carry [security
+//!   labels](security).
+//! - **Untouched bytes stay**: a part that no rule changes is copied byte for byte, with its
+//!   spacing and the spelling of its numbers.
+//! - Errors name a byte and a path, never a value.
+//!
+//! The patient of a resource is its `patient`, `subject`, `beneficiary`, `individual` or `for`, if
+//! that refers to a Patient. In an Appointment and similar resources it is the participant who is a
+//! Patient. Otherwise the resource is its own patient. All dates of one patient therefore move
+//! together, whichever name the entries of a Bundle use for the patient (`people.rs`).
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `path`, `criteria`, `decided` | the paths of rules; their criteria; remembered results |
+//! | `model`, `primitive`, `name` | the elements of FHIR R4; the texts of values; property names |
+//! | `automaton`, `walk`, `splice` | the rule for each element; reading a record; writing it |
+//! | `scan`, `recurring`, `place` | JSON tokens; objects that recur; the path of a byte |
+//! | `reference`, `rename`, `pattern` | ids in references; replacing identifiers; their format |
+//! | `people`, `demographics` | the patients of a Bundle; the patients as a table |
+//! | `recode` | the locally recoded attributes of patients |
+//! | `owner` | the one patient of a whole record, for a custodian |
+//! | `file`, `opening` | FHIR files; Merkle leaves of records |
+//! | `security`, `survey`, `kinds` | security labels; the scan; the kind at a path |
+//! | `conditional`, `kept`, `node` | references by identifier; kept identifiers; quick look-ups |
+
+use std::sync::Arc;
+
+use medveil_deid_core::action::{Change, Effect, Method, ParameterError, Refusal, Site, Takes};
+use medveil_deid_core::loss::Loss;
+use medveil_deid_core::plan::{Invalid, Match, Plan, Unmatched};
+use medveil_deid_core::study::{Record, Study};
+
+pub mod automaton;
+mod conditional;
+mod criteria;
+mod decided;
+pub mod demographics;
+mod file;
+mod kept;
+mod kinds;
+pub mod model;
+mod name;
+#[doc(hidden)]
+pub mod named;
+mod node;
+mod opening;
+#[doc(hidden)]
+pub mod owner;
+pub mod path;
+mod pattern;
+mod people;
+mod place;
+mod primitive;
+#[doc(hidden)]
+pub mod recode;
+mod recurring;
+pub mod reference;
+mod rename;
+pub mod scan;
+pub mod security;
+pub mod splice;
+mod survey;
+pub mod walk;
+
+use automaton::{Automaton, Form, Policy, Program, RuleEffect, Scope};
+#[doc(hidden)]
+pub use conditional::ConditionalReferences;
+#[doc(hidden)]
+pub use file::dry_run;
+pub use file::{
+    FhirFileError, FhirOutcome, deidentify, deidentify_to, hash as hash_file,
+    hash_under as hash_file_under,
+};
+use model::Model;
+use path::{Path, PathError};
+use scan::{Fault, FaultKind, Skimmer};
+use security::Labels;
+use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
+#[doc(hidden)]
+pub use survey::by_path;
+pub use survey::scan as scan_file;
+use walk::{Tape, Walker, What};
+
+/// A plan's rules for FHIR, bound to a study. Threads share it, and each thread has its own
+/// [`Scratch`].
+pub struct FhirExecutor {
+    program: Arc<Program>,
+    rules: Vec<Prepared>,
+    /// The place of each rule in the plan.
+    numbers: Vec<usize>,
+    plan_rules: usize,
+    invalid: Invalid,
+    references: Arc<ConditionalReferences>,
+    kept: kept::KeptIdentifiers,
+    /// Recodes the patients of files after the rules.
+    #[doc(hidden)]
+    pub recoder: Option<recode::Recoder>,
+}
+
+/// A rule of the plan that cannot be applied to FHIR.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("rule {}: {fault}", rule + 1)]
+pub struct FhirPlanError {
+    /// The rule, counted from 0.
+    pub rule: usize,
+    /// The reason.
+    pub fault: FhirPlanFault,
+}
+
+/// The reasons why a rule cannot be applied to FHIR.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FhirPlanFault {
+    /// The path is not understood.
+    #[error("`match.fhir`, {0}")]
+    Path(PathError),
+    /// The action cannot be bound to the study.
+    #[error("{0}")]
+    Action(ParameterError),
+}
+
+/// A record that cannot be processed: the place and the reason, without the value.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("byte {offset}, {path}: {reason}")]
+pub struct RecordError {
+    /// The byte in the record, counted from 0.
+    pub offset: usize,
+    /// The FHIR path.
+    pub path: String,
+    /// The reason.
+    pub reason: RecordFault,
+}
+
+impl RecordError {
+    fn new(bytes: &[u8], offset: usize, reason: RecordFault) -> RecordError {
+        RecordError { offset, path: shortened(place::path(bytes, offset)), reason }
+    }
+}
+
+/// The reasons why a record cannot be processed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RecordFault {
+    /// It is not FHIR JSON.
+    #[error("{0}")]
+    Malformed(FaultKind),
+    /// An action refuses a value in it.
+    #[error("{0}")]
+    Refused(Refusal),
+}
+
+/// The outcome of a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RecordOutcome {
+    /// It was written.
+    Written,
+    /// A rule drops it.
+    Dropped,
+    /// FHIR R4 does not have its resource type. The plan says `invalid = "redact"`, so the record
+    /// is left out.
+    UnknownType,
+}
+
+/// Counts of a run, without values.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// Records written.
+    pub written: u64,
+    /// Records dropped by a rule.
+    pub dropped: u64,
+    /// Records and Bundle entries left out because FHIR R4 does not have their type.
+    pub unknown_types: u64,
+    /// Values removed because their action could not read them.
+    pub invalid: u64,
+    /// Elements that each rule of the plan changed or removed.
+    pub rules: Vec<u64>,
+    /// Whether each rule of the plan governed an element.
+    pub met: Vec<bool>,
+    /// Elements removed because no rule governs them.
+    pub unmatched: u64,
+    /// The highest privacy loss from noise of a written record, added up over its values: in
+    /// millionths of epsilon, and delta in units of `10^-12`.
+    pub most: (u64, u64),
+}
+
+impl Tally {
+    /// Adds the figures of another thread.
+    pub fn add(&mut self, other: &Tally) {
+        self.written += other.written;
+        self.dropped += other.dropped;
+        self.unknown_types += other.unknown_types;
+        self.invalid += other.invalid;
+        self.unmatched += other.unmatched;
+        self.rules.resize(self.rules.len().max(other.rules.len()), 0);
+        self.rules.iter_mut().zip(&other.rules).for_each(|(sum, more)| *sum += more);
+        self.met.resize(self.met.len().max(other.met.len()), false);
+        self.met.iter_mut().zip(&other.met).for_each(|(met, too)| *met |= too);
+        self.most = larger(self.most, other.most);
+    }
+
+    /// The highest privacy loss that noise causes for one record; `None` without noise.
+    pub fn loss(&self) -> Option<Loss> {
+        (self.most != (0, 0)).then(|| Loss::of(self.most))
+    }
+}
+
+fn larger(one: (u64, u64), other: (u64, u64)) -> (u64, u64) {
+    (one.0.max(other.0), one.1.max(other.1))
+}
+
+/// The working memory of one thread, with the states of the automaton that its data has reached.
+pub struct Scratch {
+    automaton: Automaton,
+    tape: Tape,
+    skimmer: Skimmer,
+    work: Workspace,
+    written: u64,
+    dropped: u64,
+    unknown_types: u64,
+    most: (u64, u64),
+}
+
+impl Scratch {
+    /// Whether the record that was processed last can hold a Patient that
+    /// [`demographics`] looks at, as itself or in an `entry`.
+    fn may_hold_patients(&self) -> bool {
+        let Some(record) = self.tape.resources.first() else { return true };
+        demographics::looks_into(Model::r4().get(record.ty).name) || self.tape.unknown_property
+    }
+
+    /// The approximate length of the opening of the last written record: bytes that other records
+    /// of its kind share.
+    fn opening(&self) -> usize {
+        self.work.opening
+    }
+}
+
+impl FhirExecutor {
+    /// Compiles the plan's rules for FHIR and binds their actions to the study.
+    pub fn new(plan: &Plan, study: &Study) -> Result<Self, FhirPlanError> {
+        let (mut rules, mut paths, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
+        for (rule, found) in plan.rules.iter().enumerate() {
+            let fail = |fault| FhirPlanError { rule, fault };
+            let Match::Fhir(text) = &found.matcher else { continue };
+            let path = Path::parse(text).map_err(|e| fail(FhirPlanFault::Path(e)))?;
+            let Method { name: method, change, .. } = *found.action.method();
+            let effect = match found.action.on_whole() {
+                Some(Effect::Kept) => RuleEffect::Keep,
+                Some(Effect::Removed) => RuleEffect::Remove,
+                Some(Effect::Replaced) => RuleEffect::Replace,
+                _ => RuleEffect::Apply(scope(found.action.method())),
+            };
+            let transform = match effect {
+                RuleEffect::Keep | RuleEffect::Remove => None,
+                RuleEffect::Apply(_) | RuleEffect::Replace => {
+                    let bind = |kind| {
+                        let bound = found.action.prepare(&Site { study, kind, label: text });
+                        bound.map_err(|e| fail(FhirPlanFault::Action(e)))
+                    };
+                    let [birth, date, age, postcode] = Form::KINDS.map(Some);
+                    let kinds = [bind(birth)?, bind(date)?, bind(age)?, bind(postcode)?];
+                    Some(ByKind { plain: bind(None)?, kinds })
+                }
+            };
+            rules.push(Prepared {
+                by_value: transform.as_ref().is_some_and(ByKind::is_by_value),
+                transform,
+                labels: Labels::of(method),
+                identity: change.is_token(),
+                restorable: found.action.is_reversible(),
+                shifts: change == Change::Shifted,
+                cost: match Loss::of_parameters(&found.action.parameters()) {
+                    // A loss that does not fit into the integers is more than any budget grants.
+                    Some(loss) => loss.exactly().unwrap_or((u64::MAX, u64::MAX)),
+                    None => (0, 0),
+                },
+            });
+            paths.push((path, effect));
+            numbers.push(rule);
+        }
+        let unmatched = match plan.head.unmatched {
+            Unmatched::Drop => Policy::Drop,
+            Unmatched::Keep => Policy::Keep,
+        };
+        let program = Arc::new(Program::new(&paths, unmatched, unmatched));
+        Ok(FhirExecutor {
+            program,
+            rules,
+            numbers,
+            plan_rules: plan.rules.len(),
+            invalid: plan.head.invalid,
+            references: Arc::default(),
+            kept: kept::KeptIdentifiers::default(),
+            recoder: None,
+        })
+    }
+
+    /// Follows these references in all later files.
+    #[doc(hidden)]
+    pub fn follow(&mut self, references: ConditionalReferences) {
+        self.references = Arc::new(references);
+    }
+
+    /// The elements of patients whose direct identifiers were released unchanged so far.
+    #[doc(hidden)]
+    pub fn kept_identifiers(&self) -> Vec<String> {
+        self.kept.paths()
+    }
+
+    /// Whether the plan removes an identifier of this system from resources of a type, or a part of
+    /// it. The counts of `scratch` are meaningless afterwards.
+    fn removes_identifier(&self, ty: &str, system: &str, scratch: &mut Scratch) -> bool {
+        let identifier = serde_json::json!({ "system": system, "value": "0" });
+        let sample =
+            serde_json::json!({ "resourceType": ty, "identifier": [identifier] }).to_string();
+        let Scratch { automaton, tape, skimmer, .. } = scratch;
+        tape.clear();
+        skimmer.clear();
+        Walker::new(&sample, automaton, tape, skimmer, false).record().is_ok()
+            && tape.entries.iter().any(|entry| matches!(entry.what, What::Remove))
+    }
+
+    /// Creates the working memory for one thread.
+    pub fn scratch(&self) -> Scratch {
+        let counts = vec![0; self.program.rule_count() + 1];
+        Scratch {
+            automaton: Automaton::new(Arc::clone(&self.program)),
+            tape: Tape { counts, ..Tape::default() },
+            skimmer: Skimmer::default(),
+            work: Workspace::new(Arc::clone(&self.references)),
+            written: 0,
+            dropped: 0,
+            unknown_types: 0,
+            most: (0, 0),
+        }
+    }
+
+    /// Applies the plan to one record (a resource or a Bundle). Appends the result to
+    /// `out` if the outcome is [`RecordOutcome::Written`], and nothing otherwise. `scratch` must
+    /// come from this executor.
+    pub fn record(
+        &self,
+        bytes: &[u8],
+        record: &Record<'_>,
+        scratch: &mut Scratch,
+        out: &mut Vec<u8>,
+    ) -> Result<RecordOutcome, RecordError> {
+        match std::str::from_utf8(bytes) {
+            Ok(text) => self.text(text, record, scratch, out),
+            Err(error) => Err(RecordError::new(
+                bytes,
+                error.valid_up_to(),
+                RecordFault::Malformed(FaultKind::Utf8),
+            )),
+        }
+    }
+
+    /// [`FhirExecutor::record`] for bytes that are known to be UTF-8.
+    fn text(
+        &self,
+        text: &str,
+        record: &Record<'_>,
+        scratch: &mut Scratch,
+        out: &mut Vec<u8>,
+    ) -> Result<RecordOutcome, RecordError> {
+        let error = |offset, reason| RecordError::new(text.as_bytes(), offset, reason);
+        scratch.tape.clear();
+        scratch.skimmer.clear();
+        let strict = self.invalid == Invalid::Fail;
+        let Scratch { automaton, tape, skimmer, work, .. } = scratch;
+        match Walker::new(text, automaton, tape, skimmer, strict).record() {
+            Ok(()) => {}
+            Err(Fault { kind: FaultKind::UnknownResource, .. }) if !strict => {
+                scratch.unknown_types += 1;
+                return Ok(RecordOutcome::UnknownType);
+            }
+            Err(Fault { offset, kind }) => return Err(error(offset, RecordFault::Malformed(kind))),
+        }
+        let splicer = Splicer {
+            text,
+            tape,
+            automaton,
+            rules: &self.rules,
+            record,
+            invalid: self.invalid,
+            work,
+        };
+        match splicer.run(out) {
+            Ok(true) => {
+                scratch.written += 1;
+                scratch.most = larger(scratch.most, self.cost(scratch.work.values()));
+                Ok(RecordOutcome::Written)
+            }
+            Ok(false) => {
+                scratch.dropped += 1;
+                Ok(RecordOutcome::Dropped)
+            }
+            Err(Refused { offset, refusal }) => Err(error(offset, RecordFault::Refused(refusal))),
+        }
+    }
+
+    /// The privacy loss of a record in which each rule has changed this many values. Each value
+    /// gets its own noise, so the losses add up.
+    fn cost(&self, values: &[u32]) -> (u64, u64) {
+        self.rules.iter().zip(values).fold((0u64, 0u64), |(epsilon, delta), (rule, values)| {
+            let times = |cost: u64| cost.saturating_mul(u64::from(*values));
+            (epsilon.saturating_add(times(rule.cost.0)), delta.saturating_add(times(rule.cost.1)))
+        })
+    }
+
+    /// The counts of everything processed with this memory so far.
+    pub fn tally(&self, scratch: &Scratch) -> Tally {
+        let mut rules = vec![0; self.plan_rules];
+        for (number, count) in self.numbers.iter().zip(&scratch.tape.counts) {
+            rules[*number] += count;
+        }
+        let mut met = vec![false; self.plan_rules];
+        for (number, governed) in self.numbers.iter().zip(scratch.automaton.met()) {
+            met[*number] = *governed;
+        }
+        Tally {
+            written: scratch.written,
+            dropped: scratch.dropped,
+            unknown_types: scratch.unknown_types + scratch.tape.unknown_resources,
+            invalid: scratch.work.invalid,
+            rules,
+            met,
+            unmatched: scratch.tape.counts.last().copied().unwrap_or_default(),
+            most: scratch.most,
+        }
+    }
+}
+
+/// Shortens a path for a message. The beginning of a very deep path is enough, since the message
+/// also names the byte.
+fn shortened(path: String) -> String {
+    const LONGEST: usize = 160;
+    match path.char_indices().nth(LONGEST) {
+        Some((end, _)) => format!("{}...", &path[..end]),
+        None => path,
+    }
+}
+
+/// The types that an action can read.
+fn scope(method: &Method) -> Scope {
+    match method.takes {
+        Takes::Dates => Scope::Dates,
+        Takes::Figures => Scope::Figures,
+        Takes::Numbers => Scope::Numbers,
+        Takes::Any => Scope::Any,
+    }
+}

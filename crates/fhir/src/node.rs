@@ -1,0 +1,58 @@
+//! Looks up a few members of a record without parsing the rest. Malformed JSON has no members.
+
+use std::borrow::Cow;
+
+use crate::criteria::{items, members};
+use crate::scan;
+
+/// A JSON value in a record.
+#[derive(Clone, Copy)]
+pub(super) struct Node<'a> {
+    pub(super) bytes: &'a [u8],
+    pub(super) at: usize,
+}
+
+impl<'a> Node<'a> {
+    /// Visits the resource of a record, or those in its Bundle, with their types.
+    pub(super) fn resources(record: &'a [u8], visit: &mut dyn FnMut(&str, Node<'a>)) {
+        let bytes = record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record);
+        Node { bytes, at: scan::space(bytes, 0) }.visit(0, visit);
+    }
+
+    /// The value of a member, or its items if it is a list.
+    pub(super) fn children(self, name: &str) -> Vec<Node<'a>> {
+        let bytes = self.bytes;
+        match members(bytes, self.at).find(|(key, _)| key.text(bytes) == name) {
+            Some((_, at)) if bytes.get(at) == Some(&b'[') => {
+                items(bytes, at).map(|at| Node { bytes, at }).collect()
+            }
+            Some((_, at)) => vec![Node { bytes, at }],
+            None => Vec::new(),
+        }
+    }
+
+    /// The value, if it is a string.
+    pub(super) fn text(self) -> Option<Cow<'a, str>> {
+        if self.bytes.get(self.at) != Some(&b'"') {
+            return None;
+        }
+        Some(scan::string(self.bytes, self.at).ok()?.text(self.bytes))
+    }
+
+    pub(super) fn member_text(self, name: &str) -> Option<Cow<'a, str>> {
+        self.children(name).first()?.text()
+    }
+
+    fn visit(self, depth: u32, visit: &mut dyn FnMut(&str, Node<'a>)) {
+        let Some(ty) = self.member_text("resourceType") else { return };
+        if ty != "Bundle" {
+            visit(&ty, self);
+        } else if depth < scan::MAX_DEPTH {
+            for resource in
+                self.children("entry").iter().flat_map(|entry| entry.children("resource"))
+            {
+                resource.visit(depth + 1, visit);
+            }
+        }
+    }
+}

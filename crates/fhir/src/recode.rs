@@ -1,0 +1,209 @@
+//! Local recoding: replaces the attributes of patients in a record that the rules have cleaned, and
+//! removes the elements that repeat them.
+
+use std::borrow::Cow;
+use std::sync::{Arc, LazyLock};
+
+use medveil_deid_core::kind::Kind;
+use memchr::memmem::{self, Finder};
+use serde_json::{Map, Value, json};
+
+use crate::node::Node;
+use crate::{criteria, people, scan};
+
+/// Takes a patient's raw identifier, and changes the values of the format's attributes in place. An
+/// empty value is removed.
+#[doc(hidden)]
+pub type Recoder = Arc<dyn Fn(&str, &mut [String]) + Send + Sync>;
+
+/// The names and kinds of the values that a [`Recoder`] gets.
+#[doc(hidden)]
+pub const ATTRIBUTES: [(&str, Kind); 8] = [
+    ("Patient.gender", Kind::Sex),
+    ("Patient.birthDate", Kind::BirthDate),
+    ("Patient.maritalStatus", Kind::MaritalStatus),
+    ("Patient.address.city", Kind::Geography),
+    ("Patient.address.district", Kind::Geography),
+    ("Patient.address.state", Kind::Geography),
+    ("Patient.address.postalCode", Kind::Postcode),
+    ("Patient.address.country", Kind::Nationality),
+];
+
+/// Whether JSON may hold a Patient. An escape could spell the type in another way.
+pub(super) fn may_hold_patient(json: &[u8]) -> bool {
+    memmem::find(json, b"\"Patient\"").is_some() || memmem::find(json, b"\\u00").is_some()
+}
+
+/// Recodes `cleaned`, which the rules made of `raw`; `None` if nothing changes.
+pub(super) fn record(raw: &[u8], cleaned: &[u8], recoder: &Recoder) -> Option<Vec<u8>> {
+    static MARKS: LazyLock<Vec<Finder<'static>>> = LazyLock::new(|| {
+        let marks = ["\"Patient\"", "Person\"", "Age\"", "\\u00"];
+        marks.into_iter().chain(AGE_CODES).map(Finder::new).collect()
+    });
+    MARKS.iter().find_map(|mark| mark.find(cleaned))?;
+    let (before, mut after) = (patients(raw), patients(cleaned));
+    // If a rule removed some patients of a Bundle, the others cannot be told by their position.
+    if before.len() != after.len() {
+        after.clear();
+    }
+    let patients = after.into_iter().zip(before).map(|((at, _), (_, id))| (at, id)).collect();
+    let rewriter = Rewriter { bytes: cleaned, patients, recoder };
+    rewriter.value(scan::space(cleaned, 0), "")
+}
+
+/// The offset and identifier of each Patient that is the record, or one of its entries.
+fn patients(bytes: &[u8]) -> Vec<(usize, String)> {
+    let text = std::str::from_utf8(bytes).unwrap_or_default();
+    let root = Node { bytes, at: scan::space(bytes, 0) };
+    let entries = root.children("entry").into_iter();
+    let entries = entries.filter_map(|entry| Some((first(entry, "resource")?, entry)));
+    std::iter::once((root, root))
+        .chain(entries)
+        .filter(|(resource, _)| resource.member_text("resourceType").as_deref() == Some("Patient"))
+        .map(|(resource, entry)| {
+            let id = people::name(text, resource.at, entry.member_text("fullUrl").as_deref());
+            (resource.at, id.unwrap_or_default())
+        })
+        .collect()
+}
+
+/// Rebuilds the objects and lists that change, and copies the other values byte for byte.
+struct Rewriter<'a> {
+    bytes: &'a [u8],
+    /// The raw identifiers of the patients to recode, sorted by offset.
+    patients: Vec<(usize, String)>,
+    recoder: &'a Recoder,
+}
+
+impl Rewriter<'_> {
+    /// The new form of a value in a resource of this type; `None` if it is unchanged.
+    fn value(&self, at: usize, resource: &str) -> Option<Vec<u8>> {
+        match self.bytes.get(at)? {
+            b'{' => self.object(Node { bytes: self.bytes, at }, resource),
+            b'[' => {
+                let items = criteria::items(self.bytes, at);
+                let items: Vec<_> = items.map(|at| self.part(at, at, resource)).collect();
+                is_changed(&items).then(|| [b"[".as_slice(), &items.join(&b','), b"]"].concat())
+            }
+            _ => None,
+        }
+    }
+
+    /// The item or member that begins at `start`, and whose value is at `at`.
+    fn part(&self, start: usize, at: usize, resource: &str) -> Cow<'_, [u8]> {
+        match self.value(at, resource) {
+            Some(value) => Cow::Owned([&self.bytes[start..at], &value].concat()),
+            None => Cow::Borrowed(&self.bytes[start..scan::pass(self.bytes, at).unwrap_or(at)]),
+        }
+    }
+
+    fn object(&self, node: Node<'_>, resource: &str) -> Option<Vec<u8>> {
+        let ty = node.member_text("resourceType");
+        let resource = ty.as_deref().unwrap_or(resource);
+        let is_age = resource == "Observation" && has_age_code(node);
+        let (mut members, mut has_lost) = (Vec::new(), false);
+        for (key, at) in criteria::members(self.bytes, node.at) {
+            let name = key.text(self.bytes);
+            let name = name.trim_start_matches('_');
+            if is_age && name.starts_with("value") || tells_attribute(ty.as_deref(), name) {
+                has_lost = true;
+            } else {
+                members.push(self.part(key.start - 1, at, resource));
+            }
+        }
+        if let Ok(found) = self.patients.binary_search_by_key(&node.at, |(at, _)| *at) {
+            for (name, value) in self.attributes(node, &self.patients[found].1) {
+                members.push(Cow::Owned(format!("\"{name}\":{value}").into_bytes()));
+            }
+        }
+        (has_lost || is_changed(&members))
+            .then(|| [b"{".as_slice(), &members.join(&b','), b"}"].concat())
+    }
+
+    /// The recoded elements of a Patient, without those that cannot hold their label.
+    fn attributes(&self, patient: Node<'_>, id: &str) -> Vec<(&'static str, Value)> {
+        let text = |node: Option<Node<'_>>, name: &str| {
+            node.and_then(|node| node.member_text(name)).unwrap_or_default().into_owned()
+        };
+        let coding = first(patient, "maritalStatus").and_then(|status| first(status, "coding"));
+        let address = first(patient, "address");
+        let mut labels = ATTRIBUTES.map(|(path, kind)| match kind {
+            Kind::Sex | Kind::BirthDate => text(Some(patient), last_name(path)),
+            Kind::MaritalStatus => text(coding, "code"),
+            _ => text(address, last_name(path)),
+        });
+        (self.recoder)(id, &mut labels);
+
+        let [gender, birth, status, places @ ..] = labels;
+        let mut elements = Vec::new();
+        if ["male", "female", "other", "unknown"].contains(&gender.as_str()) {
+            elements.push(("gender", gender.into()));
+        }
+        if is_date(&birth) {
+            elements.push(("birthDate", birth.into()));
+        }
+        let address = filled(ATTRIBUTES[3..].iter().map(|(path, _)| last_name(path)).zip(places));
+        if !address.is_empty() {
+            elements.push(("address", json!([address])));
+        }
+        if !status.is_empty() {
+            let coding = filled([("code", status), ("system", text(coding, "system"))]);
+            elements.push(("maritalStatus", json!({ "coding": [coding] })));
+        }
+        elements
+    }
+}
+
+/// Whether an element of a resource is an attribute of a patient, or may repeat one.
+fn tells_attribute(resource: Option<&str>, element: &str) -> bool {
+    matches!(
+        (resource.unwrap_or_default(), element),
+        ("Patient" | "Person" | "RelatedPerson", "gender" | "birthDate" | "address" | "text")
+            | ("Patient", "maritalStatus" | "contact" | "extension")
+            | ("Condition" | "AllergyIntolerance", "onsetAge" | "abatementAge")
+            | ("Procedure", "performedAge")
+    )
+}
+
+fn has_age_code(observation: Node<'_>) -> bool {
+    let codings = observation.children("code").into_iter().flat_map(|code| code.children("coding"));
+    codings.filter_map(|coding| coding.member_text("code")).any(|code| AGE_CODES.contains(&&*code))
+}
+
+fn is_date(text: &str) -> bool {
+    let fits = |(byte, form): (u8, &u8)| byte == *form || *form == b'0' && byte.is_ascii_digit();
+    matches!(text.len(), 4 | 7 | 10) && text.bytes().zip(b"0000-00-00").all(fits)
+}
+
+fn is_changed(parts: &[Cow<'_, [u8]>]) -> bool {
+    parts.iter().any(|part| matches!(part, Cow::Owned(_)))
+}
+
+/// An object of the members that are not empty, sorted whatever features `serde_json` has.
+fn filled(members: impl IntoIterator<Item = (&'static str, String)>) -> Map<String, Value> {
+    let mut members: Vec<_> = members.into_iter().filter(|(_, text)| !text.is_empty()).collect();
+    members.sort_unstable();
+    members.into_iter().map(|(name, text)| (name.to_owned(), text.into())).collect()
+}
+
+fn first<'a>(node: Node<'a>, name: &str) -> Option<Node<'a>> {
+    node.children(name).first().copied()
+}
+
+fn last_name(path: &str) -> &str {
+    path.rsplit('.').next().unwrap_or(path)
+}
+
+/// The codes of LOINC and SNOMED CT for an age or a birth date.
+const AGE_CODES: [&str; 10] = [
+    "21112-8",
+    "21611-9",
+    "21612-7",
+    "29553-5",
+    "30525-0",
+    "30972-4",
+    "184099003",
+    "397669002",
+    "424144002",
+    "445518008",
+];

@@ -1,0 +1,72 @@
+//! A report as it is written: the measurements of a run, and the conclusions for its recipient.
+
+use std::collections::BTreeMap;
+
+use medveil_deid_core::assess::{Recipient, level};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::study::Study;
+use medveil_deid_core::workload::TableWorkload;
+use serde::Serialize;
+
+use crate::{FileReport, Grading, Report, html};
+
+/// The content of `report.json` and `report.html`.
+#[derive(Clone, Debug, Serialize)]
+pub struct Document {
+    #[serde(flatten)]
+    pub(super) report: Report,
+    /// The level under GB/T 42460-2023.
+    pub grading: Grading,
+    /// The [lost columns](FileReport::lost_columns) of each file that has some.
+    pub lost_columns: BTreeMap<String, Vec<String>>,
+    /// The results of the study's workload, by file.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub workload: BTreeMap<String, TableWorkload>,
+}
+
+impl Document {
+    /// The steward's document on a run, with the recipient and the workload of its study.
+    pub fn new(report: &Report, study: &Study) -> Self {
+        let mut document = Document::for_recipient(report, study.recipient());
+        if let Some(trial) = study.workload().filter(|_| report.exact) {
+            document.workload = trial.results();
+        }
+        document
+    }
+
+    pub(super) fn for_recipient(report: &Report, recipient: Recipient) -> Self {
+        let mut report = report.clone();
+        for file in &mut report.files {
+            if let (Some(assessment), Some(evaluation)) = (&file.assessment, &mut file.evaluation) {
+                evaluation.level = level(assessment, report.plan.release_model, &recipient);
+            }
+        }
+        let lost = |file: &FileReport| {
+            let columns: Vec<_> = file.lost_columns().into_iter().map(str::to_owned).collect();
+            (!columns.is_empty()).then(|| (file.path.clone(), columns))
+        };
+        Document {
+            grading: Grading::new(&report, recipient),
+            lost_columns: report.files.iter().filter_map(lost).collect(),
+            workload: BTreeMap::new(),
+            report,
+        }
+    }
+
+    /// The document for the release. A workload has exact figures about the raw data, so it stays
+    /// with the steward.
+    #[must_use]
+    pub fn leaving(self) -> Self {
+        Document { report: self.report.leaving(), workload: BTreeMap::new(), ..self }
+    }
+
+    /// The text of `report.json`.
+    pub fn to_json_text(&self) -> String {
+        serde_json::to_string_pretty(self).expect("a report has string keys only") + "\n"
+    }
+
+    /// The text of `report.html`, which opens in the language `first`.
+    pub fn to_html(&self, first: Language) -> String {
+        html::page(self, first)
+    }
+}

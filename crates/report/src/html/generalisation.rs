@@ -1,0 +1,108 @@
+//! The section about the search: the level of each column, and the reasons.
+
+use maud::{Markup, html};
+use medveil_deid_core::search::SearchedColumn;
+
+use super::figure::{count, percent};
+use super::{name, say, text, words};
+use crate::{Generalised, LocalRecoding, Report};
+
+/// The section. It is empty if no table was searched.
+pub(super) fn section(report: &Report) -> Markup {
+    let searched = report.files.iter().filter_map(|file| Some((file, file.search.as_ref()?)));
+    html! {
+        @if searched.clone().next().is_some() {
+            section {
+                h2 { (say("What was generalised further, and why", "进一步的泛化及其理由")) }
+                @for (file, search) in searched {
+                    h3 { (name(&file.path)) }
+                    ul { @for reason in &search.why { li { (words(reason)) } } }
+                    @if search.found.changed() {
+                        @match LocalRecoding::new(&search.found) {
+                            Some(local) => (recoded(search, local)),
+                            None => (levels(search)),
+                        }
+                    }
+                    (models(search))
+                }
+            }
+        }
+    }
+}
+
+fn recoded(search: &Generalised, local: LocalRecoding<'_>) -> Markup {
+    html! { div .scroll { table {
+        caption { (say("Recoding after the rules. A loss of 100 % means every cell is suppressed.",
+            "规则处理后的重编码。损失 100% 表示全部单元格被抑制。")) }
+        thead { tr {
+            th scope="col" { (say("Column", "列")) }
+            th scope="col" { (say("Treatment", "处理")) }
+            th .n scope="col" { (say("Loss", "损失")) }
+        } }
+        tbody { @for column in &search.found.columns { tr {
+            th scope="row" { (name(&column.column)) }
+            td { (local.treatment(&column.column).map_or_else(|| say("unchanged", "未变"), text)) }
+            td .n { (percent(column.loss)) }
+        } } }
+    } } }
+}
+
+fn levels(search: &Generalised) -> Markup {
+    html! { div .scroll { table {
+        caption { (say(
+            "Levels and losses by column. Level 0 is what the rules release; the highest level \
+             merges all values.",
+            "各列的层级与损失。第 0 级为规则的输出，最高级将所有取值合并为一。",
+        )) }
+        thead { tr {
+            th scope="col" { (say("Column", "列")) }
+            th scope="col" { (say("Hierarchy", "泛化层次")) }
+            th .n scope="col" { (say("Level", "层级")) }
+            th .n scope="col" { (say("Distinct values", "不同取值数")) }
+            th .n scope="col" { (say("Loss", "损失")) }
+        } }
+        tbody { @for column in &search.found.columns { (level(column)) } }
+    } } }
+}
+
+fn level(column: &SearchedColumn) -> Markup {
+    html! { tr {
+        th scope="row" { (name(&column.column)) }
+        td { @if column.hierarchy.is_empty() { "–" } @else { (name(&column.hierarchy)) } }
+        td .n { (column.level) " / " (column.highest) }
+        td .n { (count(column.values)) " → " (count(column.labels)) }
+        td .n { (percent(column.loss)) }
+    } }
+}
+
+fn models(search: &Generalised) -> Markup {
+    let without = &search.found.without_attribute;
+    html! {
+        @if !search.found.models.is_empty() {
+            div .scroll { table {
+                caption { (say("Models: what was asked and what is achieved",
+                    "隐私模型：要求与达成")) }
+                thead { tr {
+                    th scope="col" { (say("Asked", "要求")) }
+                    th .n scope="col" { (say("Achieved", "达成")) }
+                    th .n scope="col" { (say("Records dropped for it", "因此丢弃的记录")) }
+                } }
+                tbody { @for model in &search.found.models { tr {
+                    th scope="row" { (name(&model.model)) }
+                    td .n { @match model.achieved { Some(figure) => (written(figure)), None =>
+                        "–" } }
+                    td .n { (count(model.violating)) }
+                } } }
+            } }
+        }
+        @if !without.is_empty() {
+            p .note { (say("Without a sensitive attribute in the release: ",
+                "发布数据中无相应敏感属性：")) (name(&without.join(", "))) }
+        }
+    }
+}
+
+/// A whole number without decimals, any other with four.
+fn written(figure: f64) -> String {
+    if figure.fract() == 0.0 { format!("{figure:.0}") } else { format!("{figure:.4}") }
+}

@@ -1,0 +1,28 @@
+//! The section about rules of the plan that matched nothing.
+
+use maud::{Markup, html};
+
+use super::{name, say};
+use crate::Report;
+
+/// The section. It is empty if every rule matched something.
+pub(super) fn section(report: &Report) -> Markup {
+    html! {
+        @if !report.idle_rules.is_empty() {
+            section {
+                h2 { (say("Rules that matched nothing", "未匹配任何数据的规则")) }
+                p { (say(
+                    "Nothing in these data is what these rules speak of. Where you expected it, \
+                     look for a misspelling in the plan.",
+                    "本次数据中没有这些规则所指的内容。如与预期不符，请检查方案中的拼写。",
+                )) }
+                details {
+                    summary { (report.idle_rules.len()) " " (say("rules", "条规则")) }
+                    ul { @for idle in &report.idle_rules {
+                        li { (idle.rule) ": " (name(&idle.matched)) " → " (name(idle.action)) }
+                    } }
+                }
+            }
+        }
+    }
+}

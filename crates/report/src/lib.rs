@@ -1,0 +1,568 @@
+//! Reports for the person who signs for a release: what was done to the data, why, and what risk is
+//! left.
+//!
+//! A [`Document`] writes a [`Report`] as `report.json`, and as a self-contained `report.html`
+//! with the same figures in Chinese and English. **Neither contains a value of the data**, only
+//! names of columns and files, counts, shares and distances. This module has no clock, so the
+//! caller gives the time of the run.
+//!
+//! `search` reports on a search without a plan. `generalised` explains why a generalisation was
+//! chosen. `warning` has the warnings, `leaving` makes the report for the release, and `html`
+//! writes the pages. `grading` finds the level under GB/T 42460, and `lost` the lost columns.
+//! `recoding` describes local recoding.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::{
+    Assessment, Breach, Earlier, Evaluation, Joined, Recipient, evaluate,
+};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::job::{Counts, Side};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::linked_codes::LinkedPatients;
+pub use medveil_deid_core::loss::Loss;
+use medveil_deid_core::merkle::{Hash, hex_hash};
+use medveil_deid_core::plan::{Case, Linked, Plan, ReleaseModel, Unmatched};
+use medveil_deid_core::receipt::ENGINE;
+use medveil_deid_core::search::{Comparison, SearchResult, Searched};
+pub use medveil_deid_core::workload::workload_lines;
+use medveil_table::{BoundColumn, TableOutcome};
+pub use medveil_words::{Words, counted};
+use serde::Serialize;
+use serde_json::Value;
+
+mod document;
+mod generalised;
+mod grading;
+pub mod html;
+mod leaving;
+mod lost;
+mod recoding;
+mod search;
+mod warning;
+
+pub use document::Document;
+pub use grading::Grading;
+pub use lost::unmet_needs;
+pub use recoding::LocalRecoding;
+pub use search::SearchReport;
+pub use warning::{IDENTIFIERS_REMOVED, Warning};
+
+/// The format's name, in the field `format`.
+pub const FORMAT: &str = "medveil-report-v1";
+
+/// A report (see the [module](self)).
+#[derive(Clone, Debug, Serialize)]
+pub struct Report {
+    /// [`FORMAT`].
+    pub format: &'static str,
+    /// The name and version of the program that made the release.
+    pub engine: &'static str,
+    /// Whether figures about the raw data are exact. Such a report is only for the steward of the
+    /// data, and does not [leave](Report::leaving) with the release.
+    pub exact: bool,
+    /// The time of the run, in the caller's words.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+    /// The study whose pseudonyms and offsets apply.
+    pub study: String,
+    /// The plan.
+    pub plan: PlanSummary,
+    /// The result of comparing the plan's privacy requirements with the measured figures.
+    pub verdict: Verdict,
+    /// The highest privacy loss of a person through noise, summed over all of his records in all
+    /// files.
+    pub loss: Loss,
+    /// The highest privacy loss of a single record, over all files.
+    pub record_loss: Loss,
+    /// Whether the persons behind the records are known. Otherwise, [`loss`](Report::loss) counts
+    /// each record as a person.
+    pub per_person: bool,
+    /// The roots that bind the release; `None` before there is a receipt.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receipt: Option<Roots>,
+    /// The files, in the order of the run.
+    pub files: Vec<FileReport>,
+    /// The joined classes of patients over the tables that share them.
+    pub linked: Vec<Joined>,
+    /// The earlier releases to the same recipient.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier: Option<Earlier>,
+    /// The breaches of the release as a whole, in words.
+    pub reasons: Vec<Words>,
+    /// The rules that matched nothing in the whole run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub idle_rules: Vec<IdleRule>,
+    /// The case for which the plan was strengthened.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub case: Option<Case>,
+    /// The patients with pseudonyms of the consortium, if the plan asks for those.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub linkage: Option<LinkedPatients>,
+}
+
+/// A rule that matched nothing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct IdleRule {
+    /// The number of the rule, from 1.
+    pub rule: usize,
+    /// The columns, elements or tags for which it was meant.
+    pub matched: String,
+    /// The name of its action.
+    pub action: &'static str,
+}
+
+/// The plan, as a report describes it.
+#[derive(Clone, Debug, Serialize)]
+pub struct PlanSummary {
+    /// The name.
+    pub name: String,
+    /// The version.
+    pub version: u32,
+    /// SHA-256 of the canonical text.
+    #[serde(with = "hex_hash")]
+    pub sha256: Hash,
+    /// The purpose of the plan.
+    pub title: Words,
+    /// The recipients of the release.
+    pub release_model: ReleaseModel,
+    /// The laws and standards on which the plan is based.
+    pub basis: Vec<String>,
+    /// The privacy requirements, as the plan writes them.
+    pub requirements: Vec<String>,
+    /// The treatment of data that no rule matches.
+    pub unmatched: Unmatched,
+}
+
+/// The verdict on the release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Verdict {
+    /// Every measured table satisfies all requirements of the plan.
+    Met,
+    /// Every requirement is satisfied, but some column consists only of noise.
+    MetWithoutUse,
+    /// A requirement is not satisfied, or direct identifiers are released unchanged.
+    Breached,
+    /// The plan has no requirements.
+    NothingRequired,
+    /// No table was measured.
+    NotMeasured,
+}
+
+/// The Merkle roots in the receipt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Roots {
+    /// The root over the inputs.
+    #[serde(with = "hex_hash")]
+    pub input: Hash,
+    /// The root over the outputs.
+    #[serde(with = "hex_hash")]
+    pub output: Hash,
+}
+
+/// The report on one file.
+#[derive(Clone, Debug, Serialize)]
+pub struct FileReport {
+    /// The path inside the release.
+    pub path: String,
+    /// The format, such as `csv (utf-8, comma)`.
+    pub format: String,
+    /// The number of records read.
+    pub records_in: u64,
+    /// The number of records written.
+    pub records_out: u64,
+    /// The number of bytes read.
+    pub bytes_in: u64,
+    /// The number of bytes written.
+    pub bytes_out: u64,
+    /// The treatment of each column or path.
+    pub items: Vec<Item>,
+    /// The privacy loss of a record in this file. If values repeat within a record, as in FHIR, it
+    /// is that of the record with the most values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Loss>,
+    /// Facts that a reader must know.
+    pub warnings: Vec<Warning>,
+    /// The risk and utility; only for tables.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assessment: Option<Assessment>,
+    /// The verdict on the assessment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evaluation: Option<Evaluation>,
+    /// The breaches, in words.
+    pub reasons: Vec<Words>,
+    /// The generalisation of the quasi-identifiers after the rules, and its reasons.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub search: Option<Generalised>,
+}
+
+/// The result of the search for a generalisation.
+#[derive(Clone, Debug, Serialize)]
+pub struct Generalised {
+    /// The result, as it is in the receipt.
+    #[serde(flatten)]
+    pub found: Searched,
+    /// The alternatives.
+    pub comparison: Comparison,
+    /// The reasons for the choice, in words.
+    pub why: Vec<Words>,
+}
+
+/// The treatment of a column, or the effect of a rule.
+#[derive(Clone, Debug, Serialize)]
+pub struct Item {
+    /// The column, or the path of the rule.
+    pub place: String,
+    /// The kind of its values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<Kind>,
+    /// The confidence in the kind, from 0 to 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub confidence: Option<u8>,
+    /// The evidence for the kind.
+    pub recognised: Vec<Words>,
+    /// The number of the rule, from 1; `None` if no rule matched.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<usize>,
+    /// The action, or `drop`.
+    pub action: String,
+    /// Its parameters.
+    pub parameters: Value,
+    /// The clause that requires the action.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source: Option<String>,
+    /// The number of values that were kept, changed or removed.
+    #[serde(flatten)]
+    pub counts: Counts,
+    /// The privacy loss of each value through noise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loss: Option<Loss>,
+}
+
+/// The effect of one rule, for formats without columns.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RuleCounts {
+    /// The index of the rule in the plan, from 0; `None` for data that no rule matched.
+    pub rule: Option<usize>,
+    /// The number of values that were kept, changed or removed.
+    pub counts: Counts,
+}
+
+impl Report {
+    /// A report on a run of `plan`.
+    pub fn new(plan: &Plan, study: &str, files: Vec<FileReport>) -> Report {
+        let (case, plan) = (plan.case().cloned(), PlanSummary::new(plan));
+        let worst = |part: fn(&Loss) -> f64| {
+            files.iter().filter_map(|file| file.loss.as_ref()).map(part).fold(0.0, f64::max)
+        };
+        let record_loss =
+            Loss { epsilon: worst(|loss| loss.epsilon), delta: worst(|loss| loss.delta) };
+        Report {
+            format: FORMAT,
+            engine: ENGINE,
+            exact: true,
+            time: None,
+            study: study.to_owned(),
+            verdict: Verdict::of(&plan, &files),
+            loss: record_loss,
+            record_loss,
+            per_person: false,
+            plan,
+            receipt: None,
+            files,
+            linked: Vec::new(),
+            earlier: None,
+            reasons: Vec::new(),
+            idle_rules: Vec::new(),
+            case,
+            linkage: None,
+        }
+    }
+
+    /// Adds the rules that matched nothing, by their index in the plan.
+    #[must_use]
+    pub fn with_idle_rules(self, plan: &Plan, rules: &[usize]) -> Report {
+        let idle = |at: &usize| IdleRule {
+            rule: at + 1,
+            matched: plan.rules[*at].matcher.to_string(),
+            action: plan.rules[*at].action.method().name,
+        };
+        Report { idle_rules: rules.iter().map(idle).collect(), ..self }
+    }
+
+    /// Adds the joined classes of tables and of earlier releases. If the plan says
+    /// `linked = "report"`, those of tables do not refuse the release.
+    #[must_use]
+    pub fn joined(mut self, linked: Vec<Joined>, earlier: Option<Earlier>, plan: &Plan) -> Report {
+        let refuses = plan.privacy.as_ref().is_some_and(|privacy| privacy.linked == Linked::Refuse);
+        let words = |joined: &Joined, over_releases| Words {
+            en: joined.explain(Language::En, over_releases),
+            zh: joined.explain(Language::Zh, over_releases),
+        };
+        if refuses {
+            self.reasons.extend(
+                linked.iter().filter(|joined| joined.breaches()).map(|joined| words(joined, false)),
+            );
+        }
+        // Joined releases count even then, because the plan's limits hold for them. The setting
+        // `linked` concerns only tables.
+        let over_releases =
+            earlier.as_ref().map(|earlier| &earlier.joined).filter(|joined| joined.breaches());
+        self.reasons.extend(over_releases.map(|joined| words(joined, true)));
+        if !self.reasons.is_empty() {
+            self.verdict = Verdict::Breached;
+        }
+        Report { linked, earlier, ..self }
+    }
+
+    /// Adds the highest privacy loss of a person.
+    #[must_use]
+    pub fn of_persons(self, loss: Loss) -> Report {
+        Report { loss, per_person: true, ..self }
+    }
+
+    /// Adds the time of the run, as people should read it.
+    #[must_use]
+    pub fn at(self, time: impl Into<String>) -> Report {
+        Report { time: Some(time.into()), ..self }
+    }
+
+    /// Adds the roots in the receipt.
+    #[must_use]
+    pub fn bound_to(self, input: Hash, output: Hash) -> Report {
+        Report { receipt: Some(Roots { input, output }), ..self }
+    }
+
+    /// The text of `report.json` for an unknown recipient.
+    pub fn to_json_text(&self) -> String {
+        Document::for_recipient(self, Recipient::default()).to_json_text()
+    }
+
+    /// The text of `report.html` for an unknown recipient. It opens in the language `first`.
+    pub fn to_html(&self, first: Language) -> String {
+        Document::for_recipient(self, Recipient::default()).to_html(first)
+    }
+}
+
+impl PlanSummary {
+    fn new(plan: &Plan) -> PlanSummary {
+        let head = &plan.head;
+        let or_name =
+            |title: &str| if title.is_empty() { head.name.clone() } else { title.to_owned() };
+        let en = or_name(&head.title);
+        let zh = if head.title_zh.is_empty() { en.clone() } else { head.title_zh.clone() };
+        let mut requirements = Vec::new();
+        if let Some(privacy) = &plan.privacy {
+            requirements.extend(privacy.models.iter().cloned());
+            requirements.extend(privacy.max_risk.map(|limit| format!("max-risk={limit}")));
+            requirements.extend(privacy.suppression.map(|limit| format!("suppression={limit}")));
+        }
+        PlanSummary {
+            name: head.name.clone(),
+            version: head.version,
+            sha256: plan.digest(),
+            title: Words { en, zh },
+            release_model: head.release_model,
+            basis: head.basis.clone(),
+            requirements,
+            unmatched: head.unmatched,
+        }
+    }
+}
+
+impl Verdict {
+    fn of(plan: &PlanSummary, files: &[FileReport]) -> Verdict {
+        let mut evaluations = files.iter().filter_map(|file| file.evaluation.as_ref());
+        let measured = files
+            .iter()
+            .any(|file| file.assessment.as_ref().is_some_and(|found| found.after.is_some()));
+        if evaluations.any(|evaluation| !evaluation.acceptable)
+            || files.iter().any(FileReport::identifies)
+        {
+            Verdict::Breached
+        } else if plan.requirements.is_empty() {
+            Verdict::NothingRequired
+        } else if measured && files.iter().any(FileReport::is_useless) {
+            Verdict::MetWithoutUse
+        } else if measured {
+            Verdict::Met
+        } else {
+            Verdict::NotMeasured
+        }
+    }
+}
+
+impl FileReport {
+    /// Whether direct identifiers are released unchanged.
+    fn identifies(&self) -> bool {
+        self.assessment
+            .as_ref()
+            .is_some_and(|found| found.released > 0 && !found.identified.is_empty())
+    }
+
+    /// Whether some column consists only of noise.
+    fn is_useless(&self) -> bool {
+        self.warnings.iter().any(|warning| warning.code == warning::LOST)
+    }
+
+    /// The report on a table.
+    pub fn of_table(path: &str, plan: &Plan, outcome: &TableOutcome) -> FileReport {
+        let items: Vec<Item> = outcome
+            .columns
+            .iter()
+            .map(|(column, counts)| Item::of_column(plan, column, *counts))
+            .collect();
+        let evaluation = evaluate(
+            &outcome.assessment,
+            plan.privacy.as_ref(),
+            plan.head.release_model,
+            outcome.search.as_ref(),
+        );
+        let loss = Loss::sum(items.iter().filter_map(|item| item.loss));
+        let mut report = FileReport {
+            warnings: warning::of_table(plan, outcome),
+            assessment: Some(outcome.assessment.clone().with_identified_risk()),
+            reasons: evaluation.breaches.iter().map(|breach| with_advice(breach, &items)).collect(),
+            evaluation: Some(evaluation),
+            loss,
+            search: outcome.search.as_ref().and_then(SearchResult::found).map(Generalised::new),
+            ..FileReport::bare(path, &outcome.format, &outcome.input, &outcome.output, items)
+        };
+        report.warnings.extend(warning::on_utility(&report));
+        report
+    }
+
+    /// The report on a file of records without columns, such as FHIR. It lists the effect of each
+    /// rule.
+    pub fn of_rules(
+        path: &str,
+        format: &str,
+        plan: &Plan,
+        (input, output): (&Side, &Side),
+        rules: &[RuleCounts],
+        loss: Option<Loss>,
+    ) -> FileReport {
+        let items: Vec<Item> = rules.iter().map(|done| Item::of_rule(plan, done)).collect();
+        FileReport {
+            warnings: warning::of_rules(plan, output.records, &items),
+            loss,
+            ..FileReport::bare(path, format, input, output, items)
+        }
+    }
+
+    /// The report on the patients of all FHIR files together.
+    pub fn of_patients(plan: &Plan, patients: &Assessment) -> FileReport {
+        let evaluation = evaluate(patients, plan.privacy.as_ref(), plan.head.release_model, None);
+        FileReport {
+            path: "Patient".to_owned(),
+            format: "fhir r4".to_owned(),
+            records_in: patients.records,
+            records_out: patients.released,
+            bytes_in: 0,
+            bytes_out: 0,
+            items: Vec::new(),
+            loss: None,
+            warnings: warning::identifiers_kept(&patients.identified).into_iter().collect(),
+            assessment: Some(patients.clone().with_identified_risk()),
+            reasons: evaluation.breaches.iter().map(words_of).collect(),
+            evaluation: Some(evaluation),
+            search: None,
+        }
+    }
+
+    fn bare(path: &str, format: &str, input: &Side, output: &Side, items: Vec<Item>) -> FileReport {
+        FileReport {
+            path: path.to_owned(),
+            format: format.to_owned(),
+            records_in: input.records,
+            records_out: output.records,
+            bytes_in: input.bytes,
+            bytes_out: output.bytes,
+            items,
+            loss: None,
+            warnings: Vec::new(),
+            assessment: None,
+            evaluation: None,
+            reasons: Vec::new(),
+            search: None,
+        }
+    }
+}
+
+impl Item {
+    fn of_column(plan: &Plan, column: &BoundColumn, counts: Counts) -> Item {
+        let finding = &column.finding;
+        let explain =
+            |language| finding.evidence.iter().map(move |evidence| evidence.explain(language));
+        Item {
+            place: finding.name.clone(),
+            kind: finding.kind,
+            confidence: finding.kind.map(|_| finding.confidence),
+            recognised: explain(Language::En)
+                .zip(explain(Language::Zh))
+                .map(|(en, zh)| Words { en, zh })
+                .collect(),
+            action: column.action().to_owned(),
+            ..Item::of_rule(plan, &RuleCounts { rule: column.rule, counts })
+        }
+    }
+
+    fn of_rule(plan: &Plan, done: &RuleCounts) -> Item {
+        let rule = done.rule.and_then(|rule| plan.rules.get(rule));
+        let parameters = rule.map_or(Value::Null, |rule| rule.action.parameters());
+        let otherwise = match plan.head.unmatched {
+            Unmatched::Drop => "drop",
+            Unmatched::Keep => "keep",
+        };
+        Item {
+            place: rule.map_or_else(|| "*".to_owned(), |rule| rule.matcher.to_string()),
+            kind: None,
+            confidence: None,
+            recognised: Vec::new(),
+            rule: done.rule.map(|rule| rule + 1),
+            action: rule.map_or(otherwise, |rule| rule.action.method().name).to_owned(),
+            loss: Loss::of_parameters(&parameters),
+            parameters,
+            source: rule.and_then(|rule| rule.source.clone()),
+            counts: done.counts,
+        }
+    }
+}
+
+/// A breach of a table, with advice that fits the treatment of its columns.
+fn with_advice(breach: &Breach, items: &[Item]) -> Words {
+    let mut words = words_of(breach);
+    if !matches!(breach, Breach::Found { .. }) {
+        return words;
+    }
+    let shifted = || items.iter().filter(|item| Change::of(&item.action) == Change::Shifted);
+    let dates: Vec<String> = shifted().map(|item| format!("`{}`", item.place)).collect();
+    if dates.is_empty() {
+        words.en += "; generalise or remove the dates, department or diagnosis, or release more \
+                     patients together";
+        words.zh += "；请泛化或删除日期、科室或诊断，或一次发布更多患者";
+        return words;
+    }
+    words.en += &format!(
+        "; shifted dates still show roughly when something happened: in a copy of the plan, give \
+         {} the action `redact`, or release more patients together",
+        dates.join(", ")
+    );
+    words.zh += &format!(
+        "；平移后的日期仍会透露大致时间：请复制方案并对 {} 使用 `redact`，或一次发布更多患者",
+        dates.join("、")
+    );
+    if shifted().any(|item| item.parameters["keep-time"] != false) {
+        words.en += "; if they have times of day, first try `shift-date = { keep-time = false }`";
+        words.zh += "；若日期含时刻，可先尝试 `shift-date = { keep-time = false }`";
+    }
+    words
+}
+
+/// A breach in both languages.
+fn words_of(breach: &Breach) -> Words {
+    Words { en: breach.explain(Language::En), zh: breach.explain(Language::Zh) }
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

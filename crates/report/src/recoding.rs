@@ -1,0 +1,88 @@
+//! Explains local recoding to the readers of a release.
+
+use medveil_deid_core::kind::Text;
+use medveil_deid_core::search::{Searched, SearchedColumn};
+use medveil_words::Words;
+
+/// The description of a table that was recoded class by class.
+#[derive(Clone, Copy, Debug)]
+pub struct LocalRecoding<'a>(&'a Searched);
+
+impl<'a> LocalRecoding<'a> {
+    /// What an analyst must know about such a table.
+    pub const CAVEAT: Text = Text {
+        en: "Local recoding puts similar patients into classes and generalises each class \
+             separately, so a column can mix exact and coarser values. A class mean is not the \
+             patient's own value, and means understate the variance. Rare values are generalised \
+             first, so their counts are too low. A suppressed cell is an asterisk; it is empty in \
+             numeric columns and in classes with a missing value, so an empty cell need not have \
+             been missing in the source. The stated risk is too low for a recipient who knows \
+             how many diagnoses a visit has, or who weighs all dates of a patient.",
+        zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
+             类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
+             被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
+             因此空单元格不一定表示原始数据缺失。\
+             若接收方知道一次就诊的诊断个数，或综合利用患者的所有日期，实际风险高于所列数值。",
+    };
+
+    /// `None` if the search generalised whole columns.
+    pub fn new(search: &'a Searched) -> Option<Self> {
+        (search.metric == "local").then_some(LocalRecoding(search))
+    }
+
+    /// What happened to a column; `None` if no cell changed.
+    pub fn treatment(self, column: &str) -> Option<Text> {
+        self.changed().find(|changed| changed.column == column).map(method)
+    }
+
+    /// The changed columns, grouped by what happened to them; `None` if there are none.
+    pub(super) fn summary(self) -> Option<Words> {
+        let mut groups: Vec<(Text, Vec<&str>)> = Vec::new();
+        for column in self.changed() {
+            match groups.iter_mut().find(|(text, _)| *text == method(column)) {
+                Some((_, names)) => names.push(&column.column),
+                None => groups.push((method(column), vec![&column.column])),
+            }
+        }
+        let describe = |(text, names): &(Text, Vec<&str>)| {
+            (
+                format!("{} ({})", names.join(", "), text.en),
+                format!("{}（{}）", names.join("、"), text.zh),
+            )
+        };
+        let (en, zh): (Vec<_>, Vec<_>) = groups.iter().map(describe).unzip();
+        (!groups.is_empty()).then(|| Words {
+            en: format!("recoded class by class: {}", en.join("; ")),
+            zh: format!("已按等价类局部重编码：{}", zh.join("；")),
+        })
+    }
+
+    fn changed(self) -> impl Iterator<Item = &'a SearchedColumn> {
+        self.0.columns.iter().filter(|column| column.level > 0)
+    }
+}
+
+fn method(column: &SearchedColumn) -> Text {
+    let (en, zh) = match column.hierarchy.as_str() {
+        "mean" => ("class mean", "取类内均值"),
+        "range" => ("bands merged where needed", "按需合并区间"),
+        "first-age-mean" => (
+            "age at the patient's first record in every row, as a class mean",
+            "各行均为患者首条记录时的年龄，取类内均值",
+        ),
+        "first-age-range" => (
+            "age at the patient's first record in every row, bands merged where needed",
+            "各行均为患者首条记录时的年龄，按需合并区间",
+        ),
+        "stay" => ("admission plus the class's mean length of stay", "入院日期加类内平均住院天数"),
+        "dates-removed" => {
+            ("removed: too few patients to hide these dates", "已删除：患者太少，无法隐藏这些日期")
+        }
+        "follows" => ("shown only where its code is", "仅在对应编码保留时显示"),
+        _ => (
+            "generalised or suppressed where needed, as * or empty",
+            "按需泛化或抑制，抑制后为 * 或空值",
+        ),
+    };
+    Text { en, zh }
+}

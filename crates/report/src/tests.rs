@@ -1,0 +1,361 @@
+//! Reports on real runs of the CSV executor, with hostile names and random values.
+
+use std::num::NonZeroUsize;
+use std::sync::atomic::AtomicBool;
+
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{Protection, deidentify_csv};
+use proptest::prelude::*;
+
+use crate::*;
+
+fn plan(privacy: &str) -> Plan {
+    Plan::from_toml(&format!(
+        r#"
+        [plan]
+        name = "test"
+        version = 3
+        release-model = "controlled"
+        title = "A test"
+        title-zh = "测试"
+        basis = ["PIPL Art. 51"]
+
+        [[rule]]
+        match = {{ column = "name" }}
+        action = "redact"
+        source = "45 CFR 164.514(b)(2)(i)(A)"
+
+        [[rule]]
+        match = {{ column = "id" }}
+        action = "pseudonymize"
+
+        [[rule]]
+        match = {{ column = "k*" }}
+        action = "keep"
+
+        {privacy}
+        "#
+    ))
+    .unwrap()
+}
+
+const ASKED: &str = "[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]\nsensitive = [\"k2\"]\nmodels \
+    = [\"k=5\"]\nmax-risk = 0.2";
+
+fn run(plan: &Plan, csv: &str) -> Report {
+    let study = Study::new(&MasterKey::from_bytes([1; 32]), "s", Suite::International, None);
+    let leaves = || study.prf(&["leaves"]);
+    let keys = FileKeys {
+        input_leaves: leaves(),
+        output_leaves: leaves(),
+        noise: study.noise("t.csv"),
+        kinds: None,
+    };
+    let cancelled = AtomicBool::new(false);
+    let job = Job {
+        threads: NonZeroUsize::MIN,
+        memory: 64 << 20,
+        max_record: 1 << 20,
+        hints: Hints { delimiter: Some(b','), header: Some(true), ..Hints::default() },
+        cancelled: &cancelled,
+        progress: &|_| {},
+    };
+    let outcome = deidentify_csv(
+        csv.as_bytes(),
+        None,
+        &mut Vec::new(),
+        plan,
+        &study,
+        &keys,
+        Protection::default(),
+        &job,
+    )
+    .unwrap();
+    let file = FileReport::of_table("t.csv", plan, &outcome);
+    Report::new(plan, "s", vec![file]).at("2026-01-02").bound_to([1; 32], [2; 32])
+}
+
+fn table(rows: impl IntoIterator<Item = [String; 5]>) -> String {
+    let lines = rows.into_iter().map(|row| row.join(",") + "\n");
+    "name,id,k0,k1,k2\n".to_owned() + &lines.collect::<String>()
+}
+
+fn small() -> String {
+    table((0..60).map(|i| {
+        [
+            format!("n{i}"),
+            format!("id{i}"),
+            format!("{}", i % 2),
+            format!("a{}", i % 3),
+            format!("{}.5", i * i % 37),
+        ]
+    }))
+}
+
+/// The visible texts of a page. Each comes with its mark: one of the languages, or a name.
+fn texts(html: &str) -> Vec<(String, &'static str)> {
+    let mut found = Vec::new();
+    let mut open: Vec<(String, &'static str)> = Vec::new();
+    let mut rest = html;
+    while let Some(at) = rest.find('<') {
+        let text = rest[..at].trim();
+        let mark =
+            open.iter().rev().map(|(_, mark)| *mark).find(|mark| !mark.is_empty()).unwrap_or("");
+        if !text.is_empty() {
+            found.push((text.to_owned(), mark));
+        }
+        let end = at + rest[at..].find('>').expect("every tag ends");
+        let tag = &rest[at + 1..end];
+        if let Some(name) = tag.strip_prefix('/') {
+            assert_eq!(open.pop().map(|(open, _)| open).as_deref(), Some(name), "tags nest");
+        } else if !tag.starts_with('!') {
+            let name = tag.split_whitespace().next().unwrap().to_owned();
+            let class =
+                tag.split("class=\"").nth(1).and_then(|rest| rest.split('"').next()).unwrap_or("");
+            let mark = match () {
+                () if ["style", "script", "title"].contains(&name.as_str())
+                    || tag.contains("for=\"lang-") =>
+                {
+                    "skip"
+                }
+                () if class.split(' ').any(|c| c == "en") => "en",
+                () if class.split(' ').any(|c| c == "zh") => "zh",
+                () if class.split(' ').any(|c| c == "v") => "name",
+                () => "",
+            };
+            if !["meta", "input"].contains(&name.as_str()) {
+                open.push((name, mark));
+            }
+        }
+        rest = &rest[end + 1..];
+    }
+    assert!(open.is_empty(), "{open:?}");
+    found
+}
+
+/// A report with everything that a report can say: a breach, every warning, estimates, noise, and
+/// rules without columns.
+fn talkative() -> Report {
+    let plan = plan(ASKED);
+    let mut report = run(&plan, &small());
+    let mut file = report.files[0].clone();
+    file.reasons = vec![Words { en: "reason".into(), zh: "理由".into() }];
+    file.items[0].loss = Some(Loss { epsilon: 1.0, delta: 1e-9 });
+    file.items[0].counts.invalid = 3;
+    let assessment = file.assessment.as_mut().unwrap();
+    assessment.utility.complete = false;
+    let counts = Counts { changed: 2, ..Counts::default() };
+    let rules = [RuleCounts { rule: Some(0), counts }, RuleCounts { rule: None, counts }];
+    let side = Side::new(&medveil_deid_core::merkle::Builder::new(Suite::International), 1, 2);
+    report.files.push(file);
+    report.files.push(FileReport::of_rules(
+        "b.ndjson",
+        "fhir",
+        &plan,
+        (&side, &side),
+        &rules,
+        None,
+    ));
+    report.loss = Loss { epsilon: 1.0, delta: 1e-9 };
+    report
+}
+
+#[test]
+fn every_sentence_is_in_both_languages() {
+    let is_chinese = |c: char| ('\u{4e00}'..='\u{9fff}').contains(&c);
+    for verdict in [Verdict::Met, Verdict::Breached, Verdict::NothingRequired, Verdict::NotMeasured]
+    {
+        let html = Report { verdict, ..talkative() }.to_html(Language::Zh);
+        let texts = texts(&html);
+        assert!(texts.len() > 200, "{}", texts.len());
+        for (i, (text, mark)) in texts.iter().enumerate() {
+            match *mark {
+                "en" => assert!(
+                    !text.chars().any(is_chinese) && texts[i + 1].1 == "zh",
+                    "{text} has no Chinese beside it"
+                ),
+                "zh" => assert!(
+                    text.chars().any(|c| is_chinese(c) || "；：，".contains(c)),
+                    "{text} is not Chinese"
+                ),
+                "skip" | "name" => {}
+                // Text without a language may only have figures and their symbols.
+                _ => assert!(
+                    text.split(|c: char| !c.is_alphabetic())
+                        .all(|word| ["", "B", "kB", "ε", "δ", "e"].contains(&word)),
+                    "`{text}` is in one language only"
+                ),
+            }
+        }
+    }
+}
+
+#[test]
+fn hostile_names_stay_text() {
+    let hostile = "k<script>alert(1)</script>\" onload=\"x' &amp; \u{202e}";
+    let csv = small().replace(
+        "k2",
+        &hostile.replace('"', "\"\"").replacen('k', "\"k", 1).replace('\u{202e}', "\u{202e}\""),
+    );
+    let report = run(&plan("[privacy]\nquasi-identifiers = [\"k0\", \"k1\"]"), &csv);
+    assert!(
+        report.files[0].items.iter().any(|item| item.place == hostile),
+        "{:?}",
+        report.files[0].items[4].place
+    );
+    let html = report.to_html(Language::En);
+    assert_eq!(html.matches("<script").count(), 1);
+    assert!(!html.contains("\" onload"));
+    assert!(html.contains(
+        "k&lt;script&gt;alert(1)&lt;/script&gt;&quot; onload=&quot;x' &amp;amp; \u{202e}</bdi>"
+    ));
+    texts(&html);
+    serde_json::from_str::<Value>(&report.to_json_text()).unwrap();
+}
+
+#[test]
+fn the_page_needs_nothing_from_elsewhere() {
+    let html = talkative().to_html(Language::Zh);
+    for word in ["http:", "https:", "src=", "url(", "@import", "href=", "style=\"", "onclick"] {
+        assert!(!html.contains(word), "{word}");
+    }
+    assert!(
+        html.contains("default-src 'none'; style-src &#39;sha256-")
+            || html.contains("default-src 'none'; style-src 'sha256-")
+    );
+    let (style, script) = html::style_and_script();
+    assert!(
+        html.contains(&format!("<style>{style}</style>"))
+            && html.contains(&format!("<script>{script}</script>"))
+    );
+}
+
+#[test]
+fn the_verdict_follows_from_the_requirements() {
+    assert_eq!(run(&plan(ASKED), &small()).verdict, Verdict::Met);
+    let strict = ASKED.replace("k=5", "k=11");
+    let report = run(&plan(&strict), &small());
+    assert_eq!(report.verdict, Verdict::Breached);
+    assert_eq!(
+        report.files[0].reasons[0].en,
+        "the smallest class has 10 persons; the plan asks for k = 11"
+    );
+    assert_eq!(run(&plan(""), &small()).verdict, Verdict::NothingRequired);
+    assert_eq!(Report::new(&plan(ASKED), "s", vec![]).verdict, Verdict::NotMeasured);
+}
+
+#[test]
+fn epsilon_adds_up_over_the_values_of_a_record() {
+    let one = Loss { epsilon: 0.1, delta: 1e-9 };
+    assert_eq!(Loss::sum([one; 3].into_iter()), Some(Loss { epsilon: 0.3, delta: 3e-9 }));
+    assert_eq!(Loss::sum(std::iter::empty()), None);
+    assert_eq!(
+        Loss::of_parameters(&serde_json::json!({ "epsilon": 0.1, "delta": 1e-9 })),
+        Some(one)
+    );
+    assert_eq!(Loss::of_parameters(&Value::Null), None);
+}
+
+#[test]
+fn kept_identifiers_and_dropped_columns_are_warned_of() {
+    let csv = "name,k_phone,other\n".to_owned()
+        + &(0..50).map(|i| format!("Zhang San,138001380{i:02},q{}z\n", i % 3)).collect::<String>();
+    let report = run(&plan(""), &csv);
+    let kinds: Vec<_> = report.files[0].items.iter().map(|item| item.kind).collect();
+    assert_eq!(kinds, [Some(Kind::PersonName), Some(Kind::Phone), None]);
+    let codes: Vec<&str> = report.files[0].warnings.iter().map(|warning| warning.code).collect();
+    assert_eq!(
+        codes,
+        [
+            "direct-identifiers-kept",
+            "unmatched-dropped",
+            "source-order",
+            "no-quasi-identifiers",
+            "columns-lost"
+        ]
+    );
+}
+
+#[test]
+fn kept_identifiers_make_the_verdict_red_and_the_risk_certain() {
+    let rows: String = (0..50).map(|i| format!("a,b,c,138001380{i:02}\n")).collect();
+    for privacy in [ASKED, ""] {
+        let exact = run(&plan(privacy), &format!("k0,k1,k2,k_phone\n{rows}"));
+        for report in [exact.leaving(), exact] {
+            assert_eq!(report.verdict, Verdict::Breached);
+            assert!(report.files[0].reasons.is_empty(), "the plan allows the release");
+            let assessment = report.files[0].assessment.as_ref().unwrap();
+            assert_eq!(assessment.after.as_ref().unwrap().prosecutor.average.value, 1.0);
+            assert_eq!(assessment.found.unwrap().certain, 1.0);
+            assert!(report.to_html(Language::En).contains("class=\"verdict breached\""));
+        }
+    }
+}
+
+#[test]
+fn a_refusal_names_the_dates_and_gives_advice_that_helps() {
+    let rows: String = (0..5).map(|i| format!("P100{i},{}-03-14\n", 1990 + 7 * i)).collect();
+    let reasons = |action: &str| {
+        let rule = format!("[[rule]]\nmatch = {{ column = 'death_date' }}\naction = {action}");
+        let plan = plan(&format!("{rule}\n[privacy]\nknows = 'one-visit'\nmax-risk = 0.25"));
+        run(&plan, &format!("patient_id,death_date\n{rows}")).files.remove(0).reasons
+    };
+    assert!(reasons("'shift-date'")[0].en.contains("keep-time"));
+    let advice = &reasons("{ shift-date = { keep-time = false } }")[0].en;
+    assert!(advice.contains("`death_date` the action `redact`") && !advice.contains("keep-time"));
+    assert_eq!(reasons("'redact'"), []);
+}
+
+#[test]
+fn a_join_with_a_small_class_lowers_the_level_of_the_release() {
+    let plan = plan(ASKED);
+    let level = |min_class| {
+        let parts = vec!["a.csv".to_owned(), "b.csv".to_owned()];
+        let join = Joined { parts, patients: 60, classes: 8, min_class, below: 0, required: None };
+        let report = run(&plan, &small()).joined(vec![join], None, &plan);
+        Grading::new(&report, "controls=high,prevalence=1e-6".parse().unwrap()).level
+    };
+    assert_eq!([5, 4].map(|size| level(size).unwrap().number()), [3, 2]);
+}
+
+#[test]
+fn local_recoding_is_explained_without_levels_or_a_claim_of_optimality() {
+    let found = serde_json::json!({
+        "metric": "local", "score": 0.4, "suppressed": 0, "allowed": 0, "classes": 6, "models": [],
+        "columns": [{
+            "column": "k0", "hierarchy": "mean", "level": 1, "highest": 1, "values": 2, "labels": 2,
+            "loss": 0.6
+        }]
+    });
+    let mut report = run(&plan(ASKED), &small());
+    report.files[0].search = Some(Generalised::new(&serde_json::from_value(found).unwrap()));
+    assert_eq!(report.files[0].lost_columns(), ["k0"]);
+    let warnings = warning::on_utility(&report.files[0]);
+    assert_eq!(warnings[1].words.en, "recoded class by class: k0 (class mean)");
+    let html = report.leaving().to_html(Language::En);
+    assert!(html.contains("understate the variance") && html.contains("取类内均值"));
+    assert!(!html.contains("combinations of levels") && !html.contains("Level 0"));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn no_value_is_in_a_report(tokens in prop::collection::vec(("[qxz]{7,9}",
+        "[1-9][0-9]{5}\\.[1-9]{5}"), 30..60)) {
+        let rows = tokens.iter().enumerate().map(|(i, (word, number))| {
+            [word.clone(), format!("{word}{i}"), tokens[i % 3].0.clone(), word.clone(),
+                number.clone()]
+        });
+        let report = run(&plan(ASKED), &table(rows));
+        let (json, html) = (report.to_json_text(), report.to_html(Language::En));
+        for (word, number) in &tokens {
+            for value in [word, number] {
+                prop_assert!(!json.contains(value.as_str()) && !html.contains(value.as_str()));
+            }
+        }
+    }
+}

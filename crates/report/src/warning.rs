@@ -1,0 +1,363 @@
+//! The warnings that a reader of a report must know before signing it.
+
+use std::borrow::Borrow;
+
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Plan;
+use medveil_table::{BoundColumn, Fate, SUBJECT_KINDS, TableOutcome, is_watched};
+use medveil_words::Words;
+use serde::Serialize;
+
+use crate::{FileReport, Item, LocalRecoding};
+
+/// A fact that no figure shows.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Warning {
+    /// A fixed word for programs.
+    pub code: &'static str,
+    /// The sentence.
+    #[serde(flatten)]
+    pub words: Words,
+}
+
+/// The code of the warning that a column consists only of noise.
+pub(super) const LOST: &str = "noise-alone";
+/// The code of the warning that no column names the patients.
+const RECORDS_FOR_PERSONS: &str = "records-for-persons";
+/// The code of the warning that there were records without any value.
+const EMPTY_RECORDS: &str = "empty-records";
+
+impl Warning {
+    /// The codes of the warnings that every front end shows the steward, the gravest first.
+    pub const ATTENTION: &[&str] = &[
+        "residual",
+        "stray-cells",
+        "join-lost",
+        "join-orphans",
+        "two-patients",
+        "no-patient",
+        "common-dates",
+        "zeros-restored",
+        "formulas",
+    ];
+
+    /// The code of the warning that names the [lost columns](FileReport::lost_columns).
+    pub const COLUMNS_LOST: &str = "columns-lost";
+    /// The code of the warning that says how local recoding changed the columns.
+    pub const RECODED: &str = "locally-recoded";
+
+    /// Whether the warning says whom the figures count. They can't be understood without it.
+    pub fn is_about_persons(&self) -> bool {
+        [RECORDS_FOR_PERSONS, EMPTY_RECORDS].contains(&self.code)
+    }
+
+    fn new(code: &'static str, en: String, zh: String) -> Warning {
+        Warning { code, words: Words { en, zh } }
+    }
+
+    /// Whether the warning also appears on the console, because something was lost that nobody
+    /// meant to lose.
+    pub fn is_urgent(&self) -> bool {
+        matches!(
+            self.code,
+            "identities-merged"
+                | "source-order"
+                | "several-numbers"
+                | "files-grouped"
+                | "pseudonyms-changed"
+                | "references-unresolved"
+                | LOST
+        )
+    }
+
+    /// Whether it tells about the raw data, and so is left out of the release.
+    pub fn is_for_steward(&self) -> bool {
+        matches!(
+            self.code,
+            "residual" | "stray-cells" | "formulas" | "join-orphans" | "zeros-restored" | "note"
+        )
+    }
+
+    /// The same warning without counts of raw values.
+    pub(super) fn without_numbers(&self) -> Warning {
+        let (en, zh) = match self.code {
+            "identities-merged" => (
+                "some identities have the pseudonym of another one, and cannot be told from it",
+                "部分标识与其他标识得到同一假名，无法区分",
+            ),
+            "unreadable-removed" => (
+                "some values could not be read by their action and were removed",
+                "部分取值无法按规则解析，已删除",
+            ),
+            _ => return self.clone(),
+        };
+        Warning::new(self.code, en.to_owned(), zh.to_owned())
+    }
+}
+
+/// The code of the warning that cells of a kept column were removed. It also appears on the
+/// console.
+pub const IDENTIFIERS_REMOVED: &str = "identifiers-removed";
+
+/// The warnings for a table.
+pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
+    let mut found = Vec::new();
+    let names = |wanted: &dyn Fn(&BoundColumn) -> bool| -> Vec<&str> {
+        let columns = outcome.columns.iter().map(|(column, _)| column);
+        columns.filter(|column| wanted(column)).map(|column| column.finding.name.as_str()).collect()
+    };
+    let class = |column: &BoundColumn| column.finding.kind.map(Kind::class);
+    let kept = |column: &BoundColumn| matches!(column.fate, Fate::Keep);
+    let action = |column: &BoundColumn| Some(&plan.rules.get(column.rule?)?.action);
+
+    let identified =
+        names(&|column| kept(column) && class(column) == Some(Class::DirectIdentifier));
+    found.extend(identifiers_kept(&identified));
+    let texts = names(&|column| kept(column) && class(column) == Some(Class::FreeText));
+    if !texts.is_empty() {
+        found.push(Warning::new(
+            "free-text-kept",
+            format!("free text is released as it is and may name persons: {}", texts.join(", ")),
+            format!("自由文本原样发布，可能包含个人身份信息：{}", texts.join("、")),
+        ));
+    }
+    let cleaned = names(&|column| action(column).is_some_and(|action| action.is_heuristic()));
+    if !cleaned.is_empty() {
+        found.push(Warning::new(
+            "free-text-cleaned",
+            format!(
+                "identifiers in free text are found by heuristics; read a sample before release: \
+                 {}",
+                cleaned.join(", ")
+            ),
+            format!(
+                "自由文本中的标识符由启发式方法识别，发布前请抽样人工复核：{}",
+                cleaned.join("、")
+            ),
+        ));
+    }
+    let unknown = names(&|column| kept(column) && column.finding.kind.is_none());
+    if !unknown.is_empty() {
+        found.push(Warning::new(
+            "unrecognised-kept",
+            format!("kept, although it was not recognised what they hold: {}", unknown.join(", ")),
+            format!("未识别出内容类型但予以保留：{}", unknown.join("、")),
+        ));
+    }
+    let watched =
+        outcome.columns.iter().filter(|(column, counts)| kept(column) && counts.removed > 0);
+    let watched: Vec<(String, u64)> =
+        watched.map(|(column, counts)| (column.finding.name.clone(), counts.removed)).collect();
+    if !watched.is_empty() {
+        let list = |between| {
+            watched
+                .iter()
+                .map(|(name, n)| format!("{name} ({n})"))
+                .collect::<Vec<_>>()
+                .join(between)
+        };
+        found.push(Warning::new(
+            IDENTIFIERS_REMOVED,
+            format!("cells in which an identifier was found were removed: {}", list(", ")),
+            format!("发现含有标识符的单元格，已删除：{}", list("、")),
+        ));
+    }
+    let still =
+        |column: &BoundColumn| !column.finding.also_contains.is_empty() && !is_watched(column);
+    let mixed = names(&|column| kept(column) && still(column));
+    if !mixed.is_empty() {
+        found.push(Warning::new(
+            "identifiers-inside",
+            format!("kept, although some values contain identifiers: {}", mixed.join(", ")),
+            format!("部分取值内含标识符但予以保留：{}", mixed.join("、")),
+        ));
+    }
+    let unmatched = names(&|column| column.rule.is_none() && !column.released());
+    if !unmatched.is_empty() {
+        found.push(Warning::new(
+            "unmatched-dropped",
+            format!("no rule names them, so they are not released: {}", unmatched.join(", ")),
+            format!("方案未涉及，因此未发布：{}", unmatched.join("、")),
+        ));
+    }
+    let reversible = names(&|column| action(column).is_some_and(|action| action.is_reversible()));
+    if !reversible.is_empty() {
+        found.push(Warning::new(
+            "reversible",
+            format!("whoever holds the key can restore: {}", reversible.join(", ")),
+            format!("密钥持有者可还原：{}", reversible.join("、")),
+        ));
+    }
+    for (column, _) in &outcome.columns {
+        let (name, merged) = (&column.finding.name, column.merged());
+        if merged > 0 {
+            found.push(Warning::new(
+                "identities-merged",
+                format!(
+                    "`{name}`: {merged} identities have the pseudonym of another one, and \
+                    cannot be told from it; raise `length`"
+                ),
+                format!(
+                    "“{name}”列有 {merged} 个标识与其他标识得到同一假名，无法区分；请增大 \
+                    `length`"
+                ),
+            ));
+        }
+    }
+    found.extend(of_order(plan, outcome.output.records));
+    let assessment = &outcome.assessment;
+    let lost: Vec<&str> = assessment
+        .utility
+        .columns
+        .iter()
+        .filter(|column| column.is_lost())
+        .map(|column| column.column.as_str())
+        .collect();
+    if !lost.is_empty() {
+        found.push(Warning::new(
+            LOST,
+            format!(
+                "nearly nothing but noise is left of them: {}; narrow the bounds, or allow more \
+                 epsilon",
+                lost.join(", ")
+            ),
+            format!("加噪后几乎只剩噪声：{}；请收窄取值范围，或增大 epsilon", lost.join("、")),
+        ));
+    }
+    if assessment.quasi_identifiers.is_empty() {
+        found.push(Warning::new(
+            "no-quasi-identifiers",
+            "no quasi-identifier is named or was recognised: the risk of linking was not measured"
+                .into(),
+            "未指定也未识别出准标识符，因此未度量链接风险".into(),
+        ));
+    }
+    if assessment.subject.is_none() && !assessment.quasi_identifiers.is_empty() {
+        found.push(Warning::new(
+            RECORDS_FOR_PERSONS,
+            "no column tells the patients: each record was taken for a person, so that one who \
+             came several times may hide behind himself"
+                .into(),
+            "没有可识别患者的列：每条记录视为一人，多次就诊者可能仅以自己的记录作掩护".into(),
+        ));
+    }
+    found.extend(of_numbers(outcome));
+    if assessment.empty > 0 {
+        found.push(Warning::new(
+            EMPTY_RECORDS,
+            format!(
+                "{} records without any value are nobody and were not counted",
+                assessment.empty
+            ),
+            format!("有 {} 条没有任何取值的记录，不计入", assessment.empty),
+        ));
+    }
+    if assessment.after.as_ref().is_some_and(|risk| !risk.exact) {
+        found.push(Warning::new(
+            "estimated",
+            "there are more classes than are counted: figures of risk are estimates with 95 % \
+             intervals"
+                .into(),
+            "等价类数量超过精确计数上限，风险指标为估计值并附 95% 置信区间".into(),
+        ));
+    }
+    found.extend(invalid(outcome.columns.iter().map(|(_, counts)| counts.invalid).sum()));
+    found
+}
+
+/// The warnings about lost and recoded columns.
+pub(super) fn on_utility(file: &FileReport) -> Vec<Warning> {
+    let lost = file.lost_columns();
+    let lost = (!lost.is_empty()).then(|| {
+        Warning::new(
+            Warning::COLUMNS_LOST,
+            format!("columns that lost most of their information: {}", lost.join(", ")),
+            format!("丢失大部分信息的列：{}", lost.join("、")),
+        )
+    });
+    let recoded =
+        file.search.as_ref().and_then(|search| LocalRecoding::new(&search.found)?.summary());
+    lost.into_iter().chain(recoded.map(|words| Warning { code: Warning::RECODED, words })).collect()
+}
+
+/// Warns that these columns or elements identify people.
+pub(super) fn identifiers_kept(places: &[impl Borrow<str>]) -> Option<Warning> {
+    (!places.is_empty()).then(|| {
+        Warning::new(
+            "direct-identifiers-kept",
+            format!(
+                "direct identifiers are released as they are: {}; the risk of re-identification is \
+                 100 %",
+                places.join(", ")
+            ),
+            format!("直接标识符原样发布：{}；重标识风险为 100%", places.join("、")),
+        )
+    })
+}
+
+/// Warns that the patients may be counted by a number that each visit has anew.
+fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
+    const FEW: u64 = 20;
+    let subject = outcome.assessment.subject.as_ref()?;
+    let findings = || outcome.columns.iter().map(|(column, _)| &column.finding);
+    let counted = findings().find(|finding| finding.name == *subject)?;
+    let is_new = counted.statistics.rows >= FEW && counted.statistics.uniqueness() > 0.99;
+    let repeats = findings().find(|other| {
+        other.kind.is_some_and(|kind| SUBJECT_KINDS.contains(&kind))
+            && other.statistics.uniqueness() < 0.95
+    });
+    let repeated = repeats.filter(|_| is_new)?;
+    Some(Warning::new(
+        "several-numbers",
+        format!(
+            "patients are counted by `{subject}`, which is new in each record, but `{0}` is not: \
+             if one person has several numbers, run again with --subject \"{0}\"",
+            repeated.name
+        ),
+        format!(
+            "按“{subject}”计算患者人数，该列每条记录都不同，而“{0}”有重复：若一人有多个编号，\
+             请加上 --subject \"{0}\" 重新运行",
+            repeated.name
+        ),
+    ))
+}
+
+/// Warns that the order of the records reveals facts, unless the plan states an order.
+fn of_order(plan: &Plan, records: u64) -> Option<Warning> {
+    (plan.head.order.is_none() && records > 1).then(|| {
+        Warning::new(
+            "source-order",
+            "records leave in the order in which they came: if they are sorted by admission or \
+             number, their places tell it; say order = \"random\" under [plan], or \"source\" if \
+             that is meant"
+                .into(),
+            "记录按原顺序发布：若按入院时间或编号排序，记录的位置会泄露该信息；请在 [plan] 中设 \
+             order = \"random\"，或以 \"source\" 表明有意保留"
+                .into(),
+        )
+    })
+}
+
+/// The warnings for rules on records without columns.
+pub(super) fn of_rules(plan: &Plan, records: u64, items: &[Item]) -> Vec<Warning> {
+    let mut found = vec![Warning::new(
+        "risk-not-measured",
+        "risk is measured on tables and on the demographic elements of patients only: for \
+         everything else in this file judge by the rules"
+            .into(),
+        "风险仅对表格以及患者的人口学元素度量；此文件的其余内容请依据所用规则判断".into(),
+    )];
+    found.extend(of_order(plan, records));
+    found.extend(invalid(items.iter().map(|item| item.counts.invalid).sum()));
+    found
+}
+
+fn invalid(values: u64) -> Option<Warning> {
+    (values > 0).then(|| {
+        Warning::new(
+            "unreadable-removed",
+            format!("{values} values could not be read by their action and were removed"),
+            format!("有 {values} 个值无法按规则解析，已删除"),
+        )
+    })
+}

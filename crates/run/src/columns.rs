@@ -1,0 +1,72 @@
+//! Single columns of all tables of the inputs, in memory.
+
+use std::path::PathBuf;
+
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::utility::Column;
+use medveil_table::Filter;
+
+use crate::deidentify::open;
+use crate::error::DatasetError;
+use crate::source::discover;
+
+/// Columns of one table.
+#[derive(Debug)]
+pub struct TableColumns {
+    /// The file's name in the inputs.
+    pub name: String,
+    /// All columns of the table, with their kinds.
+    pub findings: Vec<ColumnFinding>,
+    /// The wanted columns with the records that are held.
+    pub columns: Vec<(String, Column)>,
+}
+
+/// Reads the columns that `wanted` accepts by the name of the file and the findings of its columns.
+/// Files that are no tables are skipped.
+///
+/// # Errors
+/// An input that cannot be read, with the place of the fault.
+pub fn columns(
+    inputs: &[PathBuf],
+    wanted: &dyn Fn(&str, &[ColumnFinding]) -> Vec<String>,
+    job: &Job<'_>,
+) -> Result<Vec<TableColumns>, DatasetError> {
+    select(inputs, &|file, findings| (wanted(file, findings), Filter::default()), job)
+}
+
+/// The names of the wanted columns of a table, and the records of which they are held.
+type Wish<'a> = (Vec<String>, Filter<'a>);
+
+/// Like [`columns`], for only some of the records.
+///
+/// # Errors
+/// An input that cannot be read, with the place of the fault, and columns that take too much
+/// memory.
+pub fn select<'a>(
+    inputs: &[PathBuf],
+    wanted: &dyn Fn(&str, &[ColumnFinding]) -> Wish<'a>,
+    job: &Job<'_>,
+) -> Result<Vec<TableColumns>, DatasetError> {
+    let mut all = Vec::new();
+    for source in &discover(inputs)?.files {
+        let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
+        let job = &source.job(job);
+        let Some(table) = source.format.table() else { continue };
+        let findings = table.kinds(open(source)?, &|_| true, job).map_err(fail)?;
+        let (wanted, filter) = wanted(&source.name, &findings);
+        let columns = match wanted.is_empty() {
+            true => Vec::new(),
+            false => table
+                .select(
+                    open(source)?,
+                    &|name| wanted.iter().any(|other| other == name),
+                    &filter,
+                    job,
+                )
+                .map_err(fail)?,
+        };
+        all.push(TableColumns { name: source.name.clone(), findings, columns });
+    }
+    Ok(all)
+}

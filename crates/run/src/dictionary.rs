@@ -1,0 +1,151 @@
+//! The data dictionary of a release: each column, what was done to it, and its label.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::kind::Text;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
+use medveil_report::LocalRecoding;
+use medveil_schema::{Schema, Table};
+
+/// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
+pub(super) const FILE: &str = "data-dictionary.md";
+
+/// The dictionary of the files so far. Files with equal columns share one table.
+pub(super) struct Dictionary<'a> {
+    plan: &'a Plan,
+    schema: &'a Schema,
+    language: Language,
+    /// The primary column of each key.
+    parents: BTreeMap<&'a Option<String>, String>,
+    /// The files of each text.
+    sections: BTreeMap<String, Vec<String>>,
+}
+
+impl<'a> Dictionary<'a> {
+    pub(super) fn new(plan: &'a Plan, schema: &'a Schema, language: Language) -> Self {
+        let mut parents = BTreeMap::new();
+        for table in schema.tables().iter().rev() {
+            let primaries = table.columns.iter().filter(|column| column.primary);
+            parents.extend(primaries.map(|column| (&column.key, table.qualify(&column.name))));
+        }
+        Dictionary { plan, schema, language, parents, sections: BTreeMap::new() }
+    }
+
+    pub(super) fn add(&mut self, file: &FileReceipt) {
+        let Dictionary { plan, schema, language, .. } = *self;
+        let Some(table) = schema.table(&file.path) else { return };
+        let mut text =
+            format!("{}\n\n{}\n", introduction(table, language), HEAD.in_language(language));
+        text.push_str("|---|---|---|---|---|---|\n");
+        let changed = file.search.as_ref().filter(|search| search.changed());
+        let local = changed.and_then(LocalRecoding::new);
+        for (column, done) in table.columns.iter().zip(&file.rules) {
+            let value_type = serde_json::json!(column.value_type);
+            let kind = column.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
+            let parent = self.parents.get(&column.key).filter(|_| !column.primary);
+            let search = file.search.iter().flat_map(|search| &search.columns);
+            let is_coarser = search.into_iter().any(|c| c.column == column.name && c.level > 0);
+            let recoded = local.and_then(|local| local.treatment(&column.name));
+            let coarser = recoded
+                .or(is_coarser.then_some(COARSER))
+                .map(|text| [SEPARATOR, text].map(|part| part.in_language(language)).concat());
+            let cells = [
+                column.name.as_str(),
+                value_type.as_str().unwrap_or_default(),
+                kind,
+                &(treatment(plan, done, language) + &coarser.unwrap_or_default()),
+                parent.map_or("", String::as_str),
+                column.label.as_deref().unwrap_or_default(),
+            ];
+            let _ = writeln!(text, "| {} |", cells.map(escaped).join(" | "));
+        }
+        if local.is_some() {
+            let _ = writeln!(text, "\n{}", LocalRecoding::CAVEAT.in_language(language));
+        }
+        self.sections.entry(text).or_default().push(escaped(&file.path));
+    }
+
+    pub(super) fn markdown(self) -> String {
+        let mut sections: Vec<_> =
+            self.sections.into_iter().map(|(text, files)| (files, text)).collect();
+        sections.sort();
+        let mut out = TITLE.in_language(self.language).to_owned();
+        for (files, text) in sections {
+            let _ = write!(out, "\n## {}\n\n{text}", files.join(", "));
+        }
+        out
+    }
+}
+
+/// How a table reaches its patients, in words.
+pub fn describe_table(table: &Table, language: Language) -> String {
+    let role = match (&table.through, &table.patient) {
+        (Some(_), _) => Text { en: "patient found through ", zh: "经此列关联到患者：" },
+        (_, Some(_)) => Text { en: "patient: ", zh: "患者列：" },
+        _ if table.reference => Text { en: "reference table", zh: "字典表" },
+        _ => Text { en: "no link to a patient", zh: "未关联到患者" },
+    };
+    let link = table.link().map_or("", |link| &link.name).escape_debug();
+    let standard = table.standard.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+    format!("{}{link}{standard}", role.in_language(language))
+}
+
+fn introduction(table: &Table, language: Language) -> String {
+    let is_typed = table.keep_types && table.columns.iter().any(|column| column.is_date());
+    let types = if is_typed { TYPED.in_language(language) } else { "" };
+    escaped(&describe_table(table, language)) + types
+}
+
+fn treatment(plan: &Plan, done: &RuleReceipt, language: Language) -> String {
+    let action = done.rule.map(|rule| &plan.rules[rule - 1].action);
+    let own = action.filter(|action| action.method().name == done.action);
+    let parameters = own.map(|action| action.parameters()).unwrap_or_default();
+    let mut text = done.action.clone();
+    for (name, value) in parameters.as_object().into_iter().flatten() {
+        // A map's keys are values of the source.
+        if !value.is_object() && !value.is_array() {
+            let _ = write!(text, ", {name} = {value}");
+        }
+    }
+    let removes = matches!(&*done.action, "redact" | "drop");
+    if !removes && done.counts.removed + done.counts.invalid > 0 {
+        text.push_str(Text { en: "; cells removed", zh: "；有单元格被删除" }.in_language(language));
+    }
+    text
+}
+
+/// Keeps a text from being read as Markdown or HTML.
+fn escaped(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars() {
+        match c {
+            '\\' | '|' | '<' | '[' | '`' | '*' | '&' => out.extend(['\\', c]),
+            _ if c.is_control() => out.push(' '),
+            _ => out.push(c),
+        }
+    }
+    out
+}
+
+const TITLE: Text = Text {
+    en: "# Data dictionary\n\nShifted dates keep the intervals within a patient, unless their \
+         treatment says otherwise. Placeholders such as 2099-12-31 are not shifted.\nAge classes \
+         such as `90+` are in years.\n",
+    zh: "# 数据字典\n\n除处理方式另有说明外，平移后的日期保留同一患者内的时间间隔；\
+         2099-12-31 等占位日期不平移。\n`90+` 等年龄分组以岁为单位。\n",
+};
+const HEAD: Text = Text {
+    en: "| column | type | kind | treatment | references | label |",
+    zh: "| 列 | 类型 | 种类 | 处理方式 | 引用 | 说明 |",
+};
+const CONTENT: Text = Text { en: "Study content", zh: "研究内容" };
+const SEPARATOR: Text = Text { en: "; ", zh: "；" };
+const COARSER: Text = Text { en: "generalised for privacy", zh: "为满足隐私要求已泛化" };
+const TYPED: Text = Text {
+    en: "\n\nA generalised date is written as the first day of its class. The year of the oldest \
+         class also stands for all earlier ones.",
+    zh: "\n\n泛化后的日期写作所属区间的第一天；最高龄组的年份也代表更早的年份。",
+};

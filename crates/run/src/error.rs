@@ -1,0 +1,190 @@
+//! The reasons why a run stops. Every message names the file and the place in it, and none contains
+//! a value.
+
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::hierarchy::file::FileError;
+use medveil_deid_core::receipt::ReceiptError;
+use medveil_deid_core::risk::SampleError;
+use medveil_deid_core::search::ProblemError;
+use medveil_deid_core::utility::WorkloadError;
+use medveil_fhir::{FhirFileError, FhirPlanError};
+use medveil_hl7::{FileError as MessageFileError, PlanFault};
+use medveil_report::Report;
+
+use crate::source::SourceError;
+use crate::stage::StageError;
+
+/// The reasons why a run stops.
+#[derive(Debug, thiserror::Error)]
+pub enum DatasetError {
+    /// The inputs cannot be used.
+    #[error(transparent)]
+    Source(#[from] SourceError),
+    /// The output folder cannot be used.
+    #[error(transparent)]
+    Stage(#[from] StageError),
+    /// The plan's FHIR rules cannot be used.
+    #[error("plan, {0}")]
+    FhirPlan(#[from] FhirPlanError),
+    /// The plan's rules cannot be applied to messages.
+    #[error("plan, {0}")]
+    Hl7Plan(#[from] PlanFault),
+    /// The plan's rules cannot be applied to images.
+    #[error("plan, {0}")]
+    DicomPlan(#[from] medveil_dicom::PlanFault),
+    /// An image is faulty.
+    #[error(transparent)]
+    Dicom(#[from] medveil_dicom::FilesError),
+    /// The plan computes ages for a day in an earlier year.
+    #[error(
+        "plan, {place}: `as-of` lies in a year before this run ({run}), so people who have become \
+         very old since would not be pooled; name a later day"
+    )]
+    Stale {
+        /// The rule or hierarchy.
+        place: String,
+        /// The day at which the run reckons ages.
+        run: String,
+    },
+    /// The plan asks for a model that no release can be shown to satisfy.
+    #[error(
+        "the release is refused: `{model}` needs a table of the population, and a plan has none; \
+         ask for `k` or `population-uniques`, or use `medveil anonymize --population-table FILE`"
+    )]
+    NoPopulation {
+        /// The model, as the plan has it.
+        model: String,
+    },
+    /// A table is faulty.
+    #[error("{file}: {error}")]
+    Table {
+        /// The input.
+        file: String,
+        /// The fault and its place.
+        error: TableError,
+    },
+    /// A table is not a sample of the named population.
+    #[error("{file}: {error}")]
+    Population {
+        /// The table.
+        file: String,
+        /// The reason.
+        error: SampleError,
+    },
+    /// A hierarchy file cannot be used.
+    #[error(transparent)]
+    HierarchyFile(#[from] FileError),
+    /// A hierarchy cannot be drafted.
+    #[error("no hierarchy can be drafted for `{column}`: {error}; give it a hierarchy file")]
+    Hierarchy {
+        /// The column.
+        column: String,
+        /// The reason.
+        error: String,
+    },
+    /// An analysis cannot be carried out.
+    #[error(transparent)]
+    Workload(#[from] WorkloadError),
+    /// The search contradicts itself.
+    #[error(transparent)]
+    Problem(#[from] ProblemError),
+    /// A FHIR file is faulty.
+    #[error("{file}: {error}")]
+    Fhir {
+        /// The input.
+        file: String,
+        /// The fault and its place.
+        error: FhirFileError,
+    },
+    /// A file of HL7 v2 messages is faulty.
+    #[error("{file}: {error}")]
+    Hl7 {
+        /// The input.
+        file: String,
+        /// The fault and its place.
+        error: MessageFileError,
+    },
+    /// The patient of a text file cannot be told or named.
+    #[error("{file}: the plan's `[notes]` cannot name the patient of this text: {reason}")]
+    NotePatient {
+        /// The input.
+        file: String,
+        /// The reason.
+        reason: String,
+    },
+    /// A file of the release cannot be read or written.
+    #[error("{file}: {error}")]
+    File {
+        /// The file.
+        file: String,
+        /// The reason.
+        error: std::io::Error,
+    },
+    /// A receipt cannot be read.
+    #[error("{file}: {error}")]
+    Receipt {
+        /// The file.
+        file: String,
+        /// The reason.
+        error: ReceiptError,
+    },
+    /// An earlier release does not match its receipt, or cannot be compared.
+    #[error("earlier release {folder}: {what}")]
+    Earlier {
+        /// Its folder.
+        folder: String,
+        /// The reason.
+        what: String,
+    },
+    /// The release could not be written to its second destination, or its workload cannot run.
+    #[error("nothing is released: {reason}")]
+    Undelivered {
+        /// The reason.
+        reason: String,
+    },
+    /// A column repeats numbers that the plan changes in another table, and the records are
+    /// released in parts. Each part must be right by itself.
+    #[error("{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the \
+        column a rule", of.join(" and "))]
+    Repeated {
+        /// The file.
+        file: String,
+        /// The column.
+        column: String,
+        /// The repeated columns, with their files.
+        of: Vec<String>,
+    },
+    /// The release would be less private than the plan requires. Each reason is named.
+    #[error("the release is refused: {}", reasons.join("; "))]
+    Refused {
+        /// The reasons, with the values compared.
+        reasons: Vec<String>,
+        /// The report on the refused release, which shows where the risk lies.
+        report: Box<Report>,
+    },
+}
+
+impl DatasetError {
+    /// Whether the input was understood and refused. `false` if the input is unusable.
+    pub fn is_refusal(&self) -> bool {
+        matches!(
+            self,
+            DatasetError::Refused { .. }
+                | DatasetError::Earlier { .. }
+                | DatasetError::Stale { .. }
+                | DatasetError::NoPopulation { .. }
+                | DatasetError::Repeated { .. }
+        )
+    }
+
+    /// Whether the run was stopped from outside.
+    pub fn is_interrupt(&self) -> bool {
+        match self {
+            DatasetError::Table { error, .. } => matches!(error.trouble, Trouble::Interrupted),
+            DatasetError::Fhir { error, .. } => error.is_interrupt(),
+            DatasetError::Hl7 { error, .. } => error.is_interrupt(),
+            DatasetError::Dicom(error) => error.is_interrupt(),
+            _ => false,
+        }
+    }
+}

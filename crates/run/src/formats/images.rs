@@ -1,0 +1,338 @@
+//! DICOM images. All images of the inputs are one source, and each file is a record.
+//!
+//! The names of files and folders often name patients. So a message names an image by its number,
+//! counted from 1 in the order of the names, and a plan gets it under that number.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fs, io};
+
+use medveil_deid_core::assess::{Assessment, Assessor};
+use medveil_deid_core::detect;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
+use medveil_report::Warning;
+use medveil_table::Written;
+use medveil_words::Words;
+
+use super::contract::{Extent, Facts, FileFormat, Structure};
+use super::layout::{Layout, Placed, RecordAccess, RecordIndex};
+use super::recognise::Unknown;
+use super::{Format, FormatError};
+use crate::deidentify::Request;
+use crate::error::DatasetError;
+use crate::recoding::Recodable;
+use crate::records::{Changes, Patients, RecordFormat, Task};
+use crate::source::{Source, SourceError, discover_plain, is_named_as_image};
+
+/// DICOM.
+#[derive(Debug)]
+pub(super) struct ImageFiles;
+
+impl FileFormat for ImageFiles {
+    fn facts(&self) -> &'static Facts {
+        const FACTS: Facts = Facts {
+            name: "DICOM",
+            endings: &["dcm", "dicom"],
+            extent: Extent::Folder,
+            structure: Structure::Places,
+            counts_for_suppression: false,
+            as_table: "DICOM as a single table",
+            ..Facts::USUAL
+        };
+        &FACTS
+    }
+
+    fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
+        // Plain images were set aside before, with `is_image`.
+        match has_mark(file.head) {
+            true => Err(SourceError::Later { path: file.shown(), format: "a packed DICOM file" }),
+            false => Ok(false),
+        }
+    }
+
+    fn is_described(&self, description: &str) -> bool {
+        description == FORMAT
+    }
+
+    fn scan(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        Ok(medveil_dicom::scan(&source.images, options, job)?)
+    }
+
+    fn hash(
+        &self,
+        source: &Source,
+        _: Written<'_>,
+        leaves: &Prf,
+        suite: Suite,
+        job: &Job<'_>,
+    ) -> Result<Option<Side>, FormatError> {
+        Ok(Some(medveil_dicom::hash(leaves, &source.images, suite, job)?))
+    }
+
+    fn begin(
+        &self,
+        request: &Request<'_>,
+        job: &Job<'_>,
+    ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
+        Ok(Some(Box::new(Images::new(request, job)?)))
+    }
+
+    fn access(&'static self) -> Option<&'static dyn RecordAccess> {
+        Some(self)
+    }
+}
+
+/// Whether a file is an image. It is recognised by its mark `DICM`, or by its name, since old
+/// systems left out the mark.
+pub(crate) fn is_image(path: &Path, head: &[u8]) -> bool {
+    has_mark(head) || is_named_as_image(path)
+}
+
+fn has_mark(head: &[u8]) -> bool {
+    head.get(128..132) == Some(b"DICM")
+}
+
+impl RecordAccess for ImageFiles {
+    fn index(&self, _: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
+        Ok(Box::new(Folder(list(path)?)))
+    }
+
+    fn patient(&self, _: Layout, _: Option<&[u8]>, record: &[u8], _: &str) -> Option<String> {
+        patient(record)
+    }
+
+    fn write_opened(
+        &self,
+        _: Layout,
+        _: Option<&[u8]>,
+        records: &[&[u8]],
+        to: &Path,
+    ) -> Result<(), String> {
+        write_opened(records, to).map_err(|error| error.to_string())
+    }
+
+    fn places(&self, record: &[u8]) -> Option<Placed> {
+        medveil_dicom::attributes(record, MAX_IMAGE).ok()
+    }
+}
+
+/// Images on disk, in the order of their names.
+struct Folder(Vec<Image>);
+
+impl RecordIndex for Folder {
+    fn count(&self) -> u64 {
+        self.0.len() as u64
+    }
+
+    fn each(&self, each: &mut dyn FnMut(u64, &[u8])) -> Result<(), String> {
+        for (number, image) in (0..).zip(&self.0) {
+            each(number, &read(number, image)?);
+        }
+        Ok(())
+    }
+
+    fn write_part(&self, chosen: &[u64], to: &Path) -> Result<(), String> {
+        write_part(&self.0, chosen, to).map_err(|error| error.to_string())
+    }
+
+    fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
+        (0..).zip(&self.0).map(|(number, image)| Ok(patient(&read(number, image)?))).collect()
+    }
+
+    fn file(&self, record: u64) -> Option<&Image> {
+        self.0.get(usize::try_from(record).ok()?)
+    }
+
+    fn some(&self, wanted: &BTreeSet<u64>) -> Result<BTreeMap<u64, Vec<u8>>, String> {
+        let images = wanted.iter().filter_map(|at| Some((*at, self.file(*at)?)));
+        images.map(|(number, image)| Ok((number, read(number, image)?))).collect()
+    }
+}
+
+/// The folder of a release that contains the images.
+const FOLDER: &str = "images";
+
+/// Makes one source of all images that were found.
+pub(crate) fn source(mut images: Vec<Image>, path: &Path) -> Source {
+    images.sort_by(|a, b| a.name.cmp(&b.name));
+    let size = images.iter().map(|image| image.size).sum();
+    let source = Source::new(path.to_owned(), FOLDER.to_owned(), Format::Dicom, size);
+    Source { images: Arc::from(images), ..source }
+}
+
+/// The images of a run.
+struct Images {
+    executor: Executor,
+    patients: Assessor,
+    met: Vec<bool>,
+}
+
+impl Images {
+    fn new(request: &Request<'_>, job: &Job<'_>) -> Result<Images, DatasetError> {
+        Ok(Images {
+            executor: Executor::new(request.plan, request.study, job.memory)?,
+            patients: Assessor::new(medveil_dicom::spec()),
+            met: Vec::new(),
+        })
+    }
+}
+
+impl Recodable for Images {
+    fn attributes(&self) -> Vec<(&'static str, Kind)> {
+        medveil_dicom::recoded_attributes()
+    }
+
+    fn set_recoder(&mut self, recoder: Option<Recoder>) {
+        self.executor.set_recoder(recoder);
+    }
+
+    fn dry_run(
+        &self,
+        request: &Request<'_>,
+        source: &Source,
+        keys: &FileKeys,
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let terms = Terms { executor: &self.executor, suite, keys, invalid };
+        Ok(medveil_dicom::dry_run(&source.images, &terms, job)?)
+    }
+}
+
+impl RecordFormat for Images {
+    fn recodable(&mut self) -> Option<&mut dyn Recodable> {
+        Some(self)
+    }
+
+    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
+        let Task { request, source, keys, place } = task;
+        let folder = place.0.join(&source.name);
+        fs::create_dir_all(&folder)
+            .map_err(|error| DatasetError::File { file: source.name.clone(), error })?;
+        let (suite, invalid) = (request.study.suite(), request.plan.head.invalid);
+        let terms = Terms { executor: &self.executor, suite, keys, invalid };
+        let done =
+            medveil_dicom::deidentify(&source.images, &folder, &terms, &mut self.patients, job)?;
+        self.met.clone_from(&done.tally.met);
+        Ok(Changes {
+            format: FORMAT,
+            rules: done.rule_counts(),
+            otherwise: ("no rule: DICOM PS3.15, Basic Profile", "profile"),
+            loss: done.tally.loss(),
+            warnings: warning(done.withheld.len()).into_iter().collect(),
+            notes: done.withheld.iter().map(note).collect(),
+            input: done.input,
+            output: done.output,
+            dropped: done.dropped,
+            dropped_records: Vec::new(),
+            origins: Some(done.origins),
+        })
+    }
+
+    fn finish(self: Box<Self>) -> Patients {
+        Patients {
+            name: "dicom patients",
+            path: "PatientID",
+            format: FORMAT,
+            assessment: Assessment {
+                identified: self.executor.kept_identifiers(),
+                ..self.patients.finish()
+            },
+            met: self.met,
+        }
+    }
+}
+
+/// The warning that images were withheld. It only counts them: their names are for the steward.
+fn warning(withheld: usize) -> Option<Warning> {
+    let words = Words {
+        en: format!(
+            "{withheld} images were withheld: their pixels may name somebody, or they cannot be \
+             read"
+        ),
+        zh: format!("{withheld} 幅图像未发布：像素中可能含有身份信息，或文件无法读取"),
+    };
+    (withheld > 0).then_some(Warning { code: "withheld", words })
+}
+
+/// The note for the steward on a withheld image, with the reason.
+fn note((name, reason): &(String, Reason)) -> Words {
+    let (en, zh) = match reason {
+        Reason::Pixels(it) if it.is_face() => (it.to_string(), "可能显示面部".to_owned()),
+        Reason::Pixels(reason) => (reason.to_string(), "像素中可能含有身份信息".to_owned()),
+        Reason::Fault(fault) => (fault.to_string(), format!("文件无法读取（{fault}）")),
+    };
+    let name = name.escape_debug();
+    Words { en: format!("withheld: {name}: {en}"), zh: format!("未发布：{name}：{zh}") }
+}
+
+/// The largest image in bytes, as a file and with its pixels unpacked. Whether an image is released
+/// depends on it, so it is the same for every owner and every auditor.
+pub const MAX_IMAGE: usize = 256 << 20;
+
+/// The images below a folder, in the order of their names.
+fn list(folder: &Path) -> Result<Vec<Image>, String> {
+    match discover_plain(&[folder.to_owned()]) {
+        Ok(found) => Ok(found.files.iter().flat_map(|source| source.images()).cloned().collect()),
+        // A plan may withhold all of them.
+        Err(SourceError::Nothing { .. }) => Ok(Vec::new()),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+/// The bytes of an image.
+fn read(record: u64, image: &Image) -> Result<Vec<u8>, String> {
+    fs::read(&image.path).map_err(|error| format!("{}: {error}", shown(record)))
+}
+
+/// The patient of an image: (0010,0020). An unreadable image has none, and no plan releases it.
+fn patient(image: &[u8]) -> Option<String> {
+    medveil_dicom::patient(image, MAX_IMAGE).ok().flatten()
+}
+
+/// An image, as messages name it.
+pub fn shown(record: u64) -> String {
+    format!("image {} in the order of their names", record + 1)
+}
+
+/// Makes a folder with only these images.
+fn write_part(images: &[Image], chosen: &[u64], to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    for record in chosen {
+        let image = usize::try_from(*record).ok().and_then(|record| images.get(record));
+        link(&image.ok_or(io::ErrorKind::NotFound)?.path, &numbered(to, *record))?;
+    }
+    Ok(())
+}
+
+/// Makes a folder with opened images.
+fn write_opened(images: &[&[u8]], to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    (0..).zip(images).try_for_each(|(record, image)| fs::write(numbered(to, record), image))
+}
+
+/// The file of an image in a part. The names have the order of the numbers.
+fn numbered(folder: &Path, record: u64) -> PathBuf {
+    folder.join(format!("{:012}.dcm", record + 1))
+}
+
+/// Gives a private file a second name, so that it takes no more room. Where the file system cannot,
+/// the file is copied.
+pub fn link(from: &Path, to: &Path) -> io::Result<()> {
+    fs::hard_link(from, to).or_else(|error| match error.kind() {
+        // A copy onto the other name of a file would empty it.
+        io::ErrorKind::AlreadyExists => Err(error),
+        _ => fs::copy(from, to).map(drop),
+    })
+}

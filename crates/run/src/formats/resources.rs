@@ -1,0 +1,342 @@
+//! Files of FHIR resources. A record is a line of NDJSON or a whole file, with a resource or a
+//! Bundle.
+
+use std::fs;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::assess::{Assessment, Assessor};
+use medveil_deid_core::detect;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_fhir::recode::Recoder;
+use medveil_fhir::{
+    ConditionalReferences, FhirExecutor, FhirFileError, Tally, demographics, owner,
+};
+use medveil_report::Warning;
+use medveil_table::Written;
+use medveil_words::Words;
+
+use super::FormatError;
+use super::contract::{Extent, Facts, FileFormat, Structure};
+use super::layout::{InMemory, Layout, RecordAccess, RecordFault, RecordIndex};
+use super::recognise::Unknown;
+use crate::deidentify::{Request, open};
+use crate::error::DatasetError;
+use crate::recoding::Recodable;
+use crate::records::{Changes, Patients, RecordFormat, Task};
+use crate::source::{Source, SourceError};
+
+/// FHIR in JSON.
+#[derive(Debug)]
+pub(super) struct FhirFiles {
+    /// Whether each line is a record.
+    pub(super) lines: bool,
+}
+
+impl FileFormat for FhirFiles {
+    fn facts(&self) -> &'static Facts {
+        if self.lines { &LINES } else { &WHOLE }
+    }
+
+    fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
+        let shown = || file.shown();
+        if matches!(file.head, [0xff, 0xfe, b'{' | b'[', 0, ..] | [0xfe, 0xff, 0, b'{' | b'[', ..])
+        {
+            return Err(SourceError::WideJson { path: shown() });
+        }
+        match file.text() {
+            text @ [b'{', ..] => Ok(self.lines == (file.ends_in(LINES.endings) || has_lines(text))),
+            // A table may begin like this as well: `[id],[name]`.
+            [b'[', rest @ ..] => match rest.trim_ascii_start() {
+                [b'{' | b'[' | b']', ..] => Err(SourceError::Array { path: shown() }),
+                _ if file.ends_in(WHOLE.endings) || file.ends_in(LINES.endings) => {
+                    Err(SourceError::NotFhir { path: shown() })
+                }
+                _ => Ok(false),
+            },
+            _ => Ok(false),
+        }
+    }
+
+    fn is_described(&self, description: &str) -> bool {
+        description == if self.lines { "fhir r4 (ndjson)" } else { "fhir r4 (json)" }
+    }
+
+    fn scan(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        Ok(medveil_fhir::scan_file(source.open()?, self.lines, options, job)?)
+    }
+
+    fn hash(
+        &self,
+        source: &Source,
+        _: Written<'_>,
+        leaves: &Prf,
+        suite: Suite,
+        job: &Job<'_>,
+    ) -> Result<Option<Side>, FormatError> {
+        Ok(Some(medveil_fhir::hash_file_under(leaves, source.open()?, self.lines, suite, job)?))
+    }
+
+    fn begin(
+        &self,
+        request: &Request<'_>,
+        _: &Job<'_>,
+    ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
+        Ok(Some(Box::new(Resources::new(request)?)))
+    }
+
+    fn access(&'static self) -> Option<&'static dyn RecordAccess> {
+        Some(self)
+    }
+}
+
+const LINES: Facts = Facts {
+    name: "FHIR",
+    endings: &["ndjson", "jsonl"],
+    structure: Structure::Resources,
+    // Lines are numbered from 1.
+    first_record: 1,
+    may_mix_patients: true,
+    as_table: "FHIR as a single table",
+    ..Facts::USUAL
+};
+
+const WHOLE: Facts =
+    Facts { endings: &["json"], extent: Extent::Single, is_named_after_patients: true, ..LINES };
+
+/// Whether the first line is a complete resource, and more follows. A single resource over several
+/// lines does not end on its first line.
+fn has_lines(text: &[u8]) -> bool {
+    text.iter().position(|byte| *byte == b'\n').is_some_and(|end| {
+        let more = !text[end..].trim_ascii().is_empty();
+        more && serde_json::from_slice::<serde::de::IgnoredAny>(&text[..end]).is_ok()
+    })
+}
+
+impl RecordAccess for FhirFiles {
+    fn index(&self, layout: Layout, path: &Path) -> Result<Box<dyn RecordIndex>, String> {
+        if !self.lines {
+            let size = fs::metadata(path).map_err(|error| error.to_string())?.len();
+            return Ok(Box::new(WholeFile { path: path.to_owned(), is_empty: size == 0 }));
+        }
+        InMemory::read(layout, path, owner::lines, |file, _| {
+            let of = |(range, line): (&Range<usize>, u64)| {
+                let found = owner::patient(&file.bytes[range.clone()]);
+                found.map_err(|fault| format!("record {line}: {fault}"))
+            };
+            file.records.iter().zip(1..).map(of).collect()
+        })
+    }
+
+    fn patient(&self, _: Layout, _: Option<&[u8]>, record: &[u8], _: &str) -> Option<String> {
+        owner::patient(record).ok()?
+    }
+
+    fn has_more(
+        &self,
+        old: &Source,
+        new: &Source,
+        boundary: Option<bool>,
+    ) -> Result<Option<bool>, RecordFault> {
+        let is_one_record = !self.lines && new.format == old.format;
+        Ok((!is_one_record && boundary == Some(true)).then_some(true))
+    }
+}
+
+/// A file that is a single record. It is empty if a plan has dropped the record.
+struct WholeFile {
+    path: PathBuf,
+    is_empty: bool,
+}
+
+impl WholeFile {
+    fn read(&self) -> Result<Option<Vec<u8>>, String> {
+        (!self.is_empty)
+            .then(|| fs::read(&self.path))
+            .transpose()
+            .map_err(|error| error.to_string())
+    }
+}
+
+impl RecordIndex for WholeFile {
+    fn count(&self) -> u64 {
+        u64::from(!self.is_empty)
+    }
+
+    fn each(&self, each: &mut dyn FnMut(u64, &[u8])) -> Result<(), String> {
+        if let Some(record) = self.read()? {
+            each(0, &record);
+        }
+        Ok(())
+    }
+
+    fn write_part(&self, _: &[u64], to: &Path) -> Result<(), String> {
+        fs::copy(&self.path, to).map(drop).map_err(|error| error.to_string())
+    }
+
+    fn patients(&self, _: &str) -> Result<Vec<Option<String>>, String> {
+        self.read()?.iter().map(|record| owner::patient(record)).collect()
+    }
+}
+
+/// The resources of a run.
+struct Resources {
+    executor: FhirExecutor,
+    patients: Assessor,
+    tally: Tally,
+    /// Warnings about all files, which are reported with the first.
+    warnings: Vec<Warning>,
+}
+
+impl Resources {
+    fn new(request: &Request<'_>) -> Result<Resources, DatasetError> {
+        Ok(Resources {
+            executor: FhirExecutor::new(request.plan, request.study)?,
+            patients: Assessor::new(demographics::spec()),
+            tally: Tally::default(),
+            warnings: Vec::new(),
+        })
+    }
+}
+
+impl Recodable for Resources {
+    fn attributes(&self) -> Vec<(&'static str, Kind)> {
+        medveil_fhir::recode::ATTRIBUTES.into()
+    }
+
+    fn set_recoder(&mut self, recoder: Option<Recoder>) {
+        self.executor.recoder = recoder;
+    }
+
+    fn dry_run(
+        &self,
+        _: &Request<'_>,
+        source: &Source,
+        keys: &FileKeys,
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        medveil_fhir::dry_run(open(source)?, is_ndjson(source), &self.executor, keys, job)
+            .map_err(|error| in_source(source, error))
+    }
+}
+
+impl RecordFormat for Resources {
+    fn recodable(&mut self) -> Option<&mut dyn Recodable> {
+        Some(self)
+    }
+
+    fn prepare(
+        &mut self,
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        // An auditor repeats single records of a part, so they must not depend on other records.
+        let in_parts = request.settled.values().any(|settled| !settled.positions.is_empty());
+        if in_parts || !request.plan.infers_schema() {
+            return Ok(());
+        }
+        let mut references = ConditionalReferences::default();
+        for source in sources {
+            references
+                .collect(open(source)?, is_ndjson(source), job)
+                .map_err(|error| in_source(source, error))?;
+        }
+        if references.is_empty() {
+            return Ok(());
+        }
+        for source in sources {
+            references
+                .resolve(open(source)?, is_ndjson(source), &self.executor, job)
+                .map_err(|error| in_source(source, error))?;
+        }
+        self.warnings.extend(unresolved(&references));
+        self.executor.follow(references);
+        Ok(())
+    }
+
+    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
+        let Task { request, source, keys, .. } = task;
+        let (suite, lines) = (request.study.suite(), is_ndjson(source));
+        let (executor, patients) = (&self.executor, &mut self.patients);
+        let done = task.write(lines, job, |input, outgoing, order| {
+            medveil_fhir::deidentify_to(
+                outgoing, order, input, lines, executor, suite, keys, patients, job,
+            )
+            .map_err(|error| in_source(source, error))
+        })?;
+        self.tally.add(&done.tally);
+        Ok(Changes {
+            format: done.format,
+            rules: done.rule_counts(request.plan),
+            otherwise: ("no rule", "drop"),
+            loss: done.tally.loss(),
+            input: done.input,
+            output: done.output,
+            dropped: done.dropped,
+            dropped_records: done.dropped_records,
+            origins: None,
+            warnings: std::mem::take(&mut self.warnings),
+            notes: Vec::new(),
+        })
+    }
+
+    fn finish(self: Box<Self>) -> Patients {
+        Patients {
+            name: "fhir patients",
+            path: "Patient",
+            format: "fhir r4",
+            assessment: Assessment {
+                identified: self.executor.kept_identifiers(),
+                ..self.patients.finish()
+            },
+            met: self.tally.met,
+        }
+    }
+}
+
+fn is_ndjson(source: &Source) -> bool {
+    source.format.facts().extent == Extent::Sequence
+}
+
+fn in_source(source: &Source, error: FhirFileError) -> DatasetError {
+    DatasetError::Fhir { file: source.path.display().to_string(), error }
+}
+
+fn unresolved(references: &ConditionalReferences) -> Option<Warning> {
+    let (count, limit) = (references.unresolved(), ConditionalReferences::LIMIT);
+    let words = if references.is_over_limit() {
+        Words {
+            en: format!(
+                "the FHIR files refer to more than {limit} different identifiers; references to \
+                 the rest may not resolve in the release: split the export by patient"
+            ),
+            zh: format!(
+                "FHIR 文件引用的标识符超过 {limit} 个，其余引用在发布数据中可能无法解析；\
+                 请按患者拆分导出数据"
+            ),
+        }
+    } else if count > 0 {
+        Words {
+            en: format!(
+                "identifiers in FHIR references that match no resource of the input, or several: \
+                 {count}; these references remain searches"
+            ),
+            zh: format!(
+                "FHIR 引用中有 {count} 个标识符在输入中没有唯一对应的资源，这些引用仍为检索式"
+            ),
+        }
+    } else {
+        return None;
+    };
+    Some(Warning { code: "references-unresolved", words })
+}

@@ -1,0 +1,94 @@
+//! Tables of statistical packages: SAS transport, SPSS and Stata. They are released as CSV.
+//!
+//! These packages store a date as a number with a display format. It becomes an ISO date here, or a
+//! plan would take it for a measurement.
+
+use std::fs::File;
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+
+use super::sheets::{file_name, stem};
+use crate::source::{Source, invalid};
+
+mod sas;
+mod spss;
+mod stata;
+mod table;
+
+/// The package that wrote a file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Package {
+    SasTransport,
+    /// `.sas7bdat` or the output of PROC CPORT.
+    SasNative,
+    Spss,
+    Stata,
+}
+
+/// The reasons why such a file cannot be read.
+#[derive(Debug, thiserror::Error)]
+enum Fault {
+    #[error("the file is damaged or was cut off")]
+    Damaged,
+    #[error("only SAS transport files (XPORT) are read; export the data set as .xpt or CSV")]
+    SasNative,
+    #[error("the file unpacks to far more than its size; export it as CSV")]
+    TooLarge,
+    #[error("record {record}, column {column}: the date is out of range")]
+    Date { record: u64, column: usize },
+}
+
+impl Package {
+    pub(crate) fn detect(head: &[u8]) -> Option<Package> {
+        match head {
+            _ if head.starts_with(b"HEADER RECORD*******LIB") => Some(Package::SasTransport),
+            _ if head.starts_with(b"**COMPRESSED**") => Some(Package::SasNative),
+            _ if head.get(12..16) == Some(b"\xc2\xea\x81\x60") => Some(Package::SasNative),
+            _ if head.starts_with(b"<stata_dta>") => Some(Package::Stata),
+            // Before Stata 13: the release, the byte order and the file type.
+            [104..=115, 1 | 2, 1, ..] => Some(Package::Stata),
+            [b'$', b'F', b'L', b'2' | b'3', ..] => Some(Package::Spss),
+            _ => None,
+        }
+    }
+
+    /// The tables of the file at `path`, which the inputs call `name`.
+    pub(crate) fn sources(
+        self,
+        path: &Path,
+        name: &str,
+        open: &dyn Fn() -> io::Result<File>,
+    ) -> io::Result<Vec<Source>> {
+        let read = || match self {
+            Package::SasTransport => sas::read(open()?),
+            Package::SasNative => Err(invalid(Fault::SasNative)),
+            Package::Spss => Ok(vec![(String::new(), spss::read(open()?)?)]),
+            Package::Stata => Ok(vec![(String::new(), stata::read(open)?)]),
+        };
+        let tables = catch_unwind(AssertUnwindSafe(read)).map_err(damaged)??;
+        let (is_alone, stem) = (tables.len() == 1, stem(name));
+        let (mut sources, mut taken) = (Vec::new(), Vec::new());
+        for (member, table) in tables {
+            let member = file_name(&member, &taken);
+            sources.push(if is_alone {
+                table.finish(path.to_owned(), format!("{stem}.csv"))?
+            } else {
+                table.finish(path.join(&member), format!("{stem}/{member}.csv"))?
+            });
+            taken.push(member.to_lowercase());
+        }
+        Ok(sources)
+    }
+}
+
+/// Replaces an error of a library, whose message may quote a value.
+fn damaged<E>(_: E) -> io::Error {
+    invalid(Fault::Damaged)
+}
+
+/// The bytes of a text that a library has decoded as Windows-1252, which maps every byte. The real
+/// encoding is decided for the whole table.
+fn bytes(text: &str) -> std::borrow::Cow<'_, [u8]> {
+    encoding_rs::WINDOWS_1252.encode(text).0
+}

@@ -1,0 +1,108 @@
+//! The patients of text files, by the table `[notes]` of a plan.
+//!
+//! A path that tells the patient must not leave, and often has a name or a day in it as well. So
+//! such texts are released as `notes/PSEUDONYM/0001.txt`.
+
+use std::collections::BTreeMap;
+
+use medveil_deid_core::action::{
+    Cell, Change, Effect, ParameterError, Refusal, Secret, Site, Transform,
+};
+use medveil_deid_core::cell;
+use medveil_deid_core::plan::{Match, Notes, PathPart, Plan};
+use medveil_deid_core::study::Study;
+
+use super::Format;
+use crate::error::DatasetError;
+use crate::source::{Source, Sources};
+
+/// The folder of a release that contains these texts.
+const FOLDER: &str = "notes";
+
+/// The number of the patient of a text; empty if its path has none.
+pub(super) fn patient(notes: Notes, source: &Source) -> String {
+    let name = |path: &std::path::Path| path.file_name().unwrap_or_default().display().to_string();
+    match notes.patient {
+        PathPart::FileName => {
+            name(&source.path).split(['_', '.', ' ']).next().unwrap_or_default().to_owned()
+        }
+        PathPart::Folder => source.path.parent().map(name).unwrap_or_default(),
+    }
+}
+
+/// Gives the texts their names in the release, if the plan tells their patients.
+pub(crate) fn rename(
+    sources: &mut Sources,
+    plan: &Plan,
+    study: &Study,
+) -> Result<(), DatasetError> {
+    let Some(notes) = plan.notes else { return Ok(()) };
+    let order = study.prf(&["order-of-notes"]);
+    let mut texts = Vec::new();
+    for source in sources.files.iter_mut().filter(|source| source.format == Format::Text) {
+        let patient = patient(notes, source);
+        // The folder that was given as the input is that of all patients, and a pipe has no name.
+        let is_told = (source.in_folder || source.path.is_file())
+            && (notes.patient == PathPart::FileName || source.name.contains('/'));
+        if patient.is_empty() || !is_told {
+            return Err(fault(
+                source,
+                match notes.patient {
+                    PathPart::FileName => "its name must begin with the patient's number",
+                    PathPart::Folder => "it must lie in a patient's folder within the input",
+                },
+            ));
+        }
+        texts.push((order.tag(&[cell::identity(&patient).as_bytes()]), patient, source));
+    }
+    // The texts of one patient keep their order. That of the patients depends on the key.
+    texts.sort_by_key(|(rank, ..)| *rank);
+    let mut counts: BTreeMap<String, u64> = BTreeMap::new();
+    let Some((.., first)) = texts.first() else { return Ok(()) };
+    let action = naming(notes, plan, study).map_err(|error| fault(first, error))?;
+    for (_, patient, source) in texts {
+        let folder = match action.as_deref() {
+            Some(action) => {
+                folder(action, &patient, study).map_err(|error| fault(source, error))?
+            }
+            None => FOLDER.to_owned(),
+        };
+        let count = counts.entry(folder.clone()).or_default();
+        *count += 1;
+        source.rename(format!("{folder}/{count:04}.txt{}", source.packing.suffix()));
+    }
+    Ok(sources.sort()?)
+}
+
+/// The action for the patients' numbers; `None` if the plan releases nothing that stands for them.
+fn naming(
+    notes: Notes,
+    plan: &Plan,
+    study: &Study,
+) -> Result<Option<Box<dyn Transform>>, ParameterError> {
+    let rule = plan.rules.iter().find(|rule| rule.matcher == Match::Kind(notes.kind));
+    let stands = |change: Change| change.is_token() || change == Change::Kept;
+    let site = Site { study, kind: Some(notes.kind), label: FOLDER };
+    let rule = rule.filter(|rule| stands(rule.action.method().change));
+    rule.map(|rule| rule.action.prepare(&site)).transpose()
+}
+
+/// The folder of a patient's texts.
+fn folder(action: &dyn Transform, patient: &str, study: &Study) -> Result<String, Refusal> {
+    let (noise, mut token) = (study.noise(FOLDER), String::new());
+    let (value, record) = (Secret(patient), noise.record(0, [0; 32]));
+    let cell = Cell { value, subject: Some(value), record: &record, occurrence: 0 };
+    let name = match action.apply(&cell, &mut token)? {
+        Effect::Kept => patient,
+        Effect::Replaced => &token,
+        Effect::Removed | Effect::DropRecord => return Ok(FOLDER.to_owned()),
+    };
+    // Other characters may mean something to a file system.
+    let name = name.replace(|c: char| !c.is_alphanumeric() && !"-_=+~".contains(c), "_");
+    Ok(format!("{FOLDER}/{name}"))
+}
+
+fn fault(source: &Source, reason: impl ToString) -> DatasetError {
+    let file = source.path.display().to_string();
+    DatasetError::NotePatient { file, reason: reason.to_string() }
+}

@@ -1,0 +1,398 @@
+//! Files of plain text in a run: notes, letters, reports. Each file is one record.
+//!
+//! The first rule for `free-text` decides about it. A text names no patient by itself, so dates in
+//! it move with those of the tables only if the plan's `[notes]` tells the patient.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Read as _;
+
+use medveil_deid_core::action::{Cell, Effect, Secret, Site, Transform};
+use medveil_deid_core::assess::{Assessor, Spec};
+use medveil_deid_core::csv::encoding::{Encoding, text_of};
+use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::loss::Loss;
+use medveil_deid_core::merkle::Builder;
+use medveil_deid_core::plan::{Invalid, Match, Unmatched};
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::{detect, merkle};
+use medveil_notes::Cleaner;
+use medveil_table::Written;
+use medveil_table::csv::are_column_names;
+
+use super::contract::{Extent, Facts, FileFormat};
+use super::recognise::Unknown;
+use super::{FormatError, text_names};
+use crate::deidentify::{Request, open};
+use crate::error::DatasetError;
+use crate::records::{Changes, Patients, RecordFormat, Task};
+use crate::source::{Source, SourceError};
+
+/// The format, for receipts and reports.
+const FORMAT: &str = "text";
+
+/// The place of all that a text says, as if it were the column of a table.
+const COLUMN: &str = "text";
+
+/// Plain text.
+#[derive(Debug)]
+pub(super) struct TextFiles;
+
+impl FileFormat for TextFiles {
+    fn facts(&self) -> &'static Facts {
+        const FACTS: Facts = Facts {
+            name: "plain text",
+            endings: &["txt"],
+            extent: Extent::Single,
+            has_places: false,
+            is_doubtful: true,
+            as_table: "a plain text as a table",
+            ..Facts::USUAL
+        };
+        &FACTS
+    }
+
+    fn recognises(&self, file: &Unknown<'_>) -> Result<bool, SourceError> {
+        Ok(!file.text().starts_with(b"[") && is_note(file))
+    }
+
+    fn is_described(&self, description: &str) -> bool {
+        description == FORMAT
+    }
+
+    fn scan(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        Ok(scan(source.open()?, options, job)?)
+    }
+
+    fn hash(
+        &self,
+        source: &Source,
+        _: Written<'_>,
+        leaves: &Prf,
+        suite: Suite,
+        job: &Job<'_>,
+    ) -> Result<Option<Side>, FormatError> {
+        Ok(Some(hash(source.open()?, leaves, suite, job)?))
+    }
+
+    fn begin(
+        &self,
+        request: &Request<'_>,
+        _: &Job<'_>,
+    ) -> Result<Option<Box<dyn RecordFormat>>, DatasetError> {
+        Ok(Some(Box::new(Texts::new(request)?)))
+    }
+}
+
+/// The texts of a run.
+struct Texts {
+    /// The rule for free text, and its action.
+    rule: Option<(usize, Box<dyn Transform>)>,
+    loss: Option<Loss>,
+    /// Whether the rule decided about something.
+    met: Vec<bool>,
+}
+
+impl Texts {
+    fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
+        let (plan, study) = (request.plan, request.study);
+        let is_for_text = Match::Kind(Kind::FreeText);
+        let at = plan.rules.iter().position(|rule| rule.matcher == is_for_text);
+        let action = at.map(|at| &plan.rules[at].action);
+        let prepare = |at: usize| {
+            let site = Site { study, kind: Some(Kind::FreeText), label: COLUMN };
+            let action = &plan.rules[at].action;
+            let refused = |error| {
+                let trouble = Trouble::Action { action: action.method().name, error };
+                DatasetError::Table { file: COLUMN.to_owned(), error: TableError::new(trouble) }
+            };
+            Ok::<_, DatasetError>((at, action.prepare(&site).map_err(refused)?))
+        };
+        Ok(Texts {
+            rule: at.map(prepare).transpose()?,
+            loss: action.and_then(|action| Loss::of_parameters(&action.parameters())),
+            met: vec![false; plan.rules.len()],
+        })
+    }
+}
+
+impl RecordFormat for Texts {
+    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
+        let (source, plan) = (task.source, task.request.plan);
+        let fail = |trouble| {
+            let error = TableError::new(trouble);
+            DatasetError::Table { file: source.path.display().to_string(), error }
+        };
+        let bytes = read(open(source)?, job).map_err(fail)?;
+        if bytes.is_empty() {
+            return Err(fail(Trouble::Empty));
+        }
+        let text = decoded(&bytes, job).map_err(|error| DatasetError::Table {
+            file: source.path.display().to_string(),
+            error,
+        })?;
+        let leaf = merkle::leaf(&task.keys.input_leaves, &bytes);
+        let record = task.keys.noise.record(0, leaf);
+        let patient = plan.notes.map(|notes| (notes.kind, text_names::patient(notes, source)));
+        record.tell(|| patient.iter().cloned().collect());
+        let (mut cleaned, mut counts) = (String::new(), Counts::default());
+        let effect = match &self.rule {
+            Some((_, action)) => {
+                let value = Secret(&text);
+                let subject = patient.as_ref().map(|(_, number)| Secret(number));
+                let cell = Cell { value, subject, record: &record, occurrence: 0 };
+                match action.apply(&cell, &mut cleaned) {
+                    Ok(effect) => effect,
+                    Err(refusal) if plan.head.invalid == Invalid::Redact && !refusal.stops() => {
+                        counts.invalid += 1;
+                        Effect::Removed
+                    }
+                    Err(refusal) => return Err(fail(Trouble::Undecided(refusal))),
+                }
+            }
+            None if plan.head.unmatched == Unmatched::Keep => Effect::Kept,
+            None => Effect::Removed,
+        };
+        let released: &[u8] = match effect {
+            Effect::Kept => &bytes,
+            Effect::Replaced => cleaned.as_bytes(),
+            Effect::Removed | Effect::DropRecord => &[],
+        };
+        match effect {
+            Effect::Kept => counts.kept += 1,
+            Effect::Replaced => counts.changed += 1,
+            Effect::Removed | Effect::DropRecord => counts.removed += 1 - counts.invalid,
+        }
+        let output = task.write(false, job, |_, mut outgoing, _| {
+            let leaves: Vec<_> = (!released.is_empty())
+                .then(|| merkle::leaf(&task.keys.output_leaves, released))
+                .into_iter()
+                .collect();
+            let ends: Vec<_> = leaves.iter().map(|_| released.len()).collect();
+            let written = outgoing.records(released, &ends, &leaves, &[]);
+            written.and_then(|()| outgoing.finish()).map_err(|error| fail(Trouble::Write(error)))
+        })?;
+        (job.progress)(bytes.len() as u64);
+        let rule = self.rule.as_ref().map(|(at, _)| *at);
+        if let Some(at) = rule {
+            self.met[at] = true;
+        }
+        let mut tree = Builder::new(task.request.study.suite());
+        tree.push(leaf);
+        Ok(Changes {
+            format: FORMAT,
+            input: Side::new(&tree, 1, bytes.len() as u64),
+            dropped: 1 - output.records,
+            output,
+            dropped_records: Vec::new(),
+            origins: None,
+            rules: vec![(rule, counts)],
+            otherwise: match plan.head.unmatched {
+                Unmatched::Keep => ("no rule", "keep"),
+                Unmatched::Drop => ("no rule", "drop"),
+            },
+            loss: self.loss,
+            warnings: Vec::new(),
+            notes: Vec::new(),
+        })
+    }
+
+    fn finish(self: Box<Self>) -> Patients {
+        let nobody = Spec::as_it_stands(Vec::new(), Vec::new(), Vec::new(), 1);
+        Patients {
+            name: "texts",
+            path: COLUMN,
+            format: FORMAT,
+            assessment: Assessor::new(nobody).finish(),
+            met: self.met,
+        }
+    }
+}
+
+/// The bytes of a text, if they are not more than a record may have.
+fn read(input: File, job: &Job<'_>) -> Result<Vec<u8>, Trouble> {
+    let mut bytes = Vec::new();
+    let limit = job.max_record;
+    input.take(limit as u64 + 1).read_to_end(&mut bytes).map_err(Trouble::Read)?;
+    if bytes.len() > limit { Err(Trouble::TooLong { limit }) } else { Ok(bytes) }
+}
+
+/// The text, in the encoding that the user names or in the one that it has.
+fn decoded(bytes: &[u8], job: &Job<'_>) -> Result<String, TableError> {
+    match job.hints.encoding {
+        Some(Encoding::Other(encoding)) => {
+            let (text, _, is_faulty) = encoding.decode(bytes);
+            let trouble = Trouble::BadEncoding { encoding: encoding.name(), offset: 0 };
+            if is_faulty { Err(TableError::new(trouble)) } else { Ok(text.into_owned()) }
+        }
+        _ => text_of(bytes),
+    }
+}
+
+/// Scans a text, and gives the finding of a single column. Its lines take the place of cells.
+fn scan(
+    input: File,
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<(String, Vec<ColumnFinding>), TableError> {
+    /// The most that is looked at, unless all is asked for. It is enough to see what a text holds.
+    const SAMPLE: usize = 1 << 20;
+    let bytes = read(input, job).map_err(TableError::new)?;
+    let text = decoded(&bytes, job)?;
+    let seen = match options.thoroughness {
+        Thoroughness::Sample => &text[..text.floor_char_boundary(SAMPLE)],
+        Thoroughness::Full => &text,
+    };
+    let mut scanner = TableScanner::new(&[COLUMN], options);
+    text.lines().for_each(|line| scanner.row(&[line]));
+    let mut findings = scanner.finish();
+    let mut lines: BTreeMap<Kind, BTreeSet<usize>> = BTreeMap::new();
+    let ends: Vec<usize> = seen.match_indices('\n').map(|(end, _)| end).collect();
+    for found in Cleaner::default().find(seen, &[]) {
+        let line = ends.partition_point(|end| *end < found.start);
+        lines.entry(found.kind).or_default().insert(line);
+    }
+    for finding in &mut findings {
+        (finding.kind, finding.confidence) = (Some(Kind::FreeText), 100);
+        let share =
+            |lines: &BTreeSet<usize>| lines.len() as f64 / seen.lines().count().max(1) as f64;
+        finding.also_contains = lines.iter().map(|(kind, at)| (*kind, share(at))).collect();
+        finding.alternatives.clear();
+        // The name of the column is ours, and tells nothing of the text.
+        finding.evidence.clear();
+    }
+    (job.progress)(bytes.len() as u64);
+    Ok((FORMAT.to_owned(), findings))
+}
+
+/// Records, bytes and root of a text. An empty one has no record.
+fn hash(input: File, leaves: &Prf, suite: Suite, job: &Job<'_>) -> Result<Side, TableError> {
+    let bytes = read(input, job).map_err(TableError::new)?;
+    let mut tree = Builder::new(suite);
+    if !bytes.is_empty() {
+        tree.push(merkle::leaf(leaves, &bytes));
+    }
+    Ok(Side::new(&tree, tree.count(), bytes.len() as u64))
+}
+
+/// Whether a file is named as a text and holds sentences.
+pub(super) fn is_note(file: &Unknown<'_>) -> bool {
+    file.ends_in(TextFiles.facts().endings) && is_prose(file.head)
+}
+
+/// Whether the first bytes of a file are sentences, and no table. A list of words or numbers has
+/// lines without blanks.
+fn is_prose(head: &[u8]) -> bool {
+    let lines = first_lines(head);
+    let is_list = lines.len() > 1
+        && lines.iter().all(|line| !line.trim().contains([' ', '，', '。', '：', '、', ':']));
+    !lines.is_empty() && !is_list && !are_rows(&lines)
+}
+
+/// Whether the first bytes of a file are a table of several columns.
+pub(crate) fn is_delimited(head: &[u8]) -> bool {
+    let lines = first_lines(head);
+    !lines.iter().any(|line| line.contains('\0')) && are_rows(&lines)
+}
+
+fn first_lines(head: &[u8]) -> Vec<String> {
+    const LINES: usize = 40;
+    // The last line may be cut off, even within a letter.
+    let whole = head.iter().rposition(|byte| *byte == b'\n').map_or(head.len(), |at| at + 1);
+    let text = text_of(head).or_else(|_| text_of(&head[..whole])).unwrap_or_default();
+    let lines = text.split(['\n', '\r']).filter(|line| !line.trim().is_empty());
+    lines.take(LINES).map(str::to_owned).collect()
+}
+
+/// Whether most lines have the same number of delimiters, or the first names columns. A comma
+/// before a blank belongs to a sentence, and a tab at the start of a line indents it.
+fn are_rows(lines: &[String]) -> bool {
+    let [first, others @ ..] = lines else { return false };
+    let delimiters = |line: &str, delimiter: char| {
+        let mut parts = line.trim_start().split(delimiter).skip(1);
+        match delimiter {
+            ',' => parts.filter(|next| !next.starts_with(' ')).count(),
+            _ => parts.by_ref().count(),
+        }
+    };
+    let is_table = |delimiter: char| {
+        let mut numbers: BTreeMap<usize, usize> = BTreeMap::new();
+        for line in lines {
+            *numbers.entry(delimiters(line, delimiter)).or_default() += 1;
+        }
+        let usual = numbers.iter().max_by_key(|(_, lines)| **lines);
+        let usual = usual.filter(|(n, same)| **n > 0 && **same * 5 >= lines.len() * 3);
+        let top =
+            usual.and_then(|(n, _)| lines.iter().find(|line| delimiters(line, delimiter) == *n));
+        !others.is_empty() && top.is_some_and(|line| !is_narrative(line, delimiter))
+    };
+    let names_columns = |delimiter: char| {
+        let names: Vec<&str> =
+            first.split(delimiter).map(|name| name.trim_matches([' ', '"'])).collect();
+        let has_rows =
+            others.first().is_some_and(|line| line.split(delimiter).count() == names.len());
+        names.iter().filter(|name| header_kind(name).is_some()).count() > 1
+            && !is_narrative(first, delimiter)
+            && (has_rows || are_column_names(&names))
+    };
+    ['\t', ';', '|', ',']
+        .into_iter()
+        .any(|delimiter| is_table(delimiter) || names_columns(delimiter))
+}
+
+/// Whether a line with delimiters is a sentence, or a heading of labelled values: `MRN: 123`.
+fn is_narrative(line: &str, delimiter: char) -> bool {
+    let parts: Vec<&str> =
+        line.split(delimiter).map(str::trim).filter(|part| !part.is_empty()).collect();
+    let is_labelled = |part: &&&str| {
+        part.split_once([':', '：']).is_some_and(|(label, _)| label.ends_with(char::is_alphabetic))
+    };
+    let is_clause = |part: &&str| part.split(' ').count() > 3;
+    let is_sentence = matches!(delimiter, ',' | ';')
+        && (line.contains('。') || line.trim_end().ends_with('.') && parts.iter().any(is_clause));
+    parts.len() < 2 || is_sentence || parts.iter().filter(is_labelled).count() * 2 >= parts.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn notes_are_told_from_tables() {
+        for text in [
+            "患者张建国，电话13812345678。\n主诉：咳嗽三天。\n",
+            "患者张建国，电话13812345678。",
+            "Mrs. Novak was seen today, with fever, cough and pain.\n\nNo surgery planned, see her \
+             again.\n",
+            "DISCHARGE SUMMARY\n\nName: Jane Doe\nDOB: 1/2/1950\n\nThe patient, a nurse, came with \
+             pain.\n",
+            "Seen after surgery with her son Tom Reyes, back at the hospital, no pain.",
+            "Name: Tom Reyes\tMRN: 551\nAge: 61\tSex: M\n",
+            "患者因胸痛入院,诊断为心梗,已行手术。\n术后平稳,无发热,予以出院。\n",
+            "现病史\n患者三天前受凉后咳嗽。\n查体\n双肺呼吸音清。\n",
+        ] {
+            assert!(is_prose(text.as_bytes()), "{text}");
+            let (wide, _, _) = encoding_rs::GB18030.encode(text);
+            assert!(is_prose(&wide), "{text}");
+        }
+        for text in [
+            "a,b\n1,2\n",
+            "patient_id\tsex\n1\tF\n2\tM\n",
+            "姓名|性别|诊断\n张三|男|肺炎\n",
+            "Visits of 2024\n\npatient_id;sex\n1;F\n2;M\n3;F\n",
+            "patient_id, sex, diagnosis\n1, F, \"pain, fever\"\n2, M, cough\n",
+            "patient_id\n1001\n1002\n",
+            "",
+        ] {
+            assert!(!is_prose(text.as_bytes()), "{text}");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Zip archives. Members are unpacked into temporary files without names, so the paths in an
+//! archive never reach the file system.
+
+use std::io::{self, BufReader, Read};
+use std::path::Path;
+
+use zip::ZipArchive;
+
+use super::entry::Entry;
+use crate::packing::{ANY, RATIO};
+use crate::source::invalid;
+use crate::spool::Pool;
+
+/// The most files and folders in an archive.
+const MAX_MEMBERS: usize = 200_000;
+/// The most that an archive may unpack to, in GiB.
+const MAX_GIB: u64 = 256;
+
+/// The reasons why a whole archive is refused.
+#[derive(Debug, thiserror::Error)]
+enum ArchiveFault {
+    #[error("the archive is damaged or was cut off")]
+    Damaged,
+    #[error("the archive has more than {MAX_MEMBERS} members; unpack it and give the folder")]
+    TooMany,
+    #[error(
+        "the archive unpacks to more than {RATIO} times its size or more than {MAX_GIB} GiB; if \
+         that is intended, unpack it and give the folder"
+    )]
+    TooLarge,
+    #[error("the path of member {0} leads out of the archive")]
+    Escapes(usize),
+}
+
+/// The reasons why one member cannot be read.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+pub(super) enum MemberFault {
+    #[error("it is encrypted; unpack the archive with its password and give the folder")]
+    Encrypted,
+    #[error("it is a link or not compressed with Deflate; unpack the archive and give the folder")]
+    Unsupported,
+    #[error("it is damaged")]
+    Damaged,
+}
+
+/// The bytes that an archive may still unpack to.
+pub(super) struct Budget(u64);
+
+impl Budget {
+    /// The budget of an archive. That of a folder is unlimited.
+    pub(super) fn of_root(path: &Path) -> Budget {
+        let archive = path.metadata().ok().filter(std::fs::Metadata::is_file);
+        let limit = |size: u64| size.saturating_mul(RATIO).saturating_add(ANY).min(MAX_GIB << 30);
+        Budget(archive.map_or(u64::MAX, |metadata| limit(metadata.len())))
+    }
+
+    pub(super) fn spend(&mut self, bytes: u64) -> io::Result<()> {
+        self.0 = self.0.checked_sub(bytes).ok_or_else(|| invalid(ArchiveFault::TooLarge))?;
+        Ok(())
+    }
+}
+
+/// Whether a file is a zip archive, and not an office document in the same container.
+pub(super) fn is_archive(entry: &Entry) -> bool {
+    if !entry.head().is_ok_and(|head| matches!(head[..], [b'P', b'K', 3 | 5, 4 | 6, ..])) {
+        return false;
+    }
+    let office = ["[Content_Types].xml", "_rels/.rels", "xl/workbook.xml", "mimetype"];
+    match entry.open().ok().and_then(|file| ZipArchive::new(BufReader::new(file)).ok()) {
+        Some(zip) => office.iter().all(|part| zip.index_for_name(part).is_none()),
+        None => entry.ends_in(&["zip"]),
+    }
+}
+
+/// Unpacks all members and puts `prefix` before their names. The limits are checked first.
+pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
+    let damaged = |_| invalid(ArchiveFault::Damaged);
+    let mut zip = ZipArchive::new(BufReader::new(archive.open()?)).map_err(damaged)?;
+    if zip.len() > MAX_MEMBERS {
+        return Err(invalid(ArchiveFault::TooMany));
+    }
+    let (mut budget, mut members) = (Budget::of_root(&archive.path), Vec::new());
+    for at in 0..zip.len() {
+        let member = zip.by_index_raw(at).map_err(damaged)?;
+        if member.is_dir() {
+            continue;
+        }
+        budget.spend(member.size())?;
+        let name = decode(member.name_raw()).map_or_else(|| member.name().map(Into::into), Ok);
+        let name = relative(&name.map_err(damaged)?);
+        let name = name.ok_or_else(|| invalid(ArchiveFault::Escapes(at + 1)))?;
+        let mut entry = Entry::new(archive.path.join(&name), format!("{prefix}{name}"));
+        let encrypted = member.encrypted().then_some(MemberFault::Encrypted);
+        entry.fault = encrypted.or(member.is_symlink().then_some(MemberFault::Unsupported));
+        members.push((at, member.size(), entry));
+    }
+    let pool = Pool::new()?;
+    for (at, size, entry) in members.iter_mut().filter(|(.., entry)| entry.fault.is_none()) {
+        let Ok(member) = zip.by_index(*at) else {
+            entry.fault = Some(MemberFault::Unsupported);
+            continue;
+        };
+        // One more byte reveals a false size, and makes the reader compare the checksum.
+        match pool.add(member.take(*size + 1), *size) {
+            Ok(content) if content.size()? == *size => entry.content = Some(content),
+            Err(error) if error.raw_os_error().is_some() => return Err(error),
+            _ => entry.fault = Some(MemberFault::Damaged),
+        }
+    }
+    Ok(members.into_iter().map(|(.., entry)| entry).collect())
+}
+
+/// A name in UTF-8, or in GBK as Chinese Windows writes it without saying so.
+fn decode(name: &[u8]) -> Option<String> {
+    let decoded = [encoding_rs::UTF_8, encoding_rs::GB18030]
+        .into_iter()
+        .find_map(|encoding| encoding.decode_without_bom_handling_and_without_replacement(name));
+    decoded.map(Into::into)
+}
+
+/// The path of a member in a release; `None` if it would lead outside.
+fn relative(name: &str) -> Option<String> {
+    let parts: Vec<&str> =
+        name.split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
+    (!parts.is_empty() && !parts.contains(&".."))
+        .then(|| parts.join("/").replace(|c: char| c == ':' || c.is_control(), "_"))
+}

@@ -1,0 +1,86 @@
+//! Formats that the user states, which overrule recognition.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::sync::{Mutex, PoisonError};
+
+use crate::formats::Format;
+
+/// The format of some files, parsed from `FORMAT` or `PATTERN=FORMAT`, such as `*.txt=text`.
+///
+/// A pattern matches the name of a file or its path in the input, ignoring ASCII case. `*` stands
+/// for any text.
+#[derive(Clone, Debug)]
+pub struct FormatRule {
+    pattern: String,
+    declaration: Declaration,
+}
+
+/// A rule that names no known format.
+#[derive(Debug, thiserror::Error)]
+#[error("unknown format; expected one of {}", NAMES.map(|(name, _)| name).join(", "))]
+#[non_exhaustive]
+pub struct UnknownFormat;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Declaration {
+    Format(Format),
+    /// The content decides, whatever the extension.
+    Auto,
+    /// The file is left out.
+    Skip,
+}
+
+/// States the formats of the files of `input` for all later operations of this process. The first
+/// rule that matches a file decides. An empty list withdraws the statement.
+pub fn declare_formats(input: PathBuf, rules: Vec<FormatRule>) {
+    DECLARED.lock().unwrap_or_else(PoisonError::into_inner).insert(input, rules);
+}
+
+pub(super) fn rules(input: &Path) -> Vec<FormatRule> {
+    DECLARED.lock().unwrap_or_else(PoisonError::into_inner).get(input).cloned().unwrap_or_default()
+}
+
+pub(super) fn find(rules: &[FormatRule], name: &str) -> Option<Declaration> {
+    let path = name.to_ascii_lowercase();
+    let file = path.rsplit('/').next().unwrap_or(&path);
+    let applies =
+        |rule: &&FormatRule| matches(&rule.pattern, file) || matches(&rule.pattern, &path);
+    rules.iter().find(applies).map(|rule| rule.declaration)
+}
+
+impl FromStr for FormatRule {
+    type Err = UnknownFormat;
+
+    fn from_str(text: &str) -> Result<FormatRule, UnknownFormat> {
+        let text = text.to_ascii_lowercase();
+        let (pattern, format) = text.rsplit_once('=').unwrap_or(("*", &text));
+        let (_, declaration) =
+            NAMES.iter().find(|(name, _)| *name == format).ok_or(UnknownFormat)?;
+        Ok(FormatRule { pattern: pattern.to_owned(), declaration: *declaration })
+    }
+}
+
+fn matches(pattern: &str, name: &str) -> bool {
+    let Some((first, rest)) = pattern.split_once('*') else { return pattern == name };
+    let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
+    let inner = name.strip_prefix(first).and_then(|name| name.strip_suffix(last));
+    inner.is_some_and(|inner| {
+        middle.split('*').try_fold(inner, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+    })
+}
+
+const NAMES: [(&str, Declaration); 9] = [
+    ("csv", Declaration::Format(Format::Csv)),
+    ("parquet", Declaration::Format(Format::Parquet)),
+    ("fhir-json", Declaration::Format(Format::FhirJson)),
+    ("fhir-ndjson", Declaration::Format(Format::FhirNdjson)),
+    ("hl7", Declaration::Format(Format::Hl7)),
+    ("dicom", Declaration::Format(Format::Dicom)),
+    ("text", Declaration::Format(Format::Text)),
+    ("auto", Declaration::Auto),
+    ("skip", Declaration::Skip),
+];
+
+static DECLARED: Mutex<BTreeMap<PathBuf, Vec<FormatRule>>> = Mutex::new(BTreeMap::new());

@@ -1,0 +1,157 @@
+//! One file among the inputs: its container, its format and its sources.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::csv::encoding::Encoding;
+use medveil_dicom::Image;
+use medveil_table::csv::Unquoted;
+
+use super::Scope;
+use super::archive::MemberFault;
+use crate::formats::recognise::{Unknown, ends_in};
+use crate::formats::{Format, images, sheets, statistical};
+use crate::packing::Packing;
+use crate::source::{Source, SourceError, Sources, bare, invalid, read_error};
+use crate::spool::Spool;
+
+/// The number of bytes from which a format is recognised.
+pub(super) const HEAD: usize = 64 << 10;
+
+/// A file whose format is not known yet.
+#[derive(Clone)]
+pub(super) struct Entry {
+    /// Its path. That of a member follows the path of its archive.
+    pub(super) path: PathBuf,
+    /// Its name in the inputs, with `/` between folders.
+    pub(super) name: String,
+    /// The content, if it does not lie at `path`.
+    pub(super) content: Option<Spool>,
+    /// Why a member of an archive has no content.
+    pub(super) fault: Option<MemberFault>,
+    /// Whether it comes from a pipe or a query, and so has no extension.
+    pub(super) is_piped: bool,
+}
+
+impl Entry {
+    pub(super) fn new(path: PathBuf, name: String) -> Entry {
+        Entry { path, name, content: None, fault: None, is_piped: false }
+    }
+
+    pub(super) fn open(&self) -> io::Result<File> {
+        match (&self.content, self.fault) {
+            (_, Some(fault)) => Err(invalid(fault)),
+            (Some(content), _) => content.open(),
+            (None, _) => File::open(&self.path),
+        }
+    }
+
+    pub(super) fn head(&self) -> Result<Vec<u8>, SourceError> {
+        self.open().and_then(head).map_err(|error| read_error(&self.path, error))
+    }
+
+    /// The first bytes after decompression.
+    pub(super) fn unpacked_head(&self) -> io::Result<Vec<u8>> {
+        let outer = head(self.open()?)?;
+        match Packing::of_head(&outer) {
+            Packing::Plain => Ok(outer),
+            packing => head(packing.decoder(self.open()?)?),
+        }
+    }
+
+    /// Whether it has one of these extensions, apart from that of a compression.
+    pub(super) fn ends_in(&self, extensions: &[&str]) -> bool {
+        ends_in(Path::new(bare(&self.name)), extensions)
+    }
+
+    /// Adds the file, or the tables inside it.
+    pub(super) fn add(
+        &self,
+        declared: Option<Format>,
+        scope: Scope,
+        sources: &mut Sources,
+    ) -> Result<(), SourceError> {
+        let path = self.path.as_path();
+        let (shown, fail) = (|| path.display().to_string(), |error| read_error(path, error));
+        let mut head = self.head()?;
+        let is_image = images::is_image(path, &head) || medveil_dicom::is_image(&head);
+        if declared.map_or(is_image && !self.is_piped, |format| format == Format::Dicom) {
+            return self.add_image(sources).map_err(fail);
+        }
+        let (compression, mut inner) = (Packing::of_head(&head), self.clone());
+        if compression != Packing::Plain {
+            if scope == Scope::Registered {
+                return Err(SourceError::Compressed { path: shown() });
+            }
+            let text = compression.unpack(self.open().map_err(fail)?);
+            let text = text.map_err(|error| SourceError::Unpack { path: shown(), error })?;
+            inner.content = Some(Spool::new(text));
+            head = inner.head()?;
+        }
+        let (name, open) = (bare(&self.name), || inner.open());
+        if sheets::is_workbook(&head) {
+            if scope == Scope::Registered {
+                return Err(SourceError::NotPlain { path: shown() });
+            }
+            return sheets::add(path, name, &open, None, sources);
+        }
+        if scope >= Scope::ByName
+            && let Some(package) = statistical::Package::detect(&head)
+        {
+            sources.files.extend(package.sources(path, name, &open).map_err(fail)?);
+            return Ok(());
+        }
+        let unknown = Unknown { path, name: Path::new(name), head: &head };
+        let format = declared.map_or_else(|| unknown.format(scope == Scope::Registered), Ok)?;
+        let name = match format.facts().endings.first().filter(|_| self.is_piped) {
+            Some(extension) => format!("{}.{extension}", self.name),
+            None => self.name.clone(),
+        };
+        let mut source = Source::new(self.path.clone(), name, format, inner.size().map_err(fail)?);
+        source.text = inner.content;
+        if compression != Packing::Plain {
+            source.packing = Packing::of_name(Path::new(&source.name));
+        }
+        if format == Format::Csv && scope >= Scope::ByName {
+            quote_fields(&mut source, &head).map_err(fail)?;
+        }
+        sources.files.push(source);
+        Ok(())
+    }
+
+    fn size(&self) -> io::Result<u64> {
+        match &self.content {
+            Some(content) => content.size(),
+            None => Ok(std::fs::metadata(&self.path)?.len()),
+        }
+    }
+
+    fn add_image(&self, sources: &mut Sources) -> io::Result<()> {
+        let path = match &self.content {
+            Some(content) => sources.unpacked_images.add(content)?,
+            None => self.path.clone(),
+        };
+        sources.images.push(Image { path, name: self.name.clone(), size: self.size()? });
+        Ok(())
+    }
+}
+
+/// The first bytes, which reveal the format.
+pub(super) fn head(content: impl Read) -> io::Result<Vec<u8>> {
+    let mut head = Vec::with_capacity(HEAD);
+    content.take(HEAD as u64).read_to_end(&mut head)?;
+    Ok(head)
+}
+
+/// Replaces the text of an export without quoting by one that a CSV reader understands.
+fn quote_fields(source: &mut Source, head: &[u8]) -> io::Result<()> {
+    let file = source.open()?;
+    let Some(unquoted) = Unquoted::detect(head, &file) else { return Ok(()) };
+    let quoted = tempfile::tempfile()?;
+    unquoted.quote(&file, &quoted)?;
+    source.size = quoted.metadata()?.len();
+    source.text = Some(Spool::new(quoted));
+    source.encoding = unquoted.is_converted().then_some(Encoding::Utf8);
+    Ok(())
+}

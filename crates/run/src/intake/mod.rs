@@ -1,0 +1,285 @@
+//! Turns the files and folders that a user names into sources.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `entry` | one file: its container, its format, its sources |
+//! | `archive` | zip archives and their limits |
+//! | `side_files` | files that lie beside data and hold none |
+//! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
+//! | `partitions` | Parquet tables in `column=value` folders |
+//! | `declared` | formats that the user states |
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use medveil_words::Words;
+
+use self::declared::Declaration;
+use self::entry::{Entry, head};
+use crate::formats::{images, sheets};
+use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
+use crate::spool;
+use crate::spool::Spool;
+
+mod archive;
+pub(super) mod declared;
+mod entry;
+mod partitions;
+mod side_files;
+mod table_logs;
+
+/// The files that count as data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Scope {
+    /// Files with a data extension and without a container, as a consortium registers them.
+    Registered,
+    /// Also workbooks and compressed files. No record is rewritten and no such file is skipped.
+    Exact,
+    /// Files with a data extension, except side files.
+    ByName,
+    /// Also files whose content shows data, archives in folders and partitioned tables.
+    ByContent,
+}
+
+/// Lists the data of `inputs`. A fault of a named file is an error. Faults of files in folders and
+/// archives are collected in [`Sources::unreadable`].
+pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceError> {
+    let mut sources = Sources::default();
+    for input in inputs {
+        let rules = declared::rules(input);
+        Intake { scope, rules: &rules, sources: &mut sources }.add_input(input)?;
+    }
+    if !sources.images.is_empty() {
+        let path = inputs.first().map_or(Path::new(""), PathBuf::as_path);
+        let mut source = images::source(std::mem::take(&mut sources.images), path);
+        source.unpacked_images = std::mem::take(&mut sources.unpacked_images);
+        sources.files.push(source);
+    }
+    if let Some(input) = inputs.first().filter(|_| sources.files.is_empty()) {
+        sources.strict()?;
+        return Err(SourceError::Nothing { path: input.display().to_string() });
+    }
+    sources.skipped.sort();
+    sources.sort()?;
+    Ok(sources)
+}
+
+/// The listing of one input.
+struct Intake<'a> {
+    scope: Scope,
+    rules: &'a [declared::FormatRule],
+    sources: &'a mut Sources,
+}
+
+impl Intake<'_> {
+    fn add_input(&mut self, input: &Path) -> Result<(), SourceError> {
+        let fail = |error| read_error(input, error);
+        let name = input.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let unpacks = self.scope > Scope::Registered;
+        if unpacks && input.as_os_str() == spool::STDIN {
+            let path = Path::new("standard input");
+            let content = spool::of_stdin().map_err(|error| read_error(path, error))?;
+            return self.add_piped(path, "stdin", content);
+        }
+        if unpacks && let Some(content) = spool::given(input) {
+            return self.add_piped(input, &name, content);
+        }
+        let metadata = match fs::metadata(input) {
+            Err(error) if unpacks && error.kind() == io::ErrorKind::NotADirectory => {
+                return self.add_sheet(input, error);
+            }
+            other => other.map_err(fail)?,
+        };
+        if self.scope >= Scope::ByName {
+            table_logs::refuse_part(input)?;
+        }
+        let before = self.sources.count();
+        let entry = Entry::new(input.to_owned(), name);
+        if metadata.is_dir() {
+            let mut entries = Vec::new();
+            self.walk(input, "", &mut entries)?;
+            self.add_all(input, entries)?;
+        } else if self.scope >= Scope::ByName && archive::is_archive(&entry) {
+            self.add_archive(&entry, "")?;
+        } else {
+            return self.add_file(&entry);
+        }
+        if self.sources.count() == before {
+            return Err(SourceError::Nothing { path: input.display().to_string() });
+        }
+        Ok(())
+    }
+
+    fn add_piped(&mut self, path: &Path, name: &str, content: Spool) -> Result<(), SourceError> {
+        let entry = Entry::new(path.to_owned(), name.to_owned());
+        self.add_file(&Entry { content: Some(content), is_piped: true, ..entry })
+    }
+
+    /// Adds a sheet that is named after its workbook, as in `visits.xlsx/Inpatients`.
+    fn add_sheet(&mut self, path: &Path, error: io::Error) -> Result<(), SourceError> {
+        let (Some(book), Some(sheet)) = (path.parent(), path.file_name()) else {
+            return Err(read_error(path, error));
+        };
+        if !sheets::is_workbook(&File::open(book).and_then(head).unwrap_or_default()) {
+            return Err(read_error(path, error));
+        }
+        let name = book.file_name().unwrap_or_default().to_string_lossy();
+        sheets::add(book, &name, &|| File::open(book), Some(&sheet.to_string_lossy()), self.sources)
+    }
+
+    fn walk(
+        &mut self,
+        folder: &Path,
+        prefix: &str,
+        entries: &mut Vec<Entry>,
+    ) -> Result<(), SourceError> {
+        for found in fs::read_dir(folder).map_err(|error| read_error(folder, error))? {
+            let found = found.map_err(|error| read_error(folder, error))?;
+            if found.file_name() == crate::own_files::LIST {
+                continue;
+            }
+            let name = format!("{prefix}{}", found.file_name().to_string_lossy());
+            let path = found.path();
+            match fs::metadata(&path) {
+                Ok(metadata) if metadata.is_dir() => {
+                    self.walk(&path, &format!("{name}/"), entries)?;
+                }
+                // Opening a named pipe or a device could block forever.
+                Ok(metadata) if !metadata.is_file() => self.sources.skipped.push(name),
+                _ => entries.push(Entry::new(path, name)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the files of the folder or archive `root`.
+    fn add_all(&mut self, root: &Path, mut entries: Vec<Entry>) -> Result<(), SourceError> {
+        entries.sort_by(|a, b| a.name.cmp(&b.name));
+        let first = self.sources.files.len();
+        if self.scope >= Scope::ByName {
+            for (name, error) in table_logs::take_tables(&mut entries) {
+                if self.is_excluded(&name) {
+                    self.sources.skipped.push(name);
+                } else {
+                    self.sources.unreadable.push((name, error));
+                }
+            }
+            let is_aside =
+                |entry: &Entry| side_files::by_name(&entry.name) || self.is_excluded(&entry.name);
+            let (aside, rest): (Vec<_>, _) = entries.into_iter().partition(is_aside);
+            self.sources.skipped.extend(aside.into_iter().map(|entry| entry.name));
+            entries = rest;
+        }
+        if self.scope == Scope::ByContent {
+            for table in partitions::take_tables(root, &mut entries) {
+                let name = table.name.clone();
+                let added = table.merge().map(|source| self.sources.files.push(source));
+                self.note_fault(name, added)?;
+            }
+        }
+        let mut budget = archive::Budget::of_root(root);
+        for entry in entries {
+            let before = self.sources.files.len();
+            let added = self.add_found(&entry);
+            self.note_fault(entry.name, added)?;
+            // Members may be compressed themselves.
+            let size = self.sources.files[before..].iter().map(|source| source.size).sum();
+            budget.spend(size).map_err(|error| read_error(root, error))?;
+        }
+        self.sources.files[first..].iter_mut().for_each(|source| source.in_folder = true);
+        Ok(())
+    }
+
+    /// Adds a file of a folder or an archive if it holds data.
+    fn add_found(&mut self, entry: &Entry) -> Result<(), SourceError> {
+        let declared = declared::find(self.rules, &entry.name);
+        let by_content = self.scope == Scope::ByContent || declared == Some(Declaration::Auto);
+        let is_named_as_data = !side_files::is_lock(&entry.name)
+            && (is_data(&entry.path) || self.scope > Scope::Registered && holds_data(&entry.name));
+        let head = entry.head()?;
+        let is_data = match declared {
+            Some(Declaration::Format(_)) => true,
+            _ if !is_data(&entry.path) && images::is_image(&entry.path, &head) => true,
+            _ if is_named_as_data => self.scope < Scope::ByName || !side_files::by_content(entry),
+            _ if self.scope < Scope::ByName => false,
+            _ if by_content && entry.ends_in(&["zip"]) => return self.add_found_archive(entry),
+            _ if !entry.ends_in(&["zip"]) && !side_files::shows_data(entry, &head) => false,
+            _ if by_content => true,
+            _ => {
+                let en = "not released, although it looks like data; `--format auto` reads it";
+                let zh = "疑似数据文件，但未发布；可用 `--format auto` 读取";
+                self.sources.explain(&entry.name, Words { en: en.into(), zh: zh.into() });
+                false
+            }
+        };
+        if is_data {
+            return self.add_file(entry);
+        }
+        self.sources.skipped.push(entry.name.clone());
+        Ok(())
+    }
+
+    fn add_found_archive(&mut self, entry: &Entry) -> Result<(), SourceError> {
+        if entry.content.is_some() {
+            return Err(SourceError::Compressed { path: entry.path.display().to_string() });
+        }
+        let stem = sheets::stem(&entry.name);
+        if stem != entry.name && entry.path.with_extension("").is_dir() {
+            let en = "not released: the folder of the same name is read instead";
+            let zh = "未发布：已读取与其同名的文件夹";
+            self.sources.explain(&entry.name, Words { en: en.into(), zh: zh.into() });
+            self.sources.skipped.push(entry.name.clone());
+            return Ok(());
+        }
+        self.add_archive(entry, &format!("{stem}/"))
+    }
+
+    /// Adds the members of an archive, or none of them if it exceeds a limit.
+    fn add_archive(&mut self, entry: &Entry, prefix: &str) -> Result<(), SourceError> {
+        let entries = archive::unpack(entry, prefix).map_err(|e| read_error(&entry.path, e))?;
+        let (files, images) = (self.sources.files.len(), self.sources.images.len());
+        self.add_all(&entry.path, entries).inspect_err(|_| {
+            self.sources.files.truncate(files);
+            self.sources.images.truncate(images);
+        })
+    }
+
+    fn add_file(&mut self, entry: &Entry) -> Result<(), SourceError> {
+        match declared::find(self.rules, &entry.name) {
+            Some(Declaration::Skip) => {
+                self.sources.skipped.push(entry.name.clone());
+                Ok(())
+            }
+            Some(Declaration::Format(format)) => entry.add(Some(format), self.scope, self.sources),
+            Some(Declaration::Auto) | None => entry.add(None, self.scope, self.sources),
+        }
+    }
+
+    fn is_excluded(&self, name: &str) -> bool {
+        declared::find(self.rules, name) == Some(Declaration::Skip)
+    }
+
+    /// Notes the fault of one file. A failure of the machine stays an error.
+    fn note_fault(
+        &mut self,
+        name: String,
+        added: Result<(), SourceError>,
+    ) -> Result<(), SourceError> {
+        match added {
+            Err(error) if !error.is_system_failure() => {
+                self.sources.unreadable.push((name, error));
+                Ok(())
+            }
+            other => other,
+        }
+    }
+}
+
+/// Lists a file of a release whose format is known.
+pub(super) fn released(path: &Path, format: crate::Format) -> Result<Sources, SourceError> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let mut sources = Sources::default();
+    Entry::new(path.to_owned(), name).add(Some(format), Scope::Exact, &mut sources)?;
+    Ok(sources)
+}

@@ -1,0 +1,74 @@
+//! Parquet tables in Hive partitions: `visits/admit_date=2024-03-11/part-0.parquet`.
+//!
+//! The names of the folders are values of a column, which the plan must treat. The files become one
+//! table, because even renamed folders would show which rows shared a value.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::error::Trouble;
+use medveil_table::merge_partitions;
+use percent_encoding::percent_decode_str;
+
+use super::entry::Entry;
+use crate::formats::Format;
+use crate::source::{Source, SourceError, invalid, read_error};
+use crate::spool::Spool;
+
+/// The value that stands for null.
+const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
+
+/// The files of one table.
+pub(super) struct Partitioned {
+    /// The name of the table in the release.
+    pub(super) name: String,
+    path: PathBuf,
+    files: Vec<Entry>,
+}
+
+/// Removes the files of partitioned tables from the entries of `root`.
+pub(super) fn take_tables(root: &Path, entries: &mut Vec<Entry>) -> Vec<Partitioned> {
+    let is_part = |entry: &mut Entry| {
+        !columns(entry).0.is_empty() && entry.head().is_ok_and(|head| head.starts_with(b"PAR1"))
+    };
+    let mut tables: BTreeMap<String, Partitioned> = BTreeMap::new();
+    for entry in entries.extract_if(.., is_part) {
+        let depth = columns(&entry).0.len() + 1;
+        // The name of the input itself is left out: it may change before the run is repeated.
+        let folder = entry.name.rsplitn(depth + 1, '/').nth(depth).unwrap_or("table");
+        let name = format!("{}.parquet", folder.trim_end_matches(".parquet"));
+        let path = entry.path.ancestors().nth(depth).unwrap_or(root).to_owned();
+        let table = Partitioned { name: name.clone(), path, files: Vec::new() };
+        tables.entry(name).or_insert(table).files.push(entry);
+    }
+    tables.into_values().collect()
+}
+
+impl Partitioned {
+    /// Makes one source of the files.
+    pub(super) fn merge(self) -> Result<Source, SourceError> {
+        let fail = |error| read_error(&self.path, error);
+        let keys = self.files.first().map(|file| columns(file).0).unwrap_or_default();
+        if self.files.iter().any(|file| columns(file).0 != keys) {
+            return Err(fail(invalid("its folders name different partition columns")));
+        }
+        let mut merged = tempfile::tempfile().map_err(fail)?;
+        let files = self.files.iter().map(|file| (file.open(), columns(file).1));
+        merge_partitions(&keys, files, &mut merged).map_err(|error| match error.trouble {
+            Trouble::Read(error) | Trouble::Write(error) => fail(error),
+            _ => fail(invalid(error.to_string())),
+        })?;
+        let size = merged.metadata().map_err(fail)?.len();
+        let source = Source::new(self.path, self.name, Format::Parquet, size);
+        Ok(Source { text: Some(Spool::new(merged)), ..source })
+    }
+}
+
+/// The columns and values in the folders directly above a file, outermost first.
+fn columns(entry: &Entry) -> (Vec<String>, Vec<Option<String>>) {
+    let decode = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    let folders = entry.name.rsplit('/').skip(1).map_while(|folder| folder.split_once('='));
+    let folders: Vec<(&str, &str)> = folders.collect();
+    let column = |(key, value): (&str, &str)| (decode(key), (value != NULL).then(|| decode(value)));
+    folders.into_iter().rev().map(column).unzip()
+}

@@ -1,0 +1,72 @@
+//! Tells data from the files that systems and export tools put beside it.
+
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::entry::{Entry, HEAD};
+use crate::formats::recognise::Unknown;
+use crate::formats::{Format, sheets, statistical, texts};
+
+/// Folders of archivers and version control.
+const FOLDERS: [&str; 4] = ["__MACOSX", ".git", ".svn", "$RECYCLE.BIN"];
+
+/// Extensions of documents, programs, settings and copies. Their lines may look like a table.
+const NO_DATA: &[&str] = &[
+    "bak", "bat", "cfg", "conf", "crc", "css", "do", "docx", "htm", "html", "inf", "ini", "ipynb",
+    "jar", "js", "key", "log", "md", "md5", "old", "orig", "pdf", "pptx", "py", "r", "rmd", "rst",
+    "rtf", "sas", "sh", "sha256", "sps", "sql", "swp", "tmp", "toml", "xml", "yaml", "yml",
+];
+
+/// Whether the name is that of a side file, whatever its extension.
+pub(super) fn by_name(name: &str) -> bool {
+    is_lock(name) || name.split('/').any(|part| FOLDERS.contains(&part) || part.starts_with("._"))
+}
+
+/// Whether it is a lock file, which spreadsheet programs put beside an open workbook.
+pub(super) fn is_lock(name: &str) -> bool {
+    let file = name.rsplit('/').next().unwrap_or(name);
+    file.starts_with("~$") || file.starts_with(".~lock.")
+}
+
+/// Whether a file is empty, or is JSON without a FHIR resource: a log, a manifest or settings.
+pub(super) fn by_content(entry: &Entry) -> bool {
+    let Ok(head) = entry.unpacked_head() else { return false };
+    let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&head).trim_ascii();
+    if !matches!(text.first(), Some(b'{' | b'[')) {
+        return text.is_empty() && head.len() < HEAD;
+    }
+    let is_resource = |value: &Value| value.get("resourceType").is_some();
+    let mut has_values = false;
+    for value in serde_json::Deserializer::from_slice(text).into_iter::<Value>() {
+        match value {
+            Ok(value) if is_resource(&value) || is_resource(&value[0]) => return false,
+            Ok(_) => has_values = true,
+            Err(error) => return has_values && error.is_eof() && head.len() == HEAD,
+        }
+    }
+    has_values
+}
+
+/// Whether a file without a data extension shows data. Prose does not count, since a note cannot be
+/// told from a licence or a manual.
+pub(super) fn shows_data(entry: &Entry, head: &[u8]) -> bool {
+    let is_hidden = entry.name.split('/').any(|part| part.starts_with(['.', '_']));
+    if is_hidden || entry.name.ends_with('~') || entry.ends_in(NO_DATA) {
+        return false;
+    }
+    if medveil_dicom::is_image(head) || head.starts_with(b"PK") && sheets::is_workbook(head) {
+        return true;
+    }
+    let Ok(head) = entry.unpacked_head() else { return false };
+    if statistical::Package::detect(&head).is_some() {
+        return true;
+    }
+    match (Unknown { path: &entry.path, name: Path::new(""), head: &head }).format(false) {
+        Ok(Format::Csv) => texts::is_delimited(&head),
+        Ok(Format::FhirJson | Format::FhirNdjson) => {
+            memchr::memmem::find(&head, b"\"resourceType\"").is_some() && !by_content(entry)
+        }
+        other => other.is_ok(),
+    }
+}

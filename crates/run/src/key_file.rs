@@ -1,0 +1,114 @@
+//! Key files, and the table of random codes beside a key file.
+//!
+//! The table of `hospital.key` is `hospital.key.codes`. It belongs to plans that draw codes instead
+//! of deriving them.
+
+use std::fmt::Display;
+use std::fs::{File, OpenOptions};
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::codes::{Append, CODES_HEADER, CodeTable};
+use medveil_deid_core::study::{KEY_HEADER, MasterKey};
+use zeroize::Zeroizing;
+
+/// The reason why a key file cannot be used. It contains nothing of the file's content.
+#[derive(Debug, thiserror::Error)]
+#[error("{path}: {fault}")]
+pub struct KeyFileError {
+    /// The file.
+    pub path: String,
+    /// The fault.
+    pub fault: String,
+}
+
+impl KeyFileError {
+    fn of<E: Display>(path: &Path) -> impl Fn(E) -> KeyFileError {
+        move |fault| KeyFileError { path: path.display().to_string(), fault: fault.to_string() }
+    }
+}
+
+/// Reads a key file.
+pub fn read(path: &Path) -> Result<MasterKey, KeyFileError> {
+    // A key file has 80 bytes, so a much larger file is not one.
+    const LARGEST: u64 = 4096;
+    let mut bytes = Zeroizing::new(Vec::new());
+    let read = File::open(path).and_then(|file| file.take(LARGEST).read_to_end(&mut bytes));
+    read.map_err(KeyFileError::of(path))?;
+    MasterKey::read(&bytes).map_err(KeyFileError::of(path))
+}
+
+/// Reads a key file with its table of codes, which is created if it is missing. The table stays
+/// locked as long as the key is in use.
+pub fn read_to_draw(path: &Path) -> Result<MasterKey, KeyFileError> {
+    let (key, table) = (read(path)?, table_of(path));
+    let mut options = OpenOptions::new();
+    options.read(true).append(true).create(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let open = || {
+        let mut file = options.open(&table)?;
+        // Without the lock, two simultaneous runs would draw two codes for one patient.
+        file.lock()?;
+        let text = text_of(&mut file)?;
+        Ok::<_, io::Error>((file, text))
+    };
+    let (file, text) = open().map_err(KeyFileError::of(&table))?;
+    let append = move |new: &str| {
+        (&file).write_all(new.as_bytes())?;
+        file.sync_all()
+    };
+    with_codes(key, &table, &text, Box::new(append))
+}
+
+/// Reads a key file with its table of codes, if there is one, to repeat a run.
+pub fn read_to_repeat(path: &Path) -> Result<MasterKey, KeyFileError> {
+    let (key, table) = (read(path)?, table_of(path));
+    let mut file = match File::open(&table) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(key),
+        other => other.map_err(KeyFileError::of(&table))?,
+    };
+    let text = text_of(&mut file).map_err(KeyFileError::of(&table))?;
+    with_codes(key, &table, &text, Box::new(|_| Ok(())))
+}
+
+/// Whether a file is a key or a table of codes, which no output may replace. That includes the keys
+/// of nodes and accounts, locked keys, and keys in PEM.
+pub fn holds_secret(path: &Path) -> bool {
+    let mut start = Zeroizing::new(Vec::new());
+    let marks = [
+        KEY_HEADER,
+        CODES_HEADER,
+        "\nsecret = \"",
+        "age-encryption.org/",
+        "AGE ENCRYPTED FILE-----",
+        "PRIVATE KEY-----",
+    ];
+    path.is_file()
+        && File::open(path).and_then(|file| file.take(1024).read_to_end(&mut start)).is_ok()
+        && marks.iter().any(|mark| memchr::memmem::find(&start, mark.as_bytes()).is_some())
+}
+
+fn table_of(key: &Path) -> PathBuf {
+    let mut name = key.as_os_str().to_owned();
+    name.push(".codes");
+    name.into()
+}
+
+fn text_of(file: &mut File) -> io::Result<String> {
+    let mut text = String::new();
+    file.read_to_string(&mut text)?;
+    Ok(text)
+}
+
+fn with_codes(
+    key: MasterKey,
+    table: &Path,
+    text: &str,
+    append: Append,
+) -> Result<MasterKey, KeyFileError> {
+    let mut seed = Zeroizing::new([0; 32]);
+    getrandom::fill(seed.as_mut_slice()).map_err(KeyFileError::of(table))?;
+    let codes = CodeTable::new(text, *seed, append).map_err(KeyFileError::of(table))?;
+    Ok(key.with_codes(codes))
+}

@@ -1,0 +1,75 @@
+//! Whole runs over files and folders.
+//!
+//! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
+//! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
+//!   ledger.
+//! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
+//!   `records.rs` all others.
+//! - `schema.rs` is the schema stage. `review.rs` and `dictionary.rs` describe its results.
+//! - `listing.rs` collects the entries of the files for report and receipt.
+//! - `anonymize.rs` generalises one table without a plan.
+//! - `intake` and `packing.rs` find and unpack the inputs, `prepare.rs` and `file_names.rs` name
+//!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
+//!   once, and `own_files.rs` decides what it may replace.
+//! - `together.rs`, `linked.rs` and `earlier.rs` follow patients over several tables and earlier
+//!   releases.
+
+mod anonymize;
+mod assess;
+mod columns;
+mod compare;
+mod deidentify;
+mod dictionary;
+mod distinct;
+mod earlier;
+mod error;
+mod file_names;
+mod fingerprint;
+pub mod formats;
+mod intake;
+pub mod key_file;
+mod linked;
+mod listing;
+mod notes;
+mod own_files;
+mod packing;
+mod place;
+mod prepare;
+mod recoding;
+mod records;
+mod residual;
+mod review;
+mod scan;
+mod schema;
+mod source;
+mod spool;
+mod stage;
+mod tables;
+mod terms;
+mod together;
+mod verify;
+mod withhold;
+
+pub use anonymize::{Anonymization, Table, count, count_at, count_by};
+pub use assess::{Assessed, assess, measure};
+pub use columns::{TableColumns, columns, select};
+pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify_and_deliver};
+pub use dictionary::describe_table;
+pub use distinct::{distinct_values, distinct_values_in};
+pub use error::DatasetError;
+pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
+pub use formats::Format;
+pub use intake::declared::{FormatRule, UnknownFormat, declare_formats};
+pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
+pub use packing::UnpackError;
+pub use review::describe_join;
+pub use scan::{ExtractScan, Scanned, scan, scan_extract};
+pub use source::{
+    Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
+    open_text,
+};
+pub use spool::{stand_in, stand_in_constrained, stand_in_spread, take_away};
+pub use stage::{Stage, StageError};
+pub use terms::file_keys;
+pub use verify::{Check, Rerun, Verification, verify};
+pub use withhold::ScannedInputs;

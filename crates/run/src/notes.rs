@@ -1,0 +1,158 @@
+//! Notes for the steward on a released table: rows that are no records, missing values, and columns
+//! that no rule names.
+
+use medveil_deid_core::action::Refusal;
+use medveil_deid_core::csv::dialect::Dialect;
+use medveil_table::{Alike, Fate, TableOutcome};
+use medveil_words::Words;
+
+use crate::source::Hidden;
+
+/// The notes on one table, each a sentence.
+pub(super) fn of_table(file: &str, outcome: &TableOutcome, alike: &Alike) -> Vec<Words> {
+    let mut notes: Vec<Words> = of_format(&outcome.format);
+    let records = outcome.assessment.followed;
+    if records > 0 {
+        notes.push(Words {
+            en: format!(
+                "{records} records were left out because another table leaves out their patient or \
+                 visit"
+            ),
+            zh: format!("有 {records} 条记录因其患者或就诊已从其他表中剔除而一并剔除"),
+        });
+    }
+    for repeated in alike.repeated().filter(|repeated| repeated.file == file) {
+        let of = |between| {
+            let columns = repeated
+                .of
+                .iter()
+                .map(|(file, column)| format!("{file} {}", column.escape_debug()));
+            columns.collect::<Vec<_>>().join(between)
+        };
+        let name = repeated.column.escape_debug();
+        notes.push(Words {
+            en: format!(
+                "column {name}: numbers of {} stand in it again, and leave as they do there",
+                of(", ")
+            ),
+            zh: format!("列 {name}：其中重复出现 {} 的数值，按该列的处理结果发布", of("、")),
+        });
+    }
+    for ((column, counts), refused) in outcome.columns.iter().zip(&outcome.refused) {
+        let (Some((refusal, row)), gone) = (refused, counts.invalid) else { continue };
+        let all = gone + counts.kept + counts.changed + counts.removed;
+        let share = 100.0 * gone as f64 / all.max(1) as f64;
+        let name = column.finding.name.escape_debug().to_string();
+        let (reason, advice) = in_chinese(*refusal);
+        notes.push(Words {
+            en: format!(
+                "column {name}: {gone} of {all} values were removed ({share:.1} %), the first in \
+                 row {row}: {refusal}; {}",
+                advice_on(*refusal)
+            ),
+            zh: format!(
+                "列 {name}：{all} 个值中有 {gone} 个被删除（{share:.1} %），首见于第 {row} \
+                行：{reason}；{advice}"
+            ),
+        });
+    }
+    let unnamed = outcome
+        .columns
+        .iter()
+        .filter(|(column, _)| column.rule.is_none() && matches!(column.fate, Fate::Drop));
+    let names: Vec<String> =
+        unnamed.map(|(column, _)| column.finding.name.escape_debug().to_string()).collect();
+    if !names.is_empty() {
+        const SHOWN: usize = 12;
+        let mut list = names[..names.len().min(SHOWN)].join(", ");
+        if names.len() > SHOWN {
+            list += &format!(", .. ({})", names.len());
+        }
+        notes.push(Words {
+            en: format!("not released, because no rule of the plan is for them: {list}"),
+            zh: format!("方案中没有对应规则，因此未发布的列：{list}"),
+        });
+    }
+    notes
+}
+
+/// The text around the table that was skipped, from the description of its format.
+pub fn of_format(format: &str) -> Vec<Words> {
+    let around = Dialect::of_source(format).map(|dialect| dialect.around).unwrap_or_default();
+    let remark = |(count, text): (u64, medveil_deid_core::kind::Text)| Words {
+        en: format!("{}: {count}", text.en),
+        zh: format!("{}：{count}", text.zh),
+    };
+    around.remarks().map(remark).collect()
+}
+
+/// The parts of a workbook that are hidden from people who open it.
+pub fn of_hidden(hidden: &Hidden) -> Vec<Words> {
+    let list = |names: &[String]| {
+        let names = names.iter().map(|name| name.escape_debug().to_string());
+        names.collect::<Vec<_>>().join(", ")
+    };
+    let mut notes = Vec::new();
+    if !hidden.columns.is_empty() {
+        let columns = list(&hidden.columns);
+        notes.push(Words {
+            en: format!(
+                "columns that are hidden in the workbook, and read like the others: {columns}"
+            ),
+            zh: format!("工作簿中隐藏的列（与其他列同样读取）：{columns}"),
+        });
+    }
+    if !hidden.sheets.is_empty() {
+        let sheets = list(&hidden.sheets);
+        notes.push(Words {
+            en: format!("sheets that are hidden in the workbook, and not read: {sheets}"),
+            zh: format!("工作簿中隐藏的工作表（未读取）：{sheets}"),
+        });
+    }
+    notes
+}
+
+fn advice_on(refusal: Refusal) -> &'static str {
+    match refusal {
+        Refusal::NotADate => {
+            "write them as 2024-01-31 in the source, or give the column another rule"
+        }
+        Refusal::NotANumber => {
+            "write them as plain numbers in the source, or give the column another rule"
+        }
+        Refusal::NoSubject => {
+            "name the column that tells the patient in the plan: subject = \"..\""
+        }
+        _ => "correct them in the source, or give the column another rule",
+    }
+}
+
+fn in_chinese(refusal: Refusal) -> (&'static str, &'static str) {
+    let reason = match refusal {
+        Refusal::NotADate => "不是日历上的日期",
+        Refusal::NotANumber => "不是普通的十进制数",
+        Refusal::NumberOverflow => "数值超出所声明的精度",
+        Refusal::DateOverflow => "平移后的日期超出可写的年份",
+        Refusal::NoSubject => "无法确定该记录属于哪位患者",
+        Refusal::DateOrder => "日期中日与月的先后无法确定",
+        Refusal::Rounded => "电子表格已将该数字舍入，末位丢失",
+        Refusal::ForeignLetters => "含 A 至 Z 以外的字母，无法做保留格式加密",
+        Refusal::DomainTooSmall => "过短，无法做保留格式加密",
+        Refusal::TooLong { .. } => "过长，超出该处可容纳的长度",
+        Refusal::Unlinked => "该患者在此研究中尚无联盟假名",
+        Refusal::Unknown(what) => match what {
+            "ICD-10 code" => "不是已知的 ICD-10 编码",
+            "ZIP code" => "不是已知的美国邮政编码",
+            "division or address" => "不是已知的行政区划或地址",
+            "value of the map" => "不在对照表中",
+            _ => "不是已知的取值",
+        },
+    };
+    let advice = match refusal {
+        Refusal::NotADate => "请在源数据中写成 2024-01-31 的形式，或为该列另设规则",
+        Refusal::NotANumber => "请在源数据中写成普通数字，或为该列另设规则",
+        Refusal::NoSubject => "请在方案中指明患者所在的列：subject = \"..\"",
+        _ => "请在源数据中更正，或为该列另设规则",
+    };
+    (reason, advice)
+}

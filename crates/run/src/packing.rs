@@ -1,0 +1,237 @@
+//! The containers in which data arrives and is released: a workbook, gzip or Zstandard.
+
+use std::fs::File;
+use std::io::{self, BufReader, Read, Seek, Write};
+use std::path::Path;
+
+use flate2::Compression;
+use flate2::read::MultiGzDecoder;
+use flate2::write::GzEncoder;
+use medveil_sheets::SheetError;
+
+use crate::source::invalid;
+
+/// The container of a file's data.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Packing {
+    /// None.
+    #[default]
+    Plain,
+    /// The only sheet of a workbook.
+    Sheet,
+    Gzip,
+    Zstandard,
+}
+
+/// The reasons why a file cannot be unpacked.
+#[derive(Debug, thiserror::Error)]
+pub enum UnpackError {
+    /// The file is incomplete.
+    #[error("the compressed file is damaged or was cut off")]
+    Damaged,
+    /// A small file unpacks to a very large one.
+    #[error(
+        "the compressed file unpacks to more than {RATIO} times its size, as no data of patients \
+         do; if it is right, decompress it first"
+    )]
+    Swollen,
+    /// An error of the file system, such as a full disk.
+    #[error("cannot unpack: {0}")]
+    File(io::Error),
+}
+
+/// The highest ratio of unpacked to packed size, above a size that is always allowed. Patients'
+/// data unpacks to about 20 times its compressed size.
+pub(super) const RATIO: u64 = 250;
+pub(super) const ANY: u64 = 64 << 20;
+
+/// The longest line that is unpacked. No reader takes a longer record.
+const LONGEST_LINE: usize = 1 << 30;
+
+/// The default level of Zstandard.
+const LEVEL: i32 = 3;
+
+impl Packing {
+    /// The compression of a file, from its first bytes.
+    pub(super) fn of_head(head: &[u8]) -> Packing {
+        match head {
+            [0x1f, 0x8b, ..] => Packing::Gzip,
+            [0x28, 0xb5, 0x2f, 0xfd, ..] => Packing::Zstandard,
+            _ => Packing::Plain,
+        }
+    }
+
+    /// The container that people expect for a file with this name.
+    pub(super) fn of_name(path: &Path) -> Packing {
+        let ending = path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
+        match ending.as_deref() {
+            Some("xlsx") => Packing::Sheet,
+            Some("gz") => Packing::Gzip,
+            Some("zst" | "zstd") => Packing::Zstandard,
+            _ => Packing::Plain,
+        }
+    }
+
+    /// The ending that compression adds to a name.
+    pub(super) fn suffix(self) -> &'static str {
+        match self {
+            Packing::Gzip => ".gz",
+            Packing::Zstandard => ".zst",
+            Packing::Plain | Packing::Sheet => "",
+        }
+    }
+
+    /// The content of a compressed file, without any limit.
+    pub(super) fn decoder(self, packed: File) -> io::Result<Box<dyn Read>> {
+        let packed = BufReader::with_capacity(1 << 16, packed);
+        Ok(match self {
+            Packing::Gzip => Box::new(MultiGzDecoder::new(packed)),
+            Packing::Zstandard => Box::new(zstd::stream::read::Decoder::with_buffer(packed)?),
+            Packing::Plain | Packing::Sheet => Box::new(packed),
+        })
+    }
+
+    /// Unpacks a compressed file into a file without a name.
+    pub(super) fn unpack(self, packed: File) -> Result<File, UnpackError> {
+        let size = packed.metadata().map_err(UnpackError::File)?.len();
+        let mut content = self.decoder(packed).map_err(UnpackError::File)?;
+        let mut file = tempfile::tempfile().map_err(UnpackError::File)?;
+        let mut left = ANY + size.saturating_mul(RATIO);
+        let (mut buffer, mut line) = (vec![0; 1 << 18], 0);
+        loop {
+            let read = content.read(&mut buffer).map_err(|error| decoding_fault(&error))?;
+            if read == 0 {
+                break;
+            }
+            left = left.checked_sub(read as u64).ok_or(UnpackError::Swollen)?;
+            let last_end = memchr::memrchr2(b'\n', b'\r', &buffer[..read]);
+            line = last_end.map_or(line + read, |end| read - end);
+            if line > LONGEST_LINE {
+                return Err(UnpackError::File(invalid("a line is longer than 1 GiB")));
+            }
+            file.write_all(&buffer[..read]).map_err(UnpackError::File)?;
+        }
+        file.rewind().map_err(UnpackError::File)?;
+        Ok(file)
+    }
+
+    /// Packs a text into `out`. The same text gives the same bytes.
+    fn pack(
+        self,
+        text: File,
+        typed: &[String],
+        scratch: &Path,
+        mut out: &File,
+    ) -> Result<(), SheetError> {
+        let mut text = BufReader::with_capacity(1 << 18, text);
+        match self {
+            Packing::Sheet => {
+                return medveil_sheets::write_typed(text, typed, scratch, &mut out.try_clone()?);
+            }
+            Packing::Gzip => {
+                // The header contains neither a name nor a time.
+                let mut packed = GzEncoder::new(out, Compression::default());
+                io::copy(&mut text, &mut packed)?;
+                packed.finish()?;
+            }
+            Packing::Zstandard => zstd::stream::copy_encode(text, out, LEVEL)?,
+            Packing::Plain => drop(io::copy(&mut text, &mut out)?),
+        }
+        Ok(())
+    }
+}
+
+/// Tells a sound frame with a large window (RFC 8878, 3.1.1.1.2) from damage. The library reports
+/// that only in its message.
+fn decoding_fault(error: &io::Error) -> UnpackError {
+    if !error.to_string().contains("too much memory") {
+        return UnpackError::Damaged;
+    }
+    UnpackError::File(invalid(
+        "its Zstandard window is larger than 128 MiB; decompress it first with `zstd -d --long=31`",
+    ))
+}
+
+/// A file that is being written, and packed when it is complete.
+pub(super) struct Output {
+    place: File,
+    /// The unpacked text, if the file is packed at the end.
+    text: Option<File>,
+    packing: Packing,
+    /// The columns of a sheet that get numbers and dates, by name.
+    pub(super) typed: Vec<String>,
+}
+
+impl Output {
+    /// Writes into `place`. Temporary files lie in `scratch` and have no name.
+    pub(super) fn new(place: File, packing: Packing, scratch: &Path) -> io::Result<Output> {
+        let text = match packing {
+            Packing::Plain => None,
+            _ => Some(tempfile::tempfile_in(scratch)?),
+        };
+        Ok(Output { place, text, packing, typed: Vec::new() })
+    }
+
+    /// The file that the text is written to.
+    pub(super) fn text(&self) -> io::Result<File> {
+        self.text.as_ref().unwrap_or(&self.place).try_clone()
+    }
+
+    /// Packs the text that was written.
+    pub(super) fn finish(self, scratch: &Path) -> Result<(), SheetError> {
+        let Some(mut text) = self.text else { return Ok(()) };
+        text.rewind()?;
+        self.packing.pack(text, &self.typed, scratch, &self.place)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(bytes: &[u8]) -> File {
+        let mut file = tempfile::tempfile().unwrap();
+        file.write_all(bytes).unwrap();
+        file.rewind().unwrap();
+        file
+    }
+
+    fn packed(packing: Packing, content: &[u8]) -> Vec<u8> {
+        let (scratch, place) = (tempfile::tempdir().unwrap(), tempfile::tempfile().unwrap());
+        let output = Output::new(place.try_clone().unwrap(), packing, scratch.path()).unwrap();
+        output.text().unwrap().write_all(content).unwrap();
+        output.finish(scratch.path()).unwrap();
+        let (mut place, mut bytes) = (place, Vec::new());
+        place.rewind().unwrap();
+        place.read_to_end(&mut bytes).unwrap();
+        bytes
+    }
+
+    #[test]
+    fn what_is_packed_unpacks_to_the_same_and_is_told_when_cut_off() {
+        let text = "id,sex\nP1,F\n".repeat(2000);
+        for packing in [Packing::Gzip, Packing::Zstandard] {
+            let bytes = packed(packing, text.as_bytes());
+            assert_eq!(Packing::of_head(&bytes), packing);
+            assert_eq!(bytes, packed(packing, text.as_bytes()), "other bytes the second time");
+            let mut back = String::new();
+            packing.unpack(file(&bytes)).unwrap().read_to_string(&mut back).unwrap();
+            assert_eq!(back, text);
+            let cut = packing.unpack(file(&bytes[..bytes.len() - 9]));
+            assert!(matches!(cut, Err(UnpackError::Damaged)));
+        }
+    }
+
+    #[test]
+    fn a_large_window_is_not_called_damage() {
+        // A frame with a window of 2 GiB and one raw block of one byte.
+        let frame = file(b"\x28\xb5\x2f\xfd\x00\xa8\x09\x00\x00a");
+        assert!(Packing::Zstandard.unpack(frame).unwrap_err().to_string().contains("window"));
+    }
+
+    #[test]
+    fn a_small_file_that_becomes_very_large_is_refused() {
+        let bomb = packed(Packing::Zstandard, &vec![b'0'; ANY as usize + (4 << 20)]);
+        assert!(matches!(Packing::Zstandard.unpack(file(&bomb)), Err(UnpackError::Swollen)));
+    }
+}

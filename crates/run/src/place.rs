@@ -1,0 +1,46 @@
+//! The folder of a release while it is written.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::path::Path;
+
+use crate::error::DatasetError;
+use crate::packing::Output;
+use crate::source::{Source, SourceError};
+
+/// The folder of a release while it is written.
+#[derive(Clone, Copy)]
+pub(super) struct Place<'a>(pub(super) &'a Path);
+
+/// The size of the buffer for small writes. Larger blocks bypass it. It is smaller than the
+/// smallest block of a [`Job`](medveil_deid_core::job::Job).
+const SMALL_WRITES: usize = 32 << 10;
+
+impl Place<'_> {
+    /// Writes the release of a source by `write`. What it writes is packed as the source was.
+    pub(super) fn write<T>(
+        self,
+        source: &Source,
+        write: impl FnOnce(&mut BufWriter<File>) -> Result<T, DatasetError>,
+    ) -> Result<T, DatasetError> {
+        let fail = |error| DatasetError::File { file: source.name.clone(), error };
+        let path = self.0.join(&source.name);
+        if let Some(folder) = path.parent() {
+            std::fs::create_dir_all(folder).map_err(fail)?;
+        }
+        let file = File::create_new(path).map_err(fail)?;
+        let mut file = Output::new(file, source.packing, self.0).map_err(fail)?;
+        file.typed.clone_from(&source.typed_names);
+        let mut output = BufWriter::with_capacity(SMALL_WRITES, file.text().map_err(fail)?);
+        let done = write(&mut output)?;
+        output.flush().map_err(fail)?;
+        file.finish(self.0)
+            .map_err(|error| SourceError::Sheet { path: source.name.clone(), error })?;
+        Ok(done)
+    }
+
+    /// Makes a temporary file. It holds data of the release, so it lies in the same folder.
+    pub(super) fn scratch(self) -> io::Result<File> {
+        tempfile::tempfile_in(self.0)
+    }
+}

@@ -1,0 +1,72 @@
+//! The sources of a run, with the formats and names under which they are released.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::study::Study;
+
+use crate::deidentify::Request;
+use crate::error::DatasetError;
+use crate::formats::{sheets, text_names};
+use crate::intake::Scope;
+use crate::source::Sources;
+use crate::verify::described;
+use crate::{file_names, intake};
+
+/// The sources of a new run.
+pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, DatasetError> {
+    let Request { inputs, plan, study, settled, .. } = *request;
+    if !settled.is_empty() {
+        // These files are registered. An auditor expects each of them, under its name.
+        let mut sources = intake::list(inputs, Scope::Exact)?.strict()?;
+        for source in &mut sources.files {
+            let format = settled.get(&source.name).and_then(|settled| settled.format);
+            (source.format, source.in_folder) = (format.unwrap_or(source.format), false);
+        }
+        text_names::rename(&mut sources, plan, study)?;
+        return Ok(sources);
+    }
+    let mut sources = intake::list(inputs, scope(plan))?;
+    text_names::rename(&mut sources, plan, study)?;
+    if plan.infers_schema() {
+        file_names::rename(&mut sources, plan, study, &|_| false)?;
+        sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
+    }
+    Ok(sources)
+}
+
+/// The sources of a run that is repeated. The receipt overrules recognition.
+pub(super) fn for_receipt(
+    receipt: &Receipt,
+    inputs: &[PathBuf],
+    plan: &Plan,
+    study: &Study,
+    job: &Job<'_>,
+) -> Result<Sources, DatasetError> {
+    let files: BTreeMap<&str, _> =
+        receipt.files.iter().map(|file| (file.path.as_str(), file)).collect();
+    let mut sources = intake::list(inputs, scope(plan))?;
+    text_names::rename(&mut sources, plan, study)?;
+    if plan.infers_schema() {
+        file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
+    }
+    for source in &mut sources.files {
+        let Some(file) = files.get(source.name.as_str()) else { continue };
+        *source = described(source.clone(), file);
+        // It was readable then, so a fault is reported.
+        source.in_folder = false;
+        if let Some(dialect) = Dialect::of_source(&file.format).filter(|_| plan.infers_schema()) {
+            sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });
+        }
+    }
+    Ok(sources)
+}
+
+/// Other plans must not start to release files that they used to skip.
+fn scope(plan: &Plan) -> Scope {
+    if plan.infers_schema() { Scope::ByContent } else { Scope::ByName }
+}

@@ -1,0 +1,150 @@
+//! Brings the patients of FHIR, HL7 v2 and DICOM into the local recoding of a run.
+//!
+//! A first pass applies the rules, writes nothing, and collects the attributes of each patient.
+//! They are recoded as one more table, whose labels the release looks up by patient and attributes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_fhir::recode::Recoder;
+use medveil_report::Warning;
+use medveil_table::{Generalisation, Observations};
+use medveil_words::Words;
+
+use crate::deidentify::Request;
+use crate::error::DatasetError;
+use crate::source::Source;
+use crate::terms::FileTerms;
+
+/// A format whose patients can be recoded.
+pub(super) trait Recodable {
+    /// The names and kinds of the values that the recoder gets.
+    fn attributes(&self) -> Vec<(&'static str, Kind)>;
+
+    /// Sets the function that gets every released patient after the rules.
+    fn set_recoder(&mut self, recoder: Option<Recoder>);
+
+    /// Shows the patients of a source to the recoder, and writes nothing.
+    fn dry_run(
+        &self,
+        request: &Request<'_>,
+        source: &Source,
+        keys: &FileKeys,
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError>;
+}
+
+/// A patient's raw identifier, and the attributes after the rules.
+type Row = (String, Vec<String>);
+
+/// The patients of all sources of one format.
+pub(super) struct PatientTable {
+    attributes: Vec<(&'static str, Kind)>,
+    /// The attributes that are recoded. The others are removed.
+    columns: Vec<usize>,
+    /// Sorted, so that the result does not depend on the threads.
+    rows: BTreeSet<Row>,
+}
+
+/// What the recoding did to the patients of one format.
+pub(super) struct Recoded {
+    /// Whether no patient has an attribute left.
+    pub(super) is_blank: bool,
+    /// It is reported with the first file.
+    pub(super) warning: Option<Warning>,
+}
+
+impl PatientTable {
+    pub(super) fn collect<'a>(
+        format: &mut dyn Recodable,
+        request: &Request<'_>,
+        sources: impl Iterator<Item = &'a Source>,
+        job: &Job<'_>,
+    ) -> Result<PatientTable, DatasetError> {
+        let rows = Arc::new(Mutex::new(BTreeSet::<Row>::new()));
+        let shared = Arc::clone(&rows);
+        format.set_recoder(Some(Arc::new(move |patient: &str, values: &mut [String]| {
+            let row = (patient.to_owned(), values.to_vec());
+            shared.lock().unwrap_or_else(PoisonError::into_inner).insert(row);
+        })));
+        let job = &Job { progress: &|_| (), ..*job };
+        for source in sources {
+            let terms = FileTerms::new(request, source, job);
+            format.dry_run(request, source, &terms.keys, &terms.job(job))?;
+        }
+        format.set_recoder(None);
+        let rows = std::mem::take(&mut *rows.lock().unwrap_or_else(PoisonError::into_inner));
+        let attributes = format.attributes();
+        let is_used = |at: &usize| {
+            let filled = rows.iter().filter(|(_, values)| !values[*at].is_empty()).count();
+            // An age takes precedence over the birth date, so most patients must have one.
+            filled > if attributes[*at].1 == Kind::Age { rows.len() / 2 } else { 0 }
+        };
+        let columns = (0..attributes.len()).filter(is_used).collect();
+        Ok(PatientTable { attributes, columns, rows })
+    }
+
+    /// The table to recode; `None` if no patient has an attribute.
+    pub(super) fn observations(&self, name: &str) -> Option<Observations> {
+        let columns: Vec<_> = self.columns.iter().map(|at| self.attributes[*at]).collect();
+        let mut table =
+            (!columns.is_empty()).then(|| Observations::for_patients(name, &columns))?;
+        for (patient, values) in &self.rows {
+            let cells: Vec<&str> = self.columns.iter().map(|at| values[*at].as_str()).collect();
+            table.push(patient, &cells);
+        }
+        Some(table)
+    }
+
+    /// Makes the format write the labels. Without any, it removes all attributes.
+    pub(super) fn apply(
+        self,
+        found: Option<&Generalisation>,
+        format: &mut dyn Recodable,
+    ) -> Recoded {
+        let (mut labels, mut changed) = (BTreeMap::new(), BTreeSet::new());
+        for (record, row) in self.rows.into_iter().enumerate() {
+            let mut new = vec![String::new(); self.attributes.len()];
+            for (column, at) in self.columns.iter().copied().enumerate() {
+                let label = found.map(|found| found.label(record, column).unwrap_or(&row.1[at]));
+                new[at].push_str(label.filter(|label| *label != "*").unwrap_or_default());
+            }
+            changed.extend((0..new.len()).filter(|at| new[*at] != row.1[*at]));
+            labels.insert(row, new);
+        }
+        let kept = |at: usize| labels.values().any(|new| !new[at].is_empty());
+        let is_blank = !(0..self.attributes.len()).any(kept);
+        let names = |is_kept: bool| -> Vec<&str> {
+            let own = changed.iter().filter(|at| kept(**at) == is_kept);
+            own.map(|at| self.attributes[*at].0).collect()
+        };
+        let warning = warning(&names(true), &names(false));
+        format.set_recoder(Some(Arc::new(move |patient: &str, values: &mut [String]| {
+            match labels.get(&(patient.to_owned(), values.to_vec())) {
+                Some(new) => values.clone_from_slice(new),
+                // The first pass did not count this record.
+                None => values.fill(String::new()),
+            }
+        })));
+        Recoded { is_blank, warning: Some(warning) }
+    }
+}
+
+fn warning(recoded: &[&str], removed: &[&str]) -> Warning {
+    let mut en = "local recoding removes what repeats a patient's attributes, such as further \
+                  addresses and ages at events"
+        .to_owned();
+    let mut zh = "局部重编码会删除重复患者属性的内容，如其他地址和事件发生时的年龄".to_owned();
+    if !recoded.is_empty() {
+        en += &format!("; averaged, generalised or suppressed by class: {}", recoded.join(", "));
+        zh += &format!("；按等价类取均值、泛化或抑制：{}", recoded.join("、"));
+    }
+    if !removed.is_empty() {
+        en += &format!("; removed for all patients: {}", removed.join(", "));
+        zh += &format!("；对全部患者删除：{}", removed.join("、"));
+    }
+    Warning { code: "patients-recoded", words: Words { en, zh } }
+}

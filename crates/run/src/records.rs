@@ -1,0 +1,203 @@
+//! Files whose records are no rows of a table, such as resources, messages, images and texts.
+//!
+//! A run knows their formats only by [`RecordFormat`].
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::fs::File;
+
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::loss::Loss;
+use medveil_deid_core::order::{Order, Outgoing};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
+use medveil_report::{FileReport, RuleCounts, Warning};
+use medveil_words::Words;
+
+use crate::deidentify::{Request, open};
+use crate::error::DatasetError;
+use crate::formats::Format;
+use crate::place::Place;
+use crate::recoding::Recodable;
+use crate::source::Source;
+
+/// A format of such files in one run.
+pub(super) trait RecordFormat {
+    /// Reads what the format must know of all its sources before the first is released.
+    fn prepare(&mut self, _: &Request<'_>, _: &[&Source], _: &Job<'_>) -> Result<(), DatasetError> {
+        Ok(())
+    }
+
+    /// The format's part in local recoding, if it has attributes of patients.
+    fn recodable(&mut self) -> Option<&mut dyn Recodable> {
+        None
+    }
+
+    /// Applies the plan to one source, and adds its patients to those of the run.
+    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError>;
+
+    /// The patients of all sources.
+    fn finish(self: Box<Self>) -> Patients;
+}
+
+/// One source of a run, and what its release needs.
+pub(super) struct Task<'a> {
+    pub(super) request: &'a Request<'a>,
+    pub(super) source: &'a Source,
+    pub(super) keys: &'a FileKeys,
+    pub(super) place: Place<'a>,
+}
+
+impl Task<'_> {
+    /// Writes a file whose records come in the order of the plan. `ordered` is false for a file of
+    /// a single record.
+    pub(super) fn write<T>(
+        &self,
+        ordered: bool,
+        job: &Job<'_>,
+        write: impl FnOnce(File, Outgoing<'_>, Option<&Order>) -> Result<T, DatasetError>,
+    ) -> Result<T, DatasetError> {
+        let (source, scratch) = (self.source, || self.place.scratch());
+        let shuffles = ordered && self.request.plan.shuffles();
+        let order = shuffles.then(|| Order::new(&self.keys.noise, source.size));
+        self.place.write(source, |output| {
+            let mut outgoing = Outgoing::new(output, self.request.study.suite());
+            if order.is_some() {
+                outgoing = outgoing.shuffled(source.size, job.memory, Some(&scratch));
+            }
+            write(open(source)?, outgoing, order.as_ref())
+        })
+    }
+}
+
+/// The effect of a plan on one source.
+pub(super) struct Changes {
+    /// The format, for receipt and report.
+    pub(super) format: &'static str,
+    pub(super) input: Side,
+    pub(super) output: Side,
+    /// The number of dropped records.
+    pub(super) dropped: u64,
+    /// Their numbers, if the file is a part of another.
+    pub(super) dropped_records: Vec<u64>,
+    /// The number of the record that each released one was made of, if their order follows from
+    /// their content.
+    pub(super) origins: Option<Vec<u64>>,
+    /// The changes of each rule; `None` stands for values that no rule matched.
+    pub(super) rules: Vec<(Option<usize>, Counts)>,
+    /// The label for values that no rule matched, and the action that is applied to them.
+    pub(super) otherwise: (&'static str, &'static str),
+    /// The privacy loss of noise.
+    pub(super) loss: Option<Loss>,
+    pub(super) warnings: Vec<Warning>,
+    /// Notes for the steward, which are not published.
+    pub(super) notes: Vec<Words>,
+}
+
+impl Changes {
+    /// The report on the source.
+    pub(super) fn report(&self, plan: &Plan, source: &Source) -> FileReport {
+        let rules =
+            self.rules.iter().map(|(rule, counts)| RuleCounts { rule: *rule, counts: *counts });
+        let (sides, rules) = ((&self.input, &self.output), rules.collect::<Vec<_>>());
+        let mut report =
+            FileReport::of_rules(&source.name, self.format, plan, sides, &rules, self.loss);
+        report.warnings.extend(self.warnings.iter().cloned());
+        report
+    }
+
+    /// The receipt of the source.
+    pub(super) fn receipt(self, plan: &Plan, source: &Source) -> FileReceipt {
+        let (matched, action) = self.otherwise;
+        let rules = self.rules.into_iter().map(|(rule, counts)| {
+            match rule.map(|at| (at, &plan.rules[at])) {
+                Some((at, rule)) => RuleReceipt {
+                    rule: Some(at + 1),
+                    matched: rule.matcher.to_string(),
+                    action: rule.action.method().name.to_owned(),
+                    counts,
+                },
+                None => RuleReceipt {
+                    rule: None,
+                    matched: matched.to_owned(),
+                    action: action.to_owned(),
+                    counts,
+                },
+            }
+        });
+        FileReceipt {
+            path: source.name.clone(),
+            format: self.format.to_owned(),
+            rules: rules.collect(),
+            input: self.input,
+            output: self.output,
+            dropped: self.dropped,
+            search: None,
+            patients: None,
+        }
+    }
+}
+
+/// The patients of all sources of a format.
+pub(super) struct Patients {
+    /// Their name among the figures of a run.
+    pub(super) name: &'static str,
+    /// The element that identifies a patient in the format, and the format.
+    pub(super) path: &'static str,
+    pub(super) format: &'static str,
+    pub(super) assessment: Assessment,
+    /// Whether each rule of the plan decided about something.
+    pub(super) met: Vec<bool>,
+}
+
+impl Patients {
+    /// The report on them.
+    pub(super) fn report(&self, plan: &Plan) -> FileReport {
+        FileReport {
+            path: self.path.to_owned(),
+            format: self.format.to_owned(),
+            ..FileReport::of_patients(plan, &self.assessment)
+        }
+    }
+}
+
+/// The formats of a run that are no tables, by their names. Reports list them in this order.
+pub(super) struct RecordFormats(BTreeMap<&'static str, Box<dyn RecordFormat>>);
+
+impl RecordFormats {
+    /// Binds the plan for the formats of these sources.
+    pub(super) fn new(
+        request: &Request<'_>,
+        sources: &[Source],
+        job: &Job<'_>,
+    ) -> Result<RecordFormats, DatasetError> {
+        let mut formats = BTreeMap::new();
+        for source in sources {
+            if let Entry::Vacant(entry) = formats.entry(source.format.facts().name)
+                && let Some(mut format) = source.format.begin(request, job)?
+            {
+                let own = sources.iter().filter(|other| other.format.facts().name == *entry.key());
+                format.prepare(request, &own.collect::<Vec<_>>(), job)?;
+                entry.insert(format);
+            }
+        }
+        Ok(RecordFormats(formats))
+    }
+
+    /// The format of a source; `None` for tables.
+    pub(super) fn of(&mut self, format: Format) -> Option<&mut Box<dyn RecordFormat>> {
+        self.0.get_mut(format.facts().name)
+    }
+
+    /// The formats that have attributes of patients, with their names.
+    pub(super) fn recodable(&mut self) -> Vec<(&'static str, &mut dyn Recodable)> {
+        self.0.iter_mut().filter_map(|(name, format)| Some((*name, format.recodable()?))).collect()
+    }
+
+    /// The patients of each format.
+    pub(super) fn finish(self) -> BTreeMap<&'static str, Patients> {
+        self.0.into_iter().map(|(name, format)| (name, format.finish())).collect()
+    }
+}

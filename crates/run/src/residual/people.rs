@@ -1,0 +1,79 @@
+//! Collects the patients' identifiers from FHIR, HL7 v2 and DICOM. Malformed records are left to
+//! the release, which reports them.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_fhir::named::patients;
+use medveil_schema::Identifiers;
+use memchr::memmem;
+
+use crate::error::DatasetError;
+use crate::formats::Format;
+use crate::source::Source;
+
+pub(crate) fn collect(
+    sources: &[Source],
+    identifiers: &mut Identifiers,
+    job: &Job<'_>,
+) -> Result<(), DatasetError> {
+    let mut add = |patient: &str, values: &[(Kind, String)]| {
+        // Devices and orders are not people.
+        let is_personal = |kind: Kind| {
+            kind.class() == Class::DirectIdentifier
+                && !matches!(kind, Kind::UniqueId | Kind::DeviceId | Kind::Url)
+        };
+        let values = values.iter().filter(|(kind, _)| is_personal(*kind));
+        identifiers.add(patient, &values.map(|(kind, text)| (*kind, &**text)).collect::<Vec<_>>());
+    };
+    for source in sources.iter().take_while(|_| job.check().is_ok()) {
+        let read = match source.format {
+            Format::FhirJson | Format::FhirNdjson => resources(source, job, &mut add),
+            Format::Hl7 => source.open().map(|file| medveil_hl7::people(file, job, &mut add)),
+            Format::Dicom => images(source, job, &mut add),
+            Format::Csv | Format::Parquet | Format::Text => Ok(()),
+        };
+        read.map_err(|error| DatasetError::File {
+            file: source.path.display().to_string(),
+            error,
+        })?;
+    }
+    Ok(())
+}
+
+fn resources(
+    source: &Source,
+    job: &Job<'_>,
+    add: &mut impl FnMut(&str, &[(Kind, String)]),
+) -> io::Result<()> {
+    let end = if source.format == Format::FhirNdjson { b'\n' } else { 0 };
+    let (mut input, mut record) = (BufReader::with_capacity(1 << 16, source.open()?), Vec::new());
+    let patient = memmem::Finder::new("\"Patient\"");
+    while input.by_ref().take(job.max_record as u64).read_until(end, &mut record)? > 0 {
+        for (id, values) in patients(&record, patient.find_iter(&record)) {
+            add(&id, &values);
+        }
+        record.clear();
+    }
+    Ok(())
+}
+
+fn images(
+    source: &Source,
+    job: &Job<'_>,
+    add: &mut impl FnMut(&str, &[(Kind, String)]),
+) -> io::Result<()> {
+    /// The patient's attributes come first in an image.
+    const HEAD: u64 = 64 << 10;
+    let mut head = Vec::new();
+    for image in source.images() {
+        head.clear();
+        File::open(&image.path)?.take(HEAD).read_to_end(&mut head)?;
+        if let Some((patient, values)) = medveil_dicom::people_in(&head, job.memory) {
+            add(&patient, &values);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,194 @@
+//! What the steward should review in a release: removed identifiers, joins, and dates.
+
+use std::collections::BTreeMap;
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::extract::{Extract, Notice};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_report::{FileReport, Warning};
+use medveil_schema::{Column, Join, Table};
+use medveil_words::Words;
+use serde_json::Value;
+
+/// A join in words.
+pub fn describe_join(join: &Join) -> Words {
+    let Join { rows, orphans, .. } = join;
+    let arrow = format!("{} -> {}", join.column.escape_debug(), join.parent.escape_debug());
+    let (about, about_zh) = if join.is_estimate { ("about ", "约 ") } else { ("", "") };
+    if *orphans == 0 {
+        return Words {
+            en: format!("{arrow}: all rows match"), zh: format!("{arrow}：全部匹配")
+        };
+    }
+    Words {
+        en: format!(
+            "{arrow}: {about}{orphans} of {rows} rows have no match in the input; export the \
+             missing rows, or correct `key` in the schema"
+        ),
+        zh: format!(
+            "{arrow}：输入的 {rows} 行中有 {about_zh}{orphans} 行无法匹配；请补导缺失的行，\
+             或修改结构文件中的 `key`"
+        ),
+    }
+}
+
+/// Reviews the files of a run one by one.
+pub(super) struct Review<'a> {
+    plan: &'a Plan,
+    extract: &'a Extract,
+    /// The first column of each key, with its action.
+    treatments: BTreeMap<&'a str, (String, Option<Value>)>,
+    /// The first column of patients, with its name.
+    patient: Option<(&'a Column, String)>,
+}
+
+impl<'a> Review<'a> {
+    pub(super) fn new(plan: &'a Plan, extract: &'a Extract) -> Self {
+        Review { plan, extract, treatments: BTreeMap::new(), patient: None }
+    }
+
+    pub(super) fn add_warnings(&mut self, file: &FileReceipt, report: &mut FileReport) {
+        let Review { plan, extract, .. } = *self;
+        let notices = extract.notices(&file.path).into_iter();
+        report.warnings.extend(notices.map(|(column, what, row)| notice(plan, &column, what, row)));
+        if let Some(table) = extract.schema().table(&file.path).filter(|_| file.input.records > 0) {
+            self.table(table, file, &mut report.warnings);
+        }
+    }
+
+    fn table(&mut self, table: &'a Table, file: &FileReceipt, warnings: &mut Vec<Warning>) {
+        let joins = self.extract.index().joins();
+        let joins = &joins[joins.partition_point(|join| join.file < table.file)..];
+        for join in joins.iter().take_while(|join| join.file == table.file) {
+            let code = if join.orphans == 0 { "join-checked" } else { "join-orphans" };
+            warnings.push(Warning { code, words: describe_join(join) });
+        }
+        warnings.extend(self.second_patient(table));
+        // Patients are counted by the key that `through` leads to.
+        warnings.retain(|warning| table.through.is_none() || warning.code != "several-numbers");
+        let mut is_unshifted = false;
+        for (column, done) in table.columns.iter().zip(&file.rules) {
+            let action = done.rule.map(|rule| &*self.plan.rules[rule - 1].action);
+            let shifts = action.is_some_and(|action| action.method().change == Change::Shifted);
+            is_unshifted |= shifts && table.link().is_none() && done.counts.changed > 0;
+            let is_common = !self.extract.index().common_dates(column).is_empty();
+            if shifts && is_common && done.counts.kept + done.counts.removed > 0 {
+                warnings.push(common_dates(column));
+            }
+            warnings.extend(column.pad.map(|_| zeros(column)));
+            warnings.extend(self.torn_join(
+                table,
+                column,
+                action.map(medveil_deid_core::action::to_json),
+            ));
+        }
+        if is_unshifted {
+            warnings.push(warning(
+                "no-patient",
+                "no column leads to a patient, so dates keep only their year; name one with \
+                 --subject TABLE.COLUMN, or with `patient` or `through` in the schema"
+                    .to_owned(),
+                "没有可关联到患者的列，日期仅保留年份；请用 --subject 表.列，\
+                 或在结构文件中用 `patient`、`through` 指明"
+                    .to_owned(),
+            ));
+        }
+    }
+
+    fn second_patient(&mut self, table: &'a Table) -> Option<Warning> {
+        let own = table.link().filter(|_| table.through.is_none())?;
+        let (first, other) = self.patient.get_or_insert_with(|| (own, table.qualify(&own.name)));
+        let (name, other) = (own.name.escape_debug(), other.escape_debug());
+        (first.key != own.key && first.name != own.name).then(|| {
+            warning(
+                "two-patients",
+                format!(
+                    "{name} and {other} both identify patients and do not join; if they are the \
+                     same people, add a table with both numbers"
+                ),
+                format!("{name} 与 {other} 都标识患者，但无法关联；若为同一批人，请加入对照表"),
+            )
+        })
+    }
+
+    fn torn_join(
+        &mut self,
+        table: &Table,
+        column: &'a Column,
+        action: Option<Value>,
+    ) -> Option<Warning> {
+        let first = self.treatments.entry(column.key.as_deref()?);
+        let (other, expected) =
+            first.or_insert_with(|| (table.qualify(&column.name), action.clone()));
+        let (name, other) = (column.name.escape_debug(), other.escape_debug());
+        (*expected != action).then(|| {
+            warning(
+                "join-lost",
+                format!("{name} no longer joins {other}; give both columns the same action"),
+                format!("{name} 与 {other} 不再能关联；请对两列使用同一处理方式"),
+            )
+        })
+    }
+}
+
+fn common_dates(column: &Column) -> Warning {
+    let name = column.name.escape_debug();
+    let (en, zh) =
+        if column.required { ("left unshifted", "未平移") } else { ("removed", "已删除") };
+    warning(
+        "common-dates",
+        format!(
+            "{name}: dates that many patients share would reveal the shift, and were {en}; if no \
+             recipient can know them, set `shift-all = true` in the schema"
+        ),
+        format!(
+            "{name}：多名患者相同的日期会暴露平移量，{zh}；若接收方无从得知这些日期，\
+             请在结构文件中设置 `shift-all = true`"
+        ),
+    )
+}
+
+fn zeros(column: &Column) -> Warning {
+    let name = column.name.escape_debug();
+    warning(
+        "zeros-restored",
+        format!("{name}: leading zeros were missing, and were restored for the join"),
+        format!("{name}：前导零已丢失，关联时已补回"),
+    )
+}
+
+fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
+    let (code, en, zh) = match notice {
+        Notice::Residual(kind) => (
+            "residual",
+            format!("removed an identifier that the input has elsewhere ({kind})"),
+            format!("已删除输入中别处出现过的标识符（{}）", kind.title().zh),
+        ),
+        Notice::Stray(kind) => (
+            "stray-cells",
+            format!("cells of another kind ({kind}) were removed or cleaned"),
+            format!("已删除或清理其他种类的单元格（{}）", kind.title().zh),
+        ),
+        _ if plan.infers_schema() => (
+            "formulas",
+            "an apostrophe was put before cells that a spreadsheet would run".to_owned(),
+            "已在会被电子表格当作公式的单元格前加上单引号".to_owned(),
+        ),
+        _ => (
+            "formulas",
+            "a spreadsheet would run some cells as formulas; import them as text".to_owned(),
+            "电子表格会把部分单元格当作公式运行；请按文本导入".to_owned(),
+        ),
+    };
+    let column = column.escape_debug();
+    warning(
+        code,
+        format!("{column}, first in record {record}: {en}"),
+        format!("{column}（首见于第 {record} 条记录）：{zh}"),
+    )
+}
+
+fn warning(code: &'static str, en: String, zh: String) -> Warning {
+    Warning { code, words: Words { en, zh } }
+}

@@ -1,0 +1,118 @@
+//! Describes the content of files and folders without changing anything.
+
+use std::path::PathBuf;
+
+use medveil_deid_core::detect;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::{Join, Schema};
+use serde::Serialize;
+
+use crate::error::DatasetError;
+use crate::formats::Format;
+use crate::schema::Tables;
+use crate::source::{Hidden, Source, discover};
+use crate::withhold::{ScannedInputs, scan_readable};
+
+/// The findings in one file.
+#[derive(Debug, Serialize)]
+pub struct Scanned {
+    /// The file's name in the inputs.
+    pub path: String,
+    /// The format.
+    pub format: String,
+    /// Columns, or FHIR paths as if they were columns.
+    pub columns: Vec<ColumnFinding>,
+    /// The hidden parts of the workbook that the table comes from.
+    #[serde(skip_serializing_if = "Hidden::is_empty")]
+    pub hidden: Hidden,
+    /// Whether its columns are those of a table. Other formats have places of their own.
+    #[serde(skip)]
+    pub is_table: bool,
+}
+
+/// Scans all inputs, each column by itself, as plans without `infer` see them.
+pub fn scan(
+    inputs: &[PathBuf],
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<Vec<Scanned>, DatasetError> {
+    let mut files = scan_sources(&discover(inputs)?.files, options, job)?;
+    files.iter_mut().for_each(use_fhir_model);
+    Ok(files)
+}
+
+/// Gives FHIR paths the kinds that the standard defines. Fingerprints keep the detected kinds,
+/// because registered datasets bind them.
+fn use_fhir_model(file: &mut Scanned) {
+    if matches!(Format::described(&file.format), Some(Format::FhirJson | Format::FhirNdjson)) {
+        file.columns = file.columns.drain(..).map(medveil_fhir::by_path).collect();
+    }
+}
+
+/// The findings in all files, with the schema of the tables.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct ExtractScan {
+    /// The files. The columns of tables have the kinds of the schema.
+    pub files: Vec<Scanned>,
+    /// The schema that a plan with `infer` would use.
+    pub schema: Schema,
+    /// The foreign keys, checked.
+    pub joins: Vec<Join>,
+    /// The sources, and the files that were left out.
+    pub inputs: ScannedInputs,
+    /// For each file and column, the kind that a plan without `infer` sees.
+    pub detected_kinds: Vec<Vec<Option<Kind>>>,
+}
+
+impl ExtractScan {
+    /// The name and the columns of each table.
+    pub fn tables(&self) -> Vec<(&str, &[ColumnFinding])> {
+        let tables = self.files.iter().filter(|file| file.is_table);
+        tables.map(|table| (table.path.as_str(), table.columns.as_slice())).collect()
+    }
+}
+
+/// Scans all inputs, and infers what `declared` leaves open of their schema.
+pub fn scan_extract(
+    inputs: &[PathBuf],
+    declared: &Schema,
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<ExtractScan, DatasetError> {
+    let (mut files, inputs) = scan_readable(inputs, options, job)?;
+    files.iter_mut().for_each(use_fhir_model);
+    let tables = Tables::new(&inputs.sources, |source| source.job(job));
+    let schema = tables.infer(declared, None)?;
+    let kinds = |file: &Scanned| file.columns.iter().map(|column| column.kind).collect();
+    let detected_kinds = files.iter().map(kinds).collect();
+    for file in &mut files {
+        let columns = schema.table(&file.path).into_iter().flat_map(|table| &table.columns);
+        for (finding, column) in file.columns.iter_mut().zip(columns) {
+            detect::revise(finding, column.kind);
+        }
+    }
+    let has_joins = schema.tables().len() > 1;
+    let joins =
+        if has_joins { tables.index(&schema, None)?.finish().joins().to_vec() } else { Vec::new() };
+    Ok(ExtractScan { files, schema, joins, inputs, detected_kinds })
+}
+
+pub(super) fn scan_sources(
+    sources: &[Source],
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<Vec<Scanned>, DatasetError> {
+    let mut all = Vec::with_capacity(sources.len());
+    for source in sources {
+        let found = source.format.scan(source, options, &source.job(job));
+        let (format, columns) =
+            found.map_err(|fault| fault.in_file(source.path.display().to_string()))?;
+        let (path, hidden) = (source.name.clone(), source.hidden.clone());
+        let is_table = source.format.table().is_some();
+        all.push(Scanned { path, format, columns, hidden, is_table });
+    }
+    Ok(all)
+}

@@ -1,0 +1,131 @@
+//! The schema stage: reads all tables before any is changed, once to infer their schema and once to
+//! index their patients.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::{Plan, Unmatched};
+use medveil_schema::{Cells, Column, Indexer, Inference, Profile, Schema, SchemaError};
+
+use crate::deidentify::{Request, open};
+use crate::error::DatasetError;
+use crate::packing::Packing;
+use crate::source::Source;
+use crate::terms::FileTerms;
+
+/// The tables of an input, sorted by name, each with the way to read it.
+pub(super) struct Tables<'a>(Vec<(&'a Source, Job<'a>)>);
+
+/// What a run knows of its input. For a plan without `infer`, the schema is empty.
+pub(super) fn prepare(
+    request: &Request<'_>,
+    sources: &[Source],
+    job: &Job<'_>,
+) -> Result<Extract, DatasetError> {
+    let Request { plan, study, .. } = *request;
+    let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
+    // An auditor repeats single records, and a cluster's worker sees one partition. Their results
+    // must not depend on other records.
+    let is_partial = request.settled.values().any(|file| !file.positions.is_empty());
+    let is_spread = |source: &Source| {
+        source.in_parts || source.text.as_ref().is_some_and(|text| text.spread.is_some())
+    };
+    let schema = match study.extract() {
+        _ if !plan.infers_schema() => Schema::default(),
+        Some(given) if given.is_final() => given.schema().clone(),
+        _ if is_partial => Schema::default(),
+        Some(given) => tables.infer(given.schema(), plan.head.subject.as_deref())?,
+        None => tables.infer(&Schema::default(), plan.head.subject.as_deref())?,
+    };
+    let is_whole = plan.infers_schema() && !is_partial && !sources.iter().any(is_spread);
+    let index = if is_whole {
+        let mut indexer = tables.index(&schema, Some(plan))?;
+        crate::residual::collect(sources, indexer.identifiers(), job)?;
+        indexer.finish()
+    } else {
+        study.extract().map(|given| given.index().record_local()).unwrap_or_default()
+    };
+    let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
+    let workbooks = sheets.map(|source| source.name.clone()).collect();
+    let withheld = study.extract().map(|given| given.withheld().clone()).unwrap_or_default();
+    Ok(Extract::fixed(schema).with_withheld(withheld).with_index(index).with_workbooks(workbooks))
+}
+
+impl<'a> Tables<'a> {
+    pub(super) fn new(sources: &'a [Source], job: impl Fn(&Source) -> Job<'a>) -> Tables<'a> {
+        let tables = sources.iter().filter(|source| source.format.table().is_some());
+        let mut tables: Vec<_> =
+            tables.map(|source| (source, Job { progress: &|_| (), ..job(source) })).collect();
+        tables.sort_by_key(|(source, _)| &source.name);
+        Tables(tables)
+    }
+
+    pub(super) fn infer(
+        &self,
+        declared: &Schema,
+        patient: Option<&str>,
+    ) -> Result<Schema, DatasetError> {
+        let mut inference = Inference::default();
+        for (source, job) in &self.0 {
+            let findings = source.table()?.kinds(open(source)?, &|_| true, job);
+            let Some(findings) = tolerate(source, findings)? else { continue };
+            let mut profile =
+                Profile::new(&source.name, findings).with_labels(source.labels().clone());
+            read(source, job, &mut |block| profile.add(block))?;
+            inference.add(profile);
+            if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
+                inference.constrain(&source.name, keys.clone());
+            }
+        }
+        let sources = self.0.iter().map(|(source, _)| *source);
+        let declared = &crate::file_names::rename_in_schema(declared, sources);
+        inference.finish(declared, patient).map_err(invalid)
+    }
+
+    /// Without a plan, no identifiers are collected.
+    pub(super) fn index(
+        &self,
+        schema: &Schema,
+        plan: Option<&Plan>,
+    ) -> Result<Indexer, DatasetError> {
+        let mut indexer = Indexer::new(schema);
+        for table in schema.parents_first().map_err(invalid)? {
+            let at = self.0.binary_search_by_key(&&table.file, |(source, _)| &source.name);
+            let Ok((source, job)) = at.map(|at| &self.0[at]) else { continue };
+            let is_kept = |column: &Column| {
+                plan.is_none_or(|plan| {
+                    match plan.rule_in_table(&table.file, &column.name, column.kind) {
+                        Some(rule) => plan.rules[rule].action.method().change == Change::Kept,
+                        None => plan.head.unmatched == Unmatched::Keep,
+                    }
+                })
+            };
+            let kept: Vec<bool> = table.columns.iter().map(is_kept).collect();
+            read(source, job, &mut |block| indexer.add(table, &kept, block))?;
+        }
+        Ok(indexer)
+    }
+}
+
+fn read(
+    source: &Source,
+    job: &Job<'_>,
+    each: &mut (dyn FnMut(&dyn Cells) + Send),
+) -> Result<(), DatasetError> {
+    tolerate(source, source.table()?.cells(open(source)?, each, job)).map(drop)
+}
+
+/// Leaves a malformed table to its release, which reports the fault with its column.
+fn tolerate<T>(source: &Source, result: Result<T, TableError>) -> Result<Option<T>, DatasetError> {
+    match result {
+        Err(error) if matches!(error.trouble, Trouble::Read(_) | Trouble::Interrupted) => {
+            Err(DatasetError::Table { file: source.path.display().to_string(), error })
+        }
+        other => Ok(other.ok()),
+    }
+}
+
+fn invalid(error: SchemaError) -> DatasetError {
+    DatasetError::File { file: "schema".to_owned(), error: std::io::Error::other(error) }
+}

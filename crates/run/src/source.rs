@@ -1,0 +1,593 @@
+//! The inputs of a run, and the reasons why they cannot be used.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::csv::encoding::Encoding;
+use medveil_deid_core::job::Job;
+use medveil_dicom::Image;
+use medveil_sheets::{Fault, SheetError};
+use medveil_table::TableFormat;
+use medveil_words::Words;
+use serde::Serialize;
+
+use crate::formats::recognise::ends_in;
+use crate::formats::{Format, READABLE};
+use crate::intake;
+use crate::intake::Scope;
+use crate::packing::{Packing, UnpackError};
+use crate::spool::{NamedCopies, Spool};
+
+/// One input: a file, or a table inside a file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Source {
+    /// The place of the file. If a workbook has several sheets, the name of the sheet follows that
+    /// of the workbook: `visits.xlsx/Inpatients`.
+    pub path: PathBuf,
+    /// Its path in the release, with `/` between parts.
+    pub name: String,
+    /// The format.
+    pub format: Format,
+    /// Its size in bytes.
+    pub size: u64,
+    /// The text, if it was extracted from another file.
+    pub(super) text: Option<Spool>,
+    /// The images, if the source consists of images.
+    pub(super) images: Arc<[Image]>,
+    /// The container in which it is released.
+    pub(super) packing: Packing,
+    /// The parts of its workbook that people do not see.
+    pub hidden: Hidden,
+    /// Whether the run repeats a release that a cluster wrote in parts.
+    pub(super) in_parts: bool,
+    /// Whether it was found in a folder or an archive, and so may be withheld.
+    pub(super) in_folder: bool,
+    /// Its name in the inputs, if it has another in the release.
+    pub(super) origin: Option<String>,
+    /// The encoding of `text`, if it is known.
+    pub(super) encoding: Option<Encoding>,
+    /// Whether `text` is CSV that was made from the file of a statistical package.
+    pub(super) is_converted: bool,
+    pub(super) labels: BTreeMap<String, String>,
+    /// The columns of a sheet that hold numbers or dates.
+    pub(super) typed_columns: Vec<usize>,
+    /// The names of the columns that keep these types in the release.
+    pub(super) typed_names: Vec<String>,
+    /// Keeps the images that were unpacked from archives.
+    pub(super) unpacked_images: NamedCopies,
+}
+
+/// The parts of a workbook that are hidden from people who open it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Hidden {
+    /// Hidden columns of this sheet, by their letters. They are read like the others.
+    pub columns: Vec<String>,
+    /// Hidden sheets, listed with the first table of the workbook. They are skipped.
+    pub sheets: Vec<String>,
+}
+
+impl Hidden {
+    /// Whether nothing is hidden.
+    pub fn is_empty(&self) -> bool {
+        self.columns.is_empty() && self.sheets.is_empty()
+    }
+}
+
+impl Source {
+    /// A plain file.
+    pub(super) fn new(path: PathBuf, name: String, format: Format, size: u64) -> Source {
+        Source {
+            path,
+            name,
+            format,
+            size,
+            text: None,
+            images: Arc::default(),
+            packing: Packing::Plain,
+            hidden: Hidden::default(),
+            in_parts: false,
+            in_folder: false,
+            origin: None,
+            encoding: None,
+            is_converted: false,
+            labels: BTreeMap::new(),
+            typed_columns: Vec::new(),
+            typed_names: Vec::new(),
+            unpacked_images: NamedCopies::default(),
+        }
+    }
+
+    /// The variable labels of a SAS, SPSS or Stata table, by column name. They are raw input.
+    pub fn labels(&self) -> &BTreeMap<String, String> {
+        &self.labels
+    }
+
+    /// Its name in the inputs. Unlike [`name`](Source::name), it must not appear in a release.
+    pub(super) fn input_name(&self) -> &str {
+        self.origin.as_deref().unwrap_or(&self.name)
+    }
+
+    /// Gives it another name in the release.
+    pub(super) fn rename(&mut self, name: String) {
+        if name != self.name {
+            self.origin.get_or_insert(std::mem::replace(&mut self.name, name));
+        }
+    }
+
+    /// The files of a source of images, in the order of their names. Other sources have none.
+    pub fn images(&self) -> &[Image] {
+        &self.images
+    }
+
+    /// Opens the content at its start.
+    pub fn open(&self) -> std::io::Result<File> {
+        match &self.text {
+            Some(text) => text.open(),
+            None => File::open(&self.path),
+        }
+    }
+
+    /// The source as a single table.
+    pub(super) fn table(&self) -> Result<&dyn TableFormat, SourceError> {
+        if let Some(spread) = self.text.as_ref().and_then(|text| text.spread.as_deref()) {
+            return Ok(spread);
+        }
+        let format = self.format.facts().as_table;
+        let path = || self.path.display().to_string();
+        self.format.table().ok_or_else(|| SourceError::Later { path: path(), format })
+    }
+
+    /// The same job with the known hints for this source. The format of text that was extracted
+    /// here need not be detected.
+    pub(super) fn job<'a>(&self, job: &Job<'a>) -> Job<'a> {
+        Job { hints: self.hints(job.hints), ..*job }
+    }
+
+    pub(super) fn hints(&self, hints: Hints) -> Hints {
+        let encoding = match self.encoding {
+            Some(Encoding::Utf8) => self.encoding,
+            detected => hints.encoding.or(detected),
+        };
+        match self.packing {
+            Packing::Sheet => {
+                Hints { encoding: Some(Encoding::Utf8), delimiter: Some(b','), ..hints }
+            }
+            _ if self.is_converted => {
+                let (delimiter, header, skip_rows) = (Some(b','), Some(true), Some(0));
+                Hints { encoding, delimiter, header, skip_rows, ..hints }
+            }
+            _ => Hints { encoding, ..hints },
+        }
+    }
+}
+
+/// The reasons why the inputs cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum SourceError {
+    /// Reading failed.
+    #[error("{path}: cannot read: {error}")]
+    Read {
+        /// The file.
+        path: String,
+        /// The reason.
+        error: std::io::Error,
+    },
+    /// The folder contains no data.
+    #[error(
+        "{path}: the folder holds no file that can be read ({}); `--format` \
+         reads files with other extensions",
+        READABLE
+    )]
+    Nothing {
+        /// The folder.
+        path: String,
+    },
+    /// Two inputs would be written to the same place.
+    #[error(
+        "two inputs would both be written as `{name}`; give their common folder instead, or run \
+         them apart"
+    )]
+    Twice {
+        /// The place.
+        name: String,
+    },
+    /// A compressed file that cannot be unpacked.
+    #[error("{path}: {error}")]
+    Unpack {
+        /// The file.
+        path: String,
+        /// The reason.
+        error: UnpackError,
+    },
+    /// An archive, or a file that was compressed twice.
+    #[error("{path}: the file is compressed in a way that is not read; decompress it first")]
+    Compressed {
+        /// The file.
+        path: String,
+    },
+    /// A file that is no workbook, although spreadsheet programs open it like one.
+    #[error(
+        "{path}: {what}, which is none; open it there and save it as an Excel workbook (.xlsx)"
+    )]
+    Workbook {
+        /// The file.
+        path: String,
+        /// The actual format.
+        what: &'static str,
+    },
+    /// A workbook that cannot be read.
+    #[error("{path}: {error}")]
+    Sheet {
+        /// The file.
+        path: String,
+        /// The fault and its place.
+        error: SheetError,
+    },
+    /// A workbook without a table.
+    #[error("{path}: no sheet that people see holds a table")]
+    NoTable {
+        /// The file.
+        path: String,
+    },
+    /// Several tables where one is needed.
+    #[error("{path}: the workbook holds several tables; name one: {}", .tables.join(", "))]
+    Several {
+        /// The file.
+        path: String,
+        /// The name of each table.
+        tables: Vec<String>,
+    },
+    /// A workbook cannot be registered as a dataset.
+    #[error(
+        "{path}: a workbook; datasets are registered as plain files, so save the sheet as CSV (in \
+         Excel: \"CSV UTF-8\")"
+    )]
+    NotPlain {
+        /// The file.
+        path: String,
+    },
+    /// Resources in an array.
+    #[error(
+        "{path}: a JSON array; give its resources one a line (NDJSON, such as by `jq -c '.[]'`) or \
+         as the entries of a Bundle"
+    )]
+    Array {
+        /// The file.
+        path: String,
+    },
+    /// JSON in UTF-16.
+    #[error("{path}: JSON in UTF-16; save it as UTF-8")]
+    WideJson {
+        /// The file.
+        path: String,
+    },
+    /// JSON that is not FHIR.
+    #[error(
+        "{path}: JSON, but neither a FHIR resource nor FHIR NDJSON (an object with `resourceType` \
+         is expected)"
+    )]
+    NotFhir {
+        /// The file.
+        path: String,
+    },
+    /// A format that only a later version reads.
+    #[error("{path}: {format} is not read by this version")]
+    Later {
+        /// The file.
+        path: String,
+        /// The format.
+        format: &'static str,
+    },
+}
+
+impl SourceError {
+    /// Whether the machine failed, for example with a full disk, and the file may be sound.
+    pub(super) fn is_system_failure(&self) -> bool {
+        match self {
+            SourceError::Read { error, .. }
+            | SourceError::Unpack { error: UnpackError::File(error), .. }
+            | SourceError::Sheet { error: SheetError { fault: Fault::File(error), .. }, .. } => {
+                // Errors of `tempfile` keep their kind, but not their code.
+                let is_inaccessible = error.raw_os_error().is_some()
+                    && matches!(error.kind(), ErrorKind::NotFound | ErrorKind::PermissionDenied);
+                !is_inaccessible
+                    && !matches!(
+                        error.kind(),
+                        ErrorKind::InvalidData | ErrorKind::InvalidInput | ErrorKind::UnexpectedEof
+                    )
+            }
+            _ => false,
+        }
+    }
+}
+
+/// The files that were found.
+#[derive(Debug, Default)]
+pub struct Sources {
+    /// The files, in the order of their names.
+    pub files: Vec<Source>,
+    /// Files in folders that are no data, by name. They are not released.
+    pub skipped: Vec<String>,
+    /// Images. They become one source when all of them are found.
+    pub(super) images: Vec<Image>,
+    pub(super) unpacked_images: NamedCopies,
+    /// Files in folders that cannot be read, by name.
+    pub(super) unreadable: Vec<(String, SourceError)>,
+    /// Why files were skipped although they may hold data, by name.
+    pub(super) explanations: Vec<(String, Words)>,
+}
+
+impl Sources {
+    /// Fails with the first file that cannot be read.
+    pub(super) fn strict(mut self) -> Result<Sources, SourceError> {
+        let first = self.unreadable.drain(..).next();
+        first.map_or(Ok(self), |(_, error)| Err(error))
+    }
+
+    /// Takes the names of the unreadable files, each with the reason.
+    pub(super) fn take_unreadable(&mut self) -> Vec<(String, String)> {
+        let reason = |(name, error): (String, SourceError)| {
+            let message = error.to_string();
+            let after_path = message.split_once(&format!("{name}: ")).map(|(_, reason)| reason);
+            (name, after_path.unwrap_or(&message).to_owned())
+        };
+        self.unreadable.drain(..).map(reason).collect()
+    }
+
+    pub(super) fn explain(&mut self, name: &str, words: Words) {
+        self.explanations.push((name.to_owned(), words));
+    }
+
+    /// The number of files with data, readable or not.
+    pub(super) fn count(&self) -> usize {
+        self.files.len() + self.images.len() + self.unreadable.len()
+    }
+
+    /// Sorts the files by name, and fails if two have the same.
+    pub(super) fn sort(&mut self) -> Result<(), SourceError> {
+        // A table often comes in several formats: `dm.csv`, `dm.xpt`, `dm.sav`.
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        self.files.iter().for_each(|file| *counts.entry(file.name.clone()).or_default() += 1);
+        for file in self.files.iter_mut().filter(|file| file.is_converted && counts[&file.name] > 1)
+        {
+            let extension = file.path.extension().unwrap_or_default().to_string_lossy();
+            file.name = format!("{}.{extension}.csv", file.name.trim_end_matches(".csv"));
+        }
+        self.files.sort_by(|a, b| a.name.cmp(&b.name));
+        match self.files.windows(2).find(|pair| pair[0].name == pair[1].name) {
+            Some(pair) => Err(SourceError::Twice { name: pair[0].name.clone() }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Lists the data of `inputs`: single files, folders with all their content, and workbooks with
+/// each of their tables. `visits.xlsx/Inpatients` names one sheet.
+pub fn discover(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
+    intake::list(inputs, Scope::ByName)?.strict()
+}
+
+/// Lists the files of `inputs` that contain data without a container. Workbooks in folders are
+/// skipped.
+///
+/// # Errors
+/// The errors of [`discover`], and a workbook that is named itself.
+pub fn discover_plain(inputs: &[PathBuf]) -> Result<Sources, SourceError> {
+    intake::list(inputs, Scope::Registered)?.strict()
+}
+
+/// Opens the text of a file, unpacked.
+///
+/// # Errors
+/// The errors of [`discover`], and a workbook with several tables.
+pub fn open_text(path: &Path) -> Result<File, SourceError> {
+    only(path)?.open().map_err(|error| read_error(path, error))
+}
+
+/// The only table or resource of a file.
+pub(super) fn only(path: &Path) -> Result<Source, SourceError> {
+    single(path, discover(&[path.to_owned()])?.files)
+}
+
+/// A file of a release, byte for byte. `described` is its format in the receipt.
+pub(super) fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
+    let sources = match Format::described(described) {
+        // Their content need not show the format, and their extension may be any.
+        Some(format @ (Format::Text | Format::Hl7 | Format::FhirJson | Format::FhirNdjson)) => {
+            intake::released(path, format)?
+        }
+        _ => intake::list(&[path.to_owned()], Scope::Exact)?.strict()?,
+    };
+    single(path, sources.files)
+}
+
+fn single(path: &Path, mut sources: Vec<Source>) -> Result<Source, SourceError> {
+    match sources.len() {
+        1 => Ok(sources.remove(0)),
+        _ => {
+            let tables = sources.iter().map(|source| source.path.display().to_string()).collect();
+            Err(SourceError::Several { path: path.display().to_string(), tables })
+        }
+    }
+}
+
+/// A name without the extension of the compression.
+pub(super) fn bare(name: &str) -> &str {
+    match name.rsplit_once('.') {
+        Some((bare, ending)) if PACKED.iter().any(|packed| packed.eq_ignore_ascii_case(ending)) => {
+            bare
+        }
+        _ => name,
+    }
+}
+
+/// Extensions of workbooks.
+const BOOKS: [&str; 4] = ["xlsx", "xlsm", "xls", "ods"];
+/// Extensions of compressed files, after that of their content.
+const PACKED: [&str; 3] = ["gz", "zst", "zstd"];
+
+/// The names of all files in a folder that may contain data, judged by name alone.
+pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in std::fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if std::fs::metadata(entry.path())?.is_dir() {
+            names.extend(
+                self::names(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}")),
+            );
+        } else if holds_data(&name) {
+            names.push(name);
+        }
+    }
+    names.sort();
+    Ok(names)
+}
+
+/// Opens the files of a table in parts, in order.
+pub(super) fn parts(folder: &Path) -> std::io::Result<impl Iterator<Item = std::io::Result<File>>> {
+    Ok(names(folder)?.into_iter().map(move |name| File::open(folder.join(name))))
+}
+
+/// Whether a file of this name may contain data.
+pub(super) fn holds_data(name: &str) -> bool {
+    let inner = Path::new(bare(name));
+    is_data(inner) || ends_in(inner, &BOOKS) || is_named_as_image(inner)
+}
+
+/// Whether the name is that of a plain data file. Other files of a folder are skipped and named in
+/// the report.
+pub fn is_data(path: &Path) -> bool {
+    Format::ALL.iter().any(|format| !format.is_folder() && ends_in(path, format.facts().endings))
+}
+
+/// Whether the name is that of an image. Images with other names are known only by their content.
+pub fn is_named_as_image(path: &Path) -> bool {
+    Format::ALL.iter().any(|format| format.is_folder() && ends_in(path, format.facts().endings))
+}
+
+/// A fault in the content of a file.
+pub(super) fn invalid(
+    fault: impl Into<Box<dyn std::error::Error + Send + Sync>>,
+) -> std::io::Error {
+    std::io::Error::new(ErrorKind::InvalidData, fault)
+}
+
+pub(super) fn read_error(path: &Path, error: std::io::Error) -> SourceError {
+    SourceError::Read { path: path.display().to_string(), error }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(folder: &Path, name: &str, content: &[u8]) -> PathBuf {
+        let path = folder.join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(&path, content).unwrap();
+        path
+    }
+
+    #[test]
+    fn formats_are_told_by_content() {
+        let folder = tempfile::tempdir().unwrap();
+        let of = |name: &str, content: &[u8]| {
+            only(&file(folder.path(), name, content)).map(|source| source.format)
+        };
+        assert_eq!(of("a.txt", b"a,b\n1,2\n").unwrap(), Format::Csv);
+        assert_eq!(of("b.csv", b"PAR1....").unwrap(), Format::Parquet);
+        assert_eq!(of("c.json", b"{\"resourceType\":\"Patient\"}\n").unwrap(), Format::FhirJson);
+        assert_eq!(
+            of("d.json", b"{\n \"resourceType\": \"Patient\"\n}").unwrap(),
+            Format::FhirJson
+        );
+        assert_eq!(
+            of("e.txt", b"{\"resourceType\":\"Patient\"}\n{}\n").unwrap(),
+            Format::FhirNdjson
+        );
+        assert!(of("f.csv.gz", b"\x1f\x8b..").unwrap_err().to_string().contains("cut off"));
+        assert_eq!(of("g.txt", b"MSH|^~\\&|A\r").unwrap(), Format::Hl7);
+        assert_eq!(of("g.hl7", b"PID|1").unwrap(), Format::Hl7);
+        assert_eq!(of("h.NDJSON", b"{\"resourceType\":\"Patient\"}").unwrap(), Format::FhirNdjson);
+        assert_eq!(of("i.csv", b"[id],[name]\n1,x\n").unwrap(), Format::Csv);
+    }
+
+    #[test]
+    fn a_note_stays_a_table_where_it_is_registered_as_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let note = file(folder.path(), "a.txt", "患者咳嗽三天，无发热。\n建议复诊。\n".as_bytes());
+        assert_eq!(only(&note).unwrap().format, Format::Text);
+        assert_eq!(discover_plain(&[note]).unwrap().files[0].format, Format::Csv);
+    }
+
+    #[test]
+    fn what_a_spreadsheet_opens_is_named_with_the_way_out() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, content, way_out) in [
+            ("a.xlsx", &b"PK\x03\x04\x14\0\0\0....xl/workbook.xml"[..], "save it again"),
+            ("b.xls", b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\0\0", "save it again"),
+            (
+                "c.ods",
+                b"PK\x03\x04..mimetypeapplication/vnd.oasis.opendocument.spreadsheet",
+                "save it again",
+            ),
+            ("d.xls", b"\r\n<HTML><table><tr><td>1</td></tr></table>", "(.xlsx)"),
+            ("e.xls", b"\xef\xbb\xbf<?xml version=\"1.0\"?><Workbook/>", "(.xlsx)"),
+        ] {
+            let error = only(&file(folder.path(), name, content)).unwrap_err().to_string();
+            assert!(error.contains(name) && error.contains(way_out), "{error}");
+        }
+        let zip = only(&file(folder.path(), "f.zip", b"PK\x03\x04....visits.csv")).unwrap_err();
+        assert!(zip.to_string().ends_with("the archive is damaged or was cut off"));
+    }
+
+    #[test]
+    fn documents_without_line_breaks_are_no_tables() {
+        let folder = tempfile::tempdir().unwrap();
+        for (content, format) in [
+            ("<ClinicalDocument><name>Ada Brook</name></ClinicalDocument>", "XML"),
+            ("ISA*00*          *00*          ~GS*HC~ST*837*0001~NM1*IL*1*BROOK*ADA~", "X12"),
+            ("UNA:+.? 'UNB+UNOA:2'UNH+1+MEDRUC'PNA+PAT+1+++SU:Brook'", "EDIFACT"),
+        ] {
+            let error = only(&file(folder.path(), "a.csv", content.as_bytes())).unwrap_err();
+            let error = error.to_string();
+            assert!(error.contains(format) && !error.contains("Brook"), "{error}");
+        }
+        let table = file(folder.path(), "b.csv", b"<5,>9\n1,2\n");
+        assert_eq!(only(&table).unwrap().format, Format::Csv);
+    }
+
+    #[test]
+    fn an_array_of_resources_is_no_table() {
+        let folder = tempfile::tempdir().unwrap();
+        for name in ["a.ndjson", "b.json", "c.txt"] {
+            let error = only(&file(folder.path(), name, b"[\n{\"resourceType\":\"Patient\"}\n]\n"))
+                .unwrap_err();
+            assert!(matches!(error, SourceError::Array { .. }), "{error}");
+        }
+    }
+
+    #[test]
+    fn folders_keep_their_shape_and_name_what_is_left_aside() {
+        let folder = tempfile::tempdir().unwrap();
+        file(folder.path(), "b/x.csv", b"a\n1\n");
+        file(folder.path(), "a.csv", b"a\n1\n");
+        file(folder.path(), "readme.md", b"hello");
+        let sources = discover(&[folder.path().to_owned()]).unwrap();
+        let names: Vec<&str> = sources.files.iter().map(|source| source.name.as_str()).collect();
+        assert_eq!(names, ["a.csv", "b/x.csv"]);
+        assert_eq!(sources.skipped, ["readme.md"]);
+    }
+
+    #[test]
+    fn two_inputs_of_one_name_are_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let (a, b) =
+            (file(folder.path(), "1/x.csv", b"a\n"), file(folder.path(), "2/x.csv", b"a\n"));
+        assert!(matches!(discover(&[a, b]), Err(SourceError::Twice { .. })));
+    }
+}

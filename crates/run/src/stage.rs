@@ -1,0 +1,234 @@
+//! Writes a folder that appears as a whole or not at all.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::own_files;
+
+/// A folder that is written beside its destination. If it is dropped before [`Stage::publish`],
+/// nothing is left.
+#[derive(Debug)]
+pub struct Stage {
+    folder: tempfile::TempDir,
+    destination: PathBuf,
+    overwrite: bool,
+}
+
+/// The reasons why a release cannot be written.
+#[derive(Debug, thiserror::Error)]
+pub enum StageError {
+    /// The destination is not empty.
+    #[error(
+        "{path}: the folder exists and is not empty; choose another (--overwrite replaces only \
+         earlier output of Medveil)"
+    )]
+    Exists {
+        /// The destination.
+        path: String,
+    },
+    /// The destination is a file.
+    #[error("{path}: is a file; a folder is needed")]
+    NotAFolder {
+        /// The destination.
+        path: String,
+    },
+    /// The destination is `-`, by which people mean standard output.
+    #[error(
+        "a folder is written, and standard output (`-`) cannot take one; name a folder. `deid \
+         --stdout` also prints a release of one file"
+    )]
+    StandardOutput,
+    /// The output would be read as input the next time, or overwrite it.
+    #[error(
+        "the output folder {output} and the input {input} lie inside one another; choose a folder \
+         outside"
+    )]
+    Overlap {
+        /// The destination.
+        output: String,
+        /// The input.
+        input: String,
+    },
+    /// Writing failed.
+    #[error("{path}: cannot write: {error}")]
+    Write {
+        /// The place.
+        path: String,
+        /// The reason.
+        error: io::Error,
+    },
+}
+
+impl Stage {
+    /// Prepares to write `destination`. It must not exist, or be empty, unless `overwrite` is set
+    /// and it holds only earlier output of Medveil. It must not overlap with any of the `inputs`.
+    pub fn new(
+        destination: &Path,
+        inputs: &[PathBuf],
+        overwrite: bool,
+    ) -> Result<Stage, StageError> {
+        let shown = || destination.display().to_string();
+        let write_error = |error| StageError::Write { path: shown(), error };
+        if destination.as_os_str() == "-" {
+            return Err(StageError::StandardOutput);
+        }
+        if destination.is_file() {
+            return Err(StageError::NotAFolder { path: shown() });
+        }
+        if !overwrite
+            && std::fs::read_dir(destination).is_ok_and(|mut entries| entries.next().is_some())
+        {
+            return Err(StageError::Exists { path: shown() });
+        }
+        let absolute = std::path::absolute(destination).map_err(write_error)?;
+        let parent = absolute.parent().unwrap_or(Path::new("/")).to_owned();
+        std::fs::create_dir_all(&parent).map_err(write_error)?;
+        let parent = parent.canonicalize().map_err(write_error)?;
+        let output = parent.join(absolute.file_name().unwrap_or_default());
+        let output = output.canonicalize().unwrap_or(output);
+        for input in inputs {
+            let Ok(input) = input.canonicalize() else { continue };
+            if output.starts_with(&input) || input.starts_with(&output) {
+                return Err(StageError::Overlap {
+                    output: shown(),
+                    input: input.display().to_string(),
+                });
+            }
+        }
+        if overwrite && output.exists() {
+            check_replaceable(&output).map_err(write_error)?;
+        }
+        let folder = tempfile::Builder::new()
+            .prefix(".medveil-")
+            .suffix(".partial")
+            .tempdir_in(&parent)
+            .map_err(write_error)?;
+        Ok(Stage { folder, destination: output, overwrite })
+    }
+
+    /// The folder to write into.
+    pub fn path(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// Puts everything in place at once. A later run may overwrite it.
+    pub fn publish(self) -> Result<(), StageError> {
+        own_files::record(self.path()).map_err(|error| self.write_error(error))?;
+        self.publish_raw_data()
+    }
+
+    /// Like [`Stage::publish`], for an extract of raw data, which no later run may overwrite.
+    pub fn publish_raw_data(self) -> Result<(), StageError> {
+        self.move_into_place().map_err(|error| self.write_error(error))
+    }
+
+    fn move_into_place(&self) -> io::Result<()> {
+        let (staged, destination) = (self.path(), &self.destination);
+        make_listable(staged)?;
+        if !self.overwrite && destination.exists() {
+            std::fs::remove_dir(destination)?;
+        }
+        if !self.overwrite || !destination.exists() {
+            return std::fs::rename(staged, destination);
+        }
+        // Files may have been added during the run.
+        check_replaceable(destination)?;
+        // The old folder is moved back if the new one cannot take its place.
+        let aside = staged.with_extension("old");
+        std::fs::rename(destination, &aside)?;
+        if let Err(error) = std::fs::rename(staged, destination) {
+            let _ = std::fs::rename(&aside, destination);
+            return Err(error);
+        }
+        std::fs::remove_dir_all(&aside)
+    }
+
+    fn write_error(&self, error: io::Error) -> StageError {
+        StageError::Write { path: self.destination.display().to_string(), error }
+    }
+}
+
+/// Refuses a folder with other files than Medveil's. Their names may identify patients, so the
+/// error has only their number.
+fn check_replaceable(folder: &Path) -> io::Result<()> {
+    let files = match own_files::count_foreign(folder)? {
+        0 => return Ok(()),
+        1 => "1 file that is".to_owned(),
+        count => format!("{count} files that are"),
+    };
+    let message = format!(
+        "the folder holds {files} not recorded as Medveil's output, so nothing is replaced; choose \
+         another folder"
+    );
+    Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, message))
+}
+
+/// Gives a release the ordinary rights of a new folder, since temporary folders are private.
+#[cfg(unix)]
+fn make_listable(folder: &Path) -> io::Result<()> {
+    use std::os::unix::fs::PermissionsExt as _;
+    std::fs::set_permissions(folder, std::fs::Permissions::from_mode(0o750))
+}
+
+#[cfg(not(unix))]
+fn make_listable(_: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nothing_is_left_unless_published() {
+        let home = tempfile::tempdir().unwrap();
+        let out = home.path().join("out");
+        let stage = Stage::new(&out, &[], false).unwrap();
+        std::fs::write(stage.path().join("x"), "1").unwrap();
+        drop(stage);
+        assert_eq!(std::fs::read_dir(home.path()).unwrap().count(), 0);
+        let stage = Stage::new(&out, &[], false).unwrap();
+        std::fs::write(stage.path().join("x"), "1").unwrap();
+        stage.publish().unwrap();
+        assert_eq!(std::fs::read_to_string(out.join("x")).unwrap(), "1");
+        assert_eq!(std::fs::read_dir(home.path()).unwrap().count(), 1);
+    }
+
+    #[test]
+    fn what_exists_is_replaced_only_when_asked() {
+        let home = tempfile::tempdir().unwrap();
+        let out = home.path().join("out");
+        let stage = Stage::new(&out, &[], false).unwrap();
+        std::fs::write(stage.path().join("old"), "1").unwrap();
+        stage.publish().unwrap();
+        assert!(matches!(Stage::new(&out, &[], false), Err(StageError::Exists { .. })));
+        Stage::new(&out, &[], true).unwrap().publish().unwrap();
+        assert_eq!(std::fs::read_dir(&out).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn output_and_input_must_lie_apart() {
+        let home = tempfile::tempdir().unwrap();
+        let input = home.path().join("in");
+        std::fs::create_dir(&input).unwrap();
+        let inputs = [input.clone()];
+        assert!(matches!(
+            Stage::new(&input.join("out"), &inputs, false),
+            Err(StageError::Overlap { .. })
+        ));
+        assert!(matches!(Stage::new(home.path(), &inputs, true), Err(StageError::Overlap { .. })));
+        assert!(matches!(Stage::new(&input, &inputs, true), Err(StageError::Overlap { .. })));
+    }
+
+    #[test]
+    fn a_file_that_appears_during_the_run_is_kept() {
+        let home = tempfile::tempdir().unwrap();
+        let out = home.path().join("out");
+        std::fs::create_dir(&out).unwrap();
+        let stage = Stage::new(&out, &[], true).unwrap();
+        std::fs::write(out.join("mine"), "1").unwrap();
+        assert!(stage.publish().is_err());
+        assert!(out.join("mine").exists());
+        assert_eq!(std::fs::read_dir(home.path()).unwrap().count(), 1);
+    }
+}

@@ -1,0 +1,70 @@
+//! Tables in a run.
+
+use medveil_deid_core::job::Job;
+use medveil_deid_core::plan::{Plan, Privacy};
+use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
+use medveil_deid_core::search::SearchResult;
+use medveil_table::{Beside, Protection, TableOutcome};
+
+use crate::deidentify::{Request, open};
+use crate::error::DatasetError;
+use crate::place::Place;
+use crate::source::Source;
+use crate::terms::FileTerms;
+
+/// Applies the plan to one table. It searches for a generalisation, unless the run recodes locally.
+pub(super) fn release(
+    request: &Request<'_>,
+    source: &Source,
+    terms: &FileTerms<'_>,
+    beside: Beside<'_>,
+    Protection { generalisation, ties }: Protection<'_>,
+    place: Place<'_>,
+    job: &Job<'_>,
+) -> Result<TableOutcome, DatasetError> {
+    let table = source.table()?;
+    let scratch = || place.scratch();
+    let job = &terms.job(job);
+    let beside = Beside { scratch: Some(&scratch), in_parts: source.in_parts, ..beside };
+    let terms = &terms.terms(request, beside);
+    let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
+    // The privacy search reads the file twice. So each pass counts half of the bytes for the
+    // progress.
+    let half = |bytes: u64| (job.progress)(bytes / 2);
+    let halved = Job { progress: &half, ..*job };
+    let searches =
+        request.plan.privacy.as_ref().is_some_and(Privacy::asks) && !request.plan.recodes_locally();
+    let (job, generalisation) = if searches {
+        let found = table.search(open(source)?, terms, request.folder, &halved);
+        (&halved, found.map_err(fail)?)
+    } else {
+        (job, generalisation)
+    };
+    let protection = Protection { generalisation, ties };
+    place.write(source, |output| {
+        table.deidentify(open(source)?, source.size, output, terms, protection, job).map_err(fail)
+    })
+}
+
+/// The receipt of one table.
+pub(super) fn receipt(plan: &Plan, source: &Source, outcome: &TableOutcome) -> FileReceipt {
+    let rules = outcome.columns.iter().map(|(column, counts)| RuleReceipt {
+        rule: column.rule.map(|rule| rule + 1),
+        matched: match column.rule {
+            Some(rule) => format!("{} -> column {}", plan.rules[rule].matcher, column.finding.name),
+            None => format!("column {}", column.finding.name),
+        },
+        action: column.action().to_owned(),
+        counts: *counts,
+    });
+    FileReceipt {
+        path: source.name.clone(),
+        format: outcome.format.clone(),
+        rules: rules.collect(),
+        input: outcome.input.clone(),
+        output: outcome.output.clone(),
+        dropped: outcome.dropped,
+        search: outcome.search.as_ref().and_then(SearchResult::found).cloned(),
+        patients: outcome.patients.clone(),
+    }
+}

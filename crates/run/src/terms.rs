@@ -1,0 +1,52 @@
+//! The keys and settings with which one file of a run is read.
+
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::study::{Prf, Study};
+use medveil_table::{Beside, Terms};
+
+use crate::deidentify::Request;
+use crate::source::Source;
+
+/// The keys of the file with this name in a release.
+pub fn file_keys(study: &Study, name: &str, output_leaf_key: &Hash) -> FileKeys {
+    FileKeys {
+        input_leaves: study.prf(&["input-leaves", name]),
+        output_leaves: Prf::new(study.suite(), output_leaf_key),
+        noise: study.noise(name),
+        kinds: None,
+    }
+}
+
+/// The keys of a file, and the way in which it is read.
+pub(super) struct FileTerms<'a> {
+    pub(super) keys: FileKeys,
+    hints: Hints,
+    patient: Option<&'a str>,
+}
+
+impl<'a> FileTerms<'a> {
+    pub(super) fn new(request: &Request<'a>, source: &Source, job: &Job<'_>) -> FileTerms<'a> {
+        let mut keys = file_keys(request.study, &source.name, &request.output_leaf_key);
+        let Some(settled) = request.settled.get(&source.name) else {
+            return FileTerms { keys, hints: source.hints(job.hints), patient: None };
+        };
+        if settled.positions.is_empty() {
+            return FileTerms { keys, hints: settled.hints, patient: None };
+        }
+        keys.noise = keys.noise.at(source.format.facts().first_record, settled.positions.clone());
+        keys.kinds = Some(settled.kinds.clone());
+        FileTerms { keys, hints: settled.hints, patient: settled.patient.as_deref() }
+    }
+
+    pub(super) fn terms<'b>(&'b self, request: &Request<'b>, beside: Beside<'b>) -> Terms<'b> {
+        let beside = Beside { patient: self.patient, ..beside };
+        Terms { plan: request.plan, study: request.study, keys: &self.keys, beside }
+    }
+
+    pub(super) fn job<'b>(&self, job: &Job<'b>) -> Job<'b> {
+        Job { hints: self.hints, ..*job }
+    }
+}

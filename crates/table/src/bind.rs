@@ -1,0 +1,361 @@
+//! Binds each column of a table to the plan's decision about it.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use medveil_deid_core::action::{
+    Action, Cell, Change, Effect, Method, Output, ParameterError, Secret, Site, Transform,
+};
+use medveil_deid_core::assess::{ColumnSpec, Known, Spec, Whose};
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::{Knows, Plan, Unmatched};
+use medveil_deid_core::study::Study;
+
+use crate::alike::Terms;
+use crate::modelled::{Modelled, Screen};
+use crate::names;
+use crate::names::plan_spelling;
+use crate::watch::Watched;
+
+/// The plan's decisions for all columns of a table.
+pub struct Binding {
+    /// One entry for each column, in order.
+    pub columns: Vec<BoundColumn>,
+    /// The column that names the patient.
+    pub subject: Option<usize>,
+    /// The column by which patients are counted. It differs from `subject` only if the user names
+    /// it and the table doesn't show it.
+    pub patient: Option<usize>,
+    /// The columns that an attacker may know.
+    pub quasi_identifiers: Vec<usize>,
+    /// The columns that an attacker wants to learn.
+    pub sensitive: Vec<usize>,
+    /// The values of one record that a recipient may know; `None` if the plan doesn't say.
+    pub known: Option<Known>,
+    /// The columns of ages that put the oldest into one class, with the name of the class.
+    pub(super) oldest: Vec<(usize, String)>,
+    /// The columns whose values get noise with a stated epsilon.
+    pub(super) noisy: Vec<usize>,
+    /// The recoded columns whose labels have the type of their values.
+    pub(super) typed: Vec<usize>,
+    /// For each column, the content that must not be released if the column is watched.
+    pub(super) watched: Vec<Watched>,
+    /// The table's part of the schema, if the run has one.
+    pub(super) model: Option<Modelled>,
+    /// With a model, it checks kept columns in place of `watched`.
+    pub(super) screen: Option<Screen>,
+}
+
+/// A column and what happens to it.
+pub struct BoundColumn {
+    /// The finding of the detection.
+    pub finding: ColumnFinding,
+    /// The index of the matching rule in the plan.
+    pub rule: Option<usize>,
+    /// The decision.
+    pub fate: Fate,
+    /// The level to which a search generalises the column further; 0 leaves the result of the rule
+    /// as it is.
+    pub level: u8,
+}
+
+/// The plan's decision about a column.
+pub enum Fate {
+    /// The column leaves unchanged.
+    Keep,
+    /// The column is not released.
+    Drop,
+    /// Every value goes through the action.
+    Apply {
+        /// The action's name.
+        action: &'static str,
+        /// Whether values keep their type.
+        output: Output,
+        /// The prepared action.
+        transform: Box<dyn Transform>,
+    },
+}
+
+impl Fate {
+    pub(super) fn new(action: &dyn Action, site: &Site<'_>) -> Result<Fate, ParameterError> {
+        let Method { name, output, .. } = *action.method();
+        Ok(Fate::Apply { action: name, output, transform: action.prepare(site)? })
+    }
+}
+
+impl fmt::Debug for BoundColumn {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("BoundColumn")
+            .field("name", &self.finding.name)
+            .field("rule", &self.rule)
+            .field("action", &self.action())
+            .finish_non_exhaustive()
+    }
+}
+
+impl BoundColumn {
+    /// The name of the action, or `drop` if no rule matched.
+    pub fn action(&self) -> &'static str {
+        match &self.fate {
+            Fate::Keep => "keep",
+            Fate::Drop => "drop",
+            Fate::Apply { action, .. } => action,
+        }
+    }
+
+    /// The number of identities that got the pseudonym of another one.
+    pub fn merged(&self) -> u64 {
+        match &self.fate {
+            Fate::Apply { transform, .. } => transform.merged(),
+            Fate::Keep | Fate::Drop => 0,
+        }
+    }
+
+    /// Whether the column is in the output.
+    pub fn released(&self) -> bool {
+        !matches!(self.fate, Fate::Drop)
+    }
+}
+
+/// Kinds of columns that name the patient, the best first.
+pub const SUBJECT_KINDS: [Kind; 4] =
+    [Kind::PatientId, Kind::MedicalRecordNumber, Kind::CnResidentId, Kind::InpatientNumber];
+
+/// The name of the column that names the patient, judged by the findings.
+pub fn subject_of(findings: &[ColumnFinding]) -> Option<&str> {
+    find_subject(findings).map(|column| findings[column].name.as_str())
+}
+
+/// The index of the column that names the patient, judged by the findings.
+pub(super) fn find_subject(findings: &[ColumnFinding]) -> Option<usize> {
+    let by_kind = |kind: &Kind| findings.iter().position(|finding| finding.kind == Some(*kind));
+    SUBJECT_KINDS.iter().find_map(by_kind)
+}
+
+impl Binding {
+    /// Applies `plan` to columns in which detection found `findings`.
+    pub fn new(
+        plan: &Plan,
+        study: &Study,
+        findings: Vec<ColumnFinding>,
+    ) -> Result<Binding, TableError> {
+        Binding::for_file(plan, study, "", findings)
+    }
+
+    /// Binds a table of a run. If no column names the patients, they are counted by the one that
+    /// the caller names.
+    pub(super) fn in_run(
+        terms: &Terms<'_>,
+        findings: Vec<ColumnFinding>,
+    ) -> Result<Binding, TableError> {
+        let mut binding =
+            Binding::for_file(terms.plan, terms.study, terms.keys.noise.file(), findings)?;
+        let named =
+            |name: &str| binding.columns.iter().position(|column| column.finding.name == name);
+        binding.patient = binding.patient.or_else(|| terms.beside.patient.and_then(named));
+        Ok(binding)
+    }
+
+    fn for_file(
+        plan: &Plan,
+        study: &Study,
+        file: &str,
+        mut findings: Vec<ColumnFinding>,
+    ) -> Result<Binding, TableError> {
+        let model =
+            if plan.infers_schema() { Modelled::find(study, file, &mut findings)? } else { None };
+        for finding in &mut findings {
+            if let Some(name) = plan_spelling(plan, &finding.name) {
+                finding.name = name;
+            }
+        }
+        let names: Vec<String> = findings.iter().map(|finding| finding.name.clone()).collect();
+        let find = |name: &String| names::find(&names, name);
+        let subject = match (&model, &plan.head.subject) {
+            (Some(model), _) => model.link,
+            (None, Some(name)) => Some(find(name)?),
+            (None, None) => find_subject(&findings),
+        };
+
+        let mut columns = Vec::with_capacity(findings.len());
+        let withheld = study.extract().and_then(|extract| extract.withheld().get(file));
+        for (i, finding) in findings.into_iter().enumerate() {
+            if withheld.into_iter().flatten().any(|name| same_header(name, &finding.name)) {
+                columns.push(BoundColumn { finding, rule: None, fate: Fate::Drop, level: 0 });
+                continue;
+            }
+            let rule = plan.rule_in_table(file, &finding.name, finding.kind);
+            let rule = model.as_ref().map_or(rule, |model| model.rule(plan, i, rule));
+            let fate = match rule {
+                None => match plan.head.unmatched {
+                    Unmatched::Keep => Fate::Keep,
+                    Unmatched::Drop => Fate::Drop,
+                },
+                Some(rule) => {
+                    let action = plan.rules[rule].action.as_ref();
+                    let Method { name, change, .. } = *action.method();
+                    let site = Site { study, kind: finding.kind, label: &finding.name };
+                    let at = |trouble| TableError::at_column(i + 1, &finding.name, trouble);
+                    if change == Change::Kept || plan.rules[rule].infers() {
+                        Fate::Keep
+                    } else if change == Change::Shifted && subject.is_none() && model.is_none() {
+                        return Err(at(Trouble::NoSubject { action: name }));
+                    } else {
+                        let fate = match &model {
+                            Some(model) => model.fate(i, action, &site),
+                            None => Fate::new(action, &site),
+                        };
+                        fate.map_err(|error| at(Trouble::Action { action: name, error }))?
+                    }
+                }
+            };
+            columns.push(BoundColumn { finding, rule, fate, level: 0 });
+        }
+        if !columns.iter().any(BoundColumn::released) {
+            return Err(TableError::new(Trouble::NothingReleased));
+        }
+
+        let privacy = plan.privacy.as_ref();
+        // Local recoding sees all tables, and checks that one of them has each name.
+        let is_local = plan.recodes_locally();
+        let named = |list: &[String]| {
+            list.iter()
+                .map(find)
+                .filter(|found| found.is_ok() || !is_local)
+                .collect::<Result<Vec<_>, _>>()
+        };
+        let of_kind = |wanted: &dyn Fn(&BoundColumn, Kind) -> bool| -> Vec<usize> {
+            let columns = columns.iter().enumerate();
+            columns
+                .filter(|(_, c)| c.finding.kind.is_some_and(|kind| wanted(c, kind)))
+                .map(|(i, _)| i)
+                .collect()
+        };
+        let knows = privacy.and_then(|privacy| privacy.knows).unwrap_or(Knows::Demographics);
+        let is_reference = model.as_ref().is_some_and(|model| model.table.reference);
+        let quasi_identifiers = match privacy {
+            _ if is_reference => Vec::new(),
+            Some(privacy) if !privacy.quasi_identifiers.is_empty() => {
+                named(&privacy.quasi_identifiers)?
+            }
+            // The day of a shifted event is known only to within the shift, so it separates nobody
+            // for certain. A bill identifies by its exact amount, which rounding hides.
+            _ => of_kind(&|column, kind| match (kind, Change::of(column.action())) {
+                (Kind::EventDate, Change::Shifted) => false,
+                (Kind::Amount, Change::Coarser) if is_local => false,
+                _ => knows.of(kind),
+            }),
+        };
+        let sensitive = match privacy {
+            _ if is_reference => Vec::new(),
+            Some(privacy) if !privacy.sensitive.is_empty() => named(&privacy.sensitive)?,
+            _ => of_kind(&|_, kind| kind.class() == Class::Sensitive),
+        };
+        let sensitive = sensitive.into_iter().filter(|i| !quasi_identifiers.contains(i)).collect();
+        let known =
+            privacy.and_then(|privacy| privacy.knows).filter(|_| !is_reference).map(|knows| {
+                let named = privacy.is_some_and(|privacy| !privacy.quasi_identifiers.is_empty());
+                known(plan, &columns, knows, named.then_some(&quasi_identifiers))
+            });
+        let oldest = (0..columns.len())
+            .filter(|c| model.as_ref().is_none_or(|model| model.table.columns[*c].unit.is_none()))
+            .filter_map(|c| Some((c, oldest(plan, &columns[c], study)?)))
+            .collect();
+        let has_noise = |c: &usize| {
+            columns[*c].rule.is_some_and(|rule| plan.rules[rule].action.epsilon().is_some())
+        };
+        let noisy = (0..columns.len()).filter(has_noise).collect();
+        Ok(Binding {
+            watched: Watched::in_columns(plan, &columns),
+            screen: model.as_ref().map(|_| Screen::new(plan, study, &columns)),
+            model,
+            columns,
+            subject,
+            patient: subject,
+            quasi_identifiers,
+            sensitive,
+            known,
+            oldest,
+            noisy,
+            typed: Vec::new(),
+        })
+    }
+
+    /// The patient that a cell of the patients' column stands for. That column may hold visits.
+    pub(super) fn patient_of<'a>(&'a self, cell: &'a str) -> Cow<'a, str> {
+        self.model.as_ref().map_or(Cow::Borrowed(cell), |model| model.patient(cell))
+    }
+
+    /// The specification of the columns for the assessment. `utility_stride` says that every so
+    /// many rows feed the utility figures.
+    pub fn spec(&self, utility_stride: u64) -> Spec {
+        Spec {
+            columns: self
+                .columns
+                .iter()
+                .map(|column| ColumnSpec {
+                    name: column.finding.name.clone(),
+                    kind: column.finding.kind,
+                    action: if column.level > 0 { "generalize" } else { column.action() }
+                        .to_owned(),
+                    released: column.released(),
+                })
+                .collect(),
+            quasi_identifiers: self.quasi_identifiers.clone(),
+            sensitive: self.sensitive.clone(),
+            whose: self.patient.map_or(Whose::Unknown, Whose::Column),
+            is_release: false,
+            known: self.known.clone(),
+            max_classes: MAX_CLASSES,
+            utility_stride,
+        }
+    }
+}
+
+/// The highest number of equivalence classes that are counted exactly. Beyond it, classes are
+/// sampled.
+pub(super) const MAX_CLASSES: usize = 1 << 19;
+
+/// The name of the class of the oldest, if the column's action puts them into one.
+fn oldest(plan: &Plan, column: &BoundColumn, study: &Study) -> Option<String> {
+    /// An age that nobody exceeds.
+    const OLDEST: &str = "150";
+    let Fate::Apply { transform, .. } = &column.fate else { return None };
+    let pools = plan.rules[column.rule?].action.top().is_some();
+    if !pools || column.finding.kind != Some(Kind::Age) {
+        return None;
+    }
+    let (noise, mut class) = (study.noise("ages"), String::new());
+    let record = noise.record(0, [0; 32]);
+    let cell = Cell { value: Secret(OLDEST), subject: None, record: &record, occurrence: 0 };
+    (transform.apply(&cell, &mut class) == Ok(Effect::Replaced)).then_some(class)
+}
+
+/// The values of one record that a recipient knows.
+///
+/// If the plan names columns, it is these. Otherwise it is what people remember about a visit: its
+/// day (the first date of the record), the department and the diagnosis. A procedure and the bill
+/// are quasi-identifiers, too, but few people know them.
+fn known(plan: &Plan, columns: &[BoundColumn], knows: Knows, named: Option<&Vec<usize>>) -> Known {
+    let first =
+        |kind: Kind| columns.iter().position(|c| c.finding.kind == Some(kind) && c.released());
+    let remembered = |i: usize| match columns[i].finding.kind {
+        Some(Kind::EventDate) => knows != Knows::Demographics && first(Kind::EventDate) == Some(i),
+        Some(Kind::Amount | Kind::Procedure) | None => false,
+        Some(kind) => knows.of(kind),
+    };
+    let is_known = |i: &usize| named.map_or_else(|| remembered(*i), |named| named.contains(i));
+    let all = || (0..columns.len()).filter(|i| columns[*i].released()).filter(is_known);
+    let change = |i: usize| Change::of(columns[i].action());
+    let days = |i: usize| {
+        let parameters = columns[i].rule.map(|rule| plan.rules[rule].action.parameters());
+        parameters.and_then(|parameters| parameters["max-days"].as_i64()).unwrap_or(365) as i32
+    };
+    Known {
+        values: all().filter(|i| !change(*i).is_secret()).collect(),
+        shifted: all().filter(|i| change(*i) == Change::Shifted).map(|i| (i, days(i))).collect(),
+    }
+}

@@ -1,0 +1,167 @@
+//! Columns of a table in memory, for analyses that need records side by side. They hold every n-th
+//! record, or the records that pass some tests.
+
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::utility::Column;
+
+use crate::dictionary::{Dictionary, Values};
+use crate::execute::Rows;
+use crate::reader::Reader;
+
+/// A test of a value. It is asked once for each distinct value.
+pub type Test<'a> = Box<dyn Fn(&str) -> bool + 'a>;
+
+/// The records that are held in memory. By default they all are.
+#[derive(Default)]
+pub struct Filter<'a> {
+    /// Tests for wanted columns, by their names. A record is held if it passes all.
+    pub tests: Vec<(String, Test<'a>)>,
+    /// A column without a test that gets the labels of the held records only. The other columns get
+    /// those of all records, so the tests don't change how their values are read.
+    pub narrow: Option<String>,
+    /// The most bytes of the columns.
+    pub most: Option<usize>,
+}
+
+/// Reads every `stride`-th record that `filter` lets pass, in the columns whose names `wanted`
+/// accepts.
+pub(super) fn select<R: Reader>(
+    input: R::Input,
+    wanted: &dyn Fn(&str) -> bool,
+    (stride, filter): (u64, &Filter<'_>),
+    job: &Job<'_>,
+) -> Result<Vec<(String, Column)>, TableError> {
+    let mut table = R::open(input, job)?;
+    let (mut growing, numbers) = GrowingColumns::new(table.names(), wanted, filter);
+    table.read(
+        job,
+        |rows, first| sampled(rows, first, &numbers, stride),
+        |part, bytes| growing.absorb(&part).map(|()| (job.progress)(bytes)),
+    )?;
+    Ok(growing.finish())
+}
+
+/// The values of the sampled records of a block, column by column.
+fn sampled(rows: &impl Rows, first: u64, columns: &[usize], stride: u64) -> Vec<Values> {
+    let chosen = (0..rows.rows()).filter(|row| (first + *row as u64).is_multiple_of(stride));
+    let of_column = |column: &usize| match stride {
+        0 | 1 => Values::of(rows.column(*column)),
+        _ => Values::of(chosen.clone().map(|row| rows.text(row, *column))),
+    };
+    columns.iter().map(of_column).collect()
+}
+
+/// Columns that grow with each block.
+struct GrowingColumns<'a> {
+    columns: Vec<Growing>,
+    filter: &'a Filter<'a>,
+}
+
+struct Growing {
+    name: String,
+    dictionary: Dictionary,
+    codes: Vec<u32>,
+    /// For each label, whether it passes the tests. `None` for a column without any.
+    passes: Option<Vec<bool>>,
+    is_narrow: bool,
+}
+
+impl<'a> GrowingColumns<'a> {
+    /// The empty columns, and their places in the table.
+    fn new(
+        names: &[String],
+        wanted: &dyn Fn(&str) -> bool,
+        filter: &'a Filter<'a>,
+    ) -> (GrowingColumns<'a>, Vec<usize>) {
+        let numbers: Vec<usize> = (0..names.len()).filter(|at| wanted(&names[*at])).collect();
+        let column = |at: &usize| {
+            let name = names[*at].clone();
+            // Of two columns with one name, the first is meant.
+            let is_tested =
+                filter.tests.iter().any(|(of, _)| *of == name) && !names[..*at].contains(&name);
+            Growing {
+                dictionary: Dictionary::default(),
+                codes: Vec::new(),
+                passes: is_tested.then(Vec::new),
+                is_narrow: !is_tested && filter.narrow.as_ref() == Some(&name),
+                name,
+            }
+        };
+        (GrowingColumns { columns: numbers.iter().map(column).collect(), filter }, numbers)
+    }
+
+    fn absorb(&mut self, part: &[Values]) -> Result<(), TableError> {
+        let rows = part.first().map_or(0, Values::len);
+        let before = self.columns.first().map_or(0, |column| column.codes.len());
+        let mut passing: Vec<usize> = (0..rows).collect();
+        for (column, values) in self.columns.iter_mut().zip(part).filter(|(of, _)| !of.is_narrow) {
+            let Growing { name, dictionary, codes, passes, .. } = column;
+            codes.extend((0..rows).map(|row| dictionary.code(values, row)));
+            let Some(passes) = passes else { continue };
+            let tests = self.filter.tests.iter().filter(|(of, _)| of == name);
+            let new = &dictionary.labels()[passes.len()..];
+            passes.extend(new.iter().map(|label| tests.clone().all(|(_, test)| test(label))));
+            passing.retain(|row| passes[codes[before + row] as usize]);
+        }
+        for (Growing { dictionary, codes, is_narrow, .. }, values) in
+            self.columns.iter_mut().zip(part)
+        {
+            if *is_narrow {
+                codes.extend(passing.iter().map(|row| dictionary.code(values, *row)));
+            } else if passing.len() < rows {
+                let new = &mut codes[before..];
+                passing.iter().enumerate().for_each(|(to, from)| new[to] = new[*from]);
+                codes.truncate(before + passing.len());
+            }
+        }
+        let size = |column: &Growing| 4 * column.codes.len() + column.dictionary.size();
+        match self.filter.most {
+            Some(limit) if self.columns.iter().map(size).sum::<usize>() > limit => {
+                Err(TableError::new(Trouble::TooMuchToHold { limit }))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn finish(self) -> Vec<(String, Column)> {
+        let whole = |Growing { name, dictionary, codes, .. }| {
+            (name, Column { codes, labels: dictionary.into_labels() })
+        };
+        self.columns.into_iter().map(whole).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid_core::csv::dialect::Hints;
+
+    use super::*;
+    use crate::columns_csv;
+
+    #[test]
+    fn every_nth_record_is_taken_whatever_the_blocks() {
+        let text: String = std::iter::once("a,b,c\n".to_owned())
+            .chain((0..50_000).map(|i| format!("{i},{},x\n", i % 7)))
+            .collect();
+        let cancelled = Default::default();
+        for (threads, memory) in [(1, 1 << 20), (4, 64 << 20)] {
+            let job = Job {
+                threads: std::num::NonZeroUsize::new(threads).unwrap(),
+                memory,
+                max_record: 1 << 20,
+                hints: Hints::default(),
+                cancelled: &cancelled,
+                progress: &|_| (),
+            };
+            let columns = columns_csv(text.as_bytes(), &|name| name != "c", 1000, &job).unwrap();
+            let names: Vec<&str> = columns.iter().map(|(name, _)| name.as_str()).collect();
+            assert_eq!(names, ["a", "b"]);
+            let expected: Vec<String> = (0..50).map(|i| (i * 1000).to_string()).collect();
+            let column = &columns[0].1;
+            let values: Vec<&String> =
+                column.codes.iter().map(|code| &column.labels[*code as usize]).collect();
+            assert_eq!(values, expected.iter().collect::<Vec<_>>());
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! Cells that a spreadsheet would run as formulas (CWE-1236).
+
+use medveil_deid_core::extract::Notice;
+
+use crate::alike::Terms;
+use crate::bind::Binding;
+use crate::execute::{Rows, Transformed};
+
+/// Reports the formulas of a block. A plan that infers a schema also puts an apostrophe before
+/// each. `first` is the number of the block's first record.
+pub(super) fn check(
+    terms: &Terms<'_>,
+    binding: &Binding,
+    rows: &impl Rows,
+    first: u64,
+    done: &mut Transformed,
+) {
+    let file = terms.beside.file;
+    let Some(extract) = terms.study.extract().filter(|extract| !extract.is_workbook(file)) else {
+        return;
+    };
+    for (at, column) in binding.columns.iter().enumerate() {
+        // No action makes a formula of a cell that does not begin like one.
+        let signed = rows.column(at).enumerate().filter(|(_, text)| has_sign(text));
+        let formulas: Vec<(usize, String)> = signed
+            .filter_map(|(row, _)| Some((row, neutralised(done.released(binding, rows, row, at))?)))
+            .collect();
+        let Some((row, _)) = formulas.first() else { continue };
+        extract.notice(file, &column.finding.name, Notice::Formula, first + *row as u64);
+        if terms.plan.infers_schema() {
+            let cells: Vec<_> = formulas.iter().map(|(row, text)| (*row, Some(&**text))).collect();
+            done.amend(at, &cells);
+        }
+    }
+}
+
+/// The safe spelling of a column name, if it needs one.
+pub(super) fn header(terms: &Terms<'_>, name: &str) -> Option<String> {
+    let extract = terms.study.extract().filter(|_| terms.plan.infers_schema())?;
+    neutralised(name).filter(|_| !extract.is_workbook(terms.beside.file))
+}
+
+#[inline]
+fn has_sign(text: &str) -> bool {
+    matches!(text.as_bytes().first(), Some(b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b' '))
+}
+
+/// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does
+/// `="007"`, by which exports keep their zeros.
+fn neutralised(text: &str) -> Option<String> {
+    let trimmed = text.trim_start();
+    let rest = trimmed.strip_prefix(['=', '+', '-', '@'])?;
+    let quoted = rest.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    let is_constant = quoted.is_some_and(|inner| !inner.contains('"'))
+        || rest.parse::<f64>().is_ok()
+        || !rest.contains(char::is_alphanumeric);
+    let computes = trimmed.starts_with(['=', '@']) || rest.contains(['(', '|', '!', '+', '*', '&']);
+    (computes && !is_constant).then(|| format!("'{text}"))
+}

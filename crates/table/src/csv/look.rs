@@ -1,0 +1,218 @@
+//! Reads a CSV file without releasing it: the kinds of its columns and its Merkle root.
+
+use std::io::Read;
+use std::sync::Mutex;
+
+use medveil_deid_core::csv::block::Block;
+use medveil_deid_core::csv::blocks::{Blocks, RawBlock};
+use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::detect::{ColumnFinding, Readings, TableScanner};
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::kind::Class;
+use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::{detect, pipeline};
+
+use super::open::{Opened, open};
+use super::run::leaves_of;
+use crate::bind::{SUBJECT_KINDS, find_subject};
+
+/// The number of records from which kinds are detected before a run starts.
+const DETECTION_RECORDS: usize = 4096;
+
+/// Scans one CSV file. Returns the description of its dialect and the findings for its columns.
+pub fn scan(
+    input: impl Read + Send,
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<(String, Vec<ColumnFinding>), TableError> {
+    let mut opened = open(input, job)?;
+    let reading = opened.reading()?;
+    let dialect = opened.dialect;
+    let names = std::mem::take(&mut opened.names);
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let columns = names.len();
+    let mut scanner: Option<TableScanner> = None;
+    // The scanner of one block passes its readings of single values on to that of another.
+    let spare: Mutex<Vec<Readings>> = Mutex::default();
+    pipeline::run(
+        job.width(),
+        || opened.next_block(job),
+        |raw: RawBlock| {
+            let starts = raw.first_record == u64::from(dialect.header);
+            let size = raw.bytes.len() as u64;
+            let block = Block::parse(&raw, &dialect, Some(columns))?;
+            let mut part = match starts {
+                true => TableScanner::new(&names, options),
+                false => TableScanner::continuing(&names, options),
+            };
+            part.remember(spare.lock().ok().and_then(|mut all| all.pop()).unwrap_or_default());
+            scan_block(&block, &mut part);
+            if let Ok(mut spare) = spare.lock() {
+                spare.push(part.readings());
+            }
+            Ok((part, size))
+        },
+        |(part, size)| {
+            match &mut scanner {
+                Some(scanner) => scanner.merge(part),
+                None => scanner = Some(part),
+            }
+            (job.progress)(size);
+            Ok(())
+        },
+    )?;
+    let scanner = scanner.unwrap_or_else(|| TableScanner::new(&names, options));
+    let findings = scanner.finish();
+    let identifies = |column: &usize| {
+        findings[*column].kind.is_none_or(|kind| kind.class() == Class::DirectIdentifier)
+    };
+    opened.note_rounded(reading.rounded().filter(identifies).count());
+    Ok((opened.describe(), findings))
+}
+
+/// The Merkle root of a CSV file over header and records. `leaf_of` makes the leaf of a record: as
+/// in a release, or as in the input of a run.
+pub fn hash(
+    input: impl Read + Send,
+    dialect: Dialect,
+    suite: Suite,
+    leaf_of: &(dyn Fn(&[u8]) -> Hash + Sync),
+    job: &Job<'_>,
+) -> Result<Side, TableError> {
+    let leaves =
+        |block: &Block<'_>| (0..block.records()).map(|r| leaf_of(block.record(r))).collect();
+    hash_blocks(input, dialect, suite, &leaves, job)
+}
+
+/// The Merkle root of a CSV file over header and records, with leaves under `key`.
+pub(super) fn hash_under(
+    key: &Prf,
+    input: impl Read + Send,
+    dialect: Dialect,
+    suite: Suite,
+    job: &Job<'_>,
+) -> Result<Side, TableError> {
+    hash_blocks(input, dialect, suite, &|block| leaves_of(block, key), job)
+}
+
+fn hash_blocks(
+    mut input: impl Read + Send,
+    dialect: Dialect,
+    suite: Suite,
+    leaves_of: &(dyn Fn(&Block<'_>) -> Vec<Hash> + Sync),
+    job: &Job<'_>,
+) -> Result<Side, TableError> {
+    let mut tree = Builder::new(suite);
+    if dialect != dialect.released() {
+        let mut opened = open(input, &Job { hints: dialect.hints(), ..*job })?;
+        let dialect = opened.dialect;
+        let mut bytes = dialect.mark_len() as u64;
+        if let Some(header) = &opened.header {
+            let raw = RawBlock::of_record(header);
+            tree.extend(&leaves_of(&Block::parse(&raw, &dialect, None)?));
+            bytes += header.len() as u64;
+        }
+        return grow(|| opened.next_block(job), dialect, (tree, bytes), leaves_of, job);
+    }
+    let mut head = vec![0; dialect.mark_len()];
+    input.read_exact(&mut head)?;
+    let mut blocks = Blocks::new(input, &head, dialect, job.block_size(), job.max_record);
+    let next = || {
+        job.check()?;
+        blocks.next_block()
+    };
+    grow(next, dialect, (tree, head.len() as u64), leaves_of, job)
+}
+
+/// Adds the leaves of all blocks to a tree, and sums their bytes.
+fn grow(
+    next: impl FnMut() -> Result<Option<RawBlock>, TableError> + Send,
+    dialect: Dialect,
+    (mut tree, mut bytes): (Builder, u64),
+    leaves_of: &(dyn Fn(&Block<'_>) -> Vec<Hash> + Sync),
+    job: &Job<'_>,
+) -> Result<Side, TableError> {
+    pipeline::run(
+        job.width(),
+        next,
+        |raw| {
+            let block = Block::parse(&raw, &dialect, None)?;
+            let leaves = leaves_of(&block);
+            let size: usize = (0..block.records()).map(|r| block.record(r).len()).sum();
+            Ok((leaves, size as u64))
+        },
+        |(leaves, size)| {
+            tree.extend(&leaves);
+            bytes += size;
+            (job.progress)(size);
+            Ok(())
+        },
+    )?;
+    let records = tree.count().saturating_sub(u64::from(dialect.header));
+    Ok(Side::new(&tree, records, bytes))
+}
+
+fn scan_block(block: &Block<'_>, scanner: &mut TableScanner) {
+    // Column by column, because the cells of a column are alike. Only a few records at once, so
+    // that they stay in the fastest cache.
+    const RECORDS: usize = 64;
+    for first in (0..block.records()).step_by(RECORDS) {
+        let records = first..block.records().min(first + RECORDS);
+        for column in 0..block.columns() {
+            scanner.cells(column, block.cell_bytes(records.clone(), column));
+        }
+    }
+}
+
+/// Detects the kinds of the columns that `wanted` names, from the first records.
+///
+/// # Errors
+/// The first fault in the beginning of the table, with its place.
+pub fn kinds(
+    input: impl Read,
+    wanted: &dyn Fn(&str) -> bool,
+    job: &Job<'_>,
+) -> Result<Vec<ColumnFinding>, TableError> {
+    let findings = detect_columns(&open(input, job)?, wanted)?;
+    Ok(findings.into_iter().filter(|finding| wanted(&finding.name)).collect())
+}
+
+/// Detects the column that names the patients, from the first records.
+pub(super) fn detect_subject<R: Read>(opened: &Opened<R>) -> Result<Option<usize>, TableError> {
+    let names: Vec<&str> = opened.names.iter().map(String::as_str).collect();
+    let mut scanner = TableScanner::new(&names, detect::Options::default());
+    if let Some(raw) = &opened.first {
+        let block = Block::parse(raw, &opened.dialect, Some(names.len()))?;
+        let records = block.records().min(DETECTION_RECORDS);
+        for column in 0..names.len() {
+            scanner.cells(column, block.cell_bytes(0..records, column));
+            // No later column comes before the first of the best kind.
+            if scanner.finding(column).kind == Some(SUBJECT_KINDS[0]) {
+                return Ok(Some(column));
+            }
+        }
+    }
+    Ok(find_subject(&scanner.finish()))
+}
+
+pub(super) fn detect_columns<R: Read>(
+    opened: &Opened<R>,
+    wanted: &dyn Fn(&str) -> bool,
+) -> Result<Vec<ColumnFinding>, TableError> {
+    let names: Vec<&str> = opened.names.iter().map(String::as_str).collect();
+    let wanted: Vec<usize> = (0..names.len()).filter(|column| wanted(names[*column])).collect();
+    if wanted.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut scanner = TableScanner::new(&names, detect::Options::default());
+    if let Some(raw) = &opened.first {
+        let block = Block::parse(raw, &opened.dialect, Some(names.len()))?;
+        let records = block.records().min(DETECTION_RECORDS);
+        for column in wanted {
+            scanner.cells(column, block.cell_bytes(0..records, column));
+        }
+    }
+    Ok(scanner.finish())
+}

@@ -1,0 +1,271 @@
+//! Counts the tuples of CSV files, and writes generalised ones.
+
+use std::io::{Read, Write};
+
+use medveil_deid_core::action::Refusal;
+use medveil_deid_core::csv::block::Block;
+use medveil_deid_core::csv::blocks::RawBlock;
+use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::csv::write::write_field;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::search::Recoding;
+use medveil_deid_core::{cell, pipeline};
+use sha2::{Digest, Sha256};
+
+use super::open::{Opened, open};
+use super::run::write_error;
+use crate::execute::is_empty;
+use crate::reading::is_rounded;
+use crate::recode::{
+    Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
+};
+use crate::survey::{Sought, Survey, SurveyPart};
+use crate::watch::{Hidden, Watch, hidden_in};
+
+/// Surveys a CSV file as it stands, and looks for identifiers in the watched columns.
+///
+/// # Errors
+/// The first fault in source order, with its place. A value that its hierarchy does not have is a
+/// fault, and so is a patient's number that a spreadsheet has rounded.
+pub(super) fn survey(
+    input: impl Read + Send,
+    sought: &Sought<'_>,
+    job: &Job<'_>,
+) -> Result<(Survey, Vec<Hidden>), TableError> {
+    let mut opened = open(input, job)?;
+    let (dialect, columns) = (opened.dialect, opened.names.len());
+    let (focus, subject) = sought.places(&opened.names)?;
+    let name = |c: usize| (c + 1, opened.names[c].clone());
+    let mut survey = Survey::as_it_stands(&focus, sought, focus.columns().map(name).collect());
+    let mut watch = Watch::new(&opened.names, sought.watched);
+    let watched = watch.columns();
+    let subject_name = subject.map(|c| opened.names[c].clone()).unwrap_or_default();
+    pipeline::run(
+        job.width(),
+        || opened.next_block(job),
+        |raw: RawBlock| {
+            let size = raw.bytes.len() as u64;
+            let block = Block::parse(&raw, &dialect, Some(columns))?;
+            let row = |r: usize| block.row(block.first_record + 1 + r as u64);
+            if let Some(column) = subject
+                && let Some(r) = block.column(column).position(|text| is_rounded(&cell::text(text)))
+            {
+                let rounded = Trouble::Undecided(Refusal::Rounded);
+                return Err(TableError::at_cell(row(r), column + 1, &subject_name, rounded));
+            }
+            let hidden = hidden_in(&block, &watched);
+            Ok((SurveyPart::as_it_stands(&focus, subject, &block, row), hidden, size))
+        },
+        |(part, hidden, size)| {
+            (job.progress)(size);
+            watch.absorb(hidden);
+            survey.absorb(part)
+        },
+    )?;
+    Ok((survey.finish(), watch.finish()))
+}
+
+/// Counts the distinct tuples of a CSV file, and of its `population` if there is one. The
+/// population is a table with the same quasi-identifiers, of which the file is a part.
+///
+/// # Errors
+/// The first fault in source order, with its place. A value that its hierarchy does not have is a
+/// fault, too.
+pub fn count<R: Read + Send>(
+    input: R,
+    population: Option<R>,
+    roles: &Roles,
+    job: &Job<'_>,
+) -> Result<Counted, TableError> {
+    let (surveyed, _) = roles.sought(|sought| survey(input, sought, job))?;
+    count_surveyed(&surveyed, population, roles, job)
+}
+
+/// Turns a survey into the tuples of `roles`, and counts the population.
+pub(super) fn count_surveyed(
+    survey: &Survey,
+    population: Option<impl Read + Send>,
+    roles: &Roles,
+    job: &Job<'_>,
+) -> Result<Counted, TableError> {
+    let mut collector = Collector::new(survey, roles)?;
+    if let Some(population) = population {
+        let counted = open(population, job).and_then(|opened| {
+            each_block(opened, &roles.of_population(), job, |block| {
+                collector.absorb_population(block);
+                Ok(())
+            })
+        });
+        counted.map_err(TableError::of_population)?;
+    }
+    Ok(collector.finish())
+}
+
+fn each_block<R: Read + Send>(
+    mut opened: Opened<R>,
+    roles: &Roles,
+    job: &Job<'_>,
+    mut sink: impl FnMut(&Encoded) -> Result<(), TableError>,
+) -> Result<(), TableError> {
+    let dialect = opened.dialect;
+    let places = roles.places(&opened.names)?;
+    let columns = opened.names.len();
+    pipeline::run(
+        job.width(),
+        || opened.next_block(job),
+        |raw: RawBlock| {
+            let size = raw.bytes.len() as u64;
+            let block = Block::parse(&raw, &dialect, Some(columns))?;
+            let encoded = encode(roles, &places, &block, block.first_record + 1);
+            Ok((encoded.map_err(|error| block.locate(error))?, size))
+        },
+        |(block, size)| {
+            (job.progress)(size);
+            sink(&block)
+        },
+    )
+}
+
+/// Writes a generalised CSV file. `recoding` gives the quasi-identifiers, dropped columns are left
+/// out, and all others leave unchanged.
+///
+/// # Errors
+/// The first fault in source order, with its place. The output is incomplete then, and the caller
+/// must throw it away.
+pub fn recode(
+    input: impl Read + Send,
+    output: &mut dyn Write,
+    roles: &Roles,
+    recoding: &Recoding,
+    job: &Job<'_>,
+) -> Result<Recoded, TableError> {
+    let mut opened = open(input, job)?;
+    let dialect = opened.dialect;
+    let places = roles.places(&opened.names)?;
+    let columns = opened.names.len();
+    let parts = Part::of_columns(columns, &places);
+    let writer = Writer { roles, places: &places, recoding, dialect: &dialect, parts: &parts };
+    let mut hash = Sha256::new();
+    let mut recoded = Recoded {
+        rows: 0,
+        suppressed_rows: 0,
+        empty_rows: 0,
+        output_sha256: [0; 32],
+        format: String::new(),
+    };
+    let mut write = |bytes: &[u8]| {
+        hash.update(bytes);
+        output.write_all(bytes).map_err(write_error)
+    };
+    write(&b"\xef\xbb\xbf"[..dialect.mark_len()])?;
+    if let Some(header) = &opened.header {
+        write(&writer.header(header, columns)?)?;
+    }
+    pipeline::run(
+        job.width(),
+        || opened.next_block(job),
+        |raw: RawBlock| {
+            let size = raw.bytes.len() as u64;
+            let block = Block::parse(&raw, &dialect, Some(columns))?;
+            let (out, suppressed, empty) = writer.records(&block)?;
+            Ok((out, suppressed, empty, block.records() as u64, size))
+        },
+        |(out, suppressed, empty, rows, size)| {
+            recoded.rows += rows - empty;
+            recoded.suppressed_rows += suppressed;
+            recoded.empty_rows += empty;
+            (job.progress)(size);
+            write(&out)
+        },
+    )?;
+    output.flush().map_err(write_error)?;
+    recoded.output_sha256 = hash.finalize().into();
+    recoded.format = opened.describe();
+    Ok(recoded)
+}
+
+/// A part of a released record.
+#[derive(Clone, Copy)]
+enum Part {
+    /// Neighbouring columns that are copied, from the first to the last.
+    Copied(usize, usize),
+    /// A quasi-identifier: its column, and its place among the quasi-identifiers.
+    New(usize, usize),
+}
+
+impl Part {
+    /// The parts of a record of so many columns.
+    fn of_columns(columns: usize, places: &Places) -> Vec<Part> {
+        let mut parts = Vec::new();
+        for column in (0..columns).filter(|column| !places.dropped.contains(column)) {
+            match (places.quasi_identifiers.iter().position(|c| *c == column), parts.last_mut()) {
+                (Some(at), _) => parts.push(Part::New(column, at)),
+                (None, Some(Part::Copied(_, last))) if *last + 1 == column => *last = column,
+                (None, _) => parts.push(Part::Copied(column, column)),
+            }
+        }
+        parts
+    }
+}
+
+struct Writer<'a> {
+    roles: &'a Roles,
+    places: &'a Places,
+    recoding: &'a Recoding,
+    dialect: &'a Dialect,
+    parts: &'a [Part],
+}
+
+impl Writer<'_> {
+    fn header(&self, header: &[u8], columns: usize) -> Result<Vec<u8>, TableError> {
+        let raw = RawBlock::of_record(header);
+        let block = Block::parse(&raw, self.dialect, Some(columns))?;
+        let mut out = Vec::with_capacity(header.len());
+        self.record(&block, 0, None, &mut out);
+        Ok(out)
+    }
+
+    /// The records of a block as they are written, the number of suppressed records, and the number
+    /// of records left out for lack of any value.
+    fn records(&self, block: &Block<'_>) -> Result<(Vec<u8>, u64, u64), TableError> {
+        let encoded = encode(self.roles, self.places, block, block.first_record + 1);
+        let encoded = encoded.map_err(|error| block.locate(error))?;
+        let size: usize = (0..block.records()).map(|r| block.record(r).len()).sum();
+        let (mut out, mut suppressed, mut empty) = (Vec::with_capacity(size + size / 8), 0, 0);
+        let mut new: Vec<&str> = Vec::new();
+        let mut last = None;
+        for (r, codes) in encoded.records(self.places.quasi_identifiers.len()).enumerate() {
+            if codes.is_none() && is_empty(block, r, block.columns()) {
+                empty += 1;
+                continue;
+            }
+            // Neighbouring records often agree.
+            if last != Some(codes) {
+                labels(self.recoding, codes, &mut new);
+                last = Some(codes);
+            }
+            suppressed += u64::from(is_suppressed(&new));
+            self.record(block, r, Some(&new), &mut out);
+        }
+        Ok((out, suppressed, empty))
+    }
+
+    /// Appends one record, with `new` quasi-identifiers if there are any.
+    fn record(&self, block: &Block<'_>, r: usize, new: Option<&[&str]>, out: &mut Vec<u8>) {
+        let alone = block.columns() - self.places.dropped.len() == 1;
+        for (i, part) in self.parts.iter().enumerate() {
+            if i > 0 {
+                out.push(self.dialect.delimiter);
+            }
+            match (*part, new) {
+                (Part::New(_, at), Some(new)) => write_field(new[at], self.dialect, alone, out),
+                (Part::New(column, _), None) => out.extend_from_slice(block.raw_field(r, column)),
+                (Part::Copied(first, last), _) => {
+                    out.extend_from_slice(block.raw_fields(r, first, last))
+                }
+            }
+        }
+        out.extend_from_slice(block.line_end(r));
+    }
+}

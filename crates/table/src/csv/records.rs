@@ -1,0 +1,75 @@
+//! Writes the records of a block with their new values.
+
+use medveil_deid_core::csv::block::Block;
+use medveil_deid_core::csv::dialect::Dialect;
+use medveil_deid_core::csv::write::{is_verbatim, write_field};
+
+use crate::bind::Binding;
+use crate::copy::copy;
+use crate::execute::{NewColumn, Transformed};
+
+/// Writes the released records of one block.
+pub(super) struct RecordWriter<'a> {
+    block: &'a Block<'a>,
+    dialect: &'a Dialect,
+    pieces: Vec<Piece<'a>>,
+}
+
+/// A part of a released record.
+enum Piece<'a> {
+    /// The first and last of neighbouring columns that leave unchanged. They are copied at once.
+    Kept(usize, usize),
+    /// A column with new values, none of which needs quotes or another encoding.
+    Verbatim(usize, &'a NewColumn),
+    /// Another column with new values.
+    Escaped(usize, &'a NewColumn),
+}
+
+impl<'a> RecordWriter<'a> {
+    pub(super) fn new(
+        binding: &Binding,
+        block: &'a Block<'a>,
+        done: &'a Transformed,
+        dialect: &'a Dialect,
+    ) -> Self {
+        let released = || (0..binding.columns.len()).filter(|c| binding.columns[*c].released());
+        // An empty field that is alone in its record has quotes.
+        let alone = released().count() == 1;
+        let mut pieces = Vec::new();
+        for c in released() {
+            match (&done.columns[c], pieces.last_mut()) {
+                (None, Some(Piece::Kept(_, last))) if *last + 1 == c => *last = c,
+                (None, _) => pieces.push(Piece::Kept(c, c)),
+                (Some(new), _) if !alone && is_verbatim(new.text(), dialect) => {
+                    pieces.push(Piece::Verbatim(c, new));
+                }
+                (Some(new), _) => pieces.push(Piece::Escaped(c, new)),
+            }
+        }
+        RecordWriter { block, dialect, pieces }
+    }
+
+    /// Appends a record with its line end.
+    pub(super) fn write(&self, record: usize, out: &mut Vec<u8>) {
+        let row = self.block.raw_row(record);
+        for (i, piece) in self.pieces.iter().enumerate() {
+            if i > 0 {
+                out.push(self.dialect.delimiter);
+            }
+            match *piece {
+                Piece::Kept(first, last) => copy(row.bytes, row.fields(first, last), out),
+                Piece::Verbatim(c, new) => match new.place(record) {
+                    Some(place) => copy(new.text().as_bytes(), place, out),
+                    None => copy(row.bytes, row.fields(c, c), out),
+                },
+                Piece::Escaped(c, new) => match new.place(record) {
+                    Some(place) => {
+                        write_field(&new.text()[place], self.dialect, self.pieces.len() == 1, out);
+                    }
+                    None => copy(row.bytes, row.fields(c, c), out),
+                },
+            }
+        }
+        copy(row.bytes, row.line_end(), out);
+    }
+}

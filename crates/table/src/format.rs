@@ -1,0 +1,232 @@
+//! A single interface for tables of any format.
+//!
+//! Code that works on a table calls its [`TableFormat`] and names no format. A new format is a type
+//! that implements this trait. It has a folder of its own, beside `csv` and `parquet`.
+//! Jobs that only read cells are written once, over its [`Reader`](crate::reader::Reader).
+
+use std::fmt::Debug;
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::detect;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::{Job, Side};
+use medveil_deid_core::persons::{PatientColumns, Persons};
+use medveil_deid_core::search::Recoding;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_deid_core::utility::Column;
+use medveil_schema::Cells;
+
+use crate::alike::{Alike, Look, Terms, Wanted};
+use crate::columns::Filter;
+use crate::distinct::Distinct;
+use crate::execute::Attributes;
+use crate::generalise::Generalisation;
+use crate::local::Observations;
+use crate::outcome::{Protection, TableOutcome};
+use crate::recode::{Counted, Recoded, Roles};
+use crate::survey::{Sought, Survey};
+use crate::watch::Hidden;
+
+/// The description of a file that is to be hashed.
+#[derive(Clone, Copy, Debug)]
+pub enum Written<'a> {
+    /// The original file, with the rows around its records.
+    Source(&'a str),
+    /// The records alone, as a run releases them.
+    Release(&'a str),
+}
+
+/// The operations on a table of any format. Each call gets the file from its start.
+///
+/// Every operation fails with the first fault in the order of the file, and its place.
+#[expect(clippy::missing_errors_doc, reason = "said once, for all")]
+pub trait TableFormat: Debug + Sync {
+    /// The name in messages.
+    fn name(&self) -> &'static str;
+
+    /// Describes how the table is written, and detects the kinds of its columns from all records.
+    fn scan(
+        &self,
+        input: File,
+        options: detect::Options,
+        job: &Job<'_>,
+    ) -> Result<(String, Vec<ColumnFinding>), TableError>;
+
+    /// Detects the kinds of the columns that `wanted` names, from the first records.
+    fn kinds(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        job: &Job<'_>,
+    ) -> Result<Vec<ColumnFinding>, TableError>;
+
+    /// Passes every block of records to `each`, in order.
+    fn cells(
+        &self,
+        _input: File,
+        _each: &mut (dyn FnMut(&dyn Cells) + Send),
+        _job: &Job<'_>,
+    ) -> Result<(), TableError> {
+        Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
+    }
+
+    /// The statements by which a release of this table is read, so that it is read in the same way
+    /// as its source.
+    fn release_hints(&self, input: File, job: &Job<'_>) -> Result<Hints, TableError>;
+
+    /// Refuses a table in which a spreadsheet has rounded the identifiers of patients.
+    fn refuse_rounded(&self, input: File, subject: &str, job: &Job<'_>) -> Result<(), TableError>;
+
+    /// The distinct values of the columns that `wanted` names. A column with more than `limit`
+    /// values gets `None`.
+    fn distinct(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        limit: usize,
+        job: &Job<'_>,
+    ) -> Result<Vec<Distinct>, TableError>;
+
+    /// Every `stride`-th record, in the columns that `wanted` names.
+    fn columns(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        stride: u64,
+        job: &Job<'_>,
+    ) -> Result<Vec<(String, Column)>, TableError>;
+
+    /// The records that `filter` selects, in the columns that `wanted` names.
+    fn select(
+        &self,
+        input: File,
+        wanted: &dyn Fn(&str) -> bool,
+        filter: &Filter<'_>,
+        job: &Job<'_>,
+    ) -> Result<Vec<(String, Column)>, TableError>;
+
+    /// Measures the risk of the table as it is. The first result describes how the table is
+    /// written, if the format needs that.
+    fn measure(
+        &self,
+        input: File,
+        attributes: &Attributes<'_>,
+        job: &Job<'_>,
+    ) -> Result<(String, Assessment), TableError>;
+
+    /// Counts the equivalence classes of `table` in this table, which is its population.
+    fn count_in(
+        &self,
+        input: File,
+        table: &Assessment,
+        job: &Job<'_>,
+    ) -> Result<Assessment, TableError>;
+
+    /// Surveys the columns that a search needs, and finds identifiers in cells of the watched ones.
+    fn survey(
+        &self,
+        input: File,
+        sought: &Sought<'_>,
+        job: &Job<'_>,
+    ) -> Result<(Survey, Vec<Hidden>), TableError>;
+
+    /// Turns a survey into the tuples of `roles`, and counts the population if there is one in the
+    /// same format.
+    fn count(
+        &self,
+        survey: &Survey,
+        population: Option<File>,
+        roles: &Roles,
+        job: &Job<'_>,
+    ) -> Result<Counted, TableError>;
+
+    /// Writes the table with the recoding that a search chose.
+    fn recode(
+        &self,
+        input: File,
+        output: &mut (dyn Write + Send),
+        roles: &Roles,
+        recoding: &Recoding,
+        job: &Job<'_>,
+    ) -> Result<Recoded, TableError>;
+
+    /// Describes the table by its first records, for the other tables of a run.
+    fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError>;
+
+    /// Gathers the facts about this table that other tables need.
+    fn gather(
+        &self,
+        input: File,
+        terms: &Terms<'_>,
+        wanted: Wanted,
+        into: &mut Alike,
+        job: &Job<'_>,
+    ) -> Result<(), TableError>;
+
+    /// Finds the columns that repeat numbers which other tables change.
+    fn compare(
+        &self,
+        input: File,
+        terms: &Terms<'_>,
+        changed: &[(String, String)],
+        alike: &mut Alike,
+        job: &Job<'_>,
+    ) -> Result<(), TableError>;
+
+    /// Collects what the rules release in the quasi-identifiers, for local recoding.
+    fn observe(
+        &self,
+        _input: File,
+        _terms: &Terms<'_>,
+        _job: &Job<'_>,
+    ) -> Result<Observations, TableError> {
+        Err(std::io::Error::from(std::io::ErrorKind::Unsupported).into())
+    }
+
+    /// Searches for the generalisation that satisfies the plan's models; `None` if the plan has
+    /// none. `folder` has the hierarchy files.
+    fn search(
+        &self,
+        input: File,
+        terms: &Terms<'_>,
+        folder: Option<&Path>,
+        job: &Job<'_>,
+    ) -> Result<Option<Generalisation>, TableError>;
+
+    /// Writes the release of the table, which has `size` bytes.
+    fn deidentify(
+        &self,
+        input: File,
+        size: u64,
+        output: &mut (dyn Write + Send),
+        terms: &Terms<'_>,
+        protection: Protection<'_>,
+        job: &Job<'_>,
+    ) -> Result<TableOutcome, TableError>;
+
+    /// The number of records and bytes, and the root with leaves under a key. `None` if `written`
+    /// describes another format.
+    fn hash(
+        &self,
+        input: File,
+        written: Written<'_>,
+        leaves: &Prf,
+        suite: Suite,
+        job: &Job<'_>,
+    ) -> Result<Option<Side>, TableError>;
+
+    /// The patients of a release, read by the columns that its receipt names. `None` if the receipt
+    /// describes another format.
+    fn patients(
+        &self,
+        input: File,
+        described: &str,
+        columns: &PatientColumns,
+        job: &Job<'_>,
+    ) -> Result<Option<Persons>, TableError>;
+}

@@ -1,0 +1,89 @@
+//! Reads tables in CSV and Parquet, and writes them in the same format.
+//!
+//! [`TableFormat`] is the interface for tables of any format. The functions of this module that
+//! name a format have been public since version 0.1.0.
+//!
+//! [`Binding`] holds the plan's decision for every column. The executors stream records through it
+//! on all cores. They hash input and output, so that a receipt can bind both.
+//!
+//! | module | subject |
+//! |---|---|
+//! | `format`, `reader` | the interface for callers; the one on which shared jobs are written |
+//! | [`csv`], `parquet` | the formats, a folder each |
+//! | `by_name` | the functions that name a format |
+//! | `outcome`, `names` | the result for one table; columns by name |
+//! | `bind`, `execute`, `new_column` | the decision for each column; applying it; the result |
+//! | `modelled` | fits the actions to the schema of the run |
+//! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
+//! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
+//! | `local` | local recoding of all tables together |
+//! | `copy`, `trial` | copies cells; samples records for a workload |
+//! | `alike`, `repeated`, `linkage`, `contributions` | several tables in one run |
+//! | `measure`, `columns`, `distinct`, `dictionary` | risk, columns and values, without a release |
+
+mod alike;
+mod bind;
+mod by_name;
+mod columns;
+mod contributions;
+mod copy;
+pub mod csv;
+mod dictionary;
+mod distinct;
+mod execute;
+mod format;
+mod generalise;
+mod linkage;
+mod local;
+mod measure;
+mod modelled;
+mod names;
+mod new_column;
+mod outcome;
+mod parquet;
+mod reader;
+mod reading;
+mod recode;
+mod repeated;
+mod survey;
+mod trial;
+mod watch;
+
+pub use medveil_deid_core::csv::dialect::{Around, Dialect, Hints};
+pub use medveil_deid_core::csv::encoding::{Encoding, text_of};
+pub use medveil_deid_core::error::{Place, TableError, Trouble};
+pub use medveil_deid_core::file_keys::FileKeys;
+pub use medveil_deid_core::job::{Counts, Job, Side};
+pub use medveil_deid_core::order::{Order, Outgoing, Scratch};
+pub use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
+pub use medveil_deid_core::workload::{TableWorkload, WorkloadTrial};
+
+pub use crate::alike::{Alike, Beside, Grain, Look, Terms, Wanted};
+#[doc(hidden)]
+pub use crate::bind::SUBJECT_KINDS;
+pub use crate::bind::{Binding, BoundColumn, Fate, subject_of};
+pub use crate::by_name::*;
+pub use crate::columns::{Filter, Test};
+pub use crate::csv::format::Csv;
+pub use crate::csv::open::clean_csv;
+pub use crate::distinct::Distinct;
+pub use crate::execute::Attributes;
+pub use crate::format::{TableFormat, Written};
+pub use crate::generalise::Generalisation;
+pub use crate::linkage::{Tie, fingerprint_in};
+pub use crate::local::{LabelCheck, LocalRecoding, Observations};
+pub use crate::outcome::{Protection, TableOutcome};
+pub use crate::parquet::format::Parquet;
+pub use crate::parquet::loan::{Lender, Loan};
+pub use crate::parquet::merge::merge_partitions;
+pub use crate::parquet::part::{ParquetRecords, write_records};
+pub use crate::parquet::partition::Partition;
+pub use crate::parquet::parts::{IN_PARTS, hash_parts, patients_of_parts};
+pub use crate::parquet::record as parquet_record;
+pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
+pub use crate::recode::{Counted, Recoded, Roles};
+pub use crate::repeated::Repeated;
+pub use crate::survey::{Column, Sought, Survey};
+pub use crate::watch::Hidden;
+#[doc(hidden)]
+pub use crate::watch::is_watched;

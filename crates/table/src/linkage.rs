@@ -1,0 +1,207 @@
+//! Follows the patients of a table through its release, and ties them to earlier releases.
+
+use medveil_anonymity::fingerprint::{SEED, push, spread};
+use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
+use medveil_deid_core::cell::{identity, text};
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Class;
+use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
+use medveil_deid_core::plan::{Plan, Unmatched};
+use medveil_deid_core::study::{Record, Study};
+
+use crate::bind::Binding;
+use crate::execute::{Rows, Transformed};
+use crate::modelled::IntegerPseudonyms;
+use crate::names;
+use crate::reader::Reader;
+
+/// Finds the pseudonym of a patient in an earlier release.
+pub struct Tie {
+    /// The column in that release.
+    pub subject: SubjectColumn,
+    /// The transforms that may have made the pseudonyms there. The list is empty if identifiers
+    /// were kept.
+    transforms: Vec<Box<dyn Transform>>,
+}
+
+impl std::fmt::Debug for Tie {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Tie").field("subject", &self.subject).finish_non_exhaustive()
+    }
+}
+
+impl Tie {
+    /// The tie to a release of `plan` in `study`. `None` if the released subject column cannot be
+    /// computed again.
+    pub fn new(plan: &Plan, study: &Study, subject: SubjectColumn) -> Option<Tie> {
+        let Some(rule) = plan.rule_for_column(&subject.column, subject.kind) else {
+            let kept = plan.head.unmatched == Unmatched::Keep;
+            return kept.then_some(Tie { subject, transforms: Vec::new() });
+        };
+        let action = plan.rules[rule].action.as_ref();
+        match action.method().change {
+            Change::Kept => Some(Tie { subject, transforms: Vec::new() }),
+            change if change.is_token() => {
+                let site = Site { study, kind: subject.kind, label: &subject.column };
+                let mut transforms = vec![action.prepare(&site).ok()?];
+                transforms.extend(action.former(&site));
+                if plan.infers_schema() {
+                    let fallback = action.prepare(&site).ok()?;
+                    transforms.push(Box::new(IntegerPseudonyms::new(study, "", fallback)));
+                }
+                Some(Tie { subject, transforms })
+            }
+            _ => None,
+        }
+    }
+
+    /// Passes every pseudonym that an identifier may have in that release to `each`.
+    fn pseudonyms(&self, raw: &str, record: &Record<'_>, mut each: impl FnMut(u64)) {
+        if self.transforms.is_empty() {
+            each(push(SEED, &identity(raw)));
+        }
+        let cell = Cell { value: Secret(raw), subject: Some(Secret(raw)), record, occurrence: 0 };
+        for transform in &self.transforms {
+            let mut pseudonym = String::new();
+            match transform.apply(&cell, &mut pseudonym) {
+                Ok(Effect::Kept) => each(push(SEED, &identity(raw))),
+                Ok(Effect::Replaced) => each(push(SEED, &identity(&pseudonym))),
+                Ok(Effect::Removed | Effect::DropRecord) | Err(_) => {}
+            }
+        }
+    }
+}
+
+/// Whether an action gives equal results for equal values, so that records can be joined by them.
+fn links(action: &str) -> bool {
+    let change = Change::of(action);
+    change == Change::Kept || change.is_token()
+}
+
+/// The columns by this binding. `None` if no column names the patient, or no quasi-identifier
+/// is released.
+pub(super) fn patient_columns(binding: &Binding) -> Option<PatientColumns> {
+    let (subject, quasi_identifiers) = places(binding)?;
+    let linkable = binding.columns.iter().enumerate().any(|(c, column)| {
+        let identifies =
+            column.finding.kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier);
+        column.released() && (identifies || c == subject) && links(column.action())
+    });
+    let name = |c: &usize| binding.columns[*c].finding.name.clone();
+    Some(PatientColumns {
+        subject: column(binding, subject),
+        linkable,
+        quasi_identifiers: quasi_identifiers.iter().map(name).collect(),
+    })
+}
+
+/// The index of the column that names the patient, and those of the released quasi-identifiers.
+fn places(binding: &Binding) -> Option<(usize, Vec<usize>)> {
+    let subject = binding.subject?;
+    let released = |c: &&usize| binding.columns[**c].released() && **c != subject;
+    let quasi_identifiers: Vec<usize> =
+        binding.quasi_identifiers.iter().filter(released).copied().collect();
+    (!quasi_identifiers.is_empty()).then_some((subject, quasi_identifiers))
+}
+
+/// The inputs for following the patients of a table.
+pub(super) struct Follow<'a> {
+    subject: usize,
+    quasi_identifiers: Vec<usize>,
+    ties: &'a [Tie],
+    /// Whether each tie has the same identity space as the subject.
+    tied: Vec<bool>,
+}
+
+impl<'a> Follow<'a> {
+    /// The inputs by this binding. `None` if no column names the patient, or no quasi-identifier is
+    /// released.
+    pub(super) fn new(binding: &Binding, ties: &'a [Tie]) -> Option<Follow<'a>> {
+        let (subject, quasi_identifiers) = places(binding)?;
+        let space = column(binding, subject);
+        let tied = ties.iter().map(|tie| tie.subject.namespace() == space.namespace()).collect();
+        Some(Follow { subject, quasi_identifiers, ties, tied })
+    }
+
+    pub(super) fn persons(&self) -> Persons {
+        Persons::new(self.ties.len())
+    }
+
+    /// The patients of a block, with its released values.
+    pub(super) fn block(
+        &self,
+        binding: &Binding,
+        rows: &impl Rows,
+        records: &[Record<'_>],
+        done: &Transformed,
+    ) -> Persons {
+        let mut persons = self.persons();
+        for r in (0..rows.rows()).filter(|r| !done.dropped[*r]) {
+            let patient = binding.patient_of(rows.text(r, self.subject));
+            let raw = &*identity(&patient);
+            if raw.is_empty() {
+                continue;
+            }
+            persons.add(
+                raw,
+                self.quasi_identifiers.iter().map(|c| done.released(binding, rows, r, *c)),
+            );
+            for (i, tie) in self.ties.iter().enumerate().filter(|(i, _)| self.tied[*i]) {
+                tie.pseudonyms(raw, &records[r], |pseudonym| {
+                    persons.ties[i].insert(pseudonym, push(SEED, raw));
+                });
+            }
+        }
+        persons
+    }
+}
+
+pub(super) fn column(binding: &Binding, c: usize) -> SubjectColumn {
+    let finding = &binding.columns[c].finding;
+    SubjectColumn { column: finding.name.clone(), kind: finding.kind }
+}
+
+/// The patients of a released table, by their pseudonyms in it.
+pub(super) fn patients<R: Reader>(
+    input: R::Input,
+    columns: &PatientColumns,
+    job: &Job<'_>,
+) -> Result<Persons, TableError> {
+    let mut table = R::open(input, job)?;
+    let released = ReleasedColumns::new(columns, table.names())?;
+    let mut persons = Persons::default();
+    table.read(job, |rows, _| released.block(rows), |part, _| persons.absorb(part))?;
+    Ok(persons.complete())
+}
+
+/// Separates the fingerprint of a patient from those in other identity spaces.
+pub fn fingerprint_in(patient: u64, space: &str) -> u64 {
+    spread(patient ^ push(SEED, space))
+}
+
+/// The indices of the columns in a released file.
+struct ReleasedColumns {
+    subject: usize,
+    quasi_identifiers: Vec<usize>,
+}
+
+impl ReleasedColumns {
+    fn new(columns: &PatientColumns, names: &[String]) -> Result<ReleasedColumns, TableError> {
+        let find = |name: &String| names::find(names, name);
+        let quasi_identifiers =
+            columns.quasi_identifiers.iter().map(find).collect::<Result<_, _>>()?;
+        Ok(ReleasedColumns { subject: find(&columns.subject.column)?, quasi_identifiers })
+    }
+
+    fn block(&self, rows: &impl Rows) -> Persons {
+        let mut persons = Persons::default();
+        for r in 0..rows.rows() {
+            let pseudonym = rows.text(r, self.subject);
+            if !text(pseudonym).is_empty() {
+                persons.add(pseudonym, self.quasi_identifiers.iter().map(|c| rows.text(r, *c)));
+            }
+        }
+        persons
+    }
+}

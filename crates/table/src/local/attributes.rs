@@ -1,0 +1,240 @@
+//! Gathers the columns of all tables that hold the same fact into one attribute.
+
+use medveil_anonymity::partition::{Domain, NONE};
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::kind::{Class, Kind};
+
+use super::Settings;
+use super::cohort::Cohort;
+use super::companions::family;
+use super::observe::{Observations, Observed, Role};
+use super::scale::Scale;
+
+/// A table, and one of its observed columns.
+pub(super) type Place = (usize, usize);
+
+/// A fact that a recipient may know.
+pub(super) struct Attribute {
+    pub(super) columns: Vec<Place>,
+    pub(super) kind: Option<Kind>,
+    pub(super) scale: Scale,
+    pub(super) weight: f64,
+    pub(super) is_needed: bool,
+    /// Whether its owners are patients, with one value each. Otherwise they are events.
+    pub(super) of_patient: bool,
+    /// Whether some patient's rows disagree.
+    pub(super) varies: bool,
+    /// The distinct values of each owner: the main one, then the others from common to rare.
+    pub(super) items: Vec<u32>,
+    /// The first item of each owner. One more entry ends the last owner.
+    starts: Vec<u32>,
+}
+
+/// The weight of a needed column, relative to the heaviest of the others.
+const NEEDED: f64 = 30.0;
+
+/// The weight of a birth date beside an age. It tells the same, so it mostly follows.
+const REDUNDANT: f64 = 0.001;
+
+/// The attributes of a run. `leaders` has the columns that repeat another.
+pub(super) fn find(
+    tables: &[Observations],
+    leaders: &[Vec<Option<usize>>],
+    cohort: &Cohort,
+    settings: &Settings<'_>,
+) -> Result<Vec<Attribute>, TableError> {
+    let input = Input { tables, cohort };
+    let mut groups: Vec<Vec<Place>> = Vec::new();
+    for (t, table) in tables.iter().enumerate() {
+        for (c, column) in table.columns.iter().enumerate() {
+            if matches!(column.role, Role::Companion | Role::Sensitive) || leaders[t][c].is_some() {
+                continue;
+            }
+            match groups.iter_mut().find(|group| input.is_same_fact(group[0], (t, c))) {
+                Some(group) => group.push((t, c)),
+                None => groups.push(vec![(t, c)]),
+            }
+        }
+    }
+    let mut attributes = Vec::new();
+    for columns in groups {
+        let mut attribute = input.attribute(columns, settings)?;
+        for (t, c) in &attribute.columns {
+            let related = tables[*t].columns.iter().enumerate();
+            for (_, column) in related.filter(|(at, _)| at == c || leaders[*t][*at] == Some(*c)) {
+                let weight = settings.privacy.stated_weight(&column.name, column.kind());
+                attribute.weight = attribute.weight.max(weight);
+                attribute.is_needed |= settings.privacy.needs(&column.name, column.kind());
+            }
+        }
+        attributes.push(attribute);
+    }
+    let has_age = attributes.iter().any(|a| a.of_patient && a.kind == Some(Kind::Age));
+    let heaviest = attributes.iter().map(|attribute| attribute.weight).fold(1.0, f64::max);
+    for attribute in &mut attributes {
+        if attribute.is_needed {
+            attribute.weight = NEEDED * heaviest;
+        } else if has_age && attribute.kind == Some(Kind::BirthDate) {
+            attribute.weight = REDUNDANT;
+        }
+    }
+    Ok(attributes)
+}
+
+impl Attribute {
+    /// The indices of an owner's items.
+    pub(super) fn items_of(&self, owner: u32) -> std::ops::Range<usize> {
+        self.starts[owner as usize] as usize..self.starts[owner as usize + 1] as usize
+    }
+
+    /// The main value of an owner.
+    pub(super) fn main(&self, owner: u32) -> u32 {
+        self.items_of(owner).next().map_or(Domain::ABSENT, |item| self.items[item])
+    }
+
+    /// The main value of each patient; `None` if it differs between the events of one.
+    pub(super) fn by_patient(&self, cohort: &Cohort) -> Option<Vec<u32>> {
+        let value = |patient: u32| {
+            if self.of_patient {
+                return Some(self.main(patient));
+            }
+            let values = cohort.events_of(patient).map(|event| self.main(event));
+            let mut values = values.filter(|node| *node != Domain::ABSENT);
+            let first = values.next().unwrap_or(Domain::ABSENT);
+            values.all(|node| node == first).then_some(first)
+        };
+        (0..cohort.persons.len() as u32).map(value).collect()
+    }
+}
+
+struct Input<'a> {
+    tables: &'a [Observations],
+    cohort: &'a Cohort,
+}
+
+impl Input<'_> {
+    fn column(&self, (table, column): Place) -> &Observed {
+        &self.tables[table].columns[column]
+    }
+
+    fn is_same_fact(&self, first: Place, second: Place) -> bool {
+        let (a, b) = (self.column(first), self.column(second));
+        let same_name = same_header(&a.name, &b.name);
+        match a.role {
+            Role::Stay => b.role == Role::Stay,
+            Role::Known if family(a).is_some() => b.role == Role::Known && a.kind() == b.kind(),
+            _ if first.0 == second.0 => false,
+            _ if is_demographic(a) && a.kind() == b.kind() => {
+                self.agree(first, second).unwrap_or(same_name)
+            }
+            _ => same_name && a.role == b.role,
+        }
+    }
+
+    /// Whether two columns mostly have the same text for a patient; `None` if they share none.
+    fn agree(&self, first: Place, second: Place) -> Option<bool> {
+        let mut texts = vec![""; self.cohort.persons.len()];
+        for row in self.tables[first.0].rows() {
+            texts[self.cohort.patient(first.0, row)] = self.column(first).text(row);
+        }
+        let (mut shared, mut equal) = (0_u64, 0);
+        for row in self.tables[second.0].rows() {
+            // Each patient counts once, however many rows they have.
+            let a = std::mem::take(&mut texts[self.cohort.patient(second.0, row)]);
+            let b = self.column(second).text(row);
+            if !a.is_empty() && !b.is_empty() {
+                (shared, equal) = (shared + 1, equal + u64::from(a == b));
+            }
+        }
+        // Two different facts, such as the places of birth and residence, often agree too.
+        let same_name = same_header(&self.column(first).name, &self.column(second).name);
+        (shared > 0).then_some(100 * equal >= shared * if same_name { 50 } else { 98 })
+    }
+
+    fn attribute(
+        &self,
+        columns: Vec<Place>,
+        settings: &Settings<'_>,
+    ) -> Result<Attribute, TableError> {
+        let observed: Vec<&Observed> = columns.iter().map(|place| self.column(*place)).collect();
+        let (kind, mut scale) = (observed[0].kind(), Scale::new(&observed, settings)?);
+        let (values, varies) = self.patient_values(&columns, &scale);
+        // Without dates, the ages are a patient's only timeline, and must stay apart.
+        let is_timeline = kind == Some(Kind::Age)
+            && varies
+            && !columns.iter().any(|(table, _)| self.tables[*table].is_dated);
+        let of_patient = is_demographic(observed[0]) && !is_timeline;
+        let (mut items, starts) = if of_patient {
+            let starts = (0..=values.len() as u32).collect();
+            (values, starts)
+        } else {
+            self.event_values(&columns, &scale)
+        };
+        scale.domain.calibrate(items.iter().copied());
+        for range in starts.windows(2).filter(|range| range[1] - range[0] > 2) {
+            items[range[0] as usize + 1..range[1] as usize]
+                .sort_by(|a, b| scale.domain.share(*b).total_cmp(&scale.domain.share(*a)));
+        }
+        let (weight, is_needed) = (0.0, false);
+        Ok(Attribute { columns, kind, scale, weight, is_needed, of_patient, varies, items, starts })
+    }
+
+    /// Each released cell as its event and its node.
+    fn cells(&self, columns: &[Place], scale: &Scale, mut each: impl FnMut(u32, u32)) {
+        for place in columns {
+            let column = self.column(*place);
+            let nodes = scale.nodes(column);
+            let cells = self.cohort.events[place.0].iter().zip(&column.codes);
+            for (event, code) in cells.filter(|(event, _)| **event != NONE) {
+                each(*event, nodes[*code as usize]);
+            }
+        }
+    }
+
+    /// One value for each patient, and whether any had several. Of several numbers the lowest
+    /// counts, and of several categories the label that covers them.
+    fn patient_values(&self, columns: &[Place], scale: &Scale) -> (Vec<u32>, bool) {
+        let (mut values, mut varies) = (vec![Domain::ABSENT; self.cohort.persons.len()], false);
+        self.cells(columns, scale, |event, node| {
+            let known = &mut values[self.cohort.patients[event as usize] as usize];
+            if *known == Domain::ABSENT || scale.is_missing(*known) {
+                *known = node;
+            } else if node != *known && !scale.is_missing(node) {
+                varies = true;
+                *known = match scale.domain.number(*known).zip(scale.domain.number(node)) {
+                    Some((old, new)) if new < old => node,
+                    Some(_) => *known,
+                    None => scale.domain.cover([*known, node].into_iter()),
+                };
+            }
+        });
+        (values, varies)
+    }
+
+    /// The items of all events, and where each event begins. Its first cell has the main value.
+    fn event_values(&self, columns: &[Place], scale: &Scale) -> (Vec<u32>, Vec<u32>) {
+        let (mut mains, mut others) = (vec![NONE; self.cohort.patients.len()], Vec::new());
+        self.cells(columns, scale, |event, node| match mains[event as usize] {
+            NONE => mains[event as usize] = node,
+            main if main == node || scale.is_missing(node) => {}
+            _ => others.push((event, node)),
+        });
+        others.sort_unstable();
+        others.dedup();
+        let (mut items, mut starts) = (Vec::new(), vec![0]);
+        let mut others = others.into_iter().peekable();
+        for (event, main) in (0..).zip(mains) {
+            items.extend((main != NONE).then_some(main));
+            while let Some((_, node)) = others.next_if(|(owner, _)| *owner == event) {
+                items.push(node);
+            }
+            starts.push(items.len() as u32);
+        }
+        (items, starts)
+    }
+}
+
+fn is_demographic(column: &Observed) -> bool {
+    column.kind().is_some_and(|k| k.class() == Class::QuasiIdentifier && k != Kind::EventDate)
+}

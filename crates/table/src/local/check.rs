@@ -1,0 +1,252 @@
+//! Checks the labels of single records, for an auditor who does not have the whole table.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::SUPPRESSED;
+use medveil_deid_core::cell::{is_missing, same_header};
+use medveil_deid_core::code::calendar::{Date, Order};
+use medveil_deid_core::hierarchy::{HierarchySpec, is_ancestor};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::{Knows, Plan, Privacy};
+use medveil_schema::Table;
+
+use super::scale::{DATES, Form, band};
+use super::{dates, icd9, stay};
+
+/// Decides whether local recoding can have produced the cells of a record.
+///
+/// A label depends on the other members of its class, so equal values may have different labels,
+/// and only the type of a mean can be checked.
+#[derive(Debug)]
+pub struct LabelCheck<'a> {
+    columns: Vec<Column<'a>>,
+    /// The admission date, and the discharge date that was recoded.
+    stay: Option<(usize, usize)>,
+    order: Order,
+}
+
+#[derive(Debug)]
+struct Column<'a> {
+    name: String,
+    kind: Option<Kind>,
+    /// `None` if the column must leave as its rule releases it.
+    role: Option<Role>,
+    hierarchy: Option<&'a HierarchySpec>,
+    /// The age from which a patient counts as one of the oldest in all records.
+    oldest: Option<String>,
+    /// Whether a suppressed cell holds 0 or a placeholder date, because its type allows no gap.
+    is_required: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Role {
+    Attribute,
+    /// A shifted date, which is removed if the table has too few patients.
+    Shifted,
+    Discharge,
+    Length,
+}
+
+impl<'a> LabelCheck<'a> {
+    /// The check of a table with these columns, of which the receipt lists `recoded` as changed.
+    /// `None` unless the plan recodes locally.
+    pub fn new(
+        plan: &'a Plan,
+        file: &str,
+        model: Option<&Table>,
+        columns: &[(&str, Option<Kind>)],
+        recoded: &[String],
+    ) -> Option<Self> {
+        let privacy = plan.privacy.as_ref().filter(|_| plan.recodes_locally())?;
+        let action = |at: usize| {
+            let rule = plan.rule_in_table(file, columns[at].0, columns[at].1);
+            rule.map(|rule| &plan.rules[rule].action)
+        };
+        let change = |at: usize| action(at).map(|action| Change::of(action.method().name));
+        let is_listed = |at: usize| recoded.iter().any(|name| same_header(name, columns[at].0));
+        let knows_stay =
+            privacy.knows == Some(Knows::OneVisit) && privacy.quasi_identifiers.is_empty();
+        let dates = (0..columns.len()).filter(|at| {
+            columns[*at].1 == Some(Kind::EventDate) && change(*at) == Some(Change::Shifted)
+        });
+        let (ends, others): (Vec<usize>, Vec<usize>) =
+            dates.partition(|at| stay::is_end(columns[*at].0, true));
+        let start = others.iter().copied().find(|at| stay::is_start(columns[*at].0));
+        let stay = start.zip(ends.iter().copied().find(|at| knows_stay && is_listed(*at)));
+        let column = |at: usize| {
+            let (name, kind) = columns[at];
+            let role = match stay {
+                _ if is_listed(at) && is_attribute(privacy, columns, at, change(at)) => {
+                    Some(Role::Attribute)
+                }
+                Some(_) if ends.contains(&at) => Some(Role::Discharge),
+                Some(_) if stay::is_length(name) => Some(Role::Length),
+                _ if ends.contains(&at) || others.contains(&at) => {
+                    (is_listed(at) && privacy.max_risk.is_some()).then_some(Role::Shifted)
+                }
+                _ => None,
+            };
+            let typed = model.filter(|model| model.keep_types);
+            let typed = typed.and_then(|model| model.columns.get(model.position(name)?));
+            Column {
+                name: name.to_owned(),
+                kind,
+                role,
+                hierarchy: privacy
+                    .hierarchies
+                    .iter()
+                    .find_map(|(column, spec)| same_header(column, name).then_some(spec)),
+                oldest: action(at).and_then(|action| action.top()).map(|top| format!("{top}+")),
+                is_required: typed.is_some_and(|column| column.required),
+            }
+        };
+        let order = model.and_then(|model| model.date_order).unwrap_or(Order::Undeclared);
+        Some(LabelCheck { columns: (0..columns.len()).map(column).collect(), stay, order })
+    }
+
+    /// The columns that may hold labels: the listed ones that the plan allows, and all that change
+    /// with the length of a stay.
+    pub fn columns(&self) -> impl Iterator<Item = &str> {
+        self.columns.iter().filter(|column| column.role.is_some()).map(|column| &*column.name)
+    }
+
+    /// Whether the label in column `at` can stand for its value. `values` is the record after the
+    /// plan's rules, `labels` the released record, and `raw` the cell in the source. Ages are
+    /// computed for `day`.
+    ///
+    /// # Panics
+    /// If a record has fewer cells than the table has columns.
+    pub fn fits(&self, at: usize, raw: &str, values: &[&str], labels: &[&str], day: Date) -> bool {
+        let (column, value, label) = (&self.columns[at], values[at], labels[at]);
+        match column.role {
+            _ if value == label => true,
+            None => false,
+            Some(Role::Shifted | Role::Discharge)
+                if column.is_required && label.starts_with(dates::PLACEHOLDER) =>
+            {
+                true
+            }
+            Some(Role::Shifted) => label.is_empty(),
+            Some(Role::Attribute) => {
+                // A name carries the label of its code.
+                let leads = |(at, other): (usize, &Column<'_>)| {
+                    family(other.kind).is_some_and(|kind| Some(kind) == family(column.kind))
+                        && labels[at] == label
+                        && other.stands_for(values[at], label, "", day)
+                };
+                column.stands_for(value, label, raw, day)
+                    || !is_missing(value) && self.columns.iter().enumerate().any(leads)
+            }
+            Some(_) => label.is_empty() || self.fits_stay(at, raw, values, labels),
+        }
+    }
+
+    /// All columns of a stay tell one length, and a visit without a night never gains one.
+    fn fits_stay(&self, at: usize, raw: &str, values: &[&str], labels: &[&str]) -> bool {
+        let Some((start, end)) = self.stay else { return false };
+        let days = |cells: &[&str], at: usize| {
+            stay::read(Some(self.order), cells[start], cells[at]).map(|(days, _)| f64::from(days))
+        };
+        if self.columns[at].role == Some(Role::Length) {
+            return labels[at].parse().is_ok_and(|told: f64| {
+                days(labels, end).map_or(labels[start].is_empty(), |days| (days - told).abs() < 0.5)
+            });
+        }
+        days(labels, at).is_some_and(|told| {
+            let is_unshifted = labels[at] == raw && told < 0.0;
+            Some(told) == days(labels, end)
+                && (told == 0.0 || days(values, end).is_some_and(|actual| actual != 0.0))
+                && !is_unshifted
+        })
+    }
+}
+
+impl Column<'_> {
+    fn stands_for(&self, value: &str, label: &str, raw: &str, day: Date) -> bool {
+        if [value, "", SUPPRESSED].contains(&label) || self.is_required && label == "0" {
+            return true;
+        }
+        if is_missing(value) {
+            // A patient's attribute appears alike in every row, also where the source lacks it.
+            let of_patient =
+                |kind: Kind| kind.class() == Class::QuasiIdentifier && kind != Kind::EventDate;
+            return is_missing(label) || self.kind.is_some_and(of_patient) && label != raw;
+        }
+        is_ancestor(self.hierarchy, self.kind, value, label, day)
+            || self.is_pooled(label)
+            || self.hierarchy.is_none()
+                && (icd9::ancestors(value).is_some_and(|all| all.iter().any(|code| code == label))
+                    || self.is_summary(value, label, raw))
+    }
+
+    /// Whether a label covers the oldest patients.
+    fn is_pooled(&self, label: &str) -> bool {
+        let Some(oldest) = self.oldest.as_deref().and_then(band) else { return false };
+        match self.kind {
+            Some(Kind::Age) => band(label).is_some_and(|label| covers(label, oldest)),
+            kind => kind == Some(Kind::BirthDate) && label.starts_with('<'),
+        }
+    }
+
+    /// Whether a label is a mean of the value's type, or an age band that fits.
+    fn is_summary(&self, value: &str, label: &str, raw: &str) -> bool {
+        let numbers = Form::Number(0).read(value).zip(Form::Number(0).read(label));
+        let are_dates = DATES.iter().any(|form| form.read(value).and(form.read(label)).is_some());
+        let bands = band(label).zip(band(value));
+        match self.kind {
+            Some(Kind::Age) => match numbers {
+                Some((age, mean)) => mean <= age || self.oldest.as_deref() != Some(value),
+                // All of a patient's rows show the age at the first visit.
+                None => {
+                    bands.is_some_and(|(label, value)| covers(label, value) || label.1 < value.0)
+                }
+            },
+            Some(Kind::BirthDate | Kind::EventDate) => {
+                let is_untruncated = label == raw && label.len() > value.len();
+                (numbers.is_some() || are_dates) && !is_untruncated
+            }
+            Some(Kind::Amount | Kind::LaboratoryValue) => numbers.is_some(),
+            Some(Kind::Measure | Kind::Education) | None => {
+                numbers.is_some()
+                    || are_dates
+                    || bands.is_some_and(|(label, value)| covers(label, value))
+            }
+            _ => false,
+        }
+    }
+}
+
+fn covers(outer: (u8, u8), inner: (u8, u8)) -> bool {
+    outer.0 <= inner.0 && inner.1 <= outer.1
+}
+
+/// Columns of one family may repeat each other.
+fn family(kind: Option<Kind>) -> Option<Kind> {
+    super::companions::family_of_kind(kind?)
+}
+
+/// Whether a column is a quasi-identifier, or repeats one that the plan names.
+fn is_attribute(
+    privacy: &Privacy,
+    columns: &[(&str, Option<Kind>)],
+    at: usize,
+    change: Option<Change>,
+) -> bool {
+    let (name, kind) = columns[at];
+    if privacy.quasi_identifiers.is_empty() {
+        return kind.is_some_and(|kind| match (kind, change) {
+            (Kind::EventDate, Some(Change::Shifted)) | (Kind::Amount, Some(Change::Coarser)) => {
+                false
+            }
+            _ => privacy.knows.unwrap_or(Knows::Demographics).of(kind),
+        });
+    }
+    let is_named = |name: &str| privacy.quasi_identifiers.iter().any(|n| same_header(n, name));
+    let twin = match kind {
+        Some(Kind::Age) => Kind::BirthDate,
+        Some(Kind::BirthDate) => Kind::Age,
+        Some(Kind::Diagnosis) => Kind::DiagnosisCode,
+        Some(Kind::DiagnosisCode) => Kind::Diagnosis,
+        _ => return is_named(name),
+    };
+    is_named(name) || columns.iter().any(|(name, kind)| *kind == Some(twin) && is_named(name))
+}

@@ -1,0 +1,90 @@
+//! What shifted dates add to a recipient's knowledge.
+//!
+//! A shifted date still shows roughly when a visit took place, so only part of a class fits a known
+//! date. If the plan has a `max-risk`, classes grow until the report's search for persons stays
+//! within it. Where even a single class would not, the table's dates are removed.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_anonymity::fingerprint::spread;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::{Known, Search, Sighting, Target};
+use medveil_deid_core::hierarchy::days_of;
+use medveil_deid_core::kind::Kind;
+
+use crate::bind::Binding;
+
+/// The date by which a recipient looks for a record.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct Dates {
+    /// The largest shift in days.
+    pub(super) shift: i32,
+    /// The true and the released day of each record.
+    pub(super) days: Vec<[i32; 2]>,
+}
+
+/// What a required date holds when it is removed.
+pub(super) const PLACEHOLDER: &str = "1900-01-01";
+
+const NO_DAY: i32 = i32::MIN;
+
+/// The share of `max-risk` that may be found for certain.
+const CERTAIN: f64 = 0.1;
+
+/// The report draws another sample of persons, so its figure can be slightly higher.
+const MARGIN: f64 = 1.04;
+
+/// The columns of shifted dates of events.
+pub(super) fn columns(binding: &Binding) -> impl Iterator<Item = usize> {
+    (0..binding.columns.len()).filter(|at| {
+        let column = &binding.columns[*at];
+        column.finding.kind == Some(Kind::EventDate)
+            && Change::of(column.action()) == Change::Shifted
+    })
+}
+
+/// The column that a recipient knows, and its largest shift.
+pub(super) fn known(binding: &Binding) -> Option<(usize, i32)> {
+    let mut shifted = binding.known.iter().flat_map(|known| &known.shifted).copied();
+    shifted.find(|(at, _)| columns(binding).any(|column| column == *at))
+}
+
+/// The shares of persons who are found, relative to their limits: above 1 is too many.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Excess {
+    pub(super) guess: f64,
+    pub(super) certain: f64,
+}
+
+impl Dates {
+    pub(super) fn push(&mut self, raw: &str, released: &str) {
+        self.days.push([raw, released].map(|text| days_of(text).map_or(NO_DAY, |day| day.0.0)));
+    }
+
+    /// Searches the table for persons. `records` has the row, person and class of each record.
+    pub(super) fn excess(
+        &self,
+        records: impl Iterator<Item = (u32, u32, u64)>,
+        max_risk: f64,
+    ) -> Excess {
+        let mut search = Search::new(&Known { values: Vec::new(), shifted: vec![(0, self.shift)] });
+        let mut records = records.map(|(row, person, class)| {
+            let [known, shown] = self.days[row as usize].map(|day| (day != NO_DAY).then_some(day));
+            let (person, look) = (spread(u64::from(person) + 1), spread(class + 1));
+            (
+                Target { person, rank: spread(row.into()), look: Some(look), known: [known, None] },
+                Sighting { look, person, shown: [shown.map(|day| (day, day)), None] },
+            )
+        });
+        loop {
+            let (targets, sightings): (Vec<_>, Vec<_>) = records.by_ref().take(1 << 12).unzip();
+            if targets.is_empty() {
+                break;
+            }
+            search.absorb(targets, sightings);
+        }
+        search.finish().map_or(Excess::default(), |found| Excess {
+            guess: MARGIN * found.guess / max_risk,
+            certain: found.certain / (CERTAIN * max_risk),
+        })
+    }
+}

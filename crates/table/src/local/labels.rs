@@ -1,0 +1,116 @@
+//! The second pass: writes the labels into the records.
+
+use std::borrow::Cow;
+use std::fmt;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::error::{TableError, Trouble};
+
+use super::dates;
+use super::stay::Stay;
+use crate::bind::Binding;
+use crate::execute::{Rows, Transformed};
+
+/// The code of a cell that leaves as the rules released it.
+pub(super) const UNCHANGED: u32 = u32::MAX;
+
+/// The recoded cells of one table.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(crate) struct Labels {
+    /// The columns that form the table's classes: one for each attribute.
+    pub(super) quasi_identifiers: Vec<usize>,
+    pub(super) columns: Vec<ColumnLabels>,
+    /// Whether the table has too few patients to show even shifted dates.
+    pub(super) removes_dates: bool,
+}
+
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct ColumnLabels {
+    pub(super) at: usize,
+    /// Whether the labels are lengths of stay, from which discharge dates follow.
+    pub(super) is_stay: bool,
+    pub(super) keeps_type: bool,
+    pub(super) texts: Vec<String>,
+    /// The text of each record.
+    pub(super) codes: Vec<u32>,
+}
+
+/// Shows no labels, because they are patient data.
+impl fmt::Debug for Labels {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Labels").finish_non_exhaustive()
+    }
+}
+
+impl Labels {
+    /// Tells the binding which columns change, and which form the classes.
+    pub(crate) fn mark(&self, binding: &mut Binding) {
+        for column in &self.columns {
+            let stay = Stay::find(binding).filter(|_| column.is_stay);
+            for at in stay.iter().flat_map(Stay::columns).chain([column.at]) {
+                binding.columns[at].level = 1;
+                binding.typed.extend(column.keeps_type.then_some(at));
+            }
+        }
+        for at in dates::columns(binding).filter(|_| self.removes_dates).collect::<Vec<_>>() {
+            binding.columns[at].level = 1;
+            binding.typed.push(at);
+        }
+        let dropped = |at: &usize| !binding.columns[*at].released();
+        binding.quasi_identifiers.retain(dropped);
+        binding.quasi_identifiers.extend(&self.quasi_identifiers);
+        binding.quasi_identifiers.sort_unstable();
+        if self.quasi_identifiers.is_empty() {
+            binding.quasi_identifiers.clear();
+            binding.known.take_if(|known| self.removes_dates || known.shifted.is_empty());
+        }
+        if let Some(known) = &mut binding.known {
+            known.values.retain(|at| self.quasi_identifiers.contains(at));
+        }
+    }
+
+    /// The new text of a cell; `None` if it is unchanged.
+    pub(crate) fn get(&self, record: usize, column: usize) -> Option<&str> {
+        let column = self.columns.iter().find(|labels| labels.at == column)?;
+        column.texts.get(*column.codes.get(record)? as usize).map(String::as_str)
+    }
+
+    /// Recodes a block after its actions. `first` is the number of its first record, from 0.
+    pub(crate) fn apply(
+        &self,
+        binding: &Binding,
+        rows: &impl Rows,
+        done: &mut Transformed,
+        first: u64,
+    ) -> Result<(), TableError> {
+        for column in &self.columns {
+            let codes = column.codes.get(first as usize..first as usize + rows.rows());
+            let codes = codes.ok_or_else(|| TableError::new(Trouble::Changed))?;
+            let labels = codes.iter().enumerate().filter(|(_, code)| **code != UNCHANGED);
+            let labels = labels.map(|(row, code)| (row, column.texts[*code as usize].as_str()));
+            let Some(stay) = Stay::find(binding).filter(|_| column.is_stay) else {
+                done.overwrite(rows, column.at, labels.map(|(row, text)| (row, Cow::from(text))));
+                continue;
+            };
+            for at in stay.columns() {
+                let cell = |(row, days): (usize, &str)| {
+                    let released = |at| done.released(binding, rows, row, at);
+                    (row, Cow::from(stay.write(at, days.parse().ok(), released)))
+                };
+                let cells: Vec<_> = labels.clone().map(cell).collect();
+                done.overwrite(rows, at, cells.into_iter());
+            }
+        }
+        for at in dates::columns(binding).filter(|_| self.removes_dates) {
+            let filled = (0..rows.rows()).filter(|row| {
+                !done.dropped[*row] && !done.released(binding, rows, *row, at).is_empty()
+            });
+            let table = binding.model.as_ref().map(|model| &model.table);
+            let is_required = table.is_some_and(|t| t.keep_types && t.columns[at].required);
+            let text = if is_required { dates::PLACEHOLDER } else { "" };
+            let cells: Vec<_> = filled.map(|row| (row, Cow::from(text))).collect();
+            done.overwrite(rows, at, cells.into_iter());
+        }
+        Ok(())
+    }
+}

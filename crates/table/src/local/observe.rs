@@ -1,0 +1,358 @@
+//! The first pass: collects what the rules release in a table's quasi-identifiers.
+
+use std::fmt;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use foldhash::HashMap;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::assess::{NOBODY, person};
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::study::Record;
+use medveil_schema::ValueType;
+
+use super::dates::{self, Dates};
+use super::stay::Stay;
+use crate::alike::{Terms, Visitor, ids, left_out, visit};
+use crate::bind::Binding;
+use crate::execute::{Rows, people, transform_some};
+use crate::generalise::protected;
+use crate::reader::Reader;
+
+/// The quasi-identifiers of every record of a table, for [`LocalRecoding`](super::LocalRecoding).
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub struct Observations {
+    pub(super) file: String,
+    pub(super) headers: Vec<Header>,
+    pub(super) columns: Vec<Observed>,
+    /// Whether each record is released.
+    pub(super) released: Vec<bool>,
+    /// The fingerprint of each record's patient; empty if the table names none.
+    pub(super) patients: Vec<u64>,
+    /// The same for visits, with 0 for none; empty if each record is an event of its own.
+    pub(super) visits: Vec<u64>,
+    /// Whether the table has dates of events, which tell the time between its records.
+    pub(super) is_dated: bool,
+    pub(super) dates: Dates,
+    left_out: Vec<u64>,
+}
+
+/// Up to this many records, a table without quasi-identifiers is checked for its dates alone.
+const SHORT_TABLE: usize = 20_000;
+
+/// Any column of the table.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct Header {
+    pub(super) name: String,
+    pub(super) kind: Option<String>,
+    /// Whether the rules remove or mask its values.
+    pub(super) is_removed: bool,
+    /// Whether it has shifted dates of events.
+    pub(super) is_date: bool,
+}
+
+/// A column, with a dictionary of its values.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct Observed {
+    /// The index in the table.
+    pub(super) at: usize,
+    pub(super) name: String,
+    kind: Option<String>,
+    pub(super) role: Role,
+    /// What a suppressed cell must hold to fit the source's type, if it must.
+    pub(super) filler: Option<String>,
+    pub(super) values: Vec<String>,
+    /// The value of each record.
+    pub(super) codes: Vec<u32>,
+    #[borsh(skip)]
+    index: HashMap<String, u32>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) enum Role {
+    /// A quasi-identifier by its kind.
+    Known,
+    /// A quasi-identifier that the plan names.
+    Named,
+    /// No quasi-identifier, but it may repeat one.
+    Companion,
+    /// A discharge date, observed as the length of the stay.
+    Stay,
+    Sensitive,
+}
+
+/// Shows no values, because they are patient data.
+impl fmt::Debug for Observations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Observations").field("file", &self.file).finish_non_exhaustive()
+    }
+}
+
+impl Observations {
+    /// An empty table of patient attributes, for a format that has no tables.
+    pub fn for_patients(file: &str, columns: &[(&str, Kind)]) -> Observations {
+        let observed = |(at, (name, kind)): (usize, &(&str, Kind))| {
+            Observed::new(at, name, Some(*kind), Role::Known)
+        };
+        let columns: Vec<Observed> = columns.iter().enumerate().map(observed).collect();
+        let header = |column: &Observed| Header {
+            name: column.name.clone(),
+            kind: column.kind.clone(),
+            is_removed: false,
+            is_date: false,
+        };
+        let headers = columns.iter().map(header).collect();
+        Observations { file: file.to_owned(), headers, columns, is_dated: true, ..Self::default() }
+    }
+
+    /// Adds a record to [such a table](Observations::for_patients): the raw identifier of the
+    /// patient, and what the rules release in each column.
+    pub fn push(&mut self, patient: &str, cells: &[&str]) {
+        self.released.push(true);
+        self.patients.push(person(&identity(patient)));
+        for column in &mut self.columns {
+            column.push(cells.get(column.at).unwrap_or(&""));
+        }
+    }
+
+    /// Takes the patients and visits that the rules leave out, for
+    /// [`Alike::leave_out`](crate::Alike::leave_out).
+    pub fn take_left_out(&mut self) -> Vec<u64> {
+        std::mem::take(&mut self.left_out)
+    }
+
+    pub(crate) fn empty(file: &str) -> Observations {
+        Observations { file: file.to_owned(), ..Observations::default() }
+    }
+
+    /// Appends the next records of the same table.
+    pub(crate) fn absorb(&mut self, part: Observations) {
+        if self.headers.is_empty() {
+            let cleared = |column: &Observed| Observed {
+                filler: column.filler.clone(),
+                ..Observed::new(column.at, &column.name, column.kind(), column.role)
+            };
+            self.columns = part.columns.iter().map(cleared).collect();
+            (self.headers, self.is_dated) = (part.headers, part.is_dated);
+        }
+        for (column, part) in self.columns.iter_mut().zip(part.columns) {
+            let codes: Vec<u32> = part.values.iter().map(|value| column.code(value)).collect();
+            column.codes.extend(part.codes.iter().map(|code| codes[*code as usize]));
+        }
+        self.released.extend(part.released);
+        self.patients.extend(part.patients);
+        self.visits.extend(part.visits);
+        self.dates.shift = self.dates.shift.max(part.dates.shift);
+        self.dates.days.extend(part.dates.days);
+        self.left_out.extend(part.left_out);
+    }
+
+    pub(super) fn has_quasi_identifiers(&self) -> bool {
+        self.columns.iter().any(|column| column.role != Role::Sensitive)
+    }
+
+    /// Whether the table may need recoding.
+    pub(super) fn takes_part(&self) -> bool {
+        let is_short = (1..=SHORT_TABLE).contains(&self.dates.days.len());
+        self.released.contains(&true) && (self.has_quasi_identifiers() || is_short)
+    }
+
+    /// The released records.
+    pub(super) fn rows(&self) -> impl Iterator<Item = usize> + Clone {
+        (0..self.released.len()).filter(|row| self.released[*row])
+    }
+
+    /// The patient of a record, if it names one.
+    pub(super) fn patient(&self, row: usize) -> Option<u64> {
+        self.patients.get(row).copied().filter(|patient| *patient != NOBODY)
+    }
+}
+
+impl Observed {
+    fn new(at: usize, name: &str, kind: Option<Kind>, role: Role) -> Observed {
+        Observed {
+            at,
+            name: name.to_owned(),
+            kind: kind.map(|kind| kind.name().to_owned()),
+            role,
+            filler: None,
+            values: Vec::new(),
+            codes: Vec::new(),
+            index: HashMap::default(),
+        }
+    }
+
+    pub(super) fn kind(&self) -> Option<Kind> {
+        self.kind.as_deref().and_then(Kind::from_name)
+    }
+
+    pub(super) fn text(&self, row: usize) -> &str {
+        &self.values[self.codes[row] as usize]
+    }
+
+    fn code(&mut self, value: &str) -> u32 {
+        self.index.get(value).copied().unwrap_or_else(|| {
+            self.index.insert(value.to_owned(), self.values.len() as u32);
+            self.values.push(value.to_owned());
+            self.values.len() as u32 - 1
+        })
+    }
+
+    fn push(&mut self, value: &str) {
+        let last = self.codes.last().copied().filter(|last| self.values[*last as usize] == value);
+        let code = last.unwrap_or_else(|| self.code(value));
+        self.codes.push(code);
+    }
+}
+
+/// Reads a table.
+pub(crate) fn observe<R: Reader>(
+    input: R::Input,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<Observations, TableError> {
+    let mut all = Observations::empty(terms.beside.file);
+    if let Some(privacy) = &terms.plan.privacy {
+        R::visit(input, terms, job, &Observer { privacy }, |part| all.absorb(part))?;
+    }
+    u32::try_from(all.released.len()).map_err(|_| TableError::new(Trouble::TooManyRecords))?;
+    Ok(all)
+}
+
+struct Observer<'a> {
+    privacy: &'a Privacy,
+}
+
+impl Observer<'_> {
+    fn role(&self, binding: &Binding, protected: &[usize], at: usize) -> Option<Role> {
+        use Kind::{Age, BirthDate, Diagnosis, DiagnosisCode};
+        let is_named = !self.privacy.quasi_identifiers.is_empty();
+        let kind = |at: usize| binding.columns[at].finding.kind;
+        let names = |wanted: Kind| {
+            is_named && binding.quasi_identifiers.iter().any(|at| kind(*at) == Some(wanted))
+        };
+        if !binding.columns[at].released() {
+            return None;
+        }
+        if binding.quasi_identifiers.contains(&at) {
+            return Some(if is_named { Role::Named } else { Role::Known });
+        }
+        if protected.contains(&at) {
+            return Some(Role::Sensitive);
+        }
+        match kind(at)? {
+            Age if names(BirthDate) => Some(Role::Known),
+            BirthDate if names(Age) => Some(Role::Known),
+            Diagnosis if names(DiagnosisCode) => Some(Role::Companion),
+            DiagnosisCode if names(Diagnosis) => Some(Role::Companion),
+            _ => None,
+        }
+    }
+
+    fn columns(&self, binding: &Binding) -> Vec<Observed> {
+        let protected = protected(self.privacy, binding);
+        let column = |at: usize| {
+            let (finding, role) =
+                (&binding.columns[at].finding, self.role(binding, &protected, at)?);
+            let typed = binding.model.as_ref().filter(|model| model.table.keep_types);
+            let filler = typed.map(|model| &model.table.columns[at]).and_then(|column| {
+                let is_text = matches!(column.value_type, ValueType::Text | ValueType::Category);
+                (!is_text).then(|| if column.required { "0" } else { "" }.to_owned())
+            });
+            Some(Observed { filler, ..Observed::new(at, &finding.name, finding.kind, role) })
+        };
+        (0..binding.columns.len()).filter_map(column).collect()
+    }
+}
+
+impl Visitor for Observer<'_> {
+    type Part = Observations;
+
+    fn draws(&self) -> bool {
+        true
+    }
+
+    fn block(
+        &self,
+        terms: &Terms<'_>,
+        binding: &Binding,
+        rows: &impl Rows,
+        first: u64,
+        records: &[Record<'_>],
+    ) -> Result<Observations, TableError> {
+        let knows_visit = self.privacy.knows == Some(Knows::OneVisit);
+        let stay = Stay::find(binding)
+            .filter(|_| knows_visit && self.privacy.quasi_identifiers.is_empty());
+        let mut columns = self.columns(binding);
+        let is_observed = !columns.is_empty() || stay.is_some();
+        let date = dates::known(binding).filter(|_| {
+            self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
+        });
+        let is_wanted = |at: usize| {
+            date.is_some_and(|(date, _)| date == at)
+                || columns.iter().any(|column| column.at == at)
+                || stay.as_ref().is_some_and(|stay| stay.reads(at))
+                || binding.oldest.iter().any(|(age, _)| *age == at)
+                || binding.columns[at].action() == "drop-row"
+        };
+        let invalid = terms.plan.head.invalid;
+        let mut done = transform_some(binding, invalid, rows, records, first + 1, is_wanted)?;
+        if let Some(alike) = terms.beside.alike {
+            alike.apply(terms, binding, rows, first, &mut done);
+        }
+        let mut part = Observations {
+            headers: headers(binding),
+            left_out: left_out(terms, binding, rows, &done),
+            is_dated: dates::columns(binding).next().is_some(),
+            ..Observations::default()
+        };
+        if !is_observed && date.is_none() {
+            return Ok(part);
+        }
+        part.released = (0..rows.rows()).map(|row| done.is_somebody(row)).collect();
+        let text = |row: usize, at: usize| {
+            if part.released[row] { done.released(binding, rows, row, at) } else { "" }
+        };
+        for column in &mut columns {
+            (0..rows.rows()).for_each(|row| column.push(text(row, column.at)));
+        }
+        if let Some((at, shift)) = date {
+            part.dates.shift = shift;
+            (0..rows.rows()).for_each(|row| part.dates.push(rows.text(row, at), text(row, at)));
+        }
+        if let Some(stay) = stay {
+            let name = &binding.columns[stay.end()].finding.name;
+            let mut column = Observed::new(stay.end(), name, None, Role::Stay);
+            for row in 0..rows.rows() {
+                let days = stay.days(|at| text(row, at));
+                column.push(&days.map(|days| days.to_string()).unwrap_or_default());
+            }
+            columns.push(column);
+        }
+        let visits = visit(binding)
+            .or_else(|| binding.model.as_ref()?.episode())
+            .filter(|_| knows_visit)
+            .map(|at| ids(binding, at, rows));
+        let (patients, visits) = (people(binding, rows), visits.unwrap_or_default());
+        Ok(Observations { columns, patients, visits, ..part })
+    }
+}
+
+fn headers(binding: &Binding) -> Vec<Header> {
+    let header = |column: &crate::BoundColumn| {
+        let (kind, change) = (column.finding.kind, Change::of(column.action()));
+        let is_masked = kind.is_some_and(|kind| kind.class() == Class::DirectIdentifier)
+            && change != Change::Kept
+            && !change.is_token();
+        Header {
+            name: column.finding.name.clone(),
+            kind: kind.map(|kind| kind.name().to_owned()),
+            is_removed: !column.released() || change == Change::Removed || is_masked,
+            is_date: kind == Some(Kind::EventDate) && change == Change::Shifted,
+        }
+    };
+    binding.columns.iter().map(header).collect()
+}

@@ -1,0 +1,250 @@
+//! Arranges the values of an attribute for partitioning, and labels a class of them.
+
+use foldhash::HashMap;
+use medveil_anonymity::partition::Domain;
+use medveil_deid_core::assess::SUPPRESSED;
+use medveil_deid_core::cell::is_missing;
+use medveil_deid_core::code::calendar::{Date, Order};
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::hierarchy::draft_all_levels;
+use medveil_deid_core::kind::Kind;
+
+use super::observe::{Observed, Role};
+use super::{Settings, icd9};
+use crate::modelled::{OLDEST, bounds};
+
+/// The values of an attribute as nodes of a domain.
+pub(super) struct Scale {
+    pub(super) domain: Domain,
+    pub(super) form: Form,
+    /// By node: its text, and whether that marks a missing value.
+    texts: Vec<(String, bool)>,
+    nodes: HashMap<String, u32>,
+}
+
+/// How a class of different values is released.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// As their mean, with this many decimals.
+    Number(usize),
+    /// As their mean date, with day and month in this order.
+    Date(Order),
+    /// As the age band that covers theirs.
+    Band,
+    /// As their common label in the hierarchy of this name.
+    Category(&'static str),
+}
+
+/// The readings of dates. Of those that fit equally well, the last is taken.
+pub(super) const DATES: [Form; 3] =
+    [Form::Date(Order::DayFirst), Form::Date(Order::MonthFirst), Form::Date(Order::Undeclared)];
+
+/// A column with at most this many different numbers holds codes of categories.
+const CATEGORIES: usize = 8;
+
+impl Scale {
+    pub(super) fn new(columns: &[&Observed], settings: &Settings<'_>) -> Result<Scale, TableError> {
+        let mut values: Vec<&str> =
+            columns.iter().flat_map(|column| &column.values).map(String::as_str).collect();
+        values.sort_unstable();
+        values.dedup();
+        let present: Vec<&str> = values.iter().copied().filter(|text| !is_missing(text)).collect();
+        let column = columns[0];
+        let given = columns.iter().find_map(|c| settings.privacy.hierarchies.get(&c.name));
+        let mut scale = Scale {
+            domain: Domain::default(),
+            form: Form::Category("flat"),
+            texts: vec![(String::new(), false); Domain::NUMBERS as usize + 1],
+            nodes: HashMap::default(),
+        };
+        let mut tree = HashMap::default();
+        if given.is_none() && is_icd9(column, &present) {
+            scale.form = Form::Category("icd-9");
+            for value in &present {
+                let above = icd9::ancestors(value);
+                scale.add_category(&mut tree, above.iter().flatten().map(String::as_str), value);
+            }
+        } else if let Some(form) = ordered_form(column, &present).filter(|_| given.is_none()) {
+            scale.form = form;
+            // A visit without a night is no short stay, and is never averaged with one.
+            let is_number = |value: &&&str| column.role != Role::Stay || **value != "0";
+            present.iter().filter(is_number).for_each(|value| scale.add_number(value));
+        } else if !present.is_empty() {
+            // Numbers that get here are codes, which have no intervals.
+            let is_code = matches!(column.kind(), None | Some(Kind::Measure))
+                && present.iter().all(|value| Form::Number(0).read(value).is_some());
+            let draft =
+                || (!is_code).then(|| draft_all_levels(column.kind(), &present, settings.day).0);
+            if let Some(spec) = given.map(|spec| spec.clone().at(settings.day)).or_else(draft) {
+                let hierarchy = spec.build(&present, settings.folder).map_err(|error| {
+                    let trouble = Trouble::Hierarchy(Box::new(error));
+                    TableError::at_column(column.at + 1, &column.name, trouble)
+                })?;
+                scale.form = Form::Category(spec.method().name);
+                for value in &present {
+                    let row = hierarchy.code(value).into_iter().flat_map(|at| hierarchy.row(at));
+                    let above: Vec<&str> = row.skip(1).collect();
+                    scale.add_category(&mut tree, above.into_iter().rev(), value);
+                }
+            }
+        }
+        for value in values {
+            if !scale.nodes.contains_key(value) {
+                scale.add_category(&mut tree, std::iter::empty(), value);
+            }
+        }
+        Ok(scale)
+    }
+
+    /// Adds a value below the labels `above` it, the widest first.
+    fn add_category<'a>(
+        &mut self,
+        tree: &mut HashMap<(u32, String), u32>,
+        above: impl Iterator<Item = &'a str>,
+        value: &'a str,
+    ) {
+        let mut node = Domain::ROOT;
+        for label in above.filter(|label| *label != SUPPRESSED).chain([value]) {
+            if node == Domain::ROOT || self.text(node) != label {
+                node = *tree.entry((node, label.to_owned())).or_insert_with(|| {
+                    self.texts.push((label.to_owned(), is_missing(label)));
+                    self.domain.add(node)
+                });
+            }
+        }
+        self.nodes.insert(value.to_owned(), node);
+    }
+
+    fn add_number(&mut self, value: &str) {
+        let Some(number) = self.form.read(value) else { return };
+        let is_round = self.form == Form::Band && band(value).is_some_and(|(low, _)| low % 10 == 0);
+        self.nodes.insert(value.to_owned(), self.domain.add_number(number, is_round));
+        self.texts.push((value.to_owned(), false));
+    }
+
+    /// The node of each value of one of the attribute's columns.
+    pub(super) fn nodes(&self, column: &Observed) -> Vec<u32> {
+        column.values.iter().map(|value| self.nodes[value]).collect()
+    }
+
+    pub(super) fn is_missing(&self, node: u32) -> bool {
+        self.texts[node as usize].1
+    }
+
+    fn text(&self, node: u32) -> &str {
+        &self.texts[node as usize].0
+    }
+
+    /// Whether all labels have the type of the values.
+    pub(super) fn keeps_type(&self) -> bool {
+        matches!(self.form, Form::Number(_) | Form::Date(_))
+    }
+
+    /// The text of a suppressed cell.
+    pub(super) fn suppressed(&self) -> &'static str {
+        if self.keeps_type() { "" } else { SUPPRESSED }
+    }
+
+    /// The text that all members of a class get.
+    pub(super) fn label(&self, mut nodes: impl Iterator<Item = u32> + Clone) -> String {
+        match self.domain.cover(nodes.clone()) {
+            // A missing value stays missing, so the others must look the same.
+            Domain::ROOT if nodes.any(|node| self.is_missing(node)) => String::new(),
+            Domain::ROOT => self.suppressed().to_owned(),
+            Domain::NUMBERS => self.summary(nodes).unwrap_or_default(),
+            node => self.text(node).to_owned(),
+        }
+    }
+
+    fn summary(&self, nodes: impl Iterator<Item = u32> + Clone) -> Option<String> {
+        let numbers = nodes.clone().filter_map(|node| self.domain.number(node));
+        let mean = numbers.clone().sum::<f64>() / numbers.count() as f64;
+        let mut texts = nodes.map(|node| self.text(node));
+        match self.form {
+            Form::Number(decimals) => Some(format!("{mean:.decimals$}")),
+            Form::Date(order) => {
+                let (mut date, mut text) = (Date::parse_as(texts.next()?, order)?, String::new());
+                date.date = Date::from_day_number(mean.round() as i32)?;
+                date.write_truncated(date.precision, &mut text);
+                Some(text)
+            }
+            Form::Band => {
+                let bands = texts.filter_map(band);
+                Some(match bands.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))? {
+                    (low, OLDEST) => format!("{low}+"),
+                    (low, high) => format!("{low}-{high}"),
+                })
+            }
+            Form::Category(_) => None,
+        }
+    }
+}
+
+impl Form {
+    /// The position of a value. An open class, such as `90+`, stands at its bound.
+    pub(super) fn read(self, text: &str) -> Option<f64> {
+        match self {
+            Form::Number(_) => {
+                let number = text.trim().trim_start_matches(['<', '>', '=']).trim_end_matches('+');
+                number.parse().ok().filter(|number: &f64| number.abs() < 1e15)
+            }
+            Form::Date(order) => Some(Date::parse_as(text, order)?.date.day_number().into()),
+            Form::Band => band(text).map(|(low, high)| {
+                f64::from(low) + if high == OLDEST { 2.0 } else { f64::from(high - low) / 2.0 }
+            }),
+            Form::Category(_) => None,
+        }
+    }
+}
+
+pub(super) fn band(text: &str) -> Option<(u8, u8)> {
+    let band = bounds(text).or_else(|| text.trim().parse().ok().map(|age| (age, age)));
+    band.filter(|(low, high)| low <= high)
+}
+
+fn most(values: &[&str], fits: impl Fn(&str) -> bool) -> bool {
+    5 * values.iter().filter(|value| fits(value)).count() > 4 * values.len()
+}
+
+/// Most numbers look like ICD-9, so it takes a header or the codes that begin with V.
+fn is_icd9(column: &Observed, values: &[&str]) -> bool {
+    let name = column.name.to_lowercase();
+    let is_code = |value: &str| icd9::ancestors(value).is_some();
+    let is_diagnosis = matches!(column.kind(), Some(Kind::DiagnosisCode | Kind::Diagnosis))
+        && ["icd", "code", "码"].iter().any(|word| name.contains(word))
+        || values.iter().any(|value| value.starts_with('V') && is_code(value));
+    is_diagnosis && most(values, is_code) && most(values, |value| value.len() > 2)
+}
+
+/// The form of a column whose values have an order and distances.
+fn ordered_form(column: &Observed, values: &[&str]) -> Option<Form> {
+    let decimals = |value: &&str| value.trim().split_once('.').map_or(0, |(_, rest)| rest.len());
+    let number = Form::Number(values.iter().map(decimals).max().unwrap_or(0).min(6));
+    let is_year = |value: &str| value.trim_start_matches("<=").trim_end_matches(".0").len() <= 4;
+    let readable = |form: &Form| values.iter().filter(|value| form.read(value).is_some()).count();
+    let date = DATES.into_iter().max_by_key(readable)?;
+    let forms: &[Form] = match column.kind() {
+        _ if column.role == Role::Stay => &[number],
+        Some(Kind::Age) => &[number, Form::Band],
+        Some(Kind::BirthDate | Kind::EventDate) if most(values, is_year) => &[number],
+        Some(Kind::BirthDate | Kind::EventDate) => &[date, number],
+        Some(Kind::Amount | Kind::LaboratoryValue) => &[number],
+        Some(Kind::Measure | Kind::Education) | None if !holds_codes(column, values) => {
+            &[number, date, Form::Band]
+        }
+        _ => &[],
+    };
+    forms.iter().copied().find(|form| most(values, |value| form.read(value).is_some()))
+}
+
+/// Whether numbers stand for categories, whose mean would be meaningless.
+fn holds_codes(column: &Observed, values: &[&str]) -> bool {
+    const WORDS: [&str; 10] =
+        ["code", "id", "cd", "type", "site", "center", "centre", "hospital", "region", "zip"];
+    let name = column.name.to_lowercase();
+    let is_padded = |value: &&str| matches!(value.as_bytes(), [b'0', b'0'..=b'9', ..]);
+    values.len() <= CATEGORIES
+        || values.iter().any(is_padded)
+        || name.ends_with(['码', '号'])
+        || name.rsplit(['_', ' ', '-', '.']).next().is_some_and(|word| WORDS.contains(&word))
+}

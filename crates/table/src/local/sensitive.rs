@@ -1,0 +1,84 @@
+//! Prepares the columns that l-diversity, t-closeness and similar models protect.
+
+use std::sync::Arc;
+
+use medveil_anonymity::partition::NONE;
+use medveil_deid_core::cell::meaning;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::hierarchy::draft_at;
+use medveil_deid_core::model::{Distance, ModelKind};
+use medveil_deid_core::search::Sensitive;
+
+use super::Settings;
+use super::observe::Observed;
+use crate::recode::ranks;
+
+/// A sensitive column, with its values coded in their order.
+pub(super) struct Protected {
+    pub(super) table: usize,
+    pub(super) attribute: Sensitive,
+    /// The code of each record.
+    pub(super) codes: Vec<u32>,
+    /// The code for "not known".
+    pub(super) unknown: Option<u32>,
+    /// The number of records with each code.
+    records: Vec<u64>,
+}
+
+impl Protected {
+    pub(super) fn new(
+        table: usize,
+        column: &Observed,
+        settings: &Settings<'_>,
+    ) -> Result<Protected, TableError> {
+        // Spellings with one meaning are one value.
+        let (mut meanings, mut spellings) = (std::collections::HashMap::default(), Vec::new());
+        let mut codes = Vec::new();
+        for value in &column.values {
+            codes.push(*meanings.entry(meaning(value).into_owned()).or_insert_with(|| {
+                spellings.push(value.as_str());
+                spellings.len() as u32 - 1
+            }));
+        }
+        let unknown = meanings.get("").copied();
+        let mut order = ranks(meanings);
+        let mut attribute =
+            Sensitive { name: column.name.clone(), values: order.len(), hierarchy: None };
+        let by_tree = settings.models.iter().any(|model| {
+            let ModelKind::TCloseness(closeness) = &model.kind else { return false };
+            closeness.distance() == Distance::Hierarchical
+        });
+        let given = settings.privacy.hierarchies.get(&column.name).cloned();
+        let draft = || by_tree.then(|| draft_at(column.kind(), &spellings, settings.day));
+        if let Some(spec) = given.or_else(draft) {
+            let fail = |trouble| TableError::at_column(column.at + 1, &column.name, trouble);
+            let mut ordered = spellings.clone();
+            order.iter().zip(&spellings).for_each(|(rank, text)| ordered[*rank as usize] = text);
+            let hierarchy = spec.at(settings.day).build(&ordered, settings.folder);
+            let hierarchy = hierarchy.map_err(|error| fail(Trouble::Hierarchy(Box::new(error))))?;
+            let rows: Option<_> = spellings.iter().map(|text| hierarchy.code(text)).collect();
+            order = rows.ok_or_else(|| fail(Trouble::NotInHierarchy))?;
+            attribute.values = hierarchy.values();
+            attribute.hierarchy = Some(Arc::new(hierarchy));
+        }
+        let codes: Vec<u32> =
+            column.codes.iter().map(|code| order[codes[*code as usize] as usize]).collect();
+        let mut records = vec![0; attribute.values];
+        codes.iter().for_each(|code| records[*code as usize] += 1);
+        let unknown = unknown.map(|code| order[code as usize]);
+        Ok(Protected { table, attribute, codes, unknown, records })
+    }
+
+    /// The rarest code of each of `count` owners. `owners` has the owner of each record, or `NONE`.
+    pub(super) fn by_owner(&self, owners: impl Iterator<Item = u32>, count: usize) -> Vec<u32> {
+        let mut codes = vec![NONE; count];
+        let rarity = |code: u32| (self.records[code as usize], code);
+        for (owner, code) in owners.zip(&self.codes).filter(|(owner, _)| *owner != NONE) {
+            let known = &mut codes[owner as usize];
+            if *known == NONE || rarity(*code) < rarity(*known) {
+                *known = *code;
+            }
+        }
+        codes
+    }
+}

@@ -1,0 +1,286 @@
+//! Partitions the patients, then their events, then the further values of each event.
+
+use std::collections::BTreeMap;
+
+use medveil_anonymity::fingerprint::both;
+use medveil_anonymity::partition::{Domain, NONE, Partitioner, Requirement, Units};
+use medveil_deid_core::assess::{Joined, required_class};
+use medveil_deid_core::error::{TableError, Trouble};
+
+use super::attributes::{self, Attribute};
+use super::cohort::Cohort;
+use super::observe::{Observations, Role};
+use super::sensitive::Protected;
+use super::{Settings, companions};
+
+/// The tables of a run, prepared for partitioning.
+pub(super) struct Problem<'a> {
+    pub(super) settings: &'a Settings<'a>,
+    pub(super) tables: Vec<Observations>,
+    /// By table and column: the column that it repeats.
+    pub(super) leaders: Vec<Vec<Option<usize>>>,
+    pub(super) cohort: Cohort,
+    pub(super) attributes: Vec<Attribute>,
+    pub(super) protected: Vec<Protected>,
+}
+
+/// The label of every value.
+pub(super) struct Solution {
+    /// By attribute.
+    pub(super) recoded: Vec<Recoded>,
+    /// The class of each event, by its patient's attributes and its main values.
+    pub(super) classes: Vec<u32>,
+    /// The number of persons in each such class.
+    sizes: Vec<u64>,
+}
+
+pub(super) struct Recoded {
+    /// The text of each label, and the mean loss of its cells. The first is the suppressed cell.
+    pub(super) labels: Vec<(String, f64)>,
+    /// The label of each item.
+    pub(super) items: Vec<u32>,
+}
+
+impl<'a> Problem<'a> {
+    pub(super) fn new(
+        mut tables: Vec<Observations>,
+        settings: &'a Settings<'a>,
+    ) -> Result<Problem<'a>, TableError> {
+        let cohort = Cohort::new(&mut tables);
+        let leaders: Vec<_> = tables.iter().map(companions::leaders).collect();
+        let attributes = attributes::find(&tables, &leaders, &cohort, settings)?;
+        let mut protected = Vec::new();
+        for (at, table) in tables.iter().enumerate() {
+            for column in table.columns.iter().filter(|column| column.role == Role::Sensitive) {
+                protected.push(Protected::new(at, column, settings)?);
+            }
+        }
+        Ok(Problem { settings, tables, leaders, cohort, attributes, protected })
+    }
+
+    /// The plan's models, with classes of `k` persons.
+    pub(super) fn requirement(&self, k: usize) -> Result<Requirement, TableError> {
+        let mut requirement = Requirement::new(k);
+        for (column, codes) in self.protected.iter().zip(self.sensitive_by_patient()) {
+            let mut table = vec![0; column.attribute.values];
+            codes.iter().filter(|code| **code != NONE).for_each(|code| table[*code as usize] += 1);
+            requirement
+                .protect(&self.settings.models, &column.attribute, table, column.unknown)
+                .map_err(|error| TableError::new(Trouble::Search(Box::new(error))))?;
+        }
+        Ok(requirement)
+    }
+
+    /// Recodes all attributes but the one that is given up; `None` if even a single class fails.
+    pub(super) fn solve(
+        &self,
+        requirement: &Requirement,
+        given_up: Option<usize>,
+    ) -> Option<Solution> {
+        let cohort = &self.cohort;
+        let wanted = || self.attributes.iter().enumerate().filter(|(at, _)| Some(*at) != given_up);
+        let (persons, strata) = self.strata(requirement)?;
+        let mut patients = Units::new(persons, self.sensitive_by_patient());
+        let all_events = 0..cohort.patients.len() as u32;
+        let sensitive = self.protected.iter().map(|column| {
+            column.by_owner(cohort.events[column.table].iter().copied(), all_events.len())
+        });
+        let persons = all_events.clone().map(|event| cohort.person_of_event(event));
+        let mut events = Units::new(persons.collect(), sensitive.collect());
+        let (mut of_patients, mut of_events) = (Vec::new(), Vec::new());
+        for (at, attribute) in wanted() {
+            let Attribute { scale, weight, .. } = attribute;
+            if let Some(values) = attribute.by_patient(cohort) {
+                patients.add(&scale.domain, *weight, values);
+                of_patients.push(at);
+            } else {
+                let values = all_events.clone().map(|event| attribute.main(event)).collect();
+                events.add(&scale.domain, *weight, values);
+                of_events.push(at);
+            }
+        }
+
+        let mut solution = Solution::suppressed(self);
+        let mut by_patient =
+            Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
+        let mut by_event = Partitioner::new(&events, requirement);
+        let mut classes = Vec::new();
+        for class in strata.into_iter().flat_map(|stratum| by_patient.classes(stratum)) {
+            let own: Vec<u32> = class.iter().flat_map(|p| cohort.events_of(*p)).collect();
+            for (number, at) in of_patients.iter().enumerate() {
+                let attribute = &self.attributes[*at];
+                let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
+                let owners = if attribute.of_patient { &class } else { &own };
+                solution.recoded[*at].label(attribute, nodes, owners, 0);
+            }
+            solution.add_class(cohort, &own);
+            // Events of different sorts, such as visits and deaths, do not hide each other.
+            let mut sorts: BTreeMap<Option<usize>, Vec<u32>> = BTreeMap::new();
+            for event in own {
+                let has = |number: &usize| events.values(*number)[event as usize] != Domain::ABSENT;
+                sorts.entry((0..of_events.len()).find(has)).or_default().push(event);
+            }
+            classes.extend(sorts.remove(&None));
+            let sorts = sorts.into_values().filter(|sort| requirement.accepts(&events, sort));
+            for class in sorts.flat_map(|sort| by_event.classes(sort)) {
+                for (number, at) in of_events.iter().enumerate() {
+                    let nodes = class.iter().map(|event| events.values(number)[*event as usize]);
+                    solution.recoded[*at].label(&self.attributes[*at], nodes, &class, 0);
+                }
+                solution.add_class(cohort, &class);
+                classes.push(class);
+            }
+        }
+        for (at, attribute) in wanted().filter(|(_, attribute)| !attribute.of_patient) {
+            classes =
+                self.further_values(requirement, attribute, classes, &mut solution.recoded[at]);
+        }
+        Some(solution)
+    }
+
+    /// Recodes the second value of each event within its class, then the third within the classes
+    /// that result, and so on. So the whole set that an event shows fits k patients. Returns the
+    /// refined classes.
+    fn further_values(
+        &self,
+        requirement: &Requirement,
+        attribute: &Attribute,
+        mut open: Vec<Vec<u32>>,
+        recoded: &mut Recoded,
+    ) -> Vec<Vec<u32>> {
+        let (mut done, mut rank) = (Vec::new(), 0);
+        while !open.is_empty() {
+            rank += 1;
+            let (mut events, mut groups) = (Vec::new(), Vec::new());
+            for class in open.drain(..) {
+                let (with, without): (Vec<u32>, Vec<u32>) =
+                    class.iter().partition(|event| attribute.items_of(**event).len() > rank);
+                groups.push((events.len() as u32..(events.len() + with.len()) as u32, without));
+                events.extend(with);
+            }
+            let node = |event: &u32| attribute.items[attribute.items_of(*event).start + rank];
+            let persons = events.iter().map(|event| self.cohort.person_of_event(*event));
+            let mut units = Units::new(persons.collect(), Vec::new());
+            units.add(&attribute.scale.domain, 1.0, events.iter().map(node).collect());
+            let mut partitioner = Partitioner::new(&units, requirement);
+            for (group, mut rest) in groups {
+                let group: Vec<u32> = group.collect();
+                if requirement.accepts(&units, &group) {
+                    for class in partitioner.classes(group) {
+                        let class: Vec<u32> = class.iter().map(|at| events[*at as usize]).collect();
+                        recoded.label(attribute, class.iter().map(node), &class, rank);
+                        open.push(class);
+                    }
+                } else {
+                    rest.extend(group.iter().map(|at| events[*at as usize]));
+                    rest.sort_unstable();
+                }
+                done.push(rest);
+            }
+        }
+        done
+    }
+
+    fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {
+        let Cohort { events, patients, persons, .. } = &self.cohort;
+        let patient = |event: &u32| patients.get(*event as usize).copied().unwrap_or(NONE);
+        let codes = |c: &Protected| c.by_owner(events[c.table].iter().map(patient), persons.len());
+        self.protected.iter().map(codes).collect()
+    }
+
+    /// Groups the patients by the tables that show their attributes, and by whether they have
+    /// events: only those can hide each other. Groups that are too small join the largest without
+    /// counting towards its k. Returns the person that each patient counts as, and the groups.
+    fn strata(&self, requirement: &Requirement) -> Option<(Vec<u32>, Vec<Vec<u32>>)> {
+        let mut persons = self.cohort.persons.clone();
+        // The last table seen, a fingerprint of all of them, and whether there are events.
+        let mut seen = vec![(usize::MAX, 0, false); persons.len()];
+        for (at, table) in self.tables.iter().enumerate() {
+            let has = |of_patient: bool| {
+                let mut all = self.attributes.iter().filter(|a| a.of_patient == of_patient);
+                all.any(|attribute| attribute.columns.iter().any(|(table, _)| *table == at))
+            };
+            let (has_patients, has_events) = (has(true), has(false));
+            for row in table.rows() {
+                let (last, tables, events) = &mut seen[self.cohort.patient(at, row)];
+                if has_patients && std::mem::replace(last, at) != at {
+                    *tables = both(*tables, at as u64 + 1);
+                }
+                *events |= has_events;
+            }
+        }
+        let mut groups: BTreeMap<(u64, bool), Vec<u32>> = BTreeMap::new();
+        for (patient, (_, tables, events)) in (0..).zip(seen) {
+            groups.entry((tables, events)).or_default().push(patient);
+        }
+        let units = Units::new(persons.clone(), self.sensitive_by_patient());
+        let (mut strata, small): (Vec<_>, Vec<_>) =
+            groups.into_values().partition(|group| requirement.accepts(&units, group));
+        let mut small = small.concat();
+        let Some(largest) = strata.iter_mut().max_by_key(|stratum| stratum.len()) else {
+            small.sort_unstable();
+            return requirement.accepts(&units, &small).then(|| (persons, vec![small]));
+        };
+        // Person 0 may stand for many patients, which must stay adjacent.
+        for patient in small.iter().filter(|patient| self.cohort.persons[**patient as usize] > 0) {
+            persons[*patient as usize] = NONE;
+        }
+        largest.extend(small);
+        largest.sort_unstable();
+        Some((persons, strata))
+    }
+}
+
+impl Solution {
+    fn suppressed(problem: &Problem<'_>) -> Solution {
+        let recoded = problem.attributes.iter().map(|attribute| Recoded {
+            labels: vec![(attribute.scale.suppressed().to_owned(), 1.0)],
+            items: vec![0; attribute.items.len()],
+        });
+        let classes = vec![0; problem.cohort.patients.len()];
+        Solution { recoded: recoded.collect(), classes, sizes: Vec::new() }
+    }
+
+    fn add_class(&mut self, cohort: &Cohort, events: &[u32]) {
+        events.iter().for_each(|event| self.classes[*event as usize] = self.sizes.len() as u32);
+        let same_person =
+            |a: &u32, b: &u32| cohort.person_of_event(*a) == cohort.person_of_event(*b);
+        self.sizes.push(events.chunk_by(same_person).count() as u64);
+    }
+
+    /// The figures of the classes over all tables.
+    pub(super) fn joined(&self, problem: &Problem<'_>) -> Joined {
+        let required = required_class(problem.settings.privacy);
+        Joined {
+            parts: problem
+                .tables
+                .iter()
+                .filter(|table| table.has_quasi_identifiers())
+                .map(|table| table.file.clone())
+                .collect(),
+            patients: problem.cohort.count() as u64,
+            classes: self.sizes.len() as u64,
+            min_class: self.sizes.iter().copied().min().unwrap_or(0),
+            below: self.sizes.iter().filter(|size| Some(**size) < required).sum(),
+            required,
+        }
+    }
+}
+
+impl Recoded {
+    /// Gives the item of this rank of each owner the label for `nodes`.
+    fn label(
+        &mut self,
+        attribute: &Attribute,
+        nodes: impl Iterator<Item = u32> + Clone,
+        owners: &[u32],
+        rank: usize,
+    ) {
+        for item in owners.iter().filter_map(|owner| attribute.items_of(*owner).nth(rank)) {
+            self.items[item] = self.labels.len() as u32;
+        }
+        let cells = nodes.clone().filter(|node| *node != Domain::ABSENT).count().max(1);
+        let loss = attribute.scale.domain.loss(nodes.clone()) / cells as f64;
+        self.labels.push((attribute.scale.label(nodes), loss.min(1.0)));
+    }
+}

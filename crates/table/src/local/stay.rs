@@ -1,0 +1,121 @@
+//! The length of a stay. Shifting both of its dates keeps it, and a visitor knows it.
+
+use medveil_deid_core::code::calendar::{Date, Order, Parsed};
+
+use super::dates;
+use crate::alike::visit;
+use crate::bind::Binding;
+
+/// The columns that tell the length of a stay.
+pub(super) struct Stay {
+    start: usize,
+    /// The discharge date, in each of its forms.
+    ends: Vec<usize>,
+    /// The columns that state the number of days.
+    lengths: Vec<usize>,
+    order: Option<Order>,
+    /// Whether a discharge date must not be empty.
+    is_required: bool,
+}
+
+const ADMISSION: &[&str] = &["adm", "入院", "b12", "start", "beg"];
+const DISCHARGE: &[&str] = &["disch", "dsch", "出院", "b15"];
+/// These mean a discharge only in the table of visits.
+const END: &[&str] = &["end", "stop"];
+const LENGTH: &[&str] = &["los", "lengthofstay", "staydays", "b20", "住院天数", "实际住院天数"];
+
+impl Stay {
+    pub(super) fn find(binding: &Binding) -> Option<Stay> {
+        let name = |at: usize| binding.columns[at].finding.name.as_str();
+        let dates = dates::columns(binding);
+        let table = binding.model.as_ref().map(|model| &model.table);
+        let lists_visits = table.zip(visit(binding)).is_some_and(|(t, at)| t.columns[at].primary);
+        let is_end = |at: &usize| is_end(name(*at), lists_visits);
+        let (ends, others): (Vec<usize>, Vec<usize>) = dates.partition(is_end);
+        let end = *ends.first()?;
+        let is_length = |at: &usize| binding.columns[*at].released() && is_length(name(*at));
+        Some(Stay {
+            start: others.into_iter().find(|at| is_start(name(*at)))?,
+            ends,
+            lengths: (0..binding.columns.len()).filter(is_length).collect(),
+            order: table.and_then(|table| table.date_order),
+            is_required: table.is_some_and(|table| table.columns[end].required),
+        })
+    }
+
+    pub(super) fn end(&self) -> usize {
+        self.ends[0]
+    }
+
+    pub(super) fn reads(&self, column: usize) -> bool {
+        column == self.start || column == self.end()
+    }
+
+    /// The columns that change with the length.
+    pub(super) fn columns(&self) -> impl Iterator<Item = usize> {
+        self.ends.iter().chain(&self.lengths).copied()
+    }
+
+    /// The length of a record's stay.
+    pub(super) fn days<'a>(&self, cell: impl Fn(usize) -> &'a str) -> Option<i32> {
+        read(self.order, cell(self.start), cell(self.end())).map(|(days, _)| days)
+    }
+
+    /// A cell of one of the [columns](Stay::columns) for a stay of `days`, or of a hidden length.
+    pub(super) fn write<'a>(
+        &self,
+        column: usize,
+        days: Option<i32>,
+        cell: impl Fn(usize) -> &'a str,
+    ) -> String {
+        if self.lengths.contains(&column) {
+            return days.map(|days| days.to_string()).unwrap_or_default();
+        }
+        let mut text = String::new();
+        let days = days.or(self.is_required.then_some(0));
+        if let Some((days, (actual, end))) =
+            days.zip(read(self.order, cell(self.start), cell(column)))
+        {
+            end.write_shifted(days - actual, &mut text);
+        }
+        text
+    }
+}
+
+/// The days between two dates, and the second. Where day and month could be swapped, the
+/// shorter stay counts.
+pub(super) fn read<'a>(
+    order: Option<Order>,
+    start: &str,
+    end: &'a str,
+) -> Option<(i32, Parsed<'a>)> {
+    let read = |order: Order| {
+        let (start, end) = (Date::parse_as(start, order)?, Date::parse_as(end, order)?);
+        Some((end.date.day_number() - start.date.day_number(), end))
+    };
+    read(order.unwrap_or(Order::Undeclared)).or_else(|| {
+        let readings = [Order::DayFirst, Order::MonthFirst].into_iter().filter_map(read);
+        readings.min_by_key(|(days, _)| (*days < 0, days.abs()))
+    })
+}
+
+pub(super) fn is_start(name: &str) -> bool {
+    has(name, ADMISSION)
+}
+
+pub(super) fn is_end(name: &str, lists_visits: bool) -> bool {
+    has(name, DISCHARGE) || lists_visits && has(name, END)
+}
+
+pub(super) fn is_length(name: &str) -> bool {
+    LENGTH.contains(&&*folded(name))
+}
+
+fn has(name: &str, words: &[&str]) -> bool {
+    let name = folded(name);
+    words.iter().any(|word| name.contains(word))
+}
+
+fn folded(name: &str) -> String {
+    name.to_lowercase().replace(['_', ' ', '-', '.'], "")
+}

@@ -1,0 +1,166 @@
+//! Fits a plan's actions to a table's model in the schema.
+//!
+//! | module | job |
+//! |---|---|
+//! | `keys` | pseudonym spaces, integer pseudonyms, lost zeros |
+//! | `dates` | dates as numbers or in parts; dates that would reveal the shift |
+//! | `ages` | age groups |
+//! | `screen` | the cells of kept columns |
+
+mod ages;
+mod dates;
+mod keys;
+mod screen;
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use medveil_deid_core::action;
+use medveil_deid_core::action::{Action, Change, ParameterError, Site, Transform};
+use medveil_deid_core::detect::{ColumnFinding, revise};
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::study::Study;
+use medveil_schema::screen::units_per_year;
+use medveil_schema::{Column, Table, ValueType};
+use serde_json::{Value, json};
+
+pub(super) use self::ages::{OLDEST, bounds};
+pub(super) use self::keys::IntegerPseudonyms;
+pub(super) use self::screen::Screen;
+use crate::bind::Fate;
+use crate::execute::Rows;
+
+/// A table's part of the schema, with its columns in the order of the file.
+pub(super) struct Modelled {
+    extract: Arc<Extract>,
+    pub(super) table: Table,
+    /// The column that leads to the patient.
+    pub(super) link: Option<usize>,
+}
+
+impl Modelled {
+    /// The model of a file, if the run has one. It replaces the detected kinds.
+    pub(super) fn find(
+        study: &Study,
+        file: &str,
+        findings: &mut [ColumnFinding],
+    ) -> Result<Option<Modelled>, TableError> {
+        let Some(extract) = study.extract() else { return Ok(None) };
+        let Some(mut table) = extract.schema().table(file).cloned() else { return Ok(None) };
+        let column = |finding: &mut ColumnFinding| {
+            let column = table.columns[table.position(&finding.name)?].clone();
+            revise(finding, column.kind);
+            Some(column)
+        };
+        let columns: Option<Vec<Column>> = findings.iter_mut().map(column).collect();
+        table.columns = columns.ok_or_else(|| TableError::new(Trouble::Changed))?;
+        let link = table.link().and_then(|link| table.position(&link.name));
+        Ok(Some(Modelled { extract: Arc::clone(extract), table, link }))
+    }
+
+    /// The patient that a cell of the link column leads to; empty if there is none.
+    pub(super) fn patient<'a>(&'a self, cell: &'a str) -> Cow<'a, str> {
+        let patient =
+            |at: usize| self.extract.index().patient(&self.table, &self.table.columns[at], cell);
+        self.link.map_or(Cow::Borrowed(cell), patient)
+    }
+
+    /// The key through which tables find their patient, unless it is a number of the patient. Such
+    /// a key stands for a visit, whatever its name.
+    pub(super) fn episode(&self) -> Option<usize> {
+        let indirect =
+            self.extract.schema().tables().iter().filter(|table| table.through.is_some());
+        let keys: Vec<&String> = indirect.filter_map(|table| table.link()?.key.as_ref()).collect();
+        let is_episode = |at: &usize| {
+            let column = &self.table.columns[*at];
+            column.kind == Some(Kind::UniqueId)
+                && column.key.as_ref().is_some_and(|key| keys.contains(&key))
+        };
+        self.link.into_iter().chain(0..self.table.columns.len()).find(is_episode)
+    }
+
+    /// The rule for a column, given the first that matches it.
+    pub(super) fn rule(&self, plan: &Plan, at: usize, matched: Option<usize>) -> Option<usize> {
+        let column = &self.table.columns[at];
+        let Some(rule) = matched.map(|rule| &plan.rules[rule]) else {
+            return plan.content_rule(&column.name).filter(|_| column.kind.is_none());
+        };
+        // Tables may join by an identity number. Removing it would tear them apart.
+        let breaks_join = column.key.is_some()
+            && column.kind.is_some_and(|kind| kind.namespace() != Kind::UniqueId.namespace())
+            && matches!(rule.matcher, Match::Kind(_))
+            && rule.action.method().change == Change::Removed;
+        let is_token = |rule: &usize| plan.rules[*rule].action.method().change.is_token();
+        let pseudonyms = || plan.rule_for_column("", Some(Kind::UniqueId)).filter(is_token);
+        breaks_join.then(pseudonyms).flatten().or(matched)
+    }
+
+    /// Prepares an action that changes a column.
+    pub(super) fn fate(
+        &self,
+        at: usize,
+        action: &dyn Action,
+        site: &Site<'_>,
+    ) -> Result<Fate, ParameterError> {
+        let column = &self.table.columns[at];
+        match action.method().change {
+            change if change.is_token() => keys::fate(column, action, site),
+            Change::Shifted => dates::shifted(self, column, action, site),
+            Change::Coarser if column.is_date() => dates::coarser(self, column, action, site),
+            Change::Coarser if column.kind == Some(Kind::Age) => {
+                wrapped(action, site, ages::AgeGroups)
+            }
+            Change::Removed if column.required && column.value_type == ValueType::Text => {
+                Fate::new(&*parsed("redact", json!({ "with": FILLER }))?, site)
+            }
+            _ => Fate::new(action, site),
+        }
+    }
+
+    /// What an action reads in place of a column's cells: ages in years, or the whole date of a
+    /// year. `None` if it reads the cells.
+    pub(super) fn inputs(
+        &self,
+        at: usize,
+        change: Change,
+        rows: &impl Rows,
+    ) -> Option<Vec<String>> {
+        let column = &self.table.columns[at];
+        let cells = rows.column(at).enumerate();
+        if change == Change::Shifted && column.value_type == ValueType::Year {
+            let dates = self.table.position(column.of.as_ref()?)?;
+            let is_day = |date: &&str| medveil_schema::dates::day(date).is_some();
+            let date = |(row, year)| Some(rows.text(row, dates)).filter(is_day).unwrap_or(year);
+            return Some(cells.map(date).map(str::to_owned).collect());
+        }
+        let unit = column.unit.as_deref().filter(|_| change == Change::Coarser)?;
+        let units = self.table.position(unit).filter(|units| *units != at);
+        let years = |(row, age): (usize, &str)| {
+            let per_year = units_per_year(units.map_or(unit, |units| rows.text(row, units)));
+            match age.trim().parse::<f64>().ok().zip(per_year) {
+                Some((age, per_year)) => (age.abs() / per_year).floor().to_string(),
+                None => age.to_owned(),
+            }
+        };
+        Some(cells.map(years).collect())
+    }
+}
+
+/// What a required text holds when it is removed.
+const FILLER: &str = "*";
+
+fn parsed(name: &str, parameters: Value) -> Result<Box<dyn Action>, ParameterError> {
+    (action::method(name).expect("callers name registered actions").parse)(parameters)
+}
+
+fn wrapped<T: Transform + 'static>(
+    action: &dyn Action,
+    site: &Site<'_>,
+    wrap: impl FnOnce(Box<dyn Transform>) -> T,
+) -> Result<Fate, ParameterError> {
+    let (method, transform) = (action.method(), Box::new(wrap(action.prepare(site)?)));
+    Ok(Fate::Apply { action: method.name, output: method.output, transform })
+}

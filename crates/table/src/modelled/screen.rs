@@ -1,0 +1,138 @@
+//! Checks every cell of a kept column. A cell of another kind is treated as the plan treats that
+//! kind, and one with an identifier of the run is removed.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use medveil_anonymity::fingerprint::{SEED, push};
+use medveil_anonymity::tally::FingerprintMap;
+use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
+use medveil_deid_core::extract::Notice;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::{Match, Plan, Unmatched};
+use medveil_deid_core::study::{Record, Study};
+use medveil_schema::screen::{announced, can_be, stray};
+
+use super::{FILLER, Modelled};
+use crate::bind::BoundColumn;
+use crate::execute::Rows;
+
+pub(crate) struct Screen {
+    /// The kinds that the plan keeps.
+    kept: Vec<Kind>,
+    /// The plan's actions on ages and on text.
+    actions: BTreeMap<Kind, Box<dyn Transform>>,
+    /// Whether a rule keeps each column by name. Then only direct identifiers are removed.
+    named: Vec<bool>,
+    /// Fingerprints of recent cells that are harmless with any patient.
+    harmless: Vec<AtomicU64>,
+    /// What recent item names announce.
+    items: Mutex<FingerprintMap<Option<Kind>>>,
+}
+
+impl Screen {
+    pub(crate) fn new(plan: &Plan, study: &Study, columns: &[BoundColumn]) -> Screen {
+        let action = |kind| Some(&plan.rules[plan.rule_for_column("", Some(kind))?].action);
+        let is_kept = |kind: &Kind| match action(*kind) {
+            _ if kind.class() == Class::DirectIdentifier => false,
+            Some(action) => action.method().change == Change::Kept,
+            None => plan.head.unmatched == Unmatched::Keep,
+        };
+        let prepared = |kind: Kind| {
+            let site = Site { study, kind: Some(kind), label: kind.name() };
+            Some((kind, action(kind)?.prepare(&site).ok()?))
+        };
+        let is_named = |column: &BoundColumn| {
+            let rule = column.rule.map(|rule| &plan.rules[rule]);
+            rule.is_some_and(|rule| matches!(rule.matcher, Match::Column(_)) && !rule.infers())
+        };
+        Screen {
+            kept: Kind::ALL.iter().copied().filter(is_kept).collect(),
+            actions: [Kind::Age, Kind::FreeText].into_iter().filter_map(prepared).collect(),
+            named: columns.iter().map(is_named).collect(),
+            harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),
+            items: Mutex::default(),
+        }
+    }
+
+    /// The rows of a column that must change, each with its new text or `None`. `patients` is
+    /// empty if the table has none.
+    pub(crate) fn column(
+        &self,
+        model: &Modelled,
+        at: usize,
+        rows: &impl Rows,
+        patients: &[Cow<'_, str>],
+        records: &[Record<'_>],
+    ) -> Vec<(usize, Option<String>)> {
+        let (column, identifiers) = (&model.table.columns[at], model.extract.index().identifiers());
+        let items = column.of.as_ref().and_then(|items| model.table.position(items));
+        let items = items.map(|items| self.announcements(rows, items)).unwrap_or_default();
+        let matters = |kind: &Kind| {
+            !self.kept.contains(kind)
+                && (!self.named[at] || kind.class() == Class::DirectIdentifier)
+        };
+        let (seed, mut changes) = (push(SEED, &column.name), Vec::new());
+        for (row, text) in rows.column(at).enumerate().filter(|(_, text)| !text.is_empty()) {
+            let item = items.get(row).copied().flatten();
+            let item = item.filter(|kind| matters(kind) && can_be(*kind, text));
+            let fingerprint = push(seed, text);
+            let slot = &self.harmless[(fingerprint >> 32) as usize % CACHE];
+            if item.is_none()
+                && (is_small_number(text) || slot.load(Ordering::Relaxed) == fingerprint)
+            {
+                continue;
+            }
+            let kind = item.or_else(|| stray(column, text, matters));
+            if kind.is_none() && !identifiers.may_be_in(text) {
+                slot.store(fingerprint, Ordering::Relaxed);
+                continue;
+            }
+            let (patient, record) =
+                (patients.get(row).map_or("", |patient| patient), &records[row]);
+            let subject = Some(Secret(patient)).filter(|_| !patient.is_empty());
+            let cell = Cell { value: Secret(text), subject, record, occurrence: at as u32 };
+            let residual = || Some((Notice::Residual(identifiers.find(text, patient)?.kind), None));
+            let treated =
+                kind.and_then(|kind| Some((Notice::Stray(kind), self.treat(kind, &cell)?)));
+            if let Some((notice, new)) = treated.or_else(residual) {
+                model.extract.notice(&model.table.file, &column.name, notice, record.origin().1);
+                let is_filled = column.required && text.contains(char::is_alphabetic);
+                changes.push((row, new.or_else(|| is_filled.then(|| FILLER.to_owned()))));
+            }
+        }
+        changes
+    }
+
+    /// The change to a stray cell, if any. Only text is rewritten: a typed column could not hold
+    /// `90+`.
+    fn treat(&self, kind: Kind, cell: &Cell<'_>) -> Option<Option<String>> {
+        let mut new = String::new();
+        match self.actions.get(&kind).map(|action| action.apply(cell, &mut new)) {
+            Some(Ok(Effect::Kept)) => None,
+            Some(Ok(Effect::Replaced)) if kind == Kind::FreeText => Some(Some(new)),
+            _ => Some(None),
+        }
+    }
+
+    fn announcements(&self, rows: &impl Rows, column: usize) -> Vec<Option<Kind>> {
+        let mut known = self.items.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.len() > 8 * CACHE {
+            known.clear();
+        }
+        let kind = |item| *known.entry(push(SEED, item)).or_insert_with(|| announced(item));
+        rows.column(column).map(kind).collect()
+    }
+}
+
+/// Most cells are numbers that are too short to identify anybody.
+#[inline]
+fn is_small_number(text: &str) -> bool {
+    let digits = text.bytes().filter(u8::is_ascii_digit).count();
+    text.len() <= 4 && digits == text.len()
+        || digits <= 5 && digits + 1 == text.len() && text.as_bytes().contains(&b'.')
+}
+
+const CACHE: usize = 1 << 13;

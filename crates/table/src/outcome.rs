@@ -1,0 +1,56 @@
+//! The protection of one table, and the result of its run.
+
+use medveil_deid_core::action::Refusal;
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::job::{Counts, Side};
+use medveil_deid_core::persons::{PatientColumns, Persons};
+use medveil_deid_core::search::SearchResult;
+
+use crate::bind::BoundColumn;
+use crate::generalise::Generalisation;
+use crate::linkage::Tie;
+
+/// The result of a run for one table.
+#[derive(Debug)]
+pub struct TableOutcome {
+    /// The format with its details, such as `csv (utf-8, comma)`.
+    pub format: String,
+    /// The decision about each column, and its effects.
+    pub columns: Vec<(BoundColumn, Counts)>,
+    /// For each column, the first value that was removed because its action could not read it: the
+    /// reason and the row.
+    pub refused: Vec<Option<(Refusal, u64)>>,
+    /// The input.
+    pub input: Side,
+    /// The output.
+    pub output: Side,
+    /// The number of dropped records.
+    pub dropped: u64,
+    /// The numbers of the dropped records in the file, from 0. They are listed only if the column
+    /// kinds were settled before the run.
+    pub dropped_records: Vec<u64>,
+    /// Risk and utility.
+    pub assessment: Assessment,
+    /// The patients or visits whose only record in this table was left out by the plan, as
+    /// fingerprints for other tables.
+    pub left_out: Vec<u64>,
+    /// The result of the search, if the plan asks for one.
+    pub search: Option<SearchResult>,
+    /// The columns that identify the patients, if one names them and quasi-identifiers are
+    /// released.
+    pub patients: Option<PatientColumns>,
+    /// The highest number of released records that one patient has, or slightly more. It is `None`
+    /// unless the caller asked for it and a column names the patients.
+    pub most_records: Option<u64>,
+    /// The patients, if they are followed over tables and releases.
+    pub persons: Option<Persons>,
+}
+
+/// Protection of the patients beyond the rules of the plan.
+#[derive(Debug, Default)]
+pub struct Protection<'a> {
+    /// The generalisation that the search found.
+    pub generalisation: Option<Generalisation>,
+    /// The ties to earlier releases; `None` if patients are not followed.
+    pub ties: Option<&'a [Tie]>,
+}

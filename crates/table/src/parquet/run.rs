@@ -1,0 +1,626 @@
+//! Runs a plan over Parquet files.
+//!
+//! Kept columns leave unchanged. Columns that an action changes keep their type, or become text if
+//! the action writes text. Removed values become null. The output has the compression of the input,
+//! but none of its metadata.
+//!
+//! A Parquet file has no header row: **row N in an error is record N, from 1**.
+//!
+//! Leaves are made from the values (see [`super::record`]), not from the bytes of the file.
+//! So a file keeps its root if another program writes it again with the same types. The leaves
+//! cover every column of the input, even those that are dropped.
+
+use std::fs::File;
+use std::io::Write;
+use std::num::NonZeroUsize;
+use std::path::Path;
+
+use arrow_array::{Array, ArrayRef, BooleanArray, RecordBatch, StringArray};
+use arrow_schema::{DataType, Field, SchemaRef};
+use arrow_select::filter::filter_record_batch;
+use arrow_select::zip::zip;
+use medveil_deid_core::action::{Output, Refusal};
+use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
+use medveil_deid_core::detect::{ColumnFinding, TableScanner};
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::{Builder, Hash, leaf};
+use medveil_deid_core::order::Order;
+use medveil_deid_core::persons::Persons;
+use medveil_deid_core::pipeline::Width;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{Prf, Study};
+use medveil_deid_core::{detect, merkle, pipeline};
+
+use super::file::{Batch, BatchSizes, Batches, Sink, Source, compression_name, schema};
+use super::order::OutgoingBatches;
+use super::reader::ParquetReader;
+use super::record::{Column, header};
+use super::text;
+use crate::alike::{Beside, Look, Terms, left_out};
+use crate::bind::{Binding, Fate};
+use crate::contributions::Contributions;
+use crate::execute::{NewColumn, Rows, Value, transform};
+use crate::generalise::{Chosen, Generalisation};
+use crate::linkage::{Follow, patient_columns};
+use crate::outcome::{Protection, TableOutcome};
+use crate::reading::Reading;
+use crate::survey::{Focus, Survey, SurveyPart};
+use crate::trial::sample_block;
+use crate::watch::is_watched;
+use crate::{contributions, execute, generalise, local};
+
+/// The number of rows that feed the utility figures of a large table, as for CSV.
+const UTILITY_ROWS: u64 = 50_000;
+
+/// Makes the first pass over a Parquet file whose plan asks for a search, as for
+/// [CSV](crate::search_csv).
+///
+/// # Errors
+/// The first fault in source order, with its place; a hierarchy that does not fit.
+pub fn search(
+    file: File,
+    plan: &Plan,
+    study: &Study,
+    keys: &FileKeys,
+    folder: Option<&Path>,
+    job: &Job<'_>,
+) -> Result<Option<Generalisation>, TableError> {
+    search_in(file, &Terms { plan, study, keys, beside: Beside::default() }, folder, job)
+}
+
+/// Like [`search`], for a table of a run that knows facts from the other tables.
+///
+/// # Errors
+/// Those of [`search`].
+pub(super) fn search_in(
+    file: File,
+    terms: &Terms<'_>,
+    folder: Option<&Path>,
+    job: &Job<'_>,
+) -> Result<Option<Generalisation>, TableError> {
+    if terms.plan.recodes_locally() {
+        return local::search::<ParquetReader>(file, terms, folder, job);
+    }
+    let Some((binding, focus, survey)) = survey(file, terms, job)? else { return Ok(None) };
+    Generalisation::search(terms, &binding, &focus, &survey, folder, job)
+}
+
+/// Counts what the rules release; `None` if the plan asks for no search.
+pub(super) fn survey(
+    file: File,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<Option<(Binding, Focus, Survey)>, TableError> {
+    let Terms { plan, keys, .. } = *terms;
+    let source = Source::open(file)?;
+    let (binding, cut) = bind(&source, terms, job)?;
+    let Some(focus) = generalise::focus(plan, &binding) else { return Ok(None) };
+    // Only released columns need a supported type.
+    released_schema(source.schema(), &binding)?;
+    let mut survey = Survey::new(&focus, &binding);
+    let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
+    pipeline::run(
+        width(job, cut),
+        || next(&mut batches, job),
+        |batch| {
+            let text = BatchText::new(&batch, job.max_record)?;
+            let leaves = text.leaves(&keys.input_leaves, batch.first, job.max_record)?;
+            let records = keys.noise.records(batch.first, &leaves);
+            let mut done =
+                transform(&binding, plan.head.invalid, &text, &records, batch.first + 1)?;
+            if let Some(alike) = terms.beside.alike {
+                alike.apply(terms, &binding, &text, batch.first, &mut done);
+            }
+            Ok((SurveyPart::new(&focus, &binding, &text, &done, batch.first + 1), batch.bytes))
+        },
+        |(part, bytes)| {
+            (job.progress)(bytes);
+            survey.absorb(part)
+        },
+    )?;
+    Ok(Some((binding, focus, survey.finish())))
+}
+
+/// The decision for every column, and the sizes of batches and row groups.
+pub(super) fn bind(
+    source: &Source,
+    terms: &Terms<'_>,
+    job: &Job<'_>,
+) -> Result<(Binding, BatchSizes), TableError> {
+    let (findings, cut) = detect_first(source, Some(terms.keys), job)?;
+    let mut binding = Binding::in_run(terms, findings)?;
+    let dates = job.hints.with(terms.plan).dates;
+    Reading::of_types(binding.columns.len(), dates)
+        .with_rounded(&source.rounded()?)
+        .wrap_actions(&mut binding, terms.study)?;
+    Ok((binding, cut))
+}
+
+/// Describes a table by its first records.
+pub(super) fn look(file: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
+    let source = Source::open(file)?;
+    let (binding, _) = bind(&source, terms, job)?;
+    match next(&mut source.head()?, job)? {
+        Some(batch) => Ok(Look::new(&binding, &BatchText::of_readable(&batch, job.max_record)?)),
+        None => Ok(Look::default()),
+    }
+}
+
+/// De-identifies one Parquet file, and generalises it by the result of its [search]. A release that
+/// changes the order of its records is held in memory.
+/// [`TableFormat::deidentify`](crate::TableFormat::deidentify) bounds that memory.
+///
+/// # Errors
+/// The first fault in source order, with its place. The output is incomplete then, and the caller
+/// must throw it away.
+pub fn deidentify(
+    file: File,
+    output: &mut (dyn Write + Send),
+    plan: &Plan,
+    study: &Study,
+    keys: &FileKeys,
+    protection: Protection<'_>,
+    job: &Job<'_>,
+) -> Result<TableOutcome, TableError> {
+    let terms = Terms { plan, study, keys, beside: Beside::default() };
+    deidentify_in(file, output, &terms, protection, job)
+}
+
+/// Like [`deidentify`], for a table of a run. It knows facts from the other tables, and has
+/// temporary files for data that does not fit into memory.
+///
+/// # Errors
+/// Those of [`deidentify`].
+pub(super) fn deidentify_in(
+    file: File,
+    output: &mut (dyn Write + Send),
+    terms: &Terms<'_>,
+    protection: Protection<'_>,
+    job: &Job<'_>,
+) -> Result<TableOutcome, TableError> {
+    let Terms { plan, study, keys, beside } = *terms;
+    let Protection { generalisation, ties } = protection;
+    let source = Source::open(file)?;
+    let (mut binding, cut) = bind(&source, terms, job)?;
+    if let Some(generalisation) = &generalisation {
+        generalisation.chosen.mark(&mut binding);
+    }
+    let binding = binding;
+    let follow = ties.and_then(|ties| Follow::new(&binding, ties));
+    let mut persons = follow.as_ref().map(Follow::persons);
+    let mut contributions = (beside.counted && binding.patient.is_some()).then(Contributions::new);
+    let spec = spec(&binding, source.rows);
+    let released = released_schema(source.schema(), &binding)?;
+    let mut assessor = Assessor::new(spec.clone());
+    let order = plan.shuffles().then(|| match beside.in_parts {
+        true => Order::of_parts(keys),
+        false => Order::new(&keys.noise, source.size),
+    });
+    let run = Run {
+        terms,
+        order: order.as_ref(),
+        binding: &binding,
+        chosen: generalisation.as_ref().map(|found| &found.chosen),
+        follow: follow.as_ref(),
+        spec: &spec,
+        followed: assessor.followed(),
+        released: &released,
+        max_record: job.max_record,
+        hashes_output: true,
+    };
+
+    let mut trees = (Builder::new(study.suite()), Builder::new(study.suite()));
+    trees.0.push(leaf(&keys.input_leaves, &header(source.schema())));
+    trees.1.push(leaf(&keys.output_leaves, &header(&released)));
+    let mut records_in = 0;
+    let mut dropped_records = Vec::new();
+    let (mut follows, mut left_out) = (0, Vec::new());
+    let mut counts = vec![Counts::default(); binding.columns.len()];
+    let mut refused = vec![None; binding.columns.len()];
+    let sink = Sink::new(output, released.clone(), source.compression, cut.group_rows)?;
+    let mut outgoing = OutgoingBatches::new(sink, trees.1);
+    if order.is_some() {
+        outgoing = outgoing.shuffled(&released, job.memory, beside.scratch);
+    }
+    let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
+    pipeline::run(
+        width(job, cut),
+        || next(&mut batches, job),
+        |batch| run.process(batch),
+        |done: BatchResult| {
+            trees.0.extend(&done.leaves_in);
+            records_in += done.leaves_in.len() as u64;
+            dropped_records.extend(done.dropped);
+            follows += done.followed;
+            left_out.extend(done.left_out);
+            counts.iter_mut().zip(&done.counts).for_each(|(total, part)| *total += *part);
+            refused.iter_mut().zip(done.refused).for_each(|(first, next)| *first = first.or(next));
+            assessor.absorb(done.part);
+            if let Some(contributions) = &mut contributions {
+                contributions.extend(done.patients);
+            }
+            if let (Some(persons), Some(part)) = (&mut persons, done.persons) {
+                persons.absorb(part)?;
+            }
+            (job.progress)(done.bytes_in);
+            outgoing.write(&done.records, &done.leaves_out, &done.ranks)
+        },
+    )?;
+    let (tree, bytes_out) = outgoing.finish()?;
+    // The header is a leaf, too.
+    let records_out = tree.count() - 1;
+    let patients = patient_columns(&binding);
+    Ok(TableOutcome {
+        format: format(&source),
+        columns: binding.columns.into_iter().zip(counts).collect(),
+        refused,
+        input: Side::new(&trees.0, records_in, source.size),
+        output: Side::new(&tree, records_out, bytes_out),
+        dropped: records_in - records_out,
+        dropped_records,
+        assessment: Assessment { followed: follows, ..assessor.finish() },
+        left_out,
+        search: generalisation.map(Generalisation::into_result),
+        patients,
+        most_records: contributions.map(|contributions| contributions.most()),
+        persons: persons.map(Persons::complete),
+    })
+}
+
+/// Specifies the measurements for a table with this number of records.
+pub(super) fn spec(binding: &Binding, records: u64) -> Spec {
+    binding.spec((records / UTILITY_ROWS).max(1))
+}
+
+/// The format of a file, for reports and schemas.
+pub(super) fn format(source: &Source) -> String {
+    format!("parquet ({})", compression_name(source.compression))
+}
+
+pub(super) fn next(batches: &mut Batches, job: &Job<'_>) -> Result<Option<Batch>, TableError> {
+    job.check()?;
+    batches.next_batch()
+}
+
+/// The number of threads and of batches in flight. Batches have the same size on every machine, so
+/// little memory means fewer of them in flight.
+pub(super) fn width(job: &Job<'_>, cut: BatchSizes) -> Width {
+    // A batch is held as columns and as text, both before and after its actions.
+    let cost = cut.batch_bytes.saturating_mul(6).max(1);
+    let room = NonZeroUsize::new(job.memory / cost).unwrap_or(NonZeroUsize::MIN);
+    let width = job.width();
+    Width { threads: width.threads.min(room), in_flight: width.in_flight.min(room) }
+}
+
+/// Detects the kinds of the columns from the first records, unless they are known. The size of
+/// these records decides the size of batches.
+pub(super) fn detect_first(
+    source: &Source,
+    keys: Option<&FileKeys>,
+    job: &Job<'_>,
+) -> Result<(Vec<ColumnFinding>, BatchSizes), TableError> {
+    let names = source.names()?;
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let mut scanner = TableScanner::new(&names, detect::Options::default());
+    let mut batches = source.head()?;
+    let (mut rows, mut bytes) = (0, 0);
+    while let Some(batch) = next(&mut batches, job)? {
+        let text = BatchText::of_readable(&batch, job.max_record)?;
+        text.scan(&mut scanner);
+        rows += text.rows as u64;
+        bytes += text.bytes() as u64;
+    }
+    let mut findings = scanner.finish();
+    keys.into_iter().for_each(|keys| keys.use_known_kinds(&mut findings));
+    Ok((findings, source.cut(bytes / rows.max(1))))
+}
+
+/// The released columns, with their types after the actions.
+pub(super) fn released_schema(
+    input: &SchemaRef,
+    binding: &Binding,
+) -> Result<SchemaRef, TableError> {
+    let mut fields = Vec::new();
+    for (c, (field, column)) in input.fields().iter().zip(&binding.columns).enumerate() {
+        let of = field.data_type();
+        if column.released() && !text::is_readable(of) {
+            let trouble = Trouble::Type(text::name(of));
+            return Err(TableError::at_column(c + 1, &column.finding.name, trouble));
+        }
+        match &column.fate {
+            Fate::Drop => {}
+            Fate::Keep | Fate::Apply { output: Output::Same, .. } if binding.typed.contains(&c) => {
+                fields.push(Field::new(field.name(), text::changed(of), true));
+            }
+            _ if column.level > 0 => fields.push(Field::new(field.name(), DataType::Utf8, true)),
+            // A cell of a watched column may be removed.
+            Fate::Keep => {
+                let nullable = field.is_nullable() || is_watched(column);
+                fields.push(Field::new(field.name(), of.clone(), nullable));
+            }
+            Fate::Apply { output: Output::Same, .. } => {
+                fields.push(Field::new(field.name(), text::changed(of), true));
+            }
+            Fate::Apply { output: Output::Text, .. } => {
+                fields.push(Field::new(field.name(), DataType::Utf8, true))
+            }
+        }
+    }
+    Ok(schema(fields.into_iter()))
+}
+
+/// A batch as text.
+pub(crate) struct BatchText {
+    columns: Vec<Option<Column>>,
+    rows: usize,
+}
+
+impl BatchText {
+    /// Reads all columns.
+    pub(super) fn new(batch: &Batch, max_record: usize) -> Result<BatchText, TableError> {
+        Self::of(batch, max_record, |_| true)
+    }
+
+    /// Reads the columns that detection can read.
+    pub(super) fn of_readable(batch: &Batch, max_record: usize) -> Result<BatchText, TableError> {
+        Self::of(batch, max_record, text::is_readable)
+    }
+
+    fn of(
+        batch: &Batch,
+        max_record: usize,
+        wanted: impl Fn(&DataType) -> bool,
+    ) -> Result<BatchText, TableError> {
+        // The text of a column can only be too long if its records exceed any sensible limit.
+        let column = |array: &ArrayRef| match wanted(array.data_type()) {
+            true => Column::new(array).map(Some),
+            false => Ok(None),
+        };
+        let columns: Result<Vec<_>, _> = batch.records.columns().iter().map(column).collect();
+        let columns = columns.map_err(|_| {
+            TableError::at_row(batch.first + 1, Trouble::TooLong { limit: max_record })
+        })?;
+        Ok(BatchText { columns, rows: batch.records.num_rows() })
+    }
+
+    pub(super) fn scan(&self, scanner: &mut TableScanner) {
+        for (c, column) in
+            self.columns.iter().enumerate().filter_map(|(c, column)| Some((c, column.as_ref()?)))
+        {
+            scanner.cells(c, (0..self.rows).map(|row| column.text(row).as_bytes()));
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        let columns = self.columns.iter().flatten();
+        columns
+            .map(|column| (0..self.rows).map(|row| column.text(row).len() + 4).sum::<usize>())
+            .sum()
+    }
+
+    /// The leaf of each record.
+    pub(super) fn leaves(
+        &self,
+        key: &Prf,
+        first: u64,
+        max_record: usize,
+    ) -> Result<Vec<Hash>, TableError> {
+        // Hashes many records at a time, but not more than fit into the cache.
+        const TOGETHER: usize = 64 << 10;
+        let mut leaves = Vec::with_capacity(self.rows);
+        let (mut bytes, mut ends) = (Vec::with_capacity(TOGETHER), Vec::new());
+        self.records(first, max_record, |_, record| {
+            if bytes.len() + record.len() > TOGETHER {
+                leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
+                bytes.clear();
+                ends.clear();
+            }
+            bytes.extend_from_slice(record);
+            ends.push(bytes.len());
+            Ok(())
+        })?;
+        leaves.extend(merkle::leaves(key, merkle::records(&bytes, &ends)));
+        Ok(leaves)
+    }
+
+    /// Passes each record to `each`, as the bytes of its leaf, with its row in the batch.
+    pub(super) fn records(
+        &self,
+        first: u64,
+        max_record: usize,
+        mut each: impl FnMut(usize, &[u8]) -> Result<(), TableError>,
+    ) -> Result<(), TableError> {
+        let (mut record, mut total) = (Vec::new(), 0usize);
+        for row in 0..self.rows {
+            record.clear();
+            self.columns.iter().flatten().for_each(|column| column.write(row, &mut record));
+            total = total.saturating_add(record.len());
+            // A dictionary can make a batch of any size from a small file.
+            if record.len() > max_record || total > LARGEST_TEXT {
+                let limit = max_record;
+                return Err(TableError::at_row(first + row as u64 + 1, Trouble::TooLong { limit }));
+            }
+            each(row, &record)?;
+        }
+        Ok(())
+    }
+}
+
+/// The highest size of a batch as text. New text is addressed by 32 bits, and actions may lengthen
+/// it.
+const LARGEST_TEXT: usize = 1 << 30;
+
+impl Rows for BatchText {
+    fn rows(&self) -> usize {
+        self.rows
+    }
+
+    fn text(&self, row: usize, column: usize) -> &str {
+        self.columns[column].as_ref().map_or("", |column| column.text(row))
+    }
+}
+
+/// The inputs that are the same for every batch.
+pub(super) struct Run<'a> {
+    pub(super) terms: &'a Terms<'a>,
+    pub(super) order: Option<&'a Order>,
+    pub(super) binding: &'a Binding,
+    pub(super) chosen: Option<&'a Chosen>,
+    pub(super) follow: Option<&'a Follow<'a>>,
+    pub(super) spec: &'a Spec,
+    pub(super) followed: Followed,
+    pub(super) released: &'a SchemaRef,
+    pub(super) max_record: usize,
+    /// Whether the leaves of the released records are made.
+    pub(super) hashes_output: bool,
+}
+
+/// The result for a batch.
+pub(super) struct BatchResult {
+    pub(super) records: RecordBatch,
+    pub(super) leaves_in: Vec<Hash>,
+    pub(super) leaves_out: Vec<Hash>,
+    /// The ranks of the released records, if they change their order.
+    pub(super) ranks: Vec<u128>,
+    pub(super) counts: Vec<Counts>,
+    pub(super) refused: Vec<Option<(Refusal, u64)>>,
+    pub(super) part: Part,
+    pub(super) persons: Option<Persons>,
+    /// The patients of the released records, if they are counted.
+    pub(super) patients: Vec<(u64, u32)>,
+    /// The numbers of the dropped records, if the caller needs them.
+    pub(super) dropped: Vec<u64>,
+    /// The number of records that were dropped because another table left out their person or
+    /// visit. `left_out` has the persons or visits that this table leaves out by its own rules.
+    pub(super) followed: u64,
+    pub(super) left_out: Vec<u64>,
+    pub(super) bytes_in: u64,
+}
+
+impl Run<'_> {
+    pub(super) fn process(&self, batch: Batch) -> Result<BatchResult, TableError> {
+        let text = BatchText::new(&batch, self.max_record)?;
+        let Terms { plan, keys, beside, .. } = *self.terms;
+        let leaves_in = text.leaves(&keys.input_leaves, batch.first, self.max_record)?;
+        let records = keys.noise.records(batch.first, &leaves_in);
+        let mut done =
+            transform(self.binding, plan.head.invalid, &text, &records, batch.first + 1)?;
+        if let Some(alike) = beside.alike {
+            alike.apply(self.terms, self.binding, &text, batch.first, &mut done);
+        }
+        if let Some(chosen) = self.chosen {
+            chosen.apply(self.binding, &text, &mut done, batch.first, batch.first + 1)?;
+        }
+        let people = execute::people(self.binding, &text);
+        let known = (people.as_slice(), &done);
+        let part =
+            execute::assess(self.spec, &self.followed, self.binding, &text, known, batch.first);
+        if let Some(trial) = self.terms.study.workload() {
+            sample_block(trial, self.binding, &text, &done, batch.first);
+        }
+        let persons = self.follow.map(|follow| follow.block(self.binding, &text, &records, &done));
+        let patients = match beside.counted {
+            true => contributions::released(&people, &done),
+            false => Vec::new(),
+        };
+
+        let mut arrays = Vec::with_capacity(self.released.fields().len());
+        let mut failure: Option<(usize, TableError)> = None;
+        for (c, column) in
+            self.binding.columns.iter().enumerate().filter(|(_, column)| column.released())
+        {
+            let (old, to) =
+                (batch.records.column(c), self.released.field(arrays.len()).data_type());
+            let array = match &done.columns[c] {
+                None => Ok(old.clone()),
+                Some(new) => changed(old, |row| text.text(row, c), new, to),
+            };
+            arrays.push(array.unwrap_or_else(|row| {
+                if failure.as_ref().is_none_or(|(first, _)| row < *first) {
+                    let (number, name) = (batch.first + row as u64 + 1, &column.finding.name);
+                    let trouble = Trouble::Fit(text::name(to));
+                    failure = Some((row, TableError::at_cell(number, c + 1, name, trouble)));
+                }
+                old.clone()
+            }));
+        }
+        if let Some((_, error)) = failure {
+            return Err(error);
+        }
+        let mut records = RecordBatch::try_new(self.released.clone(), arrays).map_err(|_| {
+            TableError::at_row(
+                batch.first + 1,
+                Trouble::Parquet("a column is not as declared".into()),
+            )
+        })?;
+        if done.dropped.contains(&true) {
+            let keep: BooleanArray = done.dropped.iter().map(|dropped| Some(!dropped)).collect();
+            records = filter_record_batch(&records, &keep).expect("one entry a row");
+        }
+        let kept = (batch.first..).zip(&done.dropped).filter(|(_, dropped)| !**dropped);
+        let ranks =
+            self.order.map(|order| kept.map(|(r, _)| order.rank(keys.noise.place(r))).collect());
+        let asked = keys.kinds.is_some();
+        let dropped = (batch.first..).zip(&done.dropped).filter(|(_, dropped)| asked && **dropped);
+        let dropped = dropped.map(|(record, _)| record).collect();
+        let left_out = left_out(self.terms, self.binding, &text, &done);
+        let out = Batch { records, first: batch.first, bytes: 0 };
+        // The leaves are made from the written values, because whoever checks the release will read
+        // those.
+        let leaves_out = match self.hashes_output {
+            true => BatchText::new(&out, usize::MAX)?.leaves(
+                &keys.output_leaves,
+                out.first,
+                usize::MAX,
+            )?,
+            false => Vec::new(),
+        };
+        Ok(BatchResult {
+            records: out.records,
+            leaves_in,
+            leaves_out,
+            ranks: ranks.unwrap_or_default(),
+            counts: done.counts,
+            refused: done.refused,
+            part,
+            persons,
+            patients,
+            dropped,
+            followed: done.followed,
+            left_out,
+            bytes_in: batch.bytes,
+        })
+    }
+}
+
+/// The new column, made from `old` and the results in `new`. The error is the first row that
+/// doesn't fit the type.
+fn changed<'a>(
+    old: &ArrayRef,
+    text: impl Fn(usize) -> &'a str,
+    new: &NewColumn,
+    to: &DataType,
+) -> Result<ArrayRef, usize> {
+    let kept: Vec<bool> = (0..old.len()).map(|row| matches!(new.get(row), Value::Kept)).collect();
+    if old.data_type() == to && !kept.contains(&false) {
+        return Ok(old.clone());
+    }
+    let as_text = text::is_text(to);
+    let nulls = old.logical_nulls();
+    let texts: StringArray = (0..old.len())
+        .map(|row| match new.get(row) {
+            Value::New(text) => Some(text),
+            Value::Removed => None,
+            // Unless the new column is text, a kept value is taken from the old column.
+            Value::Kept => (as_text && nulls.as_ref().is_none_or(|nulls| nulls.is_valid(row)))
+                .then(|| text(row)),
+        })
+        .collect();
+    let array = text::write(&texts, to)?;
+    match as_text || !kept.contains(&true) {
+        true => Ok(array),
+        false => zip(&BooleanArray::from(kept), old, &array).map_err(|_| 0),
+    }
+}
