@@ -1,6 +1,6 @@
 //! Exceptions. Their messages name the place of a fault, and contain no value of the data.
 
-use medveil_clinical::dataset::DatasetError;
+use medveil_clinical::dataset::{DatasetError, SetupError};
 use medveil_clinical::key_file::KeyFileError;
 use medveil_deid::detect::Language;
 use pyo3::create_exception;
@@ -71,6 +71,12 @@ impl From<DatasetError> for Fault {
             _ if error.is_refusal() => Fault::refused(message),
             _ => Fault::Data(message),
         }
+    }
+}
+
+impl From<SetupError> for Fault {
+    fn from(error: SetupError) -> Fault {
+        Fault::Data(in_python(&error.to_string()))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Whole runs over files and folders.
 //!
+//! - [`Run::new`] sets up a run from a plan and a user's options.
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
 //! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
 //!   ledger.
@@ -41,6 +42,7 @@ mod residual;
 mod review;
 mod scan;
 mod schema;
+mod setup;
 mod source;
 mod spool;
 mod stage;
@@ -64,6 +66,7 @@ pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
 pub use review::describe_join;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};
+pub use setup::{Run, RunOptions, SetupError};
 pub use source::{
     Hidden, Source, SourceError, Sources, discover, discover_plain, is_data, is_named_as_image,
     open_text,

@@ -1,16 +1,15 @@
 //! `medveil deid`.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use medveil_clinical::dataset::{self, DatasetError, Format, Released, Request, Stage};
-use medveil_clinical::key_file;
+use medveil_clinical::dataset::{
+    self, DatasetError, Format, Released, Request, Run, RunOptions, SetupError, Stage,
+};
 use medveil_deid::assess::Joined;
 use medveil_deid::decisions::Decisions;
 use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
-use medveil_deid::extract::Extract;
 use medveil_deid::kind::Kind;
 use medveil_deid::linked_codes::LinkedPatients;
 use medveil_deid::plan::{Match, Plan};
@@ -18,14 +17,14 @@ use medveil_deid::receipt::{FileReceipt, Receipt};
 use medveil_deid::report::{
     Document, IDENTIFIERS_REMOVED, LocalRecoding, Report, Warning, counted,
 };
-use medveil_deid::study::{MasterKey, Study};
+use medveil_deid::study::Study;
 use serde_json::json;
 
 use super::explanation::Explanation;
 use super::extract_summary;
 use super::plan_file::load_schema;
 use super::plan_file::{load_plan, plan_folder};
-use super::{job, known, random, read_key, total_size, write_new};
+use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
 use crate::console::{Console, Lang, interruptible};
 use crate::database;
@@ -49,60 +48,27 @@ pub fn check(args: &DeidArgs) -> Result<(), Failure> {
 /// De-identifies files or folders.
 pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
-    let mut plan = load_plan(&args.plan)?;
-    if args.subject.is_some() {
-        plan.head.subject.clone_from(&args.subject);
-    }
-    let plan = plan
-        .with_need(&args.need)
-        .map_err(|error| Failure::unusable(format!("--need: {error}")))?;
-    if args.schema.is_some() && !plan.infers_schema() {
-        return Err(Failure::unusable(console.text(
-            "--schema needs a plan with an `infer` rule, such as a built-in or drafted plan",
-            "--schema 需要含 `infer` 规则的方案，如内置方案或方案草案",
-        )));
-    }
-    let declared = Extract::declared(load_schema(args.schema.as_deref())?);
+    let plan = load_plan(&args.plan)?;
+    let options = options(args)?;
+    let failed = |error| setup_failure(error, console);
+    let plan = options.apply(plan).map_err(failed)?;
     #[cfg(feature = "node")]
     if plan.links() {
         // Before anything is taken from a quota.
         check(args)?;
         super::consortium::linkage::prepare_run(args, &plan, console)?;
     }
-    let key = match &args.key {
-        Some(path) if plan.draws_codes() => {
-            key_file::read_to_draw(path).map_err(Failure::unusable)?
-        }
-        Some(path) => read_key(path)?,
-        None => MasterKey::from_bytes(*random()?),
-    };
-    let key = known::beside(key, args.known.as_deref(), console)?;
+    let decisions = options.decisions.clone();
+    let run = Run::new(plan, options).map_err(failed)?;
+    let request = run.request(&args.inputs, console.language()).map_err(failed)?;
+    let Request { plan, study, .. } = request;
+    if let Some((list, path)) = study.known().zip(args.known.as_deref()) {
+        known::warn_if_empty(list, path, console);
+    }
     let explanation = begin_explanation(args, console)?;
-    let decisions = explanation.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
-    let id = args.study.clone().unwrap_or_else(|| plan.head.name.clone());
-    let now = chrono::Utc::now();
-    let study = Study::new(&key, &id, plan.head.suite, args.seed.as_ref().map(|seed| seed.0))
-        .in_year_of(now.timestamp().unsigned_abs())
-        .with_extract(declared)
-        .with_recipient(args.recipient.unwrap_or_default())
-        .with_workload(args.workload.clone())
-        .explaining(decisions.clone());
     let cancelled = interruptible();
     let bar = console.progress(total_size(&args.inputs));
     let progress = |bytes| bar.inc(bytes);
-    let time = now.format("%Y-%m-%d %H:%M UTC").to_string();
-    let request = Request {
-        inputs: &args.inputs,
-        plan: &plan,
-        key: &key,
-        study: &study,
-        folder: plan_folder(&args.plan),
-        earlier: &args.earlier,
-        output_leaf_key: *random()?,
-        time: &time,
-        language: console.language(),
-        settled: &BTreeMap::new(),
-    };
     let target = args.into.as_deref().map(database::open).transpose()?;
     let mut deliver = |receipt: &Receipt, folder: &Path| {
         let piped = match (args.stdout, &receipt.files[..]) {
@@ -128,7 +94,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     bar.finish_and_clear();
     let released = match released {
         Err(DatasetError::Refused { reasons, report }) => {
-            return Err(refused(&reasons, &report, &study, args, console));
+            return Err(refused(&reasons, &report, study, args, console));
         }
         other => other?,
     };
@@ -136,7 +102,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         explanation.add_run(&decisions, &released.receipt)?;
         explanation.finish()?;
     }
-    let document = Document::new(&released.report, &study);
+    let document = Document::new(&released.report, study);
     let steward = write_for_steward(&document, args, console)?;
     let (receipt, figures) = (&released.receipt, &released.figures);
     if args.json {
@@ -144,7 +110,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "out": args.out,
             "plan": plan.head.name,
             "plan_sha256": hex(&receipt.plan_sha256),
-            "study": id,
+            "study": study.id(),
             "day": receipt.day,
             "files": figures.files,
             "output_root": hex(&receipt.output_root),
@@ -169,7 +135,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "resources": Resources::since(start),
         }));
     }
-    summary(&released, &plan, console);
+    summary(&released, plan, console);
     extract_summary::conclusions(&document, console);
     if args.key.is_none() {
         console.note(console.text(
@@ -194,6 +160,32 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         steward.display()
     ));
     Ok(())
+}
+
+fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {
+    let mut options = RunOptions::default();
+    options.key.clone_from(&args.key);
+    options.known.clone_from(&args.known);
+    options.study.clone_from(&args.study);
+    options.subject.clone_from(&args.subject);
+    options.need.clone_from(&args.need);
+    options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
+    options.seed = args.seed.as_ref().map(|seed| seed.0);
+    options.recipient = args.recipient.unwrap_or_default();
+    options.workload.clone_from(&args.workload);
+    options.decisions = args.explain.as_ref().map(|_| Arc::new(Decisions::new(args.quote)));
+    options.plan_folder = plan_folder(&args.plan).map(Path::to_path_buf);
+    options.earlier.clone_from(&args.earlier);
+    Ok(options)
+}
+
+fn setup_failure(error: SetupError, console: &Console) -> Failure {
+    match (error, console.lang()) {
+        (SetupError::SchemaWithoutInference, Lang::Zh) => {
+            Failure::unusable("--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")
+        }
+        (error, _) => Failure::unusable(error),
+    }
 }
 
 /// Begins the file of `--explain`, if it is asked for.

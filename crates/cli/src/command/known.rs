@@ -15,14 +15,19 @@ pub(super) fn open(path: &Path) -> Result<KnownList, Failure> {
     })
 }
 
-/// Reads a list, and warns of an empty one: a failed export leaves such a file.
+/// Reads a list, and warns of an empty one.
 pub(super) fn read(path: &Path, console: &Console) -> Result<KnownList, Failure> {
     let list = open(path)?;
+    warn_if_empty(&list, path, console);
+    Ok(list)
+}
+
+/// A failed export leaves an empty list.
+pub(super) fn warn_if_empty(list: &KnownList, path: &Path, console: &Console) {
     if list.known().is_empty() {
         let said = console.text("the list of known names is empty", "已知人员清单为空");
         console.note(format_args!("{}: {said}", path.display()));
     }
-    Ok(list)
 }
 
 /// The key together with the list at `path`, if one is named.

@@ -1,22 +1,18 @@
 //! Applies a plan.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, Request};
-use medveil_clinical::key_file;
+use medveil_clinical::dataset::{self, Request, RunOptions};
 use medveil_deid::detect::Language;
-use medveil_deid::extract::Extract;
 use medveil_deid::plan::Plan;
 use medveil_deid::receipt::Receipt;
 use medveil_deid::report::{Document, IDENTIFIERS_REMOVED, Warning};
-use medveil_deid::study::{MasterKey, Study};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::schema::declared;
-use super::{Reading, Run, now, random, seed, with_known};
+use super::{Reading, Run, seed};
 use crate::cluster::Brief;
 use crate::fault::{Fault, in_python};
 use crate::inputs::Inputs;
@@ -45,53 +41,39 @@ pub(super) struct Deidentify {
     reading: Reading,
 }
 
+impl Deidentify {
+    fn options(&self) -> Result<RunOptions, Fault> {
+        let tasks: Result<_, _> = self.workload.iter().map(|task| task.parse()).collect();
+        let mut options = RunOptions::default();
+        options.key.clone_from(&self.key);
+        options.known.clone_from(&self.known);
+        options.study.clone_from(&self.study);
+        options.subject.clone_from(&self.subject);
+        options.need.clone_from(&self.need);
+        options.schema = self.schema.as_deref().map(|text| declared(Some(text))).transpose()?;
+        options.seed = self.seed.as_deref().map(seed).transpose()?;
+        options.recipient = self.recipient.parse().map_err(Fault::data)?;
+        options.workload = tasks.map_err(Fault::data)?;
+        options.plan_folder.clone_from(&self.folder);
+        options.earlier.clone_from(&self.earlier);
+        Ok(options)
+    }
+}
+
 impl Run for Deidentify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
-        let mut plan = Plan::read(self.plan.as_bytes()).map_err(Fault::data)?;
-        if self.subject.is_some() {
-            plan.head.subject.clone_from(&self.subject);
-        }
-        let plan = plan.with_need(&self.need).map_err(Fault::data)?;
-        let plan = plan;
-        if self.schema.is_some() && !plan.infers_schema() {
-            return Err(Fault::data(
-                "schema: it needs a plan with an `infer` rule, such as a built-in or drafted plan",
-            ));
-        }
-        let declared = Extract::declared(declared(self.schema.as_deref())?);
+        let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::data)?;
         if inputs.cluster.is_some() && plan.draws_codes() {
             return Err(Fault::data(
                 "the plan draws random codes, and two workers would draw two for one patient; use \
                  keyed codes, or a single machine",
             ));
         }
-        let key = match &self.key {
-            Some(path) if plan.draws_codes() => key_file::read_to_draw(path)?,
-            Some(path) => key_file::read(path)?,
-            None => MasterKey::from_bytes(*random()?),
-        };
-        let key = with_known(key, self.known.as_deref())?;
-        let seed = self.seed.as_deref().map(seed).transpose()?;
-        let id = self.study.as_deref().unwrap_or(&plan.head.name);
-        let now_seconds = chrono::Utc::now().timestamp().unsigned_abs();
-        let tasks: Result<_, _> = self.workload.iter().map(|task| task.parse()).collect();
-        let study = Study::new(&key, id, plan.head.suite, seed)
-            .in_year_of(now_seconds)
-            .with_recipient(self.recipient.parse().map_err(Fault::data)?)
-            .with_workload(tasks.map_err(Fault::data)?)
-            .with_extract(declared);
-        let request = Request {
-            inputs: inputs.paths(),
-            plan: &plan,
-            key: &key,
-            study: &study,
-            folder: self.folder.as_deref(),
-            earlier: &self.earlier,
-            output_leaf_key: *random()?,
-            time: &now(),
-            language: Language::En,
-            settled: &BTreeMap::new(),
-        };
+        let options = self.options()?;
+        let seed = options.seed;
+        let run = dataset::Run::new(plan, options)?;
+        let request = run.request(inputs.paths(), Language::En)?;
+        let Request { plan, key, study, .. } = request;
         let job = self.reading.job(cancelled)?;
         let released = match &inputs.cluster {
             None => dataset::deidentify(&request, &self.out, self.overwrite, &job)?,
@@ -102,9 +84,9 @@ impl Run for Deidentify {
                     plan: plan.to_json().to_string(),
                     key: cluster.key()?,
                     commitment: key.commitment(),
-                    study: id.to_owned(),
+                    study: study.id().to_owned(),
                     seed,
-                    seconds: now_seconds,
+                    seconds: run.unix_seconds(),
                     name: name.clone(),
                     output_leaf_key: request.output_leaf_key,
                 });
@@ -137,7 +119,7 @@ impl Run for Deidentify {
                 warnings.push(format!("{}: {}", file.path, in_python(&warning.words.en)));
             }
         }
-        let document = Document::new(&released.report, &study);
+        let document = Document::new(&released.report, study);
         Ok(json!({
             "files": released.receipt.files.iter().map(|file| &file.path).collect::<Vec<_>>(),
             "notes": notes.collect::<Vec<_>>(),

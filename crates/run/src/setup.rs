@@ -1,0 +1,211 @@
+//! Turns a user's options into the plan, key and study of a run. Every front end starts here.
+//!
+//! The set-up reads the clock and draws the random keys, so that the run itself is deterministic.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use medveil_deid_core::assess::Recipient;
+use medveil_deid_core::decisions::Decisions;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::known_list::{KnownList, KnownListError};
+use medveil_deid_core::plan::{Plan, PlanError};
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_deid_core::utility::Task;
+use medveil_schema::Schema;
+use zeroize::Zeroizing;
+
+use crate::Request;
+use crate::key_file::{self, KeyFileError};
+
+/// The options of a run, as in `medveil deid`. All of them are optional.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct RunOptions {
+    /// The key file. Without one, a random key is used once and discarded.
+    pub key: Option<PathBuf>,
+    /// A list of people whom `clean-text` must find in any text.
+    pub known: Option<PathBuf>,
+    /// The study's identifier. The default is the plan's name.
+    pub study: Option<String>,
+    /// The column that identifies the patient, overriding the plan's.
+    pub subject: Option<String>,
+    /// Columns that local recoding must keep useful.
+    pub need: Vec<String>,
+    /// Declarations that override schema inference.
+    pub schema: Option<Schema>,
+    /// The seed of the noise.
+    pub seed: Option<[u8; 32]>,
+    /// Facts about the recipient, for the risk assessment.
+    pub recipient: Recipient,
+    /// Analyses to compare before and after de-identification.
+    pub workload: Vec<Task>,
+    /// Collects the decisions of `clean-text`.
+    pub decisions: Option<Arc<Decisions>>,
+    /// The folder of the plan's hierarchy files.
+    pub plan_folder: Option<PathBuf>,
+    /// The folders of earlier releases to the same recipient.
+    pub earlier: Vec<PathBuf>,
+}
+
+impl RunOptions {
+    /// Applies the options that change the plan. [`Run::new`] does this, too; repeating it has no
+    /// further effect.
+    pub fn apply(&self, mut plan: Plan) -> Result<Plan, SetupError> {
+        if self.subject.is_some() {
+            plan.head.subject.clone_from(&self.subject);
+        }
+        let plan = plan.with_need(&self.need).map_err(SetupError::Need)?;
+        if self.schema.is_some() && !plan.infers_schema() {
+            return Err(SetupError::SchemaWithoutInference);
+        }
+        Ok(plan)
+    }
+
+    fn read_key(&self, plan: &Plan) -> Result<MasterKey, SetupError> {
+        let key = match &self.key {
+            Some(path) if plan.draws_codes() => key_file::read_to_draw(path)?,
+            Some(path) => key_file::read(path)?,
+            None => MasterKey::from_bytes(*random()?),
+        };
+        let Some(path) = &self.known else { return Ok(key) };
+        let unreadable = |error| SetupError::KnownList { path: path.clone(), error };
+        Ok(key.with_known(KnownList::open(path).map_err(unreadable)?))
+    }
+}
+
+/// A run that is ready for its inputs. If the plan draws random codes, the key's table of codes
+/// stays locked until the run is dropped.
+pub struct Run {
+    plan: Plan,
+    key: MasterKey,
+    study: Study,
+    plan_folder: Option<PathBuf>,
+    earlier: Vec<PathBuf>,
+    unix_seconds: u64,
+    time: String,
+}
+
+impl Run {
+    /// Applies the options to the plan, reads the key and derives the study.
+    pub fn new(plan: Plan, options: RunOptions) -> Result<Run, SetupError> {
+        let plan = options.apply(plan)?;
+        let key = options.read_key(&plan)?;
+        let now = chrono::Utc::now();
+        let unix_seconds = now.timestamp().unsigned_abs();
+        let id = options.study.as_deref().unwrap_or(&plan.head.name);
+        let study = Study::new(&key, id, plan.head.suite, options.seed)
+            .in_year_of(unix_seconds)
+            .with_extract(Extract::declared(options.schema.unwrap_or_default()))
+            .with_recipient(options.recipient)
+            .with_workload(options.workload)
+            .explaining(options.decisions);
+        Ok(Run {
+            plan,
+            key,
+            study,
+            plan_folder: options.plan_folder,
+            earlier: options.earlier,
+            unix_seconds,
+            time: now.format("%Y-%m-%d %H:%M UTC").to_string(),
+        })
+    }
+
+    /// The request for [`deidentify`](crate::deidentify()), with a fresh key for the output's
+    /// Merkle leaves. The report opens in `language`.
+    pub fn request<'a>(
+        &'a self,
+        inputs: &'a [PathBuf],
+        language: Language,
+    ) -> Result<Request<'a>, SetupError> {
+        Ok(Request {
+            inputs,
+            plan: &self.plan,
+            key: &self.key,
+            study: &self.study,
+            folder: self.plan_folder.as_deref(),
+            output_leaf_key: *random()?,
+            earlier: &self.earlier,
+            time: &self.time,
+            language,
+            settled: const { &BTreeMap::new() },
+        })
+    }
+
+    /// The start of the run. Workers on other machines compute ages from it.
+    pub fn unix_seconds(&self) -> u64 {
+        self.unix_seconds
+    }
+}
+
+/// The reasons why a run cannot be set up.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SetupError {
+    /// Columns are needed, but the plan does not recode locally.
+    #[error("--need: {0}")]
+    Need(PlanError),
+    /// A schema is declared, but the plan would ignore it.
+    #[error("--schema needs a plan with an `infer` rule, such as a built-in or drafted plan")]
+    SchemaWithoutInference,
+    /// The key file or its table of codes is unusable.
+    #[error(transparent)]
+    Key(#[from] KeyFileError),
+    /// The list of known people is unreadable.
+    #[error("cannot read the known names, `{}`: {error}", path.display())]
+    KnownList {
+        /// The list's file.
+        path: PathBuf,
+        /// Why it is unreadable.
+        error: KnownListError,
+    },
+    /// The operating system's random number generator failed.
+    #[error("the system gives no random numbers: {0}")]
+    Random(getrandom::Error),
+}
+
+fn random() -> Result<Zeroizing<[u8; 32]>, SetupError> {
+    let mut bytes = Zeroizing::new([0; 32]);
+    getrandom::fill(bytes.as_mut_slice()).map_err(SetupError::Random)?;
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid_core::plan::builtin;
+
+    use super::*;
+
+    fn plan(name: &str) -> Plan {
+        Plan::from_toml(builtin::text(name).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn runs_without_a_key_file_share_no_key() {
+        let runs = [(); 2].map(|()| Run::new(plan("dicom-basic"), RunOptions::default()).unwrap());
+        let [one, other] = runs.each_ref().map(|run| run.request(&[], Language::En).unwrap());
+        assert_ne!(one.key.commitment(), other.key.commitment());
+        assert_ne!(one.output_leaf_key, other.output_leaf_key);
+        assert_eq!(one.study.id(), "dicom-basic");
+    }
+
+    #[test]
+    fn applying_the_options_twice_gives_the_same_plan() {
+        let (subject, need) = (Some("mrn".into()), vec!["age".into()]);
+        let options = RunOptions { subject, need, ..RunOptions::default() };
+        let once = options.apply(plan("gbt-37964-controlled")).unwrap();
+        assert_ne!(once.to_json(), plan("gbt-37964-controlled").to_json());
+        assert_eq!(once.to_json(), options.apply(once).unwrap().to_json());
+    }
+
+    #[test]
+    fn options_that_the_plan_would_ignore_are_refused() {
+        let error = |options| Run::new(plan("dicom-basic"), options).err();
+        let schema = RunOptions { schema: Some(Schema::default()), ..RunOptions::default() };
+        assert!(matches!(error(schema), Some(SetupError::SchemaWithoutInference)));
+        let need = RunOptions { need: vec!["age".into()], ..RunOptions::default() };
+        assert!(matches!(error(need), Some(SetupError::Need(_))));
+    }
+}
