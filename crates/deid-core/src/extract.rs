@@ -69,6 +69,7 @@ impl Extract {
     }
 
     /// The model of the tables.
+    #[inline]
     pub fn schema(&self) -> &Schema {
         &self.schema
     }
@@ -79,6 +80,7 @@ impl Extract {
     }
 
     /// The facts from all rows.
+    #[inline]
     pub fn index(&self) -> &Index {
         &self.index
     }

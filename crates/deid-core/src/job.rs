@@ -42,6 +42,7 @@ impl Job<'_> {
     }
 
     /// Fails if the run has been stopped.
+    #[inline]
     pub fn check(&self) -> Result<(), TableError> {
         if self.cancelled.load(Ordering::Relaxed) {
             Err(TableError::new(Trouble::Interrupted))

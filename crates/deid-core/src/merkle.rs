@@ -34,6 +34,7 @@ pub const LEAF: u8 = 0x00;
 const NODE: u8 = 0x01;
 
 /// The leaf of a record under the dataset's key.
+#[inline]
 pub fn leaf(key: &Prf, record: &[u8]) -> Hash {
     key.tag(&[&[LEAF], record])
 }

@@ -50,6 +50,7 @@ impl Order {
     }
 
     /// The rank of the record at this place in the source.
+    #[inline]
     pub fn rank(&self, place: u64) -> u128 {
         let mut block = Array::from(u128::from(place).to_be_bytes());
         self.0.encrypt_block(&mut block);

@@ -64,6 +64,7 @@ impl Prf {
 
     /// The means to compute many tags in parallel, if that is faster than one by one.
     #[doc(hidden)]
+    #[inline]
     pub fn lanes(&self) -> Option<Lanes> {
         Lanes::new(match self {
             Prf::Sha256(_) => Function::Sha256,
@@ -71,6 +72,7 @@ impl Prf {
         })
     }
 
+    #[inline]
     fn message<'a>(&'a self, lead: &'a [u8], body: &'a [u8]) -> Option<Message<'a>> {
         match self {
             Prf::Sha256(mac) => mac.message(lead, body),

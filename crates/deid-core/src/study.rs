@@ -210,6 +210,7 @@ impl Study {
     }
 
     /// What is known of the whole input.
+    #[inline]
     pub fn extract(&self) -> Option<&Arc<Extract>> {
         self.extract.as_ref()
     }
@@ -264,6 +265,7 @@ impl Study {
     }
 
     /// The day for which ages are calculated if the plan names none.
+    #[inline]
     pub fn day(&self) -> Date {
         self.day
     }
@@ -288,6 +290,7 @@ impl Study {
     }
 
     /// The family of cryptographic functions that the study uses.
+    #[inline]
     pub fn suite(&self) -> Suite {
         self.suite
     }
@@ -387,6 +390,7 @@ impl NoiseKey {
 
     /// The place of a record in the larger file. If this file is no part of another, its place in
     /// this file.
+    #[inline]
     pub fn place(&self, index: u64) -> u64 {
         let place = |positions: &Arc<[u64]>| {
             let place = usize::try_from(index.checked_sub(self.first)?).ok()?;
@@ -410,6 +414,7 @@ impl NoiseKey {
     ///   noise by averaging releases.
     /// - A changed record gets new noise. So the difference between two releases doesn't show the
     ///   change.
+    #[inline]
     pub fn record(&self, index: u64, leaf: [u8; 32]) -> Record<'_> {
         Record {
             noise: self,
@@ -455,6 +460,7 @@ pub struct Record<'a> {
 
 impl Record<'_> {
     /// Tells the names, numbers and addresses of the people in the record. The first call counts.
+    #[inline]
     pub fn tell(&self, said: impl FnOnce() -> Vec<(Kind, String)>) {
         self.told.get_or_init(said);
     }
@@ -466,11 +472,13 @@ impl Record<'_> {
 
     /// The file of the record, and its index there.
     #[doc(hidden)]
+    #[inline]
     pub fn origin(&self) -> (Arc<str>, u64) {
         (Arc::clone(&self.noise.file), self.index)
     }
 
     /// The message from which the key of the record's random streams is derived.
+    #[inline]
     fn seed(&self) -> [u8; 40] {
         let mut seed = [0; 40];
         seed[..8].copy_from_slice(&self.index.to_be_bytes());

@@ -170,11 +170,13 @@ impl Change {
 
     /// Whether a token replaces the value. Equal values have equal tokens, and different values
     /// have different ones.
+    #[inline]
     pub fn is_token(self) -> bool {
         matches!(self, Change::Pseudonym | Change::Hashed | Change::Encrypted)
     }
 
     /// Whether the result cannot be computed from the value without the key.
+    #[inline]
     pub fn is_secret(self) -> bool {
         self.is_token() || matches!(self, Change::Noised | Change::Shifted)
     }
@@ -406,6 +408,7 @@ pub trait Tagged {
 
     /// The text of a cell that is to be hashed. If the action [reads](Reads::Subject) the patient,
     /// the text depends on the patient alone.
+    #[inline]
     fn text<'a>(&self, cell: &Cell<'a>) -> Cow<'a, str>;
 
     /// [`Transform::apply`], with the tag of that text given.
@@ -448,11 +451,13 @@ pub struct Secret<'a>(pub &'a str);
 impl<'a> Secret<'a> {
     /// The normalised text (see [`crate::cell::text`]). Actions use it, so that spelling makes no
     /// difference.
+    #[inline]
     pub fn text(self) -> Cow<'a, str> {
         cell::text(self.0)
     }
 
     /// The identity that it names (see [`crate::cell::identity`]).
+    #[inline]
     pub fn identity(self) -> Cow<'a, str> {
         cell::identity(self.0)
     }
@@ -555,6 +560,7 @@ fn read_name(from: &mut impl std::io::Read) -> std::io::Result<&'static str> {
 impl Refusal {
     /// Whether the run stops, even if the plan removes unreadable values. Someone who knows the
     /// file can resolve such a value.
+    #[inline]
     pub fn stops(self) -> bool {
         matches!(self, Refusal::DateOrder | Refusal::Rounded | Refusal::Unlinked)
     }

@@ -179,6 +179,7 @@ pub const SUPPRESSED: &str = "*";
 
 /// The fingerprint of a patient, from the text that [identifies](crate::cell::identity) him.
 #[doc(hidden)]
+#[inline]
 pub fn person(identity: &str) -> u64 {
     push(SEED, identity)
 }
@@ -433,6 +434,7 @@ impl Part {
     }
 
     /// Adds a record without any value, which belongs to nobody.
+    #[inline]
     pub fn empty_row(&mut self) {
         self.empty += 1;
     }

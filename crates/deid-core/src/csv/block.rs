@@ -182,11 +182,13 @@ impl<'a> Block<'a> {
     }
 
     /// The number of records.
+    #[inline]
     pub fn records(&self) -> usize {
         self.fields.records()
     }
 
     /// The number of columns.
+    #[inline]
     pub fn columns(&self) -> usize {
         self.fields.columns
     }
@@ -213,6 +215,7 @@ impl<'a> Block<'a> {
     }
 
     /// The raw bytes, and the places of their fields.
+    #[inline]
     fn as_it_stands(&self) -> (&[u8], &Fields) {
         match &self.raw {
             Some((raw, fields)) => (raw, fields),
@@ -238,18 +241,21 @@ impl<'a> Block<'a> {
     }
 
     /// The line end of a record. It is empty if the file ends without one.
+    #[inline]
     pub fn line_end(&self, record: usize) -> &[u8] {
         let (raw, fields) = self.as_it_stands();
         &raw[fields.range(record, fields.columns - 1).end..fields.record(record).end]
     }
 
     /// The raw bytes of a field, with its quotes.
+    #[inline]
     pub fn raw_field(&self, record: usize, column: usize) -> &[u8] {
         let (raw, fields) = self.as_it_stands();
         &raw[fields.range(record, column)]
     }
 
     /// Whether the raw field equals the one in the record before. Then the texts are equal, too.
+    #[inline]
     pub fn repeats(&self, record: usize, column: usize) -> bool {
         record > 0 && self.raw_field(record, column) == self.raw_field(record - 1, column)
     }
@@ -267,6 +273,7 @@ impl<'a> Block<'a> {
     }
 
     /// The raw bytes of neighbouring fields, with the delimiters between them.
+    #[inline]
     pub fn raw_fields(&self, record: usize, first: usize, last: usize) -> &[u8] {
         let (raw, fields) = self.as_it_stands();
         &raw[fields.range(record, first).start..fields.range(record, last).end]

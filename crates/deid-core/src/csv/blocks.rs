@@ -233,6 +233,7 @@ fn cut(bytes: &[u8], delimiter: u8) -> Cut {
 
 /// The quote that closes the field whose content starts at `from`. Doubled quotes belong to the
 /// content.
+#[inline]
 pub fn closing_quote(bytes: &[u8], mut from: usize) -> Option<usize> {
     loop {
         let at = from + memchr(QUOTE, &bytes[from..])?;

@@ -7,6 +7,7 @@ use super::dialect::Dialect;
 use super::encoding::Encoding;
 
 /// Appends `text` as a field, with quotes if it needs them.
+#[inline]
 pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>) {
     let quoted = has_marks(text.as_bytes(), dialect.delimiter) || (alone && text.is_empty());
     if quoted {
@@ -28,6 +29,7 @@ pub fn write_field(text: &str, dialect: &Dialect, alone: bool, out: &mut Vec<u8>
 }
 
 /// Whether [`write_field`] would write each part of `text` byte for byte, among other fields.
+#[inline]
 pub fn is_verbatim(text: &str, dialect: &Dialect) -> bool {
     !has_marks(text.as_bytes(), dialect.delimiter)
         && (!matches!(dialect.encoding, Encoding::Gb18030) || text.is_ascii())
