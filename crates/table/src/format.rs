@@ -230,3 +230,114 @@ pub trait TableFormat: Debug + Sync {
         job: &Job<'_>,
     ) -> Result<Option<Persons>, TableError>;
 }
+
+/// Implements the methods of [`TableFormat`] that only read cells, given the format's
+/// [`Reader`](crate::reader::Reader). They cannot be default methods: the trait is used as an
+/// object, and the reader is a type parameter.
+macro_rules! reader_methods {
+    ($reader:ty) => {
+        fn cells(
+            &self,
+            input: File,
+            each: &mut (dyn FnMut(&dyn medveil_schema::Cells) + Send),
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            crate::reader::cells::<$reader>(input, each, job)
+        }
+
+        fn refuse_rounded(
+            &self,
+            input: File,
+            subject: &str,
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            crate::watch::refuse_rounded::<$reader>(input, subject, job)
+        }
+
+        fn distinct(
+            &self,
+            input: File,
+            wanted: &dyn Fn(&str) -> bool,
+            limit: usize,
+            job: &Job<'_>,
+        ) -> Result<Vec<crate::Distinct>, TableError> {
+            crate::distinct::distinct::<$reader>(input, wanted, limit, job)
+        }
+
+        fn columns(
+            &self,
+            input: File,
+            wanted: &dyn Fn(&str) -> bool,
+            stride: u64,
+            job: &Job<'_>,
+        ) -> Result<Vec<(String, medveil_deid_core::utility::Column)>, TableError> {
+            crate::columns::select::<$reader>(
+                input,
+                wanted,
+                (stride, &crate::Filter::default()),
+                job,
+            )
+        }
+
+        fn select(
+            &self,
+            input: File,
+            wanted: &dyn Fn(&str) -> bool,
+            filter: &crate::Filter<'_>,
+            job: &Job<'_>,
+        ) -> Result<Vec<(String, medveil_deid_core::utility::Column)>, TableError> {
+            crate::columns::select::<$reader>(input, wanted, (1, filter), job)
+        }
+
+        fn measure(
+            &self,
+            input: File,
+            attributes: &crate::Attributes<'_>,
+            job: &Job<'_>,
+        ) -> Result<(String, medveil_deid_core::assess::Assessment), TableError> {
+            crate::measure::measure::<$reader>(input, attributes, job)
+        }
+
+        fn count_in(
+            &self,
+            input: File,
+            table: &medveil_deid_core::assess::Assessment,
+            job: &Job<'_>,
+        ) -> Result<medveil_deid_core::assess::Assessment, TableError> {
+            crate::measure::count_in::<$reader>(input, table, job)
+        }
+
+        fn gather(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            wanted: crate::Wanted,
+            into: &mut crate::Alike,
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            crate::alike::gather::<$reader>(input, terms, wanted, into, job)
+        }
+
+        fn compare(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            changed: &[(String, String)],
+            alike: &mut crate::Alike,
+            job: &Job<'_>,
+        ) -> Result<(), TableError> {
+            crate::repeated::compare::<$reader>(input, terms, changed, alike, job)
+        }
+
+        fn observe(
+            &self,
+            input: File,
+            terms: &Terms<'_>,
+            job: &Job<'_>,
+        ) -> Result<crate::Observations, TableError> {
+            crate::local::observe::<$reader>(input, terms, job)
+        }
+    };
+}
+
+pub(crate) use reader_methods;
