@@ -408,7 +408,6 @@ pub trait Tagged {
 
     /// The text of a cell that is to be hashed. If the action [reads](Reads::Subject) the patient,
     /// the text depends on the patient alone.
-    #[inline]
     fn text<'a>(&self, cell: &Cell<'a>) -> Cow<'a, str>;
 
     /// [`Transform::apply`], with the tag of that text given.
