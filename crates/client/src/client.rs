@@ -11,14 +11,13 @@
 //! whose folder it can read. Otherwise it signs in with its [`Identity`].
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use medveil_ledger::{AccountId, ChainId, OrganisationId};
 use medveil_node::OperatorToken;
 use serde_json::Value;
 use ureq::http::Response;
-use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsProvider};
 use ureq::{Agent, Body, RequestBuilder};
 
 use crate::error::{
@@ -108,7 +107,8 @@ impl Client {
             .max_redirects(0)
             .proxy(None)
             .timeout_connect(Some(Duration::from_secs(10)));
-        let config = if scheme == "https" { config.tls_config(tls()) } else { config };
+        let config =
+            if scheme == "https" { config.tls_config(medveil_tls::https()) } else { config };
         let config = config.build();
         let (agent, base, seen) = (config.into(), base.to_owned(), seen.clone());
         Ok(Client {
@@ -480,25 +480,6 @@ fn with_bearer<B>(request: RequestBuilder<B>, token: Option<&str>) -> RequestBui
         Some(token) => request.header("authorization", format!("Bearer {token}")),
         None => request,
     }
-}
-
-/// The trusted certificates: those of this machine, or those in the file that `SSL_CERT_FILE`
-/// names.
-fn tls() -> TlsConfig {
-    static CONFIG: OnceLock<TlsConfig> = OnceLock::new();
-    let config = CONFIG.get_or_init(|| {
-        let trusted = rustls_native_certs::load_native_certs().certs;
-        let trusted: Vec<_> =
-            trusted.iter().map(|one| Certificate::from_der(one).to_owned()).collect();
-        TlsConfig::builder()
-            .provider(TlsProvider::Rustls)
-            .unversioned_rustls_crypto_provider(Arc::new(
-                rustls::crypto::aws_lc_rs::default_provider(),
-            ))
-            .root_certs(RootCerts::new_with_certs(&trusted))
-            .build()
-    });
-    config.clone()
 }
 
 /// The header with the height up to which the answer is complete.

@@ -1,8 +1,7 @@
 //! Answers a challenge: opens the drawn rows for the auditor only.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::Write as _;
+use std::fs;
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
@@ -103,9 +102,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.check_not_lost(challenge.release, challenge.version)?;
             let sealed = self.seal(id, &challenge)?;
             let partial = path.with_extension("partial");
-            let mut file = File::create(&partial).map_err(file_fault(&partial))?;
-            file.write_all(&sealed).and_then(|()| file.sync_all()).map_err(file_fault(&partial))?;
-            fs::rename(&partial, &path).map_err(file_fault(&path))?;
+            crate::durable::write(&path, &partial, &sealed).map_err(file_fault(&path))?;
             self.interrupt.at(Point::Opened)?;
         }
         // Only now, since the auditor may still need openings that a restore has lost.

@@ -71,6 +71,7 @@ mod custodian;
 mod database_source;
 pub mod delivery;
 mod destroy;
+mod durable;
 mod eligibility;
 mod error;
 mod files;

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{HeaderValue, Response};
-use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsProvider};
 use ureq::{Agent, Body};
 
 use crate::address::Address;
@@ -102,7 +101,7 @@ impl<'a> Pacs<'a> {
             .timeout_per_read(Some(SILENCE))
             .timeout_global(Some(ANSWER));
         let is_plain = address.root().starts_with("http:");
-        let config = if is_plain { config } else { config.tls_config(tls()) };
+        let config = if is_plain { config } else { config.tls_config(medveil_tls::https()) };
         let (agent, authorization) = (config.build().into(), Mutex::new(address.authorization()?));
         Ok(Pacs { address, agent, authorization, max_image, cancelled })
     }
@@ -316,16 +315,4 @@ impl<'a> Pacs<'a> {
     fn check(&self) -> Result<(), PacsError> {
         if self.cancelled.load(Ordering::Relaxed) { Err(PacsError::Interrupted) } else { Ok(()) }
     }
-}
-
-/// The trusted certificates: those of this machine, or those in the file that `SSL_CERT_FILE`
-/// names.
-fn tls() -> TlsConfig {
-    let trusted = rustls_native_certs::load_native_certs().certs;
-    let trusted: Vec<_> = trusted.iter().map(|one| Certificate::from_der(one).to_owned()).collect();
-    TlsConfig::builder()
-        .provider(TlsProvider::Rustls)
-        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
-        .root_certs(RootCerts::new_with_certs(&trusted))
-        .build()
 }

@@ -1,28 +1,73 @@
 //! Cox's regression: how predictors change the risk of an event at any time.
 //!
 //! It maximises the partial likelihood by Newton's method (Cox, J Royal Stat Soc B 34, 1972).
-//! Events at the same time are taken into account as Efron does (J Am Stat Assoc 72, 1977).
+//! Tied events follow Efron (J Am Stat Assoc 72, 1977) or Breslow.
 
 use super::solve::{Symmetric, times};
+use super::survival::Lifetime;
 
-/// The most steps of Newton's method.
-const STEPS: usize = 60;
+/// How a model is fitted.
+struct Settings {
+    ties: Ties,
+    max_iterations: usize,
+    /// The maximum change of a coefficient in one iteration.
+    max_step: f64,
+    tolerance: f64,
+    /// Beyond this, a predictor separates the outcomes and the likelihood has no maximum.
+    max_coefficient: f64,
+}
 
-/// The largest coefficient of a predictor with a spread of about 1. Above it, the predictor decides
-/// the outcome, and there is no highest likelihood.
-const LARGEST: f64 = 40.0;
+#[derive(Clone, Copy)]
+enum Ties {
+    Efron,
+    Breslow,
+}
 
 /// Fits the logarithms of the hazard ratios. `x` has the predictors row by row, `width` of them for
 /// each of `lives`: its time, and whether the event occurred then. Predictors should be centred and
 /// scaled. Returns the coefficients and their covariance, or `None` without a solution.
 pub fn cox(x: &[f64], lives: &[(f64, bool)], width: usize) -> Option<(Vec<f64>, Vec<f64>)> {
+    let settings = Settings {
+        ties: Ties::Efron,
+        max_iterations: 60,
+        max_step: f64::INFINITY,
+        tolerance: 1e-11,
+        max_coefficient: 40.0,
+    };
+    fit(&|at| &x[at * width..][..width], lives, width, &settings)
+}
+
+/// Fits groups 1, 2, … against group 0, with Breslow's ties.
+pub(super) fn by_group(lives: &[Lifetime], groups: usize) -> Option<(Vec<f64>, Vec<f64>)> {
+    // Indicators are not scaled, so an uncapped step would overshoot for a rare group.
+    let settings = Settings {
+        ties: Ties::Breslow,
+        max_iterations: 40,
+        max_step: 2.0,
+        tolerance: 1e-9,
+        max_coefficient: 30.0,
+    };
+    let indicator = |group| (1..groups).map(|other| f64::from(other == group)).collect();
+    let indicators: Vec<Vec<f64>> = (0..groups).map(indicator).collect();
+    let outcomes: Vec<_> = lives.iter().map(|life| (life.time, life.event)).collect();
+    fit(&|at| &indicators[lives[at].group], &outcomes, groups - 1, &settings)
+}
+
+/// `x` returns the predictors of one of `lives`.
+fn fit<'a>(
+    x: &impl Fn(usize) -> &'a [f64],
+    lives: &[(f64, bool)],
+    width: usize,
+    settings: &Settings,
+) -> Option<(Vec<f64>, Vec<f64>)> {
     let mut order: Vec<usize> = (0..lives.len()).collect();
     order.sort_by(|a, b| lives[*b].0.total_cmp(&lives[*a].0));
     let mut beta = vec![0.0; width];
     let mut best = f64::NEG_INFINITY;
     let mut step = vec![0.0; width];
-    for _ in 0..STEPS {
-        let Likelihood { value, slope, information } = likelihood(x, lives, &order, &beta);
+    for _ in 0..settings.max_iterations {
+        let Likelihood { value, slope, information } =
+            likelihood(x, lives, &order, &beta, settings.ties);
         if value < best - 1e-9 * best.abs().max(1.0) {
             // The last step went too far.
             beta.iter_mut().zip(&mut step).for_each(|(beta, step)| {
@@ -34,11 +79,15 @@ pub fn cox(x: &[f64], lives: &[(f64, bool)], width: usize) -> Option<(Vec<f64>, 
         best = value;
         let covariance = information.inverse()?;
         step = times(&covariance, &slope);
+        let longest = step.iter().fold(0.0_f64, |longest, step| longest.max(step.abs()));
+        if longest > settings.max_step {
+            step.iter_mut().for_each(|step| *step *= settings.max_step / longest);
+        }
         beta.iter_mut().zip(&step).for_each(|(beta, step)| *beta += step);
-        if beta.iter().any(|beta| !beta.is_finite() || beta.abs() > LARGEST) {
+        if beta.iter().any(|beta| !beta.is_finite() || beta.abs() > settings.max_coefficient) {
             return None;
         }
-        if step.iter().all(|step| step.abs() < 1e-11) {
+        if step.iter().all(|step| step.abs() < settings.tolerance) {
             return Some((beta, covariance));
         }
     }
@@ -65,7 +114,7 @@ impl Sums {
 
     fn add(&mut self, x: &[f64], weight: f64) {
         self.weight += weight;
-        for (i, a) in x.iter().enumerate() {
+        for (i, a) in x.iter().enumerate().filter(|(_, a)| **a != 0.0) {
             let scaled = a * weight;
             self.first[i] += scaled;
             let row = &mut self.second[i * x.len()..=i * x.len() + i];
@@ -75,7 +124,13 @@ impl Sums {
 }
 
 /// `order` has the lives from the last time to the first, so that those at risk only become more.
-fn likelihood(x: &[f64], lives: &[(f64, bool)], order: &[usize], beta: &[f64]) -> Likelihood {
+fn likelihood<'a>(
+    x: &impl Fn(usize) -> &'a [f64],
+    lives: &[(f64, bool)],
+    order: &[usize],
+    beta: &[f64],
+    ties: Ties,
+) -> Likelihood {
     let width = beta.len();
     let mut found =
         Likelihood { value: 0.0, slope: vec![0.0; width], information: Symmetric::zero(width) };
@@ -83,7 +138,7 @@ fn likelihood(x: &[f64], lives: &[(f64, bool)], order: &[usize], beta: &[f64]) -
     for together in order.chunk_by(|a, b| lives[*a].0 == lives[*b].0) {
         let (mut events, mut count) = (Sums::zero(width), 0_u32);
         for at in together {
-            let x = &x[at * width..(at + 1) * width];
+            let x = x(*at);
             let score: f64 = x.iter().zip(beta).map(|(x, beta)| x * beta).sum();
             at_risk.add(x, score.exp());
             if lives[*at].1 {
@@ -93,11 +148,15 @@ fn likelihood(x: &[f64], lives: &[(f64, bool)], order: &[usize], beta: &[f64]) -
                 found.slope.iter_mut().zip(x).for_each(|(slope, x)| *slope += x);
             }
         }
-        for before in 0..count {
+        let (terms, repeats) = match ties {
+            Ties::Efron => (count, 1.0),
+            Ties::Breslow => (count.min(1), f64::from(count)),
+        };
+        for before in 0..terms {
             // Those who had their event at the same time are at risk in part.
             let part = f64::from(before) / f64::from(count);
             let weight = at_risk.weight - part * events.weight;
-            found.value -= weight.ln();
+            found.value -= repeats * weight.ln();
             let mean: Vec<f64> = at_risk
                 .first
                 .iter()
@@ -105,11 +164,11 @@ fn likelihood(x: &[f64], lives: &[(f64, bool)], order: &[usize], beta: &[f64]) -
                 .map(|(all, event)| (all - part * event) / weight)
                 .collect();
             for i in 0..width {
-                found.slope[i] -= mean[i];
+                found.slope[i] -= repeats * mean[i];
                 for j in 0..=i {
                     let cell = i * width + j;
                     let second = (at_risk.second[cell] - part * events.second[cell]) / weight;
-                    found.information.add(i, j, second - mean[i] * mean[j]);
+                    found.information.add(i, j, repeats * (second - mean[i] * mean[j]));
                 }
             }
         }

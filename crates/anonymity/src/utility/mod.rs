@@ -50,6 +50,7 @@ pub use column::{Column, Table};
 pub use cox::cox;
 pub use number::{number, plain};
 pub use regression::{Coefficient, Fitted, Regression, RegressionModel, least_squares, logistic};
+pub use solve::invert_symmetric;
 pub use survival::{CurveDistance, Hazard, Lifetime, LogRank, Survival, kaplan_meier, log_rank};
 pub use task::Task;
 

@@ -78,6 +78,15 @@ impl Symmetric {
     }
 }
 
+/// The inverse, row by row, of the symmetric matrix with this lower triangle. `None` if the matrix
+/// is not positive definite.
+pub fn invert_symmetric(lower: &[f64], size: usize) -> Option<Vec<f64>> {
+    let mut matrix = Symmetric::zero(size);
+    let cells = (0..size).flat_map(|row| (0..=row).map(move |column| (row, column)));
+    cells.zip(lower).for_each(|((row, column), value)| matrix.add(row, column, *value));
+    matrix.inverse()
+}
+
 /// `matrix * x` for a square matrix, row by row.
 pub(super) fn times(matrix: &[f64], x: &[f64]) -> Vec<f64> {
     matrix.chunks(x.len()).map(|row| row.iter().zip(x).map(|(a, b)| a * b).sum()).collect()

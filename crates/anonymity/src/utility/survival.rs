@@ -283,56 +283,11 @@ fn hazards(before: &[Lifetime], after: &[Lifetime], groups: usize) -> Vec<Hazard
 
 /// The logarithms of the hazard ratios of groups 1, 2, … against group 0.
 fn cox(lives: &[Lifetime], groups: usize) -> Option<Vec<Fitted>> {
-    let width = groups - 1;
-    let mut beta = vec![0.0; width];
-    for _ in 0..40 {
-        let risk: Vec<f64> =
-            std::iter::once(1.0).chain(beta.iter().map(|b: &f64| b.exp())).collect();
-        let mut information = Symmetric::zero(width);
-        let mut slope = vec![0.0; width];
-        // Going backwards from the last time, the number of persons at risk only grows.
-        let mut weights = vec![0.0_f64; groups];
-        let mut i = lives.len();
-        while i > 0 {
-            let time = lives[i - 1].time;
-            let mut start = i;
-            while start > 0 && lives[start - 1].time == time {
-                start -= 1;
-                weights[lives[start].group] += risk[lives[start].group];
-            }
-            let total: f64 = weights.iter().sum();
-            let events = lives[start..i].iter().filter(|life| life.event);
-            let d = events.clone().count() as f64;
-            if d > 0.0 {
-                events.filter(|life| life.group > 0).for_each(|life| slope[life.group - 1] += 1.0);
-                let shares: Vec<f64> = weights[1..].iter().map(|weight| weight / total).collect();
-                for (g, share) in shares.iter().enumerate() {
-                    slope[g] -= d * share;
-                    for (h, other) in shares[..=g].iter().enumerate() {
-                        let own = if g == h { *share } else { 0.0 };
-                        information.add(g, h, d * (own - share * other));
-                    }
-                }
-            }
-            i = start;
-        }
-        let covariance = information.inverse()?;
-        let step = times(&covariance, &slope);
-        let longest = step.iter().fold(0.0_f64, |most, s| most.max(s.abs()));
-        let shorten = if longest > 2.0 { 2.0 / longest } else { 1.0 };
-        beta.iter_mut().zip(&step).for_each(|(b, s)| *b += s * shorten);
-        if longest < 1e-9 {
-            let fitted = |(i, estimate): (usize, f64)| Fitted {
-                estimate,
-                standard_error: covariance[i * width + i].sqrt(),
-            };
-            return Some(beta.into_iter().enumerate().map(fitted).collect());
-        }
-        if beta.iter().any(|b| b.abs() > 30.0) {
-            return None;
-        }
-    }
-    None
+    let (beta, covariance) = super::cox::by_group(lives, groups)?;
+    let variances = covariance.into_iter().step_by(beta.len() + 1);
+    let fitted =
+        |(estimate, variance): (f64, f64)| Fitted { estimate, standard_error: variance.sqrt() };
+    Some(beta.into_iter().zip(variances).map(fitted).collect())
 }
 
 #[cfg(test)]

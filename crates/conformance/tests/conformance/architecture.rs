@@ -9,6 +9,9 @@ use serde_json::Value;
 /// The crates, lowest first. Each may depend on those before it.
 const ORDER: &[&str] = &[
     "medveil-words",
+    "medveil-errors-macros",
+    "medveil-errors",
+    "medveil-tls",
     "medveil-lanes",
     "medveil-privacy",
     "medveil-masks",

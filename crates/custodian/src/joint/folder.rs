@@ -8,7 +8,6 @@
 //!  told/RECIPIENT/                 what the recipient has been told; it is never destroyed
 //! ```
 
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use medveil_ledger::state::job::Job;
@@ -93,10 +92,7 @@ impl JobFolder {
 /// Writes a file whole and to the disk. The ledger may name it right afterwards.
 pub(super) fn write(path: &Path, bytes: &[u8]) -> Result<(), CustodianError> {
     path.parent().map_or(Ok(()), make_private)?;
-    let partial = path.with_extension("partial");
-    let written = std::fs::File::create(&partial)
-        .and_then(|mut file| file.write_all(bytes).and_then(|()| file.sync_all()));
-    written.and_then(|()| std::fs::rename(&partial, path)).map_err(file_fault(path))
+    crate::durable::write(path, &path.with_extension("partial"), bytes).map_err(file_fault(path))
 }
 
 /// Reads a file; `None` if it does not exist.

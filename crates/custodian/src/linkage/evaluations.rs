@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, BufReader, Write as _};
+use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -84,12 +84,7 @@ impl Evaluations {
         let name = batch_digest(&batch.elements);
         let (partial, path) = (self.folder.join("partial"), self.folder.join(name.to_string()));
         make_private(&self.folder)?;
-        let write = || {
-            let mut file = File::create(&partial)?;
-            file.write_all(&borsh::to_vec(&(&entries, batch))?)?;
-            file.sync_all()?;
-            fs::rename(&partial, &path)
-        };
+        let write = || crate::durable::write(&path, &partial, &borsh::to_vec(&(&entries, batch))?);
         write().map_err(file_fault(&path))?;
         self.known.extend(entries.into_iter().map(|(digest, it)| (digest, (name, it))));
         Ok(())

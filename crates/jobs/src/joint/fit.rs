@@ -4,6 +4,7 @@
 //! steps are those on the pooled records, and so is the result.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid::utility::invert_symmetric;
 use medveil_masks::fixed::REAL;
 
 use super::call::Guess;
@@ -111,7 +112,8 @@ impl Likelihood {
 
     /// Newton's step, and the inverse of the information.
     fn step(&self) -> Result<Solved, JobError> {
-        let covariance = inverse(&self.information, self.slope.len()).ok_or(JobError::Singular)?;
+        let covariance =
+            invert_symmetric(&self.information, self.slope.len()).ok_or(JobError::Singular)?;
         let rows = covariance.chunks(self.slope.len().max(1));
         let step: Vec<f64> = rows.map(|row| dot(row, &self.slope)).collect();
         let is_finite = step.iter().chain(&covariance).all(|number| number.is_finite());
@@ -184,27 +186,4 @@ impl Newton {
         covariance.iter_mut().for_each(|cell| *cell *= rest / free as f64);
         (free > 0).then(|| Some((self.guess.beta.clone(), covariance))).ok_or(IMPOSSIBLE)
     }
-}
-
-/// The inverse of a symmetric matrix from its lower triangle, by Cholesky's decomposition. `None`
-/// if a column depends on those before it, so that only the errors of rounding remain of it.
-fn inverse(lower: &[f64], size: usize) -> Option<Vec<f64>> {
-    let mut root: Vec<Vec<f64>> = Vec::with_capacity(size);
-    for i in 0..size {
-        let mut row = Vec::with_capacity(i + 1);
-        let given = &lower[i * (i + 1) / 2..][..=i];
-        for (j, above) in root.iter().enumerate() {
-            row.push((given[j] - dot(&row, above)) / above[j]);
-        }
-        let rest = given[i] - dot(&row, &row);
-        row.push((rest > 1e-11 * given[i].abs()).then(|| rest.sqrt())?);
-        root.push(row);
-    }
-    let mut columns = vec![vec![0.0; size]; size];
-    for (c, column) in columns.iter_mut().enumerate() {
-        for (i, row) in root.iter().enumerate().skip(c) {
-            column[i] = (f64::from(u8::from(i == c)) - dot(&row[..i], column)) / row[i];
-        }
-    }
-    Some(columns.iter().flat_map(|one| columns.iter().map(|other| dot(one, other))).collect())
 }

@@ -4,7 +4,7 @@
 //! it is tried again, later each time, for about a day. The node never waits for any of this.
 
 use std::{
-    sync::{Arc, OnceLock},
+    sync::Arc,
     thread,
     time::{Duration, Instant},
 };
@@ -13,7 +13,6 @@ use medveil_alerts::By;
 use medveil_ledger::ChainId;
 use serde_json::{Value, json};
 use tokio::sync::watch;
-use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsProvider};
 
 use super::{AlertRow, Shared, StoreError, Webhook, lock};
 
@@ -59,27 +58,8 @@ fn agent(webhook: &Webhook) -> ureq::Agent {
         .proxy(None)
         .timeout_connect(Some(CONNECT))
         .timeout_global(Some(TIMEOUT));
-    let config = if webhook.has_tls() { config.tls_config(tls()) } else { config };
+    let config = if webhook.has_tls() { config.tls_config(medveil_tls::https()) } else { config };
     config.build().into()
-}
-
-/// The trusted certificates: those of this machine, or those in the file that `SSL_CERT_FILE`
-/// names.
-fn tls() -> TlsConfig {
-    static CONFIG: OnceLock<TlsConfig> = OnceLock::new();
-    let config = CONFIG.get_or_init(|| {
-        let trusted = rustls_native_certs::load_native_certs().certs;
-        let trusted: Vec<_> =
-            trusted.iter().map(|one| Certificate::from_der(one).to_owned()).collect();
-        TlsConfig::builder()
-            .provider(TlsProvider::Rustls)
-            .unversioned_rustls_crypto_provider(Arc::new(
-                rustls::crypto::aws_lc_rs::default_provider(),
-            ))
-            .root_certs(RootCerts::new_with_certs(&trusted))
-            .build()
-    });
-    config.clone()
 }
 
 /// Posts the oldest alert that waits. Returns how long to pause; `None` if nothing waits.

@@ -16,7 +16,6 @@ use medveil_vitals::gateway::{Gateway, Settings};
 use medveil_vitals::mqtt::Broker;
 use medveil_vitals::permit::Ledger;
 use medveil_vitals::sealing::Vault;
-use rustls::{ClientConfig, RootCertStore};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::super::custody::custody_client;
@@ -80,7 +79,8 @@ pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
         )));
     }
     let password = std::env::var("MEDVEIL_MQTT_PASSWORD").ok();
-    let broker = args.mqtt.as_deref().map(|address| Broker::new(address, password, trusted));
+    let broker =
+        args.mqtt.as_deref().map(|address| Broker::new(address, password, medveil_tls::client));
     let settings = settings(args, broker.transpose().map_err(Failure::unusable)?, console)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
@@ -149,17 +149,6 @@ fn settings(
         now: Box::new(clock::now_ms),
         report: Box::new(move |words| console.note(console.text(&words.en, &words.zh))),
     })
-}
-
-/// Trusts the certificates of this machine, or those in the file that `SSL_CERT_FILE` names.
-fn trusted() -> Arc<ClientConfig> {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let config = ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .expect("the default provider has the default versions");
-    Arc::new(config.with_root_certificates(roots).with_no_client_auth())
 }
 
 /// The hospital's node.
