@@ -27,10 +27,9 @@
 
 use std::fmt;
 
-use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use self::json::{JsonError, JsonNode, without_comments};
+use self::json::{JsonError, JsonNode};
 use self::methods::{generalize, hash, perturb, pseudonymize, substitute};
 use self::paths::{ENTRY, corrected, of_one_type};
 use super::parse::place;
@@ -79,8 +78,9 @@ impl std::error::Error for ImportError {}
 
 /// Reads a configuration.
 pub fn import(text: &str) -> Result<Imported, ImportError> {
+    let text = text.trim_start_matches('\u{feff}');
     let (plain, places) = match yaml::is_yaml(text) {
-        false => (without_comments(text), None),
+        false => (text.to_owned(), None),
         true => match yaml::to_json(text) {
             Ok(read) => (read.json, Some(read.places)),
             Err(yaml::YamlError { line, column, message }) => {
@@ -95,15 +95,8 @@ pub fn import(text: &str) -> Result<Imported, ImportError> {
         };
         ImportError { line, column, message: fault.message, help: fault.help }
     };
-    let root: &RawValue = serde_json::from_str(&plain).map_err(|error| {
-        let message = error.to_string();
-        let message = message.split(" at line").next().unwrap_or_default().to_owned();
-        // `serde_json` counts bytes.
-        let before: usize =
-            plain.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum();
-        at(JsonError { offset: before + error.column().saturating_sub(1), message, help: None })
-    })?;
-    let configuration = Configuration::read(JsonNode { raw: root, text: &plain }).map_err(at)?;
+    let root = json::parse(&plain).map_err(at)?;
+    let configuration = Configuration::read(JsonNode(&root)).map_err(at)?;
     let text = configuration.to_toml();
     let plan = Plan::from_toml(&text).map_err(|error| {
         let offset = configuration.rules.first().map_or(0, |rule| rule.offset);
@@ -360,7 +353,7 @@ impl ImportedRule {
             }
             "substitute" => {
                 known.push("replaceWith");
-                substitute(required("replaceWith")?)?
+                substitute(required("replaceWith")?)
             }
             "perturb" => {
                 known.extend(["span", "rangeType", "roundTo"]);
@@ -486,8 +479,7 @@ mod tests {
     }
 
     fn read(text: &str) -> Result<Configuration, JsonError> {
-        let raw: &RawValue = serde_json::from_str(text).unwrap();
-        Configuration::read(JsonNode { raw, text })
+        Configuration::read(JsonNode(&json::parse(text)?))
     }
 
     fn refused(text: &str) -> String {

@@ -1,12 +1,30 @@
 //! Reads JSON with comments, and keeps the place of each value for errors.
 
-use std::fmt;
-
-use serde::Deserialize;
-use serde::de::{Deserializer, MapAccess, Visitor};
-use serde_json::value::RawValue;
+use jsonc_parser::ast::{ObjectProp, Value};
+use jsonc_parser::common::Ranged as _;
+use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
 use crate::plan::suggest;
+
+/// Parses JSON that may have comments and trailing commas, but no other extensions.
+pub(super) fn parse(text: &str) -> Result<Value<'_>, JsonError> {
+    let options = ParseOptions {
+        allow_comments: true,
+        allow_trailing_commas: true,
+        allow_loose_object_property_names: false,
+        allow_missing_commas: false,
+        allow_single_quoted_strings: false,
+        allow_hexadecimal_numbers: false,
+        allow_unary_plus_numbers: false,
+        allow_bare_decimal_point_numbers: false,
+        allow_non_finite_numbers: false,
+        allow_extended_string_escapes: false,
+    };
+    let fail = |offset, message| JsonError { offset, message, help: None };
+    let parsed = parse_to_ast(text, &CollectOptions::default(), &options)
+        .map_err(|error| fail(error.range().start, error.kind().to_string()))?;
+    parsed.value.ok_or_else(|| fail(0, "the configuration is empty".to_owned()))
+}
 
 /// An error at a byte of the text.
 #[derive(Debug)]
@@ -25,15 +43,11 @@ impl JsonError {
 
 /// A JSON value with its place in the text.
 #[derive(Clone, Copy)]
-pub(super) struct JsonNode<'a> {
-    pub(super) raw: &'a RawValue,
-    pub(super) text: &'a str,
-}
+pub(super) struct JsonNode<'a>(pub(super) &'a Value<'a>);
 
 impl<'a> JsonNode<'a> {
     pub(super) fn offset(self) -> usize {
-        // The raw value borrows from the text, so the difference of the addresses is its offset.
-        (self.raw.get().as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize)
+        self.0.start()
     }
 
     pub(super) fn fault(self, message: impl Into<String>) -> JsonError {
@@ -41,25 +55,34 @@ impl<'a> JsonNode<'a> {
     }
 
     pub(super) fn is_null(self) -> bool {
-        self.raw.get() == "null"
+        matches!(self.0, Value::NullKeyword(_))
     }
 
-    pub(super) fn read<T: Deserialize<'a>>(self, what: &str) -> Result<T, JsonError> {
-        serde_json::from_str(self.raw.get())
-            .map_err(|_| self.fault(format!("{what} is of the wrong type")))
-    }
-
-    pub(super) fn text(self, what: &str) -> Result<String, JsonError> {
-        self.read(what).map_err(|_| self.fault(format!("{what} must be a text")))
-    }
-
-    pub(super) fn boolean(self, what: &str) -> Result<bool, JsonError> {
-        self.read(what).map_err(|_| self.fault(format!("{what} must be `true` or `false`")))
+    pub(super) fn to_json(self) -> serde_json::Value {
+        self.0.clone().into()
     }
 
     /// The other tool also accepts numbers in quotes.
+    fn digits(self) -> &'a str {
+        match self.0 {
+            Value::NumberLit(number) => number.value,
+            Value::StringLit(text) => &text.value,
+            _ => "",
+        }
+    }
+
+    pub(super) fn text(self, what: &str) -> Result<String, JsonError> {
+        let text = self.0.as_string_lit().map(|text| text.value.to_string());
+        text.ok_or_else(|| self.fault(format!("{what} must be a string")))
+    }
+
+    pub(super) fn boolean(self, what: &str) -> Result<bool, JsonError> {
+        let value = self.0.as_boolean_lit().map(|literal| literal.value);
+        value.ok_or_else(|| self.fault(format!("{what} must be `true` or `false`")))
+    }
+
     pub(super) fn number(self, what: &str) -> Result<f64, JsonError> {
-        let text = self.raw.get().trim_matches('"');
+        let text = self.digits();
         text.parse::<f64>()
             .ok()
             .filter(|n| n.is_finite())
@@ -67,11 +90,7 @@ impl<'a> JsonNode<'a> {
     }
 
     pub(super) fn integer(self, what: &str) -> Result<i64, JsonError> {
-        self.raw
-            .get()
-            .trim_matches('"')
-            .parse()
-            .map_err(|_| self.fault(format!("{what} must be a whole number")))
+        self.digits().parse().map_err(|_| self.fault(format!("{what} must be a whole number")))
     }
 
     pub(super) fn choice(
@@ -89,114 +108,37 @@ impl<'a> JsonNode<'a> {
     }
 
     pub(super) fn array(self, what: &str) -> Result<Vec<JsonNode<'a>>, JsonError> {
-        let items: Vec<&RawValue> =
-            self.read(what).map_err(|_| self.fault(format!("{what} must be a list")))?;
-        Ok(items.into_iter().map(|raw| JsonNode { raw, text: self.text }).collect())
+        let array =
+            self.0.as_array().ok_or_else(|| self.fault(format!("{what} must be a list")))?;
+        Ok(array.elements.iter().map(JsonNode).collect())
     }
 
     pub(super) fn object(self, what: &str) -> Result<Object<'a>, JsonError> {
-        let Entries(entries) =
-            self.read(what).map_err(|_| self.fault(format!("{what} must be an object")))?;
-        for (i, (name, raw)) in entries.iter().enumerate() {
-            if entries[..i].iter().any(|(earlier, _)| earlier == name) {
-                let node = JsonNode { raw, text: self.text };
+        let object =
+            self.0.as_object().ok_or_else(|| self.fault(format!("{what} must be an object")))?;
+        let object = Object(&object.properties);
+        for (i, (name, node)) in object.entries().enumerate() {
+            if object.names().take(i).any(|earlier| earlier == name) {
                 return Err(node.fault(format!("`{name}` is given twice")));
             }
         }
-        Ok(Object { entries, text: self.text })
+        Ok(object)
     }
 }
 
 /// A JSON object with its members in order.
-pub(super) struct Object<'a> {
-    entries: Vec<(String, &'a RawValue)>,
-    text: &'a str,
-}
+pub(super) struct Object<'a>(&'a [ObjectProp<'a>]);
 
 impl<'a> Object<'a> {
     pub(super) fn get(&self, name: &str) -> Option<JsonNode<'a>> {
-        let entry = self.entries.iter().find(|(found, _)| found.eq_ignore_ascii_case(name))?;
-        Some(JsonNode { raw: entry.1, text: self.text })
+        self.entries().find(|(found, _)| found.eq_ignore_ascii_case(name)).map(|(_, node)| node)
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
-        self.entries.iter().map(|(name, _)| name.as_str())
+        self.entries().map(|(name, _)| name)
     }
 
     pub(super) fn entries(&self) -> impl Iterator<Item = (&str, JsonNode<'a>)> {
-        self.entries.iter().map(|(name, raw)| (name.as_str(), JsonNode { raw, text: self.text }))
+        self.0.iter().map(|member| (member.name.as_str(), JsonNode(&member.value)))
     }
-}
-
-/// The members in order, with duplicates.
-struct Entries<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'de: 'a, 'a> Deserialize<'de> for Entries<'a> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct Members;
-        impl<'de> Visitor<'de> for Members {
-            type Value = Entries<'de>;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("an object")
-            }
-
-            fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-                let mut entries = Vec::new();
-                while let Some(entry) = map.next_entry::<String, &'de RawValue>()? {
-                    entries.push(entry);
-                }
-                Ok(Entries(entries))
-            }
-        }
-        deserializer.deserialize_map(Members)
-    }
-}
-
-/// Replaces comments, trailing commas and a byte-order mark by blanks, so that all other bytes keep
-/// their places.
-pub(super) fn without_comments(text: &str) -> String {
-    let mut bytes = text.as_bytes().to_vec();
-    let mut at = 0;
-    let mut comma = None;
-    if bytes.starts_with("\u{feff}".as_bytes()) {
-        bytes[..3].fill(b' ');
-    }
-    while at < bytes.len() {
-        match bytes[at] {
-            b'"' => {
-                comma = None;
-                at += 1;
-                while at < bytes.len() && bytes[at] != b'"' {
-                    at += if bytes[at] == b'\\' { 2 } else { 1 };
-                }
-            }
-            b'/' if matches!(bytes.get(at + 1), Some(b'/' | b'*')) => {
-                let block = bytes[at + 1] == b'*';
-                let rest = &bytes[at + 2..];
-                let end = if block {
-                    rest.windows(2)
-                        .position(|pair| pair == b"*/")
-                        .map_or(bytes.len(), |n| at + n + 4)
-                } else {
-                    rest.iter().position(|b| *b == b'\n').map_or(bytes.len(), |n| at + n + 2)
-                };
-                for byte in bytes[at..end].iter_mut().filter(|byte| **byte != b'\n') {
-                    *byte = b' ';
-                }
-                at = end;
-                continue;
-            }
-            b',' => comma = Some(at),
-            b'}' | b']' => {
-                if let Some(comma) = comma.take() {
-                    bytes[comma] = b' ';
-                }
-            }
-            b' ' | b'\t' | b'\r' | b'\n' => {}
-            _ => comma = None,
-        }
-        at += 1;
-    }
-    String::from_utf8(bytes).expect("whole characters were blanked out")
 }

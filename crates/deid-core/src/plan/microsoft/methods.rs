@@ -34,8 +34,8 @@ pub(super) fn pseudonymize(object: &Object<'_>) -> Result<Value, JsonError> {
     })
 }
 
-pub(super) fn substitute(with: JsonNode<'_>) -> Result<Value, JsonError> {
-    let value: Value = match with.read("`replaceWith`")? {
+pub(super) fn substitute(with: JsonNode<'_>) -> Value {
+    let value: Value = match with.to_json() {
         // The other tool reads the text as JSON if it replaces an object.
         Value::String(text) => match serde_json::from_str(&text) {
             Ok(object @ Value::Object(_)) => object,
@@ -43,7 +43,7 @@ pub(super) fn substitute(with: JsonNode<'_>) -> Result<Value, JsonError> {
         },
         other => other,
     };
-    Ok(json!({ "substitute": { "with": value } }))
+    json!({ "substitute": { "with": value } })
 }
 
 pub(super) fn perturb(span: JsonNode<'_>, object: &Object<'_>) -> Result<Value, JsonError> {
@@ -72,7 +72,7 @@ pub(super) fn generalize(cases: JsonNode<'_>, object: &Object<'_>) -> Result<Val
     let recode = action::method("recode").expect("`recode` is registered");
     let mut listed = Vec::new();
     for (when, node) in cases.object("`cases`")?.entries() {
-        let value = match node.read::<Value>("a case")? {
+        let value = match node.to_json() {
             Value::String(text) => text,
             Value::Number(number) => number.to_string(),
             Value::Bool(truth) => truth.to_string(),
