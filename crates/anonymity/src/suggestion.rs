@@ -1,10 +1,14 @@
 //! Names the word that was probably meant.
 
+use medveil_errors::phrase;
+
 /// The candidate closest to `word`, if it is close enough.
 pub fn suggest<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Option<String> {
     candidates
         .map(|candidate| (strsim::damerau_levenshtein(word, candidate), candidate))
         .filter(|(distance, candidate)| *distance <= 1 + candidate.chars().count() / 4)
         .min_by_key(|(distance, _)| *distance)
-        .map(|(_, candidate)| format!("did you mean `{candidate}`?"))
+        .map(|(_, candidate)| {
+            phrase!("did you mean `{candidate}`?", "是否想用 `{candidate}`？").into()
+        })
 }

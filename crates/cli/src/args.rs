@@ -10,6 +10,7 @@ use medveil_deid::metric::Metric;
 use medveil_deid::model::Model;
 use medveil_deid::table::{Encoding, Hints};
 use medveil_deid::utility::Task;
+use medveil_errors::term;
 
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]
@@ -647,11 +648,15 @@ fn parse_seed(text: &str) -> Result<Seed, String> {
     let mut bytes = [0; 32];
     let digits = text.as_bytes();
     if digits.len() != 64 {
-        return Err("a seed has 64 hexadecimal digits".to_owned());
+        return Err(
+            term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字").to_owned()
+        );
     }
     for (byte, pair) in bytes.iter_mut().zip(digits.chunks(2)) {
-        let pair = std::str::from_utf8(pair).map_err(|_| "a seed has 64 hexadecimal digits")?;
-        *byte = u8::from_str_radix(pair, 16).map_err(|_| "a seed has 64 hexadecimal digits")?;
+        let pair = std::str::from_utf8(pair)
+            .map_err(|_| term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字"))?;
+        *byte = u8::from_str_radix(pair, 16)
+            .map_err(|_| term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字"))?;
     }
     Ok(Seed(bytes))
 }
@@ -659,8 +664,9 @@ fn parse_seed(text: &str) -> Result<Seed, String> {
 /// Reads `300MB`, `64KiB`, `1GB`, or bytes.
 pub fn parse_size(text: &str) -> Result<usize, String> {
     let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let number: usize =
-        text[..digits].parse().map_err(|_| "a size is a number with a unit, such as 300MB")?;
+    let number: usize = text[..digits].parse().map_err(|_| {
+        term("a size is a number with a unit, such as 300MB", "大小须为带单位的数字，如 300MB")
+    })?;
     let unit = match text[digits..].trim().to_ascii_uppercase().as_str() {
         "" | "B" => 1,
         "K" | "KB" => 1000,
@@ -669,12 +675,18 @@ pub fn parse_size(text: &str) -> Result<usize, String> {
         "MIB" => 1 << 20,
         "G" | "GB" => 1_000_000_000,
         "GIB" => 1 << 30,
-        _ => return Err("units are KB, MB, GB (and KiB, MiB, GiB)".to_owned()),
+        _ => {
+            return Err(term(
+                "units are KB, MB, GB (and KiB, MiB, GiB)",
+                "可用的单位有 KB、MB、GB（以及 KiB、MiB、GiB）",
+            )
+            .to_owned());
+        }
     };
     number
         .checked_mul(unit)
         .filter(|size| *size > 0)
-        .ok_or_else(|| "the size is zero or too large".to_owned())
+        .ok_or_else(|| term("the size is zero or too large", "大小为零或过大").to_owned())
 }
 
 fn parse_fraction(text: &str) -> Result<f64, String> {
@@ -686,7 +698,11 @@ fn parse_fraction(text: &str) -> Result<f64, String> {
 
 fn parse_encoding(name: &str) -> Result<Encoding, String> {
     Encoding::from_label(name).ok_or_else(|| {
-        "not a name of the WHATWG Encoding Standard, such as gb18030 or windows-1252".to_owned()
+        term(
+            "not a name of the WHATWG Encoding Standard, such as gb18030 or windows-1252",
+            "未知的编码；请使用 gb18030、windows-1252 等 WHATWG 编码名称",
+        )
+        .to_owned()
     })
 }
 
@@ -695,7 +711,11 @@ fn parse_delimiter(text: &str) -> Result<u8, String> {
         "\\t" | "tab" => Ok(b'\t'),
         _ => match text.as_bytes() {
             [byte] if byte.is_ascii() && !matches!(byte, b'"' | b'\n' | b'\r') => Ok(*byte),
-            _ => Err("a delimiter is one ASCII letter, such as ';'".to_owned()),
+            _ => Err(term(
+                "a delimiter is one ASCII letter, such as ';'",
+                "分隔符须为单个 ASCII 字符，如 ';'",
+            )
+            .to_owned()),
         },
     }
 }

@@ -10,6 +10,7 @@ use std::sync::{Arc, OnceLock};
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
 use medveil_deid::detect::Language;
+use medveil_errors::{Coded, recall};
 use serde::Serialize;
 
 use crate::failure::Failure;
@@ -79,7 +80,21 @@ impl Console {
 
     /// Prints an error to stderr.
     pub fn error(&self, failure: &Failure) {
-        self.note(format_args!("{}{failure}", self.text("error: ", "错误：")));
+        let (label, message) = (self.text("error: ", "错误："), failure.to_message());
+        self.note(format_args!("{label}{}", message.in_language(self.language())));
+    }
+
+    /// Prints an error to stdout as the command's one JSON object, unless that is already printed.
+    pub fn json_error(&self, failure: &Failure) {
+        if !HAS_PRINTED_JSON.load(Ordering::Relaxed) {
+            // A closed stdout must not change the exit code.
+            let _ = self.json(&serde_json::json!({ "error": failure.to_json(self.language()) }));
+        }
+    }
+
+    /// The text of a library's message in the user's language.
+    pub fn translate(&self, text: &str) -> String {
+        recall(text).in_language(self.language()).to_owned()
     }
 
     /// Prints a result to stdout.
@@ -87,12 +102,13 @@ impl Console {
         match writeln!(io::stdout().lock(), "{text}") {
             // The reader has closed the pipe, as `head` does.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-            other => other.map_err(Failure::unusable),
+            other => other.map_err(Failure::invalid),
         }
     }
 
     /// Prints a result as one JSON object to stdout.
     pub fn json(&self, value: &impl Serialize) -> Result<(), Failure> {
+        HAS_PRINTED_JSON.store(true, Ordering::Relaxed);
         self.print(serde_json::to_string_pretty(value).map_err(Failure::unusable)?)
     }
 
@@ -120,6 +136,8 @@ impl Console {
         bar
     }
 }
+
+static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);
 
 /// A flag that Ctrl-C sets, so that a run stops cleanly. A second Ctrl-C ends the process at once.
 pub fn interruptible() -> Arc<AtomicBool> {

@@ -35,6 +35,7 @@ impl Submitter for SignerWithConsole<'_> {
 
     fn carry_out(&self, action: Action) -> Result<Value, CustodyClientError> {
         self.signer.act(action, self.console).map_err(|failure| match failure {
+            Failure::Coded(_, message) => CustodyClientError::Unreachable(message.to_string()),
             Failure::Refused(detail) | Failure::OtherVersion(detail) | Failure::Final(detail) => {
                 CustodyClientError::Refused { code: "ledger".into(), detail }
             }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use medveil_clinical::dataset::{self, Stage};
 use medveil_databases::{Address, AddressError, Database, DatabaseError, Limits, Query, Table};
 use medveil_deid::receipt::{FileReceipt, Receipt};
+use medveil_errors::{Coded, message};
 use zeroize::Zeroizing;
 
 use crate::args::{DatabaseArgs, RunArgs};
@@ -33,7 +34,7 @@ pub fn refuse_secrets(arguments: impl Iterator<Item = OsString>) -> Result<(), F
             _ => continue,
         };
         if let Err(error @ AddressError::Secret { .. }) = written.parse::<Address>() {
-            return Err(Failure::unusable(error));
+            return Err(Failure::invalid(error));
         }
     }
     Ok(())
@@ -60,7 +61,8 @@ pub fn read_one(
     console: &Console,
 ) -> Result<(), Failure> {
     if queries(args)?.len() > 1 {
-        return Err(Failure::unusable(console.text(
+        return Err(Failure::invalid(message!(
+            "usage.invalid",
             "this command takes one table: give one --query or --table",
             "此命令只处理一个表：请只给出一个 --query 或 --table",
         )));
@@ -85,7 +87,8 @@ pub fn read_each(
     #[cfg(feature = "node")]
     if let Some(place) = inputs.iter().position(|input| crate::pacs::is_pacs(input)) {
         if !queries.is_empty() || inputs.iter().filter(|input| is_remote(input)).count() > 1 {
-            return Err(Failure::unusable(console.text(
+            return Err(Failure::invalid(message!(
+                "usage.invalid",
                 "one PACS or database a run: save the extract of the other first",
                 "每次只处理一个 PACS 或数据库：请先用 --save-extract 保存另一个的数据",
             )));
@@ -96,7 +99,8 @@ pub fn read_each(
     let Some(place) = inputs.iter().position(|input| is_database(input)) else {
         return match queries.is_empty() && args.save_extract.is_none() {
             true => Ok(()),
-            false => Err(Failure::unusable(console.text(
+            false => Err(Failure::invalid(message!(
+                "usage.invalid",
                 "--query, --table and --save-extract need a database among the inputs, such as \
                  odbc:DSN=his",
                 "--query、--table 与 --save-extract 须配合数据库输入使用，如 odbc:DSN=his",
@@ -105,21 +109,23 @@ pub fn read_each(
     };
     let address = inputs.remove(place);
     if inputs.iter().any(|input| is_database(input)) {
-        return Err(Failure::unusable(console.text(
+        return Err(Failure::invalid(message!(
+            "usage.invalid",
             "one database a run: save the extract of the other first",
             "每次只处理一个数据库：请先用 --save-extract 保存另一个的数据",
         )));
     }
-    let address: Address = address.to_string_lossy().parse().map_err(Failure::unusable)?;
+    let address: Address = address.to_string_lossy().parse().map_err(Failure::invalid)?;
     if queries.is_empty() {
-        return Err(Failure::unusable(console.text(
+        return Err(Failure::invalid(message!(
+            "usage.invalid",
             "say what to read of the database: --query FILE.sql or --table NAME",
             "请说明读取数据库中的什么：--query FILE.sql 或 --table NAME",
         )));
     }
     let kept = args.save_extract.as_deref().map(|folder| Stage::new(folder, &[], false));
-    let kept = kept.transpose().map_err(Failure::unusable)?;
-    let fail = |error: DatabaseError| Failure::unusable(format!("{address}: {error}"));
+    let kept = kept.transpose().map_err(Failure::invalid)?;
+    let fail = |error: DatabaseError| Failure::invalid(error.located(&address));
     let database = Database::open(&address, &typed).map_err(fail)?;
     database.begin_reading().map_err(fail)?;
     let cancelled = interruptible();
@@ -135,9 +141,9 @@ pub fn read_each(
         for (name, file) in &mut extracts {
             let path = kept.path().join(format!("{name}.parquet"));
             save_extract(file, &path)
-                .map_err(|error| Failure::unusable(format!("{name}.parquet: {error}")))?;
+                .map_err(|error| Failure::invalid(error.located(format!("{name}.parquet"))))?;
         }
-        kept.publish_raw_data().map_err(Failure::unusable)?;
+        kept.publish_raw_data().map_err(Failure::invalid)?;
     }
     for (query, (name, file)) in queries.iter().zip(extracts) {
         let input = PathBuf::from(format!("{address}/{name}"));
@@ -161,12 +167,17 @@ pub fn read_each(
 pub fn queries(args: &DatabaseArgs) -> Result<Vec<Query>, Failure> {
     let written: Result<Vec<_>, _> = args.query.iter().map(|path| Query::read(path)).collect();
     let tables = args.table.iter().map(|name| Query::table(name));
-    let queries = written.map_err(Failure::unusable)?.into_iter().flatten().chain(tables);
+    let queries = written.map_err(Failure::invalid)?.into_iter().flatten().chain(tables);
     let queries: Vec<Query> = queries.collect();
     let mut names: Vec<&str> = queries.iter().map(Query::name).collect();
     names.sort_unstable();
     match names.windows(2).find(|pair| pair[0] == pair[1]) {
-        Some(pair) => Err(Failure::unusable(format!("two queries give a table `{}`", pair[0]))),
+        Some(pair) => Err(Failure::invalid(message!(
+            "input.duplicate_name",
+            "two queries give a table `{}`",
+            "两个查询都会生成表 `{}`",
+            pair[0]
+        ))),
         None => Ok(queries),
     }
 }
@@ -182,9 +193,9 @@ pub struct Target {
 /// # Errors
 /// A password on the command line; what the database says.
 pub fn open(address: &str) -> Result<Target, Failure> {
-    let address: Address = address.parse().map_err(Failure::unusable)?;
+    let address: Address = address.parse().map_err(Failure::invalid)?;
     let database = Database::open(&address, &typed);
-    let database = database.map_err(|error| Failure::unusable(format!("{address}: {error}")))?;
+    let database = database.map_err(|error| Failure::invalid(error.located(&address)))?;
     Ok(Target { address, database })
 }
 
@@ -197,19 +208,20 @@ impl Target {
         let table = |file: &FileReceipt| {
             let path = Path::new(&file.path);
             if path.extension().is_none_or(|ending| ending != "parquet") {
-                return Err(format!(
+                return Err(message!(
+                    "output.delivery",
                     "{}: only Parquet files are written into a database",
+                    "{}：只有 Parquet 文件可以写入数据库",
                     file.path
                 ));
             }
             let name = path.with_extension("").to_string_lossy().replace('/', "_");
-            let file =
-                File::open(folder.join(path)).map_err(|error| format!("{}: {error}", file.path))?;
+            let file = File::open(folder.join(path)).map_err(|error| error.located(&file.path))?;
             Ok(Table { name, file })
         };
         let tables = receipt.files.iter().map(table).collect::<Result<Vec<_>, _>>()?;
         let loaded = self.database.load(&tables, overwrite);
-        loaded.map(drop).map_err(|error| format!("{}: {error}", self.address))
+        loaded.map(drop).map_err(|error| error.located(&self.address).into())
     }
 }
 

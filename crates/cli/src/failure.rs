@@ -4,6 +4,9 @@ use std::fmt;
 use std::process::ExitCode;
 
 use medveil_clinical::dataset::DatasetError;
+use medveil_deid::detect::Language;
+use medveil_errors::{Coded, Message};
+use serde::Serialize;
 
 /// The kinds of failures. The kind determines the exit code.
 #[derive(Debug)]
@@ -13,6 +16,7 @@ pub enum Failure {
     /// Wrong usage or unreadable input: exit code 2.
     Unusable(String),
     /// This version finds no fault, but another version must check the rest: exit code 3.
+    #[cfg_attr(not(feature = "node"), allow(dead_code, reason = "`verify` uses a coded failure"))]
     OtherVersion(String),
     /// A new attempt would do harm: exit code 4. A service manager must not restart the program.
     #[cfg_attr(
@@ -20,12 +24,29 @@ pub enum Failure {
         expect(dead_code, reason = "only a node starts again by itself")
     )]
     Final(String),
+    /// An error with a stable code, in both languages, and its exit code.
+    Coded(u8, Message),
 }
 
 impl Failure {
     /// Wrong usage or unreadable input.
     pub fn unusable(message: impl fmt::Display) -> Self {
         Failure::Unusable(message.to_string())
+    }
+
+    /// Wrong usage or unreadable input, with a stable code.
+    pub fn invalid(error: impl Coded) -> Self {
+        Failure::Coded(2, error.to_message())
+    }
+
+    /// A refusal or a failed check, with a stable code.
+    pub fn refusal(error: impl Coded) -> Self {
+        Failure::Coded(1, error.to_message())
+    }
+
+    /// The failure as `--json` prints it.
+    pub fn to_json(&self, language: Language) -> JsonError {
+        JsonError::new(&self.to_message(), language)
     }
 
     /// 1 for refused, 2 for unusable, 3 if another version must check the rest, 4 if there must be
@@ -36,6 +57,7 @@ impl Failure {
             Failure::Unusable(_) => ExitCode::from(2),
             Failure::OtherVersion(_) => ExitCode::from(3),
             Failure::Final(_) => ExitCode::from(4),
+            Failure::Coded(exit, _) => ExitCode::from(*exit),
         }
     }
 }
@@ -47,16 +69,35 @@ impl fmt::Display for Failure {
             | Failure::Unusable(message)
             | Failure::OtherVersion(message)
             | Failure::Final(message) => f.write_str(message),
+            Failure::Coded(_, message) => message.fmt(f),
         }
     }
 }
 
 impl From<DatasetError> for Failure {
     fn from(error: DatasetError) -> Self {
-        if error.is_refusal() {
-            Failure::Refused(error.to_string())
-        } else {
-            Failure::Unusable(error.to_string())
+        if error.is_refusal() { Failure::refusal(error) } else { Failure::invalid(error) }
+    }
+}
+
+impl Coded for Failure {
+    fn to_message(&self) -> Message {
+        match self {
+            Failure::Coded(_, message) => message.clone(),
+            other => Message::verbatim(other),
         }
+    }
+}
+
+/// The member `error` of JSON output.
+#[derive(Serialize)]
+pub struct JsonError {
+    code: &'static str,
+    message: String,
+}
+
+impl JsonError {
+    pub fn new(error: &Message, language: Language) -> Self {
+        Self { code: error.code(), message: error.in_language(language).to_owned() }
     }
 }

@@ -62,14 +62,12 @@ fn hashes(command: &Command) -> bool {
 fn main() -> ExitCode {
     processor::answer();
     if let Err(failure) = database::refuse_secrets(std::env::args_os()) {
-        console::Console::new(None).error(&failure);
-        return failure.exit_code();
+        return fail(&failure, &console::Console::new(Some(parser::language())));
     }
     let (mut cli, matches) = parser::parse();
     let console = console::Console::new(cli.lang);
-    if let Err(failure) = overwrite::check(&matches, &console) {
-        console.error(&failure);
-        return failure.exit_code();
+    if let Err(failure) = overwrite::check(&matches) {
+        return fail(&failure, &console);
     }
     if hashes(&cli.command) {
         processor::check(&console);
@@ -101,9 +99,14 @@ fn main() -> ExitCode {
     });
     match result {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => {
-            console.error(&failure);
-            failure.exit_code()
-        }
+        Err(failure) => fail(&failure, &console),
     }
+}
+
+fn fail(failure: &failure::Failure, console: &console::Console) -> ExitCode {
+    console.error(failure);
+    if parser::wants_json_errors() {
+        console.json_error(failure);
+    }
+    failure.exit_code()
 }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use clap::ArgMatches;
 use medveil_clinical::key_file;
+use medveil_errors::{message, phrase};
 
-use crate::console::Console;
 use crate::failure::Failure;
 
 /// The options that name a file to write.
@@ -15,7 +15,7 @@ const OUTPUTS: [&str; 6] =
     ["out", "report", "steward_report", "refused_report", "explain", "write_plan"];
 
 /// Checks the existing files that a command would replace.
-pub fn check(mut matches: &ArgMatches, console: &Console) -> Result<(), Failure> {
+pub fn check(mut matches: &ArgMatches) -> Result<(), Failure> {
     let makes_key = matches.subcommand_name() == Some("key");
     while let Some((_, inner)) = matches.subcommand() {
         matches = inner;
@@ -33,19 +33,20 @@ pub fn check(mut matches: &ArgMatches, console: &Console) -> Result<(), Failure>
         .collect();
     for output in OUTPUTS.into_iter().flat_map(paths).filter(|output| output.is_file()) {
         let reason = if output.canonicalize().is_ok_and(|output| inputs.contains(&output)) {
-            console.text("this command reads the file", "此命令需要读取该文件")
+            phrase!("this command reads the file", "此命令需要读取该文件")
         } else if makes_key && key_file::read(output).is_err() && !is_empty(output) {
-            console.text("the file is not a de-identification key", "该文件不是去标识化密钥")
+            phrase!("the file is not a de-identification key", "该文件不是去标识化密钥")
         } else if !makes_key && key_file::holds_secret(output) {
-            console.text("the file holds a key", "该文件含有密钥")
+            phrase!("the file holds a key", "该文件含有密钥")
         } else {
             continue;
         };
-        let advice = console.text(
-            ", so it is not replaced; choose a path outside the inputs and keys",
-            "，不能覆盖；请选择输入和密钥之外的路径",
-        );
-        return Err(Failure::unusable(format!("{}: {reason}{advice}", output.display())));
+        return Err(Failure::invalid(message!(
+            "output.protected",
+            "{}: {reason}, so it is not replaced; choose a path outside the inputs and keys",
+            "{}：{reason}，不能覆盖；请选择输入和密钥之外的路径",
+            output.display()
+        )));
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_clinical::dataset::Stage;
 use medveil_dicomweb::{Address, AddressError, Pacs, PacsError};
+use medveil_errors::{Coded, message};
 
 use crate::args::{DatabaseArgs, RunArgs};
 use crate::console::{Console, interruptible};
@@ -19,7 +20,7 @@ pub fn refuse_secret(argument: &str) -> Result<(), Failure> {
     let Some(start) = argument.find(Address::SCHEME).filter(begins) else { return Ok(()) };
     match argument[start..].parse::<Address>() {
         Err(error @ (AddressError::Secret { .. } | AddressError::Url)) => {
-            Err(Failure::unusable(error))
+            Err(Failure::invalid(error))
         }
         _ => Ok(()),
     }
@@ -41,16 +42,17 @@ pub fn save(
     run: &RunArgs,
     console: &Console,
 ) -> Result<PathBuf, Failure> {
-    let address: Address = address.to_string_lossy().parse().map_err(Failure::unusable)?;
+    let address: Address = address.to_string_lossy().parse().map_err(Failure::invalid)?;
     let Some(folder) = &args.save_extract else {
-        return Err(Failure::unusable(console.text(
+        return Err(Failure::invalid(message!(
+            "usage.invalid",
             "the images of a PACS are saved before they are read: name a folder with \
              --save-extract",
             "PACS 中的图像须先保存再读取：请用 --save-extract 指定文件夹",
         )));
     };
-    let kept = Stage::new(folder, &[], false).map_err(Failure::unusable)?;
-    let fail = |error: PacsError| Failure::unusable(format!("{address}: {error}"));
+    let kept = Stage::new(folder, &[], false).map_err(Failure::invalid)?;
+    let fail = |error: PacsError| Failure::invalid(error.located(&address));
     let cancelled = interruptible();
     let pacs = Pacs::open(&address, run.memory as u64, &cancelled).map_err(fail)?;
     let (studies, mut images, mut withheld) = (pacs.studies().map_err(fail)?, 0, Vec::new());
@@ -64,15 +66,16 @@ pub fn save(
     }
     if images == 0 {
         let none = match withheld.is_empty() {
-            true => console.text("the search finds no image", "未检索到任何图像"),
-            false => console.text(
+            true => message!("input.no_data", "the search finds no image", "未检索到任何图像"),
+            false => message!(
+                "input.no_data",
                 "none of the images has the header of a DICOM file",
                 "所有图像都没有 DICOM 文件头",
             ),
         };
-        return Err(Failure::unusable(format!("{address}: {none}")));
+        return Err(Failure::invalid(none.located(&address)));
     }
-    kept.publish_raw_data().map_err(Failure::unusable)?;
+    kept.publish_raw_data().map_err(Failure::invalid)?;
     console.note(format_args!(
         "{address}: {}, {}",
         console.count(studies.len(), ["study", "studies", "项检查"]),

@@ -8,6 +8,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use medveil_errors::Coded;
 use odbc_api::escape_attribute_value;
 use zeroize::Zeroizing;
 
@@ -29,21 +30,28 @@ enum Value {
 pub type Ask<'a> = &'a dyn Fn(&str) -> io::Result<Zeroizing<String>>;
 
 /// The reason for which a connection string is refused. No message repeats a value.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum AddressError {
     /// Something else than a connection string.
     #[error("a database is written as `odbc:` and a connection string, such as `odbc:DSN=his`")]
+    #[coded("database.address", "数据库应写作 `odbc:` 加连接字符串，如 `odbc:DSN=his`")]
     NotOdbc,
     /// An attribute without a value.
     #[error("the connection string: part {number} is not of the form `NAME=VALUE`")]
+    #[coded("database.address", "连接字符串的第 {number} 部分不是 `NAME=VALUE` 形式")]
     Malformed {
         /// Its place, from 1.
         number: usize,
     },
     /// A password in an argument.
     #[error(
-        "`{name}` holds a secret, which others can read in the list of processes and in \
-         histories; write where it is: `{name}=env:VARIABLE`, `{name}=file:PATH` or `{name}=ask`"
+        "`{name}` holds a secret, which is visible in the process list and shell history; use \
+         `{name}=env:VARIABLE`, `{name}=file:PATH` or `{name}=ask`"
+    )]
+    #[coded(
+        "secret.exposed",
+        "`{name}` 含有机密，他人可在进程列表和命令历史中看到；\
+         请改用 `{name}=env:VARIABLE`、`{name}=file:PATH` 或 `{name}=ask`"
     )]
     Secret {
         /// The attribute.
@@ -51,18 +59,21 @@ pub enum AddressError {
     },
     /// A variable that is not set.
     #[error("the variable `{variable}` is not set, or not text")]
+    #[coded("secret.unavailable", "环境变量 `{variable}` 未设置，或不是文本")]
     Unset {
         /// The variable.
         variable: String,
     },
     /// A file that others can read.
-    #[error("{}: others than its owner can read the secret in it (chmod 600)", path.display())]
+    #[error("{}: the secret is readable by other users (chmod 600)", path.display())]
+    #[coded("secret.exposed", "{}：其他用户可读取此机密文件（请执行 chmod 600）", path.display())]
     Exposed {
         /// The file.
         path: PathBuf,
     },
     /// A file that cannot be read, or a question that nobody answered.
     #[error("{place}: {error}")]
+    #[coded("secret.unavailable", "{place}：{error}")]
     Unread {
         /// The file, or what was asked for.
         place: String,

@@ -1,5 +1,6 @@
 //! A connection to a database.
 
+use medveil_errors::{Message, phrase, term};
 use odbc_api::{
     Connection, ConnectionOptions, Cursor as _, Error as OdbcError, ParameterCollectionRef,
     environment,
@@ -52,7 +53,7 @@ impl Database {
         }
         connection.set_autocommit(false).map_err(|error| failed(error, &opened.secrets))?;
         let echo = Echo::of(&connection, dialect);
-        let echo = echo.ok_or_else(|| DatabaseError::Connect { said: CHANGES_TEXT.to_owned() })?;
+        let echo = echo.ok_or_else(|| DatabaseError::Connect { said: changes_text().into() })?;
         // That query began a transaction.
         connection.rollback().map_err(|error| failed(error, &opened.secrets))?;
         Ok(Database { connection, dialect, echo, address: shown, secrets: opened.secrets })
@@ -66,7 +67,7 @@ impl Database {
         self.dialect
             .snapshot()
             .iter()
-            .try_for_each(|statement| self.run(statement, "the transaction"))
+            .try_for_each(|statement| self.run(statement, term("the transaction", "事务")))
     }
 
     /// Runs a statement that returns nothing.
@@ -103,8 +104,14 @@ impl Database {
     }
 }
 
-const CHANGES_TEXT: &str = "the driver changes Chinese text; set its character set to UTF-8 \
-                            (CHARSET=utf8mb4 for MySQL), and install the locale C.UTF-8";
+fn changes_text() -> Message {
+    phrase!(
+        "the driver changes Chinese text; set its character set to UTF-8 (CHARSET=utf8mb4 for \
+         MySQL), and install the locale C.UTF-8",
+        "驱动会改变中文文本；请将其字符集设为 UTF-8（MySQL 为 CHARSET=utf8mb4），\
+         并安装 C.UTF-8 区域设置"
+    )
+}
 
 /// Seconds in which a database has to answer.
 const LOGIN: u32 = 30;

@@ -1,6 +1,7 @@
 //! The test of a driver on connecting: whether Chinese text comes back as it was sent.
 
 use arrow_array::cast::AsArray as _;
+use medveil_errors::term;
 use odbc_api::buffers::ColumnarDynBuffer;
 use odbc_api::{Connection, Cursor as _, ResultSetMetadata as _};
 
@@ -49,7 +50,11 @@ impl Echo {
     /// The reason for which a statement would not arrive as it is.
     pub(crate) fn check(self, statement: &str) -> Result<(), String> {
         if self.loses_rare_letters && statement.chars().any(|letter| letter.len_utf16() > 1) {
-            return Err("the driver cannot take a letter beyond U+FFFF in a statement".to_owned());
+            return Err(term(
+                "the driver cannot take a letter beyond U+FFFF in a statement",
+                "驱动不支持在语句中使用 U+FFFF 以上的字符",
+            )
+            .to_owned());
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use medveil_errors::{Coded, phrase, recall, term};
 use odbc_api::Error as OdbcError;
 use zeroize::Zeroizing;
 
@@ -9,22 +10,25 @@ use crate::address::AddressError;
 use crate::driver_message::clean;
 
 /// The reason for which a database cannot be read or written.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum DatabaseError {
     /// The connection string.
     #[error(transparent)]
     Address(#[from] AddressError),
     /// There is nothing that knows drivers.
     #[error("no ODBC driver manager is installed; install unixODBC and the driver of the database")]
+    #[coded("database.no_driver", "未安装 ODBC 驱动管理器；请安装 unixODBC 和相应的数据库驱动")]
     NoManager,
     /// The database does not let us in.
     #[error("cannot connect: {said}")]
+    #[coded("database.connect", "无法连接：{}", recall(said))]
     Connect {
         /// The driver's words, cleaned.
         said: String,
     },
     /// A file of SQL that cannot be read.
     #[error("{path}: {error}")]
+    #[coded(error.located(path))]
     Sql {
         /// The file.
         path: String,
@@ -32,7 +36,13 @@ pub enum DatabaseError {
         error: io::Error,
     },
     /// The text does more than read.
-    #[error("{place}: only queries that read are run; it begins with `{word}`, not SELECT or WITH")]
+    #[error(
+        "{place}: only read-only queries are allowed; it begins with `{word}`, not SELECT or WITH"
+    )]
+    #[coded(
+        "database.not_a_query",
+        "{place}：只允许只读查询；该语句以 `{word}` 开头，而不是 SELECT 或 WITH"
+    )]
     NoQuery {
         /// The query.
         place: String,
@@ -41,6 +51,7 @@ pub enum DatabaseError {
     },
     /// The database refuses a query, or stops in it.
     #[error("{place}: {said}")]
+    #[coded("database.query", "{}：{}", recall(place), recall(said))]
     Query {
         /// The query, with the row after which it stopped.
         place: String,
@@ -48,13 +59,15 @@ pub enum DatabaseError {
         said: String,
     },
     /// The answer has no rows.
-    #[error("{place}: it returns no row")]
+    #[error("{place}: the query returns no rows")]
+    #[coded("input.empty", "{place}：查询结果为空")]
     Nothing {
         /// The query.
         place: String,
     },
     /// Two columns of one name, or one without.
     #[error("{place}: column {number} has {what}; name it with AS")]
+    #[coded("table.column_name", "{place}：第 {number} 列{}；请用 AS 命名", recall(what))]
     Name {
         /// The query.
         place: String,
@@ -65,8 +78,12 @@ pub enum DatabaseError {
     },
     /// Text that is none.
     #[error(
-        "{place}, row {row}, column `{column}`: the driver gives text that is damaged; tell it \
-         the encoding of the database in its settings"
+        "{place}, row {row}, column `{column}`: the driver returned invalid text; set the \
+         database's encoding in the driver's settings"
+    )]
+    #[coded(
+        "database.encoding",
+        "{place} 第 {row} 行，列 `{column}`：驱动返回的文本无效；请在驱动设置中指定数据库的编码"
     )]
     Text {
         /// The query.
@@ -78,7 +95,12 @@ pub enum DatabaseError {
     },
     /// A value that is longer than any may be.
     #[error(
-        "{place}, column `{column}`: a value is longer than {limit} characters; say --max-record"
+        "{place}, column `{column}`: a value is longer than {limit} characters; raise \
+         --max-record"
+    )]
+    #[coded(
+        "input.record_too_long",
+        "{place} 的列 `{column}`：有值超过 {limit} 个字符；请调大 --max-record"
     )]
     Long {
         /// The query.
@@ -90,8 +112,12 @@ pub enum DatabaseError {
     },
     /// The table of a release is there already.
     #[error(
-        "table `{table}` is in the database already; drop or rename it, or say --overwrite to \
-         replace its rows"
+        "table `{table}` already exists; drop or rename it, or use --overwrite to replace its \
+         rows"
+    )]
+    #[coded(
+        "output.exists",
+        "数据库中已有表 `{table}`；请删除或重命名该表，或加 --overwrite 替换其中的行"
     )]
     Exists {
         /// The table.
@@ -99,6 +125,7 @@ pub enum DatabaseError {
     },
     /// A release cannot be written into a database.
     #[error("table `{table}`: {said}")]
+    #[coded("database.write", "表 `{table}`：{}", recall(said))]
     Write {
         /// The table.
         table: String,
@@ -107,12 +134,15 @@ pub enum DatabaseError {
     },
     /// A temporary file.
     #[error("temporary file: {0}")]
+    #[coded(_0, "临时文件：{_0}")]
     File(#[from] io::Error),
     /// Its content.
     #[error("temporary file: {0}")]
+    #[coded("io.failed", "临时文件读写失败（{}）", _0.to_string())]
     Parquet(#[from] parquet::errors::ParquetError),
     /// The run was stopped from outside.
     #[error("interrupted")]
+    #[coded("run.interrupted", "已中断")]
     Interrupted,
 }
 
@@ -129,21 +159,30 @@ impl Known<'_> {
             OdbcError::Diagnostics { record, .. }
                 if WRONG_TEXT.contains(&record.state.as_str()) =>
             {
-                format!(
+                phrase!(
                     "the database holds text that is not in its encoding (SQLSTATE {})",
+                    "数据库中有不符合其编码的文本（SQLSTATE {}）",
                     record.state.as_str()
                 )
+                .into()
             }
             OdbcError::Diagnostics { record, .. } => {
                 let said =
                     clean(&String::from_utf16_lossy(&record.message), self.text, self.secrets);
-                format!("the database says: {said} (SQLSTATE {})", record.state.as_str())
+                phrase!(
+                    "the database says: {said} (SQLSTATE {})",
+                    "数据库返回：{said}（SQLSTATE {}）",
+                    record.state.as_str()
+                )
+                .into()
             }
-            OdbcError::NoDiagnostics { .. } => "the driver fails and does not say why".to_owned(),
+            OdbcError::NoDiagnostics { .. } => {
+                term("the driver failed without a diagnostic", "驱动出错，且未给出原因").to_owned()
+            }
             OdbcError::TooLargeColumnBufferSize { .. } => {
-                "a row is too large for the memory".to_owned()
+                term("a row is too large for the memory", "某行过大，内存不足").to_owned()
             }
-            _ => "the driver does not do what ODBC asks of it".to_owned(),
+            _ => term("the driver does not conform to ODBC", "驱动不符合 ODBC 规范").to_owned(),
         }
     }
 }

@@ -15,6 +15,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 
 use arrow_array::RecordBatch;
 use arrow_schema::{Schema, SchemaRef};
+use medveil_errors::{phrase, term};
 use odbc_api::buffers::{BufferDesc, ColumnarDynBuffer};
 use odbc_api::{Cursor, DataType, ResultSetMetadata};
 use parquet::arrow::ArrowWriter;
@@ -96,10 +97,12 @@ impl Database {
             let (target, kept) = (file.try_clone()?, schema.clone());
             // Another thread compresses while the driver reads on.
             let writer = scope.spawn(move || write(target, kept, &batches));
-            while let Some(rowset) = rowsets
-                .fetch()
-                .map_err(|error| fault(error, &format!("{}, after row {done}", place())))?
-            {
+            while let Some(rowset) = rowsets.fetch().map_err(|error| {
+                fault(
+                    error,
+                    &String::from(phrase!("{}, after row {done}", "{} 第 {done} 行之后", place())),
+                )
+            })? {
                 if limits.cancelled.load(Ordering::Relaxed) {
                     return Err(DatabaseError::Interrupted);
                 }
@@ -156,12 +159,15 @@ impl Database {
         if self.dialect != Dialect::MySql {
             return Ok(());
         }
-        let place = format!("{}, after row {rows}", query.name());
+        let place: String =
+            phrase!("{}, after row {rows}", "{} 第 {rows} 行之后", query.name()).into();
         // A server that cannot tell the number must at least be there.
         match self.count("SELECT @@error_count", ()).or_else(|_| self.count("SELECT 0", ())) {
             Ok(0) => Ok(()),
             Ok(_) => {
-                let said = "the database stopped the query with an error".to_owned();
+                let said =
+                    term("the database stopped the query with an error", "数据库因错误中止了查询")
+                        .to_owned();
                 Err(DatabaseError::Query { place, said })
             }
             Err(error) => Err(self.fault(&error, &place, query.text())),
@@ -196,13 +202,16 @@ impl Database {
                 what,
             };
             if name.is_empty() {
-                return Err(wrong("no name"));
+                return Err(wrong(term("no name", "没有列名")));
             }
             if self.is_garbled(&name, query) {
-                return Err(wrong("a name in another encoding than UTF-8"));
+                return Err(wrong(term(
+                    "a name in another encoding than UTF-8",
+                    "的列名不是 UTF-8 编码",
+                )));
             }
             if columns.iter().any(|column| column.name == name) {
-                return Err(wrong("the name of another one"));
+                return Err(wrong(term("the name of another one", "与其他列重名")));
             }
             let form = match forms.get(columns.len()) {
                 Some(form) => *form,

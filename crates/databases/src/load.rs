@@ -10,6 +10,7 @@ use arrow_array::{ArrayRef, RecordBatchReader as _, StringArray};
 use arrow_cast::display::FormatOptions;
 use arrow_cast::{CastOptions, cast_with_options};
 use arrow_schema::{ArrowError, DataType};
+use medveil_errors::{phrase, term};
 use odbc_api::parameter::VarCharSlice;
 use odbc_api::{BindParamDesc, DataType as SqlType};
 use parquet::arrow::arrow_reader::{ParquetRecordBatchReader, ParquetRecordBatchReaderBuilder};
@@ -45,7 +46,7 @@ impl Database {
     /// A table that exists; what the database says. The database is then as it was.
     pub fn load(&self, tables: &[Table], replace: bool) -> Result<u64, DatabaseError> {
         if let Some(statement) = self.dialect.strictness() {
-            self.run(statement, "the transaction")?;
+            self.run(statement, term("the transaction", "事务"))?;
         }
         let mut existing = Vec::new();
         for table in tables {
@@ -80,7 +81,10 @@ impl Database {
     /// Refuses a name that PostgreSQL would cut off without an error.
     fn check_name(&self, table: &Table, name: &str) -> Result<(), DatabaseError> {
         if self.dialect == Dialect::Postgres && name.len() > 63 {
-            return Err(table.unwritten(format!("the name `{name}` is longer than 63 bytes")));
+            return Err(table.unwritten(phrase!(
+                "the name `{name}` is longer than 63 bytes",
+                "名称 `{name}` 超过 63 字节"
+            )));
         }
         Ok(())
     }
@@ -94,7 +98,10 @@ impl Database {
         let name = VarCharSlice::new(table.name.as_bytes());
         match self.count(query, &name).map_err(|error| self.refused(table, &error))? {
             0 => Ok(()),
-            _ => Err(table.unwritten("its engine cannot undo a change; convert it to InnoDB")),
+            _ => Err(table.unwritten(term(
+                "its engine cannot undo a change; convert it to InnoDB",
+                "其存储引擎不支持回滚；请转换为 InnoDB",
+            ))),
         }
     }
 
@@ -170,8 +177,10 @@ impl Database {
                         values.iter().position(|text| text.is_some_and(|text| text.contains('\0')))
                 {
                     let (row, column) = (rows + row as u64 + 1, &columns[at].name);
-                    return Err(table.unwritten(format!(
-                        "row {row}, column `{column}`: the database cannot store a NUL character"
+                    return Err(table.unwritten(phrase!(
+                        "row {row}, column `{column}`: the database cannot store a NUL \
+                             character",
+                        "第 {row} 行，列 `{column}`：数据库无法存储 NUL 字符"
                     )));
                 }
                 if encoding == Encoding::Utf8 {
@@ -195,7 +204,10 @@ impl Database {
         if self.dialect == Dialect::MySql {
             let found = self.count(&format!("SELECT COUNT(*) FROM {name}"), ()).map_err(refused)?;
             if found != rows {
-                return Err(table.unwritten(format!("the database took {found} of {rows} rows")));
+                return Err(table.unwritten(phrase!(
+                    "the database took {found} of {rows} rows",
+                    "共 {rows} 行，数据库只写入了 {found} 行"
+                )));
             }
         }
         Ok(rows)

@@ -4,6 +4,8 @@ use std::borrow::Cow;
 use std::io;
 use std::path::Path;
 
+use medveil_errors::{message, term};
+
 use crate::dialect::Dialect;
 use crate::error::DatabaseError;
 
@@ -39,7 +41,11 @@ impl Query {
         });
         files.sort();
         if files.is_empty() {
-            return Err(failed(io::Error::other("the folder holds no file of SQL (.sql)")));
+            return Err(failed(io::Error::other(message!(
+                "input.no_data",
+                "the folder contains no SQL file (.sql)",
+                "文件夹中没有 SQL 文件（.sql）"
+            ))));
         }
         let queries: Result<Vec<_>, _> = files.iter().map(|file| Query::read(file)).collect();
         Ok(queries?.into_iter().flatten().collect())
@@ -56,7 +62,11 @@ impl Query {
             "SELECT" | "WITH" if crate::statements::has_several(text) => {
                 Err(DatabaseError::Query {
                     place: name,
-                    said: "only one statement is allowed, and more follows a `;`".to_owned(),
+                    said: term(
+                        "only one statement is allowed, and more follows a `;`",
+                        "只允许一条语句，但 `;` 之后还有内容",
+                    )
+                    .to_owned(),
                 })
             }
             "SELECT" | "WITH" => Ok(Query { name, text: text.to_owned(), table: None }),

@@ -14,6 +14,7 @@ use std::io;
 use std::sync::{Mutex, PoisonError};
 
 use chacha20::ChaCha20Rng;
+use medveil_errors::Coded;
 use rand_core::{Rng as _, SeedableRng as _};
 use zeroize::Zeroizing;
 
@@ -45,8 +46,9 @@ struct Drawn {
 }
 
 /// A file that is no valid table of codes. The message contains nothing of its content.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a table of codes, or a damaged one: line {line}")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
+#[error("invalid or damaged code table: line {line}")]
+#[coded("key.code_table", "随机码对照表无效或已损坏：第 {line} 行")]
 pub struct CodesError {
     /// The line, from 1.
     pub line: usize,

@@ -7,6 +7,8 @@
 //! Source: FHIRPath Normative Release (ANSI/HL7 NMN R1-2020), clauses 2 (navigation), 4.1
 //! (literals) and 6.8 (precedence). `implies`, `~` and variables such as `%resource` are left out.
 
+use medveil_errors::{Coded, recall, term};
+
 /// A part of an expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Node {
@@ -95,8 +97,9 @@ const OPERATORS: [&[(&str, Operator)]; 9] = [
 ];
 
 /// A fault in the syntax, and its place.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("column {column}: {fault}")]
+#[coded(fault, "第 {column} 列：{fault}")]
 pub struct SyntaxError {
     /// Counted from 1, in characters.
     pub column: usize,
@@ -105,10 +108,11 @@ pub struct SyntaxError {
 }
 
 /// The faults of the syntax.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum SyntaxFault {
     /// Something else is expected here.
     #[error("expected {expected}, found {found}")]
+    #[coded("plan.expression", "此处应为{}，实际为{}", recall(expected), recall(found))]
     Expected {
         /// The part that is expected.
         expected: &'static str,
@@ -117,6 +121,7 @@ pub enum SyntaxFault {
     },
     /// More nesting than any sensible expression has.
     #[error("nested too deep")]
+    #[coded("plan.expression", "嵌套过深")]
     TooDeep,
 }
 
@@ -137,7 +142,7 @@ pub fn parse(text: &str) -> Result<Node, SyntaxError> {
     let node = parser.operation(0)?;
     match parser.peek() {
         None => Ok(node),
-        Some(_) => Err(parser.expected("an operator or the end")),
+        Some(_) => Err(parser.expected(term("an operator or the end", "运算符或表达式结尾"))),
     }
 }
 
@@ -153,8 +158,8 @@ impl Node {
             Form::Date(date) => format!("`@{date}`"),
             Form::Name(_, name) => format!("`{name}`"),
             Form::Call(_, name, _) => format!("`{name}(..)`"),
-            Form::Item(..) => "an index".to_owned(),
-            Form::Negative(_) => "a negative number".to_owned(),
+            Form::Item(..) => term("an index", "下标").to_owned(),
+            Form::Negative(_) => term("a negative number", "负数").to_owned(),
             Form::Operation(operator, _) => format!("`{}`", operator.sign()),
         }
     }
@@ -221,8 +226,12 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
                 continue;
             }
             '\'' | '"' => {
-                let (text, after) = quoted(&letters, at)
-                    .ok_or_else(|| expected("the closing quote", "the end".to_owned()))?;
+                let (text, after) = quoted(&letters, at).ok_or_else(|| {
+                    expected(
+                        term("the closing quote", "结束引号"),
+                        term("the end", "表达式结尾").to_owned(),
+                    )
+                })?;
                 at = after;
                 Token::Text(text)
             }
@@ -259,8 +268,12 @@ fn tokens(text: &str) -> Result<Vec<(Token, usize)>, SyntaxError> {
                     sign.chars().enumerate().all(|(i, c)| letters.get(at + i) == Some(&c))
                 };
                 let sign = SIGNS.into_iter().find(stands);
-                let sign = sign
-                    .ok_or_else(|| expected("a name, a value or an operator", format!("`{c}`")))?;
+                let sign = sign.ok_or_else(|| {
+                    expected(
+                        term("a name, a value or an operator", "名称、值或运算符"),
+                        format!("`{c}`"),
+                    )
+                })?;
                 at += sign.len();
                 Token::Sign(sign)
             }
@@ -403,7 +416,7 @@ impl Parser {
                 self.expect("}", "`}`")?;
                 return self.node(column, Form::Nothing);
             }
-            _ => return Err(self.expected("a name or a value")),
+            _ => return Err(self.expected(term("a name or a value", "名称或值"))),
         };
         self.at += 1;
         self.node(column, form)
@@ -413,7 +426,7 @@ impl Parser {
     fn named(&mut self, on: Option<Node>) -> Result<Node, SyntaxError> {
         let column = self.column();
         let Some(Token::Word(name)) = self.peek().cloned() else {
-            return Err(self.expected("an element or a function"));
+            return Err(self.expected(term("an element or a function", "元素或函数")));
         };
         self.at += 1;
         let on = on.map(Box::new);
@@ -470,7 +483,8 @@ impl Parser {
     }
 
     fn expected(&self, expected: &'static str) -> SyntaxError {
-        let found = self.peek().map_or_else(|| "the end".to_owned(), Token::found);
+        let found =
+            self.peek().map_or_else(|| term("the end", "表达式结尾").to_owned(), Token::found);
         self.fault(SyntaxFault::Expected { expected, found })
     }
 

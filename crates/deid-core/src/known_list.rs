@@ -6,6 +6,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use medveil_errors::Coded;
 use medveil_identifiers::name::{self, is_han};
 use medveil_notes::Known;
 use sha2::{Digest, Sha256};
@@ -23,13 +24,14 @@ pub struct KnownList {
 }
 
 /// The reasons why the file of a list cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum KnownListError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] io::Error),
     /// The file is too large.
     #[error("the list is larger than {MOST_MIB} MiB")]
+    #[coded("input.too_large", "清单超过 {MOST_MIB} MiB")]
     Large,
     /// The file is no text.
     #[error(transparent)]

@@ -13,6 +13,9 @@
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
 //! | [`receipt`], [`merkle`] | the proof that binds input, plan and output |
 
+#[macro_use]
+mod macros;
+
 pub mod action;
 pub mod assess;
 pub mod codes;

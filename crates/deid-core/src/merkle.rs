@@ -325,8 +325,12 @@ pub mod hex_hash {
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<[u8; 32], D::Error> {
         let text = String::deserialize(d)?;
         let mut hash = [0; 32];
-        hex::decode_to_slice(&text, &mut hash)
-            .map_err(|_| D::Error::custom("expected 64 hexadecimal digits"))?;
+        hex::decode_to_slice(&text, &mut hash).map_err(|_| {
+            D::Error::custom(medveil_errors::term(
+                "expected 64 hexadecimal digits",
+                "应为 64 位十六进制数字",
+            ))
+        })?;
         Ok(hash)
     }
 }

@@ -13,6 +13,7 @@
 //!   (`medveil verify --raw --key`). The whole receipt has a MAC. So it is also noticed if a
 //!   receipt was changed consistently.
 
+use medveil_errors::{Coded, parser_error};
 use medveil_schema::{Schema, Table};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -211,10 +212,15 @@ impl Draft<'_> {
 }
 
 /// The reason why a text cannot be read as a receipt.
-#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq, Eq)]
 pub enum ReceiptError {
     /// The text is not JSON with the right structure.
     #[error("not a receipt: line {line}, column {column}: {message}")]
+    #[coded(
+        "receipt.invalid",
+        "不是有效的回执：第 {line} 行第 {column} 列：{}",
+        parser_error(message)
+    )]
     Shape {
         /// The line, from 1.
         line: usize,
@@ -224,42 +230,51 @@ pub enum ReceiptError {
         message: String,
     },
     /// The receipt has another format version.
-    #[error("not a receipt that this version reads: its format is not `{FORMAT}`")]
+    #[error("unsupported receipt: its format is not `{FORMAT}`")]
+    #[coded("receipt.version", "当前版本无法读取此回执：其格式不是 `{FORMAT}`")]
     Format,
     /// The plan in the receipt is invalid.
     #[error("the plan in the receipt cannot be read: {0}")]
+    #[coded("receipt.invalid", "无法读取回执中的方案：{_0}")]
     Plan(crate::plan::PlanError),
 }
 
 /// A contradiction inside a receipt.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum Contradiction {
     /// The plan was exchanged or edited.
     #[error("the plan is not the one that the digest names: it was exchanged or edited")]
+    #[coded("verify.receipt", "方案与其摘要不符：方案已被替换或修改")]
     Plan,
     /// The input root does not follow from the roots of the files.
     #[error(
         "the input root does not follow from the roots of the files: a file was left out, added or \
          exchanged"
     )]
+    #[coded("verify.receipt", "输入的根哈希与各文件不符：有文件被遗漏、添加或替换")]
     InputRoot,
     /// The output root does not follow from the roots of the files.
     #[error(
         "the output root does not follow from the roots of the files: a file was left out, added \
          or exchanged"
     )]
+    #[coded("verify.receipt", "输出的根哈希与各文件不符：有文件被遗漏、添加或替换")]
     OutputRoot,
     /// The receipt was made with another key.
     #[error("the key is not the one that the receipt was made with")]
+    #[coded("verify.key", "该密钥不是生成回执时所用的密钥")]
     Key,
     /// The receipt was made with another seed.
     #[error("the seed is not the one that the receipt was made with")]
+    #[coded("verify.seed", "该种子不是生成回执时所用的种子")]
     Seed,
     /// The receipt was made with another list of known people, or without one.
     #[error("`--known` must name the list that the run had, and be left out if it had none")]
+    #[coded("verify.known", "`--known` 须与当次运行所用的清单一致；若当时未使用，请省略")]
     Known,
     /// The receipt was changed.
     #[error("the receipt was changed after it was made: its authentication code does not hold")]
+    #[coded("verify.receipt", "回执在生成后被修改：认证码无效")]
     Mac,
 }
 

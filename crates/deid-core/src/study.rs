@@ -27,6 +27,7 @@ use std::sync::Arc;
 
 use chacha20::ChaCha20Rng;
 use hkdf::Hkdf;
+use medveil_errors::Coded;
 use rand_core::SeedableRng;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -53,16 +54,21 @@ pub struct MasterKey {
 }
 
 /// The reason why a key file can't be used. The message shows nothing of the file's content.
-#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq, Eq)]
 pub enum KeyError {
     /// The first line is not [`KEY_HEADER`].
     #[error(
         "not a key file: the first line must be `{KEY_HEADER}`; make one with `medveil key new \
          --out FILE`"
     )]
+    #[coded(
+        "key.invalid",
+        "不是密钥文件：首行应为 `{KEY_HEADER}`；可用 `medveil key new --out FILE` 生成"
+    )]
     Header,
     /// The second line is not 64 hexadecimal digits.
     #[error("damaged key file: line 2 must be 64 hexadecimal digits")]
+    #[coded("key.damaged", "密钥文件已损坏：第 2 行应为 64 位十六进制数字")]
     Digits,
 }
 

@@ -7,6 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use medveil_errors::{Coded, Message, message};
+use medveil_words::Words;
 use serde::Serialize;
 
 use crate::assess::{SEED, push, spread};
@@ -123,11 +125,28 @@ impl WorkloadTrial {
         let state = self.state();
         self.tasks.iter().enumerate().find_map(|(index, task)| {
             let reason = match (state.outcomes.get(&index), &named_columns(task)[..]) {
-                (Some(outcome), _) => outcome.as_ref().err()?.to_string(),
-                (None, []) => "no table has records and columns to analyse".to_owned(),
-                (None, names) => format!("no table has records with `{}`", names.join("` and `")),
+                (Some(outcome), _) => outcome.as_ref().err()?.to_message(),
+                (None, []) => message!(
+                    "workload.data",
+                    "no table has records and columns to analyse",
+                    "没有可供分析的表"
+                ),
+                (None, names) => message!(
+                    "table.no_column",
+                    "no table has records with `{}`",
+                    "没有任何表含有 `{}` 的记录",
+                    Message::from(Words { en: names.join("` and `"), zh: names.join("`、`") })
+                ),
             };
-            Some(format!("workload task {}: {reason}", index + 1))
+            Some(
+                message!(
+                    reason,
+                    "workload task {}: {reason}",
+                    "第 {} 项分析任务：{reason}",
+                    index + 1
+                )
+                .into(),
+            )
         })
     }
 

@@ -14,6 +14,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_clinical::dataset::formats::{Format, Structure};
+use medveil_errors::phrase;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_schema::{Schema, table_name};
 use medveil_web::Look;
@@ -95,7 +96,7 @@ async fn columns(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Fail
     let work = visitor.work(id)?;
     let look = &visitor.look;
     let title = work.names.join(", ");
-    let scan = work.scan(&visitor.desk.0.tools);
+    let scan = work.scan(&visitor.desk.0.backend);
     let scan = match scan.outcome(PATIENCE).await {
         None => {
             let title = look.say("Reading what is in it", "正在读取内容");
@@ -363,11 +364,11 @@ async fn rows(
     let work = visitor.work(id)?;
     let look = &visitor.look;
     let failure = |failed| visitor.failure(failed, Some(&work));
-    let scan = work.scan(&visitor.desk.0.tools);
+    let scan = work.scan(&visitor.desk.0.backend);
     let scan = scan.outcome(PATIENCE * 9).await.and_then(Result::ok).unwrap_or_default();
     let tables = Table::all(&scan);
     let Some(found) = tables.get(table) else { return Err(FailurePage::gone(look.clone())) };
-    let job = work.rows(&visitor.desk.0.tools, table, found);
+    let job = work.rows(&visitor.desk.0.backend, table, found);
     let rows = match job.outcome(PATIENCE).await {
         Some(rows) => rows.map_err(failure)?,
         None => {
@@ -399,10 +400,13 @@ async fn rows(
 
 /// The outcome of a scan that has ended well.
 pub(super) async fn tables(visitor: &Visitor, work: &Arc<Work>) -> Result<Vec<Table>, FailurePage> {
-    let scan = work.scan(&visitor.desk.0.tools);
+    let scan = work.scan(&visitor.desk.0.backend);
     match scan.outcome(Duration::from_secs(600)).await {
         Some(Ok(scan)) => Ok(Table::all(&scan)),
         Some(Err(failed)) => Err(visitor.failure(failed, Some(work))),
-        None => Err(visitor.failure(super::Failed::new("the files take too long"), Some(work))),
+        None => Err(visitor.failure(
+            super::Failed::coded(phrase!("the files take too long", "读取文件超时")),
+            Some(work),
+        )),
     }
 }

@@ -42,11 +42,11 @@ async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failu
     let number = |name: &str| visitor.parameters.get(name).and_then(|text| text.parse().ok());
     let at = number("table").unwrap_or(0).min(tables.len().saturating_sub(1));
     let from = number("row").filter(|row| (1..=ROWS).contains(row));
-    let tools = &visitor.desk.0.tools;
+    let backend = &visitor.desk.0.backend;
     let (mut trial, mut rows) = (None, None);
     if let Some(table) = tables.get(at) {
-        trial = work.trial(tools, at, table, &plan).outcome(LONG).await;
-        rows = work.rows(tools, at, table).outcome(LONG).await.and_then(Result::ok);
+        trial = work.trial(backend, at, table, &plan).outcome(LONG).await;
+        rows = work.rows(backend, at, table).outcome(LONG).await.and_then(Result::ok);
     }
     let shown = Effect {
         look,

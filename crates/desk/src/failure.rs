@@ -2,6 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
+use medveil_errors::{Coded, message};
 use medveil_web::Look;
 use medveil_web::page::Page;
 use medveil_words::Text;
@@ -25,7 +26,12 @@ impl FailurePage {
 
     /// There is no such page, or no longer.
     pub(super) fn gone(look: Look) -> Self {
-        Self { look, failed: Failed::new(GONE), work: None, status: 404 }
+        Self {
+            look,
+            failed: Failed::coded(message!("desk.not_found", "no such page", "页面不存在")),
+            work: None,
+            status: 404,
+        }
     }
 }
 
@@ -51,22 +57,20 @@ impl IntoResponse for FailurePage {
 
 /// A short title for a failure.
 pub fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
-    match () {
-        () if failed.message == GONE => look.say("There is nothing here", "此处没有内容"),
-        () if failed.message.contains(NOT_YOURS) => {
-            look.say("This release is for another account", "此数据发布给了另一账户")
-        }
-        () if failed.is_refusal() => look.say("There is no release", "未予发布"),
-        () => look.say("This did not work", "操作未成功"),
+    match code(failed) {
+        GONE => look.say("There is nothing here", "此处没有内容"),
+        NOT_YOURS => look.say("This release is for another account", "此数据发布给了另一账户"),
+        _ if failed.is_refusal() => look.say("There is no release", "未予发布"),
+        _ => look.say("This did not work", "操作未成功"),
     }
 }
 
 /// The way out, and the program's own message.
 pub fn explained(look: &Look, failed: &Failed) -> Markup {
     html! {
-        p { (look.text(&way_out(&failed.message))) }
-        @if failed.message != GONE && !failed.message.contains(NOT_YOURS) {
-            @let message = without_folders(&failed.message);
+        p { (look.text(&advice(failed))) }
+        @if ![GONE, NOT_YOURS].contains(&code(failed)) {
+            @let message = without_folders(failed.to_message().in_language(look.language));
             p .note { (look.say("The program says:", "程序提示：")) }
             @match reasons(failed, &message) {
                 Some(reasons) => ul { @for reason in reasons { li { (reason) } } },
@@ -82,7 +86,7 @@ fn without_folders(message: &str) -> String {
         true => word.rsplit('/').next().unwrap_or_default().to_owned(),
         false => word.to_owned(),
     };
-    message.split_inclusive(char::is_whitespace).map(name).collect()
+    message.split_inclusive([' ', '\n', '：']).map(name).collect()
 }
 
 /// The reasons of a refusal. They are the indented lines; the others are about the command line.
@@ -92,14 +96,26 @@ fn reasons<'a>(failed: &Failed, message: &'a str) -> Option<Vec<&'a str>> {
     (failed.is_refusal() && !reasons.is_empty()).then_some(reasons)
 }
 
-const GONE: &str = "no such page";
+const GONE: &str = "desk.not_found";
 /// The rule by which only the account that has asked for data may use them.
 const NOT_YOURS: &str = "access.not_yours";
 
-/// Advice for a failure, chosen by a part of its message. The first match is taken.
-fn way_out(message: &str) -> Text {
-    let small = message.to_lowercase();
-    let known = WAYS.iter().find(|(part, ..)| small.contains(part));
+/// The consortium's commands print the ledger's refusal code within their message.
+fn code(failed: &Failed) -> &'static str {
+    match failed.to_message().code() {
+        medveil_errors::OTHER if failed.message.contains(NOT_YOURS) => NOT_YOURS,
+        code => code,
+    }
+}
+
+/// The code, if there is advice for it.
+pub(crate) fn known_code(code: &str) -> Option<&'static str> {
+    ADVICE.iter().map(|(known, ..)| *known).find(|known| *known == code)
+}
+
+fn advice(failed: &Failed) -> Text {
+    let code = code(failed);
+    let known = ADVICE.iter().find(|(known, ..)| *known == code);
     known.map_or(OTHERWISE, |(_, en, zh)| Text { en, zh })
 }
 
@@ -109,14 +125,15 @@ const OTHERWISE: Text = Text {
     zh: "未发布任何内容，也未留下残缺文件。请按提示修正后重试。",
 };
 
-const WAYS: [(&str, &str, &str); 24] = [
+/// Error codes, each with advice in English and Chinese.
+const ADVICE: &[(&str, &str, &str)] = &[
     (
         GONE,
         "The address is wrong, or the files were removed. Drop them again.",
         "地址有误，或文件已被删除。请重新放入文件。",
     ),
     (
-        "no space left",
+        "io.disk_full",
         "The disk is full. Free some space, or give the path of the file instead of dropping it: \
          then no copy is made.",
         "磁盘已满。请释放空间，或填写文件路径而不是拖入文件，这样不会产生副本。",
@@ -128,117 +145,100 @@ const WAYS: [(&str, &str, &str); 24] = [
         "只有提交申请的账户才能打开。请填写该账户的密钥文件，或以您自己的账户提交申请。",
     ),
     (
-        "larger than the limit",
+        "desk.upload_too_large",
         "Give the path of the file instead of dropping it: then no copy is made, and there is no \
          limit.",
         "请填写文件路径而不是拖入文件：这样不产生副本，也没有大小限制。",
     ),
     (
-        "password",
+        "workbook.password",
         "Open the workbook, save it without a password, and drop it again.",
         "请打开该工作簿，另存为不带密码的文件后重新放入。",
     ),
     (
-        "damaged",
+        "input.damaged",
         "The file is incomplete. Open it in the program that made it, save it again, and drop the \
          new file.",
         "文件不完整。请用原程序打开并重新保存，再放入新文件。",
     ),
-    ("the file is empty", "The file is empty. Export it again.", "文件为空，请重新导出。"),
+    ("input.empty", "The file is empty. Export it again.", "文件为空，请重新导出。"),
     (
-        "no data file",
+        "input.no_data",
         "None of these files holds data that can be read. Tables (CSV, Excel, Parquet), FHIR, HL7 \
          v2 and DICOM can.",
         "这些文件均不是可读取的数据。支持表格（CSV、Excel、Parquet）、FHIR、HL7 v2 和 DICOM。",
     ),
     (
-        "first row looks like data",
+        "table.no_header",
         "Say under \"How the file is read\" that there are no column names, or how many rows stand \
          above them.",
         "请在“文件读取方式”中说明没有列名，或列名上方有几行。",
     ),
     (
-        "--encoding",
+        "input.encoding",
         "The letters cannot be read. Choose the encoding under \"How the file is read\", or save \
          the file as UTF-8. It may also be no table at all.",
         "无法识别文字编码。请在“文件读取方式”中选择编码，或另存为 UTF-8。该文件也可能不是表格。",
     ),
     (
-        "not valid utf-8",
-        "The letters cannot be read. Choose the encoding under \"How the file is read\".",
-        "无法识别文字编码，请在“文件读取方式”中选择编码。",
-    ),
-    (
-        "day first or month first",
+        "value.date_order",
         "Nothing in the file tells whether 03/04 is in March or April. Choose the order of dates \
          under \"How the file is read\".",
         "文件中无从判断 03/04 是三月还是四月。请在“文件读取方式”中选择日期顺序。",
     ),
     (
-        "has rounded",
+        "value.rounded",
         "A spreadsheet has cut the digits that told patients apart. Export the column again as \
          text.",
         "电子表格截去了用于区分患者的数字。请将该列按文本格式重新导出。",
     ),
     (
-        "where the header has",
+        "csv.field_count",
         "A cell contains the separator without quotes. Export the file again with quotes, or as a \
          workbook.",
         "某个单元格含有分隔符却没有引号。请带引号重新导出，或导出为工作簿。",
     ),
     (
-        "not a date of the calendar",
+        "value.date",
         "Look at that cell. If such values may go, choose \"Remove\" for the column in the plan.",
         "请查看该单元格。若此类值可以舍弃，请在方案中对该列选择“删除”。",
     ),
     (
-        "no column is called",
+        "table.no_column",
         "The plan names a column that these files do not have. Choose another plan, or change its \
          text.",
         "方案指明了文件中没有的列。请选择其他方案，或修改方案文本。",
     ),
     (
-        "linked:",
-        "The tables hide each person, but joined they do not. Release fewer of them, or remove in \
-         the plan the column that joins them.",
-        "各表单独可以隐藏个人，合并后则不能。请减少发布的表，或在方案中删除用于关联的列。",
-    ),
-    (
-        "the release is refused",
+        "release.refused",
         "The plan's promise cannot be kept with these data, so nothing is released. Remove or \
-         coarsen more of what describes people.",
-        "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列。",
+         coarsen more of what describes people, or release fewer linked tables.",
+        "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列，\
+         或减少相互关联的表。",
     ),
     (
-        "拒绝发布",
-        "The plan's promise cannot be kept with these data, so nothing is released. Remove or \
-         coarsen more of what describes people.",
-        "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列。",
-    ),
-    (
-        "not a key file",
+        "key.invalid",
         "Name another file for the key. This one is something else, and was left as it is.",
         "请为密钥指定其他文件。该文件不是密钥，未作改动。",
     ),
     (
-        "permission denied",
+        "io.denied",
         "You may not read or write there. Choose another place, or ask who looks after this \
          machine.",
         "您没有该位置的读写权限。请选择其他位置，或联系本机管理员。",
     ),
     (
-        "no such file or directory",
+        "io.not_found",
         "There is no such file or folder on this machine. Check the path.",
         "本机没有该文件或文件夹，请检查路径。",
     ),
     (
-        "missing field",
-        "A setting is empty that the plan needs. Fill it in at the column, or choose another \
-         action.",
-        "缺少必需的设置。请在该列中填写，或选择其他处理方法。",
+        "plan.parameter",
+        "A setting is missing or invalid. Correct it at the column, or choose another action.",
+        "有设置缺失或无效。请在该列中更正，或选择其他处理方法。",
     ),
     (
-        "needs ",
+        "plan.no_subject",
         "A setting is missing in the plan. Fill it in, or choose another action for the column.",
         "方案缺少一项设置。请补充，或为该列选择其他处理方法。",
     ),
@@ -249,14 +249,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_known_message_has_its_way_out() {
-        let way = |message| way_out(message).en;
-        assert!(
-            way("v.csv: row 1: the first row looks like data").contains("How the file is read")
-        );
-        assert!(way("write: No space left on device (os error 28)").contains("disk is full"));
-        assert!(way("refused by a rule: access.not_yours (account 83)").contains("asked for"));
-        assert_eq!(way("something new"), OTHERWISE.en);
+    fn advice_depends_on_the_code_and_not_on_the_words() {
+        let full = std::io::Error::from(std::io::ErrorKind::StorageFull);
+        assert!(advice(&Failed::coded(full.located("password.csv"))).en.contains("disk is full"));
+        let refused = Failed::new("refused by a rule: access.not_yours (account 83)");
+        assert!(advice(&refused).en.contains("asked for"));
+        assert_eq!(advice(&Failed::new("damaged password.csv")), OTHERWISE);
+    }
+
+    #[test]
+    fn all_advice_is_for_documented_codes() {
+        let page = include_str!("../../../docs/errors.md");
+        for (code, ..) in ADVICE.iter().filter(|(code, ..)| *code != NOT_YOURS) {
+            assert!(page.contains(&format!("| `{code}` |")), "{code}");
+        }
     }
 
     #[test]

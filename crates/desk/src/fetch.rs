@@ -16,12 +16,13 @@ use medveil_web::Look;
 
 use super::{
     Desk, Visitor,
+    backend::Backend,
     columns::PATIENCE,
     failure::{self, FailurePage},
     files::{Item, links, list, send_all, send_one},
     job::{Job, Outcome},
     sample::words,
-    tools::{Failed, Tools},
+    tools::Failed,
     waiting,
     work::{Folder, json},
 };
@@ -135,7 +136,7 @@ async fn begin(
     let mut key = OsString::from("--account=");
     key.push(account);
     arguments.extend([key, format!("--node={node}").into(), "--".into(), release.into()]);
-    let job = Job::start(fetch(Arc::clone(&visitor.desk.0.tools), folder.aside(), arguments));
+    let job = Job::start(fetch(visitor.desk.0.backend.clone(), folder.aside(), arguments));
     let id = visitor.desk.fetches(|all| {
         let id = all.last_key_value().map_or(1, |(last, _)| last + 1);
         all.insert(id, Arc::new(Fetch { typed, folder, job }));
@@ -145,13 +146,12 @@ async fn begin(
 }
 
 async fn fetch(
-    tools: Arc<dyn Tools>,
+    backend: Backend,
     folder: std::path::PathBuf,
     arguments: Vec<OsString>,
 ) -> Result<Fetched, Failed> {
-    let fetched = json(&tools.run(&folder, arguments).await?)?;
-    let check = tools.run(&folder, words(&["verify", "release/receipt.json", "--json"])).await;
-    let holds = check.and_then(|said| json(&said)).is_ok_and(|checked| checked["holds"] == true);
+    let fetched = json(&backend.tools.run(&folder, arguments).await?)?;
+    let holds = backend.verify(&folder).await.is_ok_and(|checked| checked["holds"] == true);
     Ok(Fetched { access: text(&fetched["access"]), files: list(&folder.join("release")), holds })
 }
 

@@ -38,7 +38,7 @@ impl<T: Send + Sync + 'static> Job<T> {
         Some(match done.as_deref() {
             Ok(Some(outcome)) => outcome.clone(),
             // The task has ended without a word.
-            _ => Err(Failed::new("the work has stopped")),
+            _ => Err(Failed::stopped()),
         })
     }
 

@@ -1,12 +1,12 @@
 //! Pages for files on this machine, without a node: a data steward drops a table, reads what is in
 //! it, chooses a purpose, and gets the de-identified release with its report.
 //!
-//! The pages decide nothing. They run the program's own commands in a private folder, so a release
-//! from here equals one from the command line, to the byte.
+//! The pages call the same library as the command line, so both make the same release. Only the
+//! consortium's commands run as a separate program, which keeps the ledger out of this crate.
 //!
 //! ```text
 //!  browser --a file--> upload --> private folder (0700, removed at the end)
-//!          <--HTML---- page   --> Tools::run: medveil scan, plan, deid, verify --> JSON
+//!          <--HTML---- page   --> backend: scan, de-identify, verify
 //! ```
 //!
 //! No page shows a value of a patient unless its visitor asks for it, and no address contains one.
@@ -15,6 +15,7 @@
 //! # Modules
 //! | module | subject |
 //! |---|---|
+//! | `backend` | the operations behind the pages |
 //! | [`tools`] | the program's commands |
 //! | `guard` | who may see the pages |
 //! | `work` | the files of a visitor, and what was decided about them |
@@ -27,6 +28,7 @@
 //! | `fetch` | a release that a consortium keeps for the visitor |
 //! | `files` | files that the visitor saves |
 
+mod backend;
 mod columns;
 mod editor;
 #[doc(hidden)]
@@ -64,12 +66,14 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
 };
 use maud::{Markup, html};
+use medveil_errors::phrase;
 use medveil_web::assets;
 use medveil_web::page::{self, Page};
 use medveil_web::{Look, parameters};
 use tokio::net::TcpListener;
 
 use crate::site::SITE;
+use backend::Backend;
 use failure::FailurePage;
 use fetch::Fetch;
 use tools::{Failed, Tools};
@@ -77,6 +81,10 @@ use work::Work;
 
 /// The pages. They let everybody in: [`serve`] adds the door.
 pub fn desk(tools: Arc<dyn Tools>) -> Router {
+    router(Backend { tools, in_process: false })
+}
+
+fn router(backend: Backend) -> Router {
     Router::new()
         .merge(upload::routes())
         .merge(columns::routes())
@@ -90,7 +98,11 @@ pub fn desk(tools: Arc<dyn Tools>) -> Router {
         // The address of a form that has failed, when its page is loaded again.
         .method_not_allowed_fallback(async || Redirect::to("/"))
         .layer(from_fn(explain_refusals))
-        .with_state(Desk(Arc::new(State { tools, ..State::default() })))
+        .with_state(Desk(Arc::new(State {
+            backend,
+            works: Mutex::default(),
+            fetches: Mutex::default(),
+        })))
 }
 
 /// Serves the pages to the user of this machine until the program is told to stop, and removes all
@@ -99,12 +111,29 @@ pub fn desk(tools: Arc<dyn Tools>) -> Router {
 /// # Errors
 /// The port is in use, or the system gives no threads or random numbers.
 pub fn serve(port: u16, tools: Arc<dyn Tools>, ready: impl FnOnce(&str)) -> io::Result<()> {
+    listen(port, Backend { tools, in_process: false }, ready)
+}
+
+/// Like [`serve`], but the library scans, de-identifies and verifies in this process. `consortium`
+/// only registers datasets and fetches releases.
+///
+/// # Errors
+/// As [`serve`].
+pub fn serve_in_process(
+    port: u16,
+    consortium: Arc<dyn Tools>,
+    ready: impl FnOnce(&str),
+) -> io::Result<()> {
+    listen(port, Backend { tools: consortium, in_process: true }, ready)
+}
+
+fn listen(port: u16, backend: Backend, ready: impl FnOnce(&str)) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let guard = guard::Guard::new(listener.local_addr()?.port()).map_err(io::Error::other)?;
         let guard = Arc::new(guard);
-        let router = desk(tools).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
+        let router = router(backend).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
         ready(&guard.address());
         // Pages that are still open must not keep the program from ending.
         tokio::select! {
@@ -140,21 +169,9 @@ async fn stop() {
 struct Desk(Arc<State>);
 
 struct State {
-    tools: Arc<dyn Tools>,
+    backend: Backend,
     works: Mutex<BTreeMap<u64, Arc<Work>>>,
     fetches: Mutex<BTreeMap<u64, Arc<Fetch>>>,
-}
-
-impl Default for State {
-    fn default() -> Self {
-        struct None;
-        impl Tools for None {
-            fn run(&self, _: &std::path::Path, _: Vec<std::ffi::OsString>) -> tools::Running {
-                Box::pin(async { Err(Failed::new("there is no program")) })
-            }
-        }
-        Self { tools: Arc::new(None), works: Mutex::default(), fetches: Mutex::default() }
-    }
 }
 
 impl Desk {
@@ -259,10 +276,12 @@ fn waiting(visitor: &Visitor, title: &str, seconds: u64, more: Markup, stop: &st
 /// Makes a page of what the router refuses by itself, such as a form that is too large.
 async fn explain_refusals(request: Request, next: Next) -> Response {
     match page::answer(request, next).await {
-        (look, refusal) if page::is_bare_refusal(&refusal) => {
-            FailurePage::new(look, Failed::new("the request is too long or unreadable"), None)
-                .into_response()
-        }
+        (look, refusal) if page::is_bare_refusal(&refusal) => FailurePage::new(
+            look,
+            Failed::coded(phrase!("the request is too long or unreadable", "请求过长或无法解析")),
+            None,
+        )
+        .into_response(),
         (_, response) => response,
     }
 }
@@ -287,10 +306,12 @@ mod tests {
     }
 
     /// Starts the pages, and gives the address that is printed.
-    fn start() -> String {
+    fn start(in_process: bool) -> String {
         let (tell, told) = mpsc::channel();
         let ready = move |address: &str| tell.send(address.to_owned()).unwrap();
-        std::thread::spawn(move || serve(0, Arc::new(Broken), ready));
+        std::thread::spawn(move || {
+            listen(0, Backend { tools: Arc::new(Broken), in_process }, ready)
+        });
         told.recv().unwrap()
     }
 
@@ -318,7 +339,7 @@ mod tests {
 
     #[test]
     fn only_who_has_the_address_comes_in() {
-        let address = start();
+        let address = start(false);
         let (site, _) = address.split_once("/enter/").unwrap();
         assert_eq!(ask(site, &[], None).0, 403);
         assert_eq!(ask(&format!("{site}/enter/guess"), &[], None).0, 403);
@@ -334,8 +355,27 @@ mod tests {
     }
 
     #[test]
+    fn the_library_explains_a_bad_file_in_the_language_of_each_visit() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("visits.csv");
+        std::fs::write(&file, "").unwrap();
+        let address = start(true);
+        let (site, _) = address.split_once("/enter/").unwrap();
+        let cookie = ask(&address, &[], None).1;
+        let headers = [("cookie", cookie.as_str()), ("origin", site)];
+        ask(&format!("{site}/folder"), &headers, file.to_str());
+        for (language, message, advice) in [
+            ("en", "visits.csv: the file is empty", "Export it again"),
+            ("zh", "visits.csv：文件为空", "请重新导出"),
+        ] {
+            let page = ask(&format!("{site}/data/1?lang={language}"), &headers, None).2;
+            assert!(page.contains(message) && page.contains(advice), "{page}");
+        }
+    }
+
+    #[test]
     fn what_the_program_says_stays_text() {
-        let address = start();
+        let address = start(false);
         let (site, _) = address.split_once("/enter/").unwrap();
         let cookie = ask(&address, &[], None).1;
         let headers = [("cookie", cookie.as_str()), ("origin", site)];

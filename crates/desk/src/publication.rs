@@ -21,13 +21,13 @@ use serde_json::Value;
 
 use super::{
     Desk, Visitor,
+    backend::Backend,
     columns::{PATIENCE, Table, tables},
     failure::{self, FailurePage},
     fetch::NODE,
     job::Job,
     release::place,
     sample::words,
-    tools::Tools,
     waiting,
     work::{Work, json},
 };
@@ -227,15 +227,15 @@ async fn begin(
         found.map(|(_, value)| value.trim().to_owned()).unwrap_or_default()
     };
     let [label, node, account, key] = ["label", "node", "account", "key"].map(field);
-    work.publish(&visitor.desk.0.tools, Typed { label, node, account, key });
+    work.publish(&visitor.desk.0.backend, Typed { label, node, account, key });
     Ok(Redirect::to(&format!("/data/{id}/publish")))
 }
 
 impl Work {
     /// Starts the registration, unless it runs or is done: a form that is sent twice must not make
     /// two versions.
-    fn publish(&self, tools: &Arc<dyn Tools>, typed: Typed) {
-        let (tools, folder, key) = (Arc::clone(tools), self.folder().inputs(), place(&typed.key));
+    fn publish(&self, backend: &Backend, typed: Typed) {
+        let (backend, folder, key) = (backend.clone(), self.folder().inputs(), place(&typed.key));
         self.choices(|choices| {
             if choices.publication.as_ref().is_some_and(|before| !before.job.has_failed()) {
                 return;
@@ -246,7 +246,6 @@ impl Work {
                 argument.push(value);
                 argument
             };
-            let new_key = vec!["key".into(), "new".into(), named("out", key.clone().into())];
             let mut arguments = words(&["dataset", "register", "--json"]);
             arguments.extend([
                 named("label", typed.label.clone().into()),
@@ -258,10 +257,8 @@ impl Work {
             arguments.push("--".into());
             arguments.extend(self.inputs.iter().map(Into::into));
             let job = Job::start(async move {
-                if !key.exists() {
-                    tools.run(&folder, new_key).await?;
-                }
-                json(&tools.run(&folder, arguments).await?)
+                backend.ensure_key(&folder, &key).await?;
+                json(&backend.tools.run(&folder, arguments).await?)
             });
             choices.publication = Some(Arc::new(Publication { typed, job }));
         });

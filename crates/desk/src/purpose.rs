@@ -18,7 +18,6 @@ use super::{
     Desk, Visitor,
     columns::{Table, tables},
     failure::FailurePage,
-    sample::words,
     steps,
     tools::Failed,
 };
@@ -202,7 +201,7 @@ async fn own(
         }
         let aside = work.folder().aside();
         tokio::fs::write(aside.join("plan.toml"), &text).await?;
-        visitor.desk.0.tools.run(&aside, words(&["plan", "check", "plan.toml", "--json"])).await?;
+        visitor.desk.0.backend.check_plan(&aside).await?;
         Plan::read(&text)
     };
     let plan = checked.await.map_err(|failed| visitor.failure(failed, Some(&work)))?;

@@ -17,20 +17,20 @@ use axum::{
 use maud::{Markup, html};
 use medveil_deid::report::Warning;
 use medveil_web::Look;
+use medveil_words::Language;
 use serde_json::Value;
 
 use super::{
     Desk, Visitor,
+    backend::{Backend, Deid},
     columns::{PATIENCE, tables},
     failure::{self, FailurePage},
     files::{Item, files_under, links, list, send_all, send_one, size},
     job::Job,
     purpose::distinct,
-    sample::{words, written},
-    steps,
-    tools::Tools,
-    waiting,
-    work::{Work, json},
+    sample::written,
+    steps, waiting,
+    work::Work,
 };
 use crate::{
     parts::{self, Tone, mark},
@@ -71,7 +71,7 @@ struct Order {
     study: String,
     key: PathBuf,
     earlier: Vec<PathBuf>,
-    language: &'static str,
+    language: Language,
 }
 
 async fn release(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage> {
@@ -346,9 +346,9 @@ async fn make(
         study: field("study").to_owned(),
         key: place(field("key")),
         earlier: field("earlier").lines().filter(|it| !it.trim().is_empty()).map(place).collect(),
-        language: visitor.look.say("en", "zh"),
+        language: visitor.look.language,
     };
-    work.start(&visitor.desk.0.tools, order);
+    work.start(&visitor.desk.0.backend, order);
     Ok(Redirect::to(&format!("/data/{id}/release")))
 }
 
@@ -380,13 +380,12 @@ impl Work {
     }
 
     /// Starts the run. The former release, if there is one, is replaced.
-    fn start(&self, tools: &Arc<dyn Tools>, order: Order) {
-        let (tools, folder, aside) =
-            (Arc::clone(tools), self.folder().inputs(), self.folder().aside());
-        let (inputs, stamps) = (self.inputs.clone(), self.input_stamps());
+    fn start(&self, backend: &Backend, order: Order) {
+        let (backend, aside, stamps) =
+            (backend.clone(), self.folder().aside(), self.input_stamps());
         self.choices(|choices| {
             let Some(plan) = choices.plan.as_ref().map(Plan::text) else { return };
-            let reading = choices.reading.arguments();
+            let input = self.input(&choices.reading);
             choices.release = None;
             let basis = Basis { plan: plan.clone(), inputs: stamps };
             let job = Job::start(async move {
@@ -396,34 +395,18 @@ impl Work {
                 }
                 fs::write(aside.join("plan.toml"), plan)?;
                 let Order { study, key, earlier, language } = order;
-                if !key.exists() {
-                    let mut arguments = words(&["key", "new", "--out"]);
-                    arguments.push(key.clone().into());
-                    tools.run(&aside, arguments).await?;
-                }
-                let mut arguments = words(&["deid", "--json", "--lang", language]);
-                let named = [
-                    ("--plan", aside.join("plan.toml")),
-                    ("--out", aside.join("release")),
-                    ("--steward-report", aside.join("steward.html")),
-                    ("--refused-report", aside.join("refused.html")),
-                    ("--key", key.clone()),
-                ];
-                for (name, path) in named {
-                    arguments.extend([name.into(), path.into()]);
-                }
-                arguments.push(format!("--study={study}").into());
-                arguments.push("--overwrite".into());
-                arguments.extend(reading);
-                if !earlier.is_empty() {
-                    arguments.push("--earlier".into());
-                    arguments.extend(earlier.into_iter().map(Into::into));
-                }
-                arguments.push("--".into());
-                arguments.extend(inputs.into_iter().map(Into::into));
-                let figures = json(&tools.run(&folder, arguments).await?)?;
-                let check = tools.run(&aside, words(&["verify", "release/receipt.json", "--json"]));
-                let checked = json(&check.await?)?;
+                backend.ensure_key(&aside, &key).await?;
+                let deid = Deid {
+                    plan: aside.join("plan.toml"),
+                    out: aside.join("release"),
+                    key: Some(key.clone()),
+                    study: Some(study),
+                    schema: None,
+                    earlier,
+                    reports: Some(language),
+                };
+                let figures = backend.deidentify(input, deid).await?;
+                let checked = backend.verify(&aside).await?;
                 let files = list(&aside.join("release"));
                 Ok(Release { figures, checked, files, key })
             });

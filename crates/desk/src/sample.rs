@@ -13,15 +13,17 @@ use std::{
 };
 
 use medveil_clinical::dataset::{Format, open_text};
+use medveil_errors::phrase;
 use medveil_schema::{Column, Schema, ValueType};
 use serde_json::Value;
 
 use super::{
+    backend::{Backend, Deid, Input},
     columns::Table,
     files::files_under,
     job::Job,
-    tools::{Failed, Tools},
-    work::{Work, json},
+    tools::Failed,
+    work::{Folder, Reading, Work},
 };
 use crate::{
     parts,
@@ -47,23 +49,15 @@ const AS_IT_IS: &str = "[plan]\nname = \"as-it-is\"\nversion = 1\nrelease-model 
 
 impl Work {
     /// The job that reads the first rows of a table.
-    pub(super) fn rows(&self, tools: &Arc<dyn Tools>, at: usize, table: &Table) -> Arc<Job<Rows>> {
+    pub(super) fn rows(&self, backend: &Backend, at: usize, table: &Table) -> Arc<Job<Rows>> {
         self.choices(|choices| {
             if let Some((_, job)) = choices.rows.as_ref().filter(|(read, _)| *read == at) {
                 return Arc::clone(job);
             }
-            let mut arguments = choices.reading.arguments();
-            let is_said = |hint: &OsString| {
-                let name =
-                    |it: &OsString| it.to_string_lossy().split('=').next().map(str::to_owned);
-                arguments.iter().any(|said| name(said) == name(hint))
-            };
-            let hints: Vec<_> =
-                hints(&table.format).into_iter().filter(|it| !is_said(it)).collect();
-            arguments.extend(hints);
-            let (tools, aside) = (Arc::clone(tools), self.folder().aside());
+            let reading = as_detected(choices.reading.clone(), &table.format);
+            let (backend, owner) = (backend.clone(), self.folder().clone());
             let source = source(&self.folder().inputs(), &self.inputs, table);
-            let job = Arc::new(Job::start(read(tools, aside, source, arguments)));
+            let job = Arc::new(Job::start(read(backend, owner, source, reading)));
             choices.rows = Some((at, Arc::clone(&job)));
             job
         })
@@ -72,12 +66,12 @@ impl Work {
     /// The job that tries the plan on the first rows of a table.
     pub(super) fn trial(
         &self,
-        tools: &Arc<dyn Tools>,
+        backend: &Backend,
         at: usize,
         table: &Table,
         plan: &Plan,
     ) -> Arc<Job<Trial>> {
-        let rows = self.rows(tools, at, table);
+        let rows = self.rows(backend, at, table);
         let key = (at, plan.text());
         self.choices(|choices| {
             if let Some((_, job)) = choices.trial.as_ref().filter(|(tried, _)| *tried == key) {
@@ -91,12 +85,12 @@ impl Work {
             // Messages name a file as it is given.
             let short = |file: PathBuf| file.strip_prefix(&folder).map(Into::into).unwrap_or(file);
             let given = Given {
-                tools: Arc::clone(tools),
+                backend: backend.clone(),
                 bytes: file.as_ref().and_then(size).unwrap_or(self.bytes),
                 inputs: file.map_or_else(|| self.inputs.clone(), |file| vec![short(file)]),
                 folder,
-                aside: self.folder().aside(),
-                reading: choices.reading.arguments(),
+                owner: self.folder().clone(),
+                reading: choices.reading.clone(),
                 plan: plan.clone(),
                 model: table.model.clone().filter(|_| plan.infers_schema()),
                 name: format!(
@@ -142,38 +136,45 @@ fn source(folder: &Path, inputs: &[PathBuf], table: &Table) -> Option<PathBuf> {
 }
 
 /// How the whole file was read, for a beginning with too little text to tell.
-fn hints(format: &str) -> Vec<OsString> {
+fn as_detected(mut reading: Reading, format: &str) -> Reading {
     let facts = format.split_once(" from ").map_or("", |(_, facts)| facts).split(", ");
-    let hint = |fact: &str| match fact {
-        "dates day first" => Some("--date-order=day-first".into()),
-        "dates month first" => Some("--date-order=month-first".into()),
-        "dates year first" => Some("--date-order=year-first".into()),
-        // All other facts are sentences.
-        _ if !fact.is_empty() && !fact.contains(' ') => Some(format!("--encoding={fact}").into()),
-        _ => None,
-    };
-    facts.filter_map(hint).collect()
+    for fact in facts {
+        let (setting, value) = match fact {
+            "dates day first" => (&mut reading.date_order, "day-first"),
+            "dates month first" => (&mut reading.date_order, "month-first"),
+            "dates year first" => (&mut reading.date_order, "year-first"),
+            // All other facts are sentences.
+            _ if !fact.contains(' ') => (&mut reading.encoding, fact),
+            _ => continue,
+        };
+        if setting.is_empty() {
+            value.clone_into(setting);
+        }
+    }
+    reading
 }
 
 async fn read(
-    tools: Arc<dyn Tools>,
-    aside: PathBuf,
+    backend: Backend,
+    owner: Folder,
     source: Option<PathBuf>,
-    mut reading: Vec<OsString>,
+    reading: Reading,
 ) -> Result<Rows, Failed> {
     let Some(source) = source else {
-        return Err(Failed::new("the rows of this format are not shown"));
+        return Err(Failed::coded(phrase!(
+            "the rows of this format are not shown",
+            "无法显示此格式的数据行"
+        )));
     };
-    let room = tempfile::tempdir_in(aside)?;
+    let room = tempfile::tempdir_in(owner.aside())?;
     let room = room.path();
     fs::write(room.join("as-it-is.toml"), AS_IT_IS)?;
     let target = room.join("rows.csv");
     let cutting = tokio::task::spawn_blocking(move || begin(&source, &target));
     let is_part = cutting.await.map_err(Failed::new)??;
-    let mut arguments = words(&["deid", "rows.csv", "--json", "--out", "as-it-is"]);
-    arguments.extend(words(&["--plan", "as-it-is.toml"]));
-    arguments.append(&mut reading);
-    let said = json(&tools.run(room, arguments).await?)?;
+    let input = Input { owner, base: room.to_owned(), paths: vec!["rows.csv".into()], reading };
+    let (plan, out) = (room.join("as-it-is.toml"), room.join("as-it-is"));
+    let said = backend.deidentify(input, Deid { plan, out, ..Deid::default() }).await?;
     let format = parts::text(&said["files"][0]["format"]);
     let mut rows = parse(&fs::read(room.join("as-it-is/rows.csv"))?, &format);
     let columns = match rows.first() {
@@ -191,7 +192,7 @@ async fn read(
 
 /// Writes the beginning of a table. Returns whether it has more.
 fn begin(input: &Path, target: &Path) -> Result<bool, Failed> {
-    let text = open_text(input).map_err(Failed::new)?;
+    let text = open_text(input).map_err(Failed::coded)?;
     let mut target = BufWriter::new(File::create(target)?);
     let is_part = cut(BufReader::new(text), &mut target)?;
     target.flush()?;
@@ -218,10 +219,10 @@ fn cut(text: impl BufRead, target: &mut impl Write) -> io::Result<bool> {
 
 /// The inputs of a trial.
 struct Given {
-    tools: Arc<dyn Tools>,
+    backend: Backend,
     folder: PathBuf,
-    aside: PathBuf,
-    reading: Vec<OsString>,
+    owner: Folder,
+    reading: Reading,
     inputs: Vec<PathBuf>,
     bytes: u64,
     plan: Plan,
@@ -236,18 +237,18 @@ impl Given {
         match rows.outcome(std::time::Duration::from_secs(600)).await {
             Some(Ok(rows)) => self.on_rows(&rows, &self.name).await,
             _ if self.bytes <= WHOLE => self.on_all().await,
-            _ => Err(Failed::new("files of this format and size are not tried before the release")),
+            _ => Err(Failed::coded(phrase!(
+                "files of this format and size are not tried before the release",
+                "此格式和大小的文件不做发布前试运行"
+            ))),
         }
     }
 
     /// A key for all trials, so that pseudonyms do not change while somebody looks at them.
     async fn key(&self) -> Result<PathBuf, Failed> {
-        let key = self.aside.join("trial.key");
-        if !key.exists() {
-            let made = self.tools.run(&self.aside, words(&["key", "new", "--out", "trial.key"]));
-            // Another trial may have been faster.
-            made.await.map(drop).or_else(|failed| key.exists().then_some(()).ok_or(failed))?;
-        }
+        let aside = self.owner.aside();
+        let key = aside.join("trial.key");
+        self.backend.ensure_key(&aside, &key).await?;
         Ok(key)
     }
 
@@ -271,22 +272,24 @@ impl Given {
     ) -> Result<Value, Failed> {
         let (file, out) = (room.join("plan.toml"), room.join("trial"));
         fs::write(&file, plan)?;
-        let mut arguments = words(&["deid", "--json", "--overwrite", "--study=trial", "--plan"]);
-        arguments.extend([file.into(), "--key".into(), self.key().await?.into()]);
-        arguments.extend(["--out".into(), out.into()]);
-        arguments.extend(self.reading.iter().filter(|_| folder == self.folder).cloned());
+        let (key, study) = (Some(self.key().await?), Some("trial".to_owned()));
+        let mut deid = Deid { plan: file, out, key, study, ..Deid::default() };
         if let Some(model) = model {
             let file = room.join("schema.toml");
             fs::write(&file, Schema::new(vec![model]).to_toml())?;
-            arguments.extend(["--schema".into(), file.into()]);
+            deid.schema = Some(file);
         }
-        arguments.push("--".into());
-        arguments.extend(inputs.iter().map(Into::into));
-        json(&self.tools.run(folder, arguments).await?)
+        let input = Input {
+            owner: self.owner.clone(),
+            base: folder.to_owned(),
+            paths: inputs.to_vec(),
+            reading: if folder == self.folder { self.reading.clone() } else { Reading::default() },
+        };
+        self.backend.deidentify(input, deid).await
     }
 
     async fn on_rows(&self, rows: &Rows, name: &str) -> Result<Trial, Failed> {
-        let room = tempfile::tempdir_in(&self.aside)?;
+        let room = tempfile::tempdir_in(self.owner.aside())?;
         let (room, file) = (room.path(), PathBuf::from(name));
         let folder = room.join("numbered");
         fs::create_dir(&folder)?;
@@ -320,7 +323,7 @@ impl Given {
     }
 
     async fn on_all(&self) -> Result<Trial, Failed> {
-        let room = tempfile::tempdir_in(&self.aside)?;
+        let room = tempfile::tempdir_in(self.owner.aside())?;
         let text = self.plan.text();
         let is_table = |file: &Path| {
             let table = self.model.as_ref().map(|model| Path::new(&model.file));
@@ -371,7 +374,7 @@ mod tests {
 
     #[test]
     fn the_whole_file_tells_how_its_beginning_is_read() {
-        let said = |format| hints(format);
+        let said = |format| as_detected(Reading::default(), format).arguments();
         assert_eq!(said("csv (utf-8, comma, header)"), Vec::<OsString>::new());
         assert_eq!(
             said("csv (utf-8, comma, header) from Big5, 2 rows above the header, dates day first"),

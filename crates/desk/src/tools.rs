@@ -1,4 +1,4 @@
-//! The commands of the program, as the pages run them.
+//! The program's commands, and the failures of the desk's operations.
 
 use std::{
     ffi::OsString,
@@ -9,6 +9,10 @@ use std::{
     process::Stdio,
 };
 
+use medveil_clinical::dataset::DatasetError;
+use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_words::Words;
+use serde::Deserialize;
 use tokio::process::Command;
 
 /// The outcome of a command: what it has printed, or why it has failed.
@@ -36,6 +40,30 @@ impl Failed {
         self.code == Some(1)
     }
 
+    pub(crate) fn coded(error: impl Coded) -> Self {
+        Self { code: Some(2), message: error.to_message().into() }
+    }
+
+    /// A refusal has each reason on an indented line.
+    pub(crate) fn from_run(error: &DatasetError) -> Self {
+        let message = match error {
+            DatasetError::Refused { reasons, .. } => {
+                let mut lines = Words::from(phrase!("the release is refused", "拒绝发布"));
+                for reason in reasons.iter().map(|reason| Words::from(recall(reason))) {
+                    lines.en.extend(["\n  ", &reason.en]);
+                    lines.zh.extend(["\n  ", &reason.zh]);
+                }
+                Message::from(lines).or_code("release.refused")
+            }
+            other => other.to_message(),
+        };
+        Self { code: Some(if error.is_refusal() { 1 } else { 2 }), message: message.into() }
+    }
+
+    pub(crate) fn stopped() -> Self {
+        Self::coded(message!("run.interrupted", "the work has stopped", "处理已中止"))
+    }
+
     /// A failure of the pages themselves.
     pub(crate) fn new(message: impl fmt::Display) -> Self {
         Self { code: None, message: message.to_string() }
@@ -44,8 +72,25 @@ impl Failed {
 
 impl From<std::io::Error> for Failed {
     fn from(error: std::io::Error) -> Self {
-        Failed::new(error)
+        Self { code: None, ..Failed::coded(error) }
     }
+}
+
+impl Coded for Failed {
+    fn to_message(&self) -> Message {
+        recall(&self.message)
+    }
+}
+
+/// The output of a failed command with `--json`.
+#[derive(Deserialize)]
+struct Printed {
+    error: PrintedError,
+}
+
+#[derive(Deserialize)]
+struct PrintedError {
+    code: String,
 }
 
 /// The program as a file.
@@ -67,7 +112,7 @@ impl Tools for Program {
             .current_dir(folder)
             // A command's temporary files must be removed with the folder.
             .env("TMPDIR", folder)
-            // The pages know messages by their English words.
+            // The visitor's language is not that of the machine's locale.
             .env("LC_ALL", "C")
             .stdin(Stdio::null())
             .kill_on_drop(true);
@@ -83,7 +128,13 @@ impl Tools for Program {
                 .into_iter()
                 .find_map(|word| message.split_once(word).map(|(_, rest)| rest))
                 .unwrap_or(message);
-            Err(Failed { code: output.status.code(), message: message.to_owned() })
+            let printed = serde_json::from_slice::<Printed>(&output.stdout).ok();
+            let code = printed.and_then(|printed| crate::failure::known_code(&printed.error.code));
+            let message = match code {
+                Some(code) => Message::verbatim(message).or_code(code).into(),
+                None => message.to_owned(),
+            };
+            Err(Failed { code: output.status.code(), message })
         })
     }
 }

@@ -12,6 +12,7 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
+use medveil_errors::message;
 use tokio::{fs::File, io::AsyncWriteExt as _};
 
 use super::{
@@ -147,7 +148,7 @@ async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed
         names.push(name);
     }
     if names.is_empty() {
-        return Err(Failed::new("the file is empty"));
+        return Err(Failed::coded(message!("input.empty", "the file is empty", "文件为空")));
     }
     Ok((folder, names, bytes))
 }
@@ -157,7 +158,11 @@ async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<()
     while let Some(chunk) = field.chunk().await.map_err(Failed::new)? {
         *bytes += chunk.len() as u64;
         if *bytes > MOST {
-            return Err(Failed::new("the files are larger than the limit of 4 GB"));
+            return Err(Failed::coded(message!(
+                "desk.upload_too_large",
+                "the files are larger than the limit of 4 GB",
+                "文件超过 4 GB 的上限"
+            )));
         }
         file.write_all(&chunk).await?;
     }

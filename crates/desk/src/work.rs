@@ -4,17 +4,21 @@ use std::{
     ffi::OsString,
     fs, io,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
+use medveil_deid::code::calendar::Order;
+use medveil_deid::table::{Encoding, Hints};
+use medveil_errors::message;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use super::{
+    backend::{Backend, Input},
     job::Job,
     publication::Publication,
     release::{Basis, Release},
-    tools::{Failed, Tools},
+    tools::Failed,
 };
 use crate::plan::{
     Plan,
@@ -34,7 +38,11 @@ pub(super) struct Work {
 }
 
 /// A folder that only this user can read, and that is removed when nobody needs it.
-pub(super) struct Folder(TempDir);
+#[derive(Clone)]
+pub(super) struct Folder {
+    directory: Arc<TempDir>,
+    release: Arc<Mutex<()>>,
+}
 
 /// The beginning of the names of such folders.
 pub(crate) const PRIVATE: &str = "medveil-desk-";
@@ -48,20 +56,25 @@ impl Folder {
             use std::os::unix::fs::PermissionsExt as _;
             builder.permissions(fs::Permissions::from_mode(0o700));
         }
-        let folder = Self(builder.tempdir()?);
+        let folder = Self { directory: Arc::new(builder.tempdir()?), release: Arc::default() };
         fs::create_dir(folder.inputs())?;
         fs::create_dir(folder.aside())?;
         Ok(folder)
     }
 
+    /// Waits until no other release is being written here.
+    pub(super) fn lock(&self) -> MutexGuard<'_, ()> {
+        self.release.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Where copies of files are. Commands run here, so that messages name files without a path.
     pub(super) fn inputs(&self) -> PathBuf {
-        self.0.path().join("in")
+        self.directory.path().join("in")
     }
 
     /// Where the pages put all else: plans, samples, releases.
     pub(super) fn aside(&self) -> PathBuf {
-        self.0.path().join("out")
+        self.directory.path().join("out")
     }
 }
 
@@ -98,23 +111,25 @@ impl Work {
         &self.folder
     }
 
+    pub(super) fn input(&self, reading: &Reading) -> Input {
+        Input {
+            owner: self.folder.clone(),
+            base: self.folder.inputs(),
+            paths: self.inputs.clone(),
+            reading: reading.clone(),
+        }
+    }
+
     /// Reads or changes what was decided.
     pub(super) fn choices<T>(&self, change: impl FnOnce(&mut Choices) -> T) -> T {
         change(&mut self.choices.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The job that reads what is in the files. It begins with the first call.
-    pub(super) fn scan(&self, tools: &Arc<dyn Tools>) -> Arc<Job<Value>> {
+    pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Value>> {
         self.choices(|choices| {
-            let reading = choices.reading.arguments();
-            let start = || {
-                let mut arguments: Vec<OsString> = vec!["scan".into(), "--json".into()];
-                arguments.extend(reading);
-                arguments.push("--".into());
-                arguments.extend(self.inputs.iter().map(Into::into));
-                let running = tools.run(&self.folder.inputs(), arguments);
-                Arc::new(Job::start(async { json(&running.await?) }))
-            };
+            let (backend, input) = (backend.clone(), self.input(&choices.reading));
+            let start = || Arc::new(Job::start(async move { backend.scan(input).await }));
             Arc::clone(choices.scan.get_or_insert_with(start))
         })
     }
@@ -138,6 +153,38 @@ pub(super) struct Reading {
 }
 
 impl Reading {
+    pub(super) fn hints(&self) -> Result<Hints, Failed> {
+        let invalid = |value: &str| {
+            Failed::coded(message!(
+                "usage.invalid",
+                "invalid setting `{value}`",
+                "设置 `{value}` 无效"
+            ))
+        };
+        let encoding = match self.encoding.as_str() {
+            "" => None,
+            name => Some(Encoding::from_label(name).ok_or_else(|| invalid(name))?),
+        };
+        let skip_rows = match self.skip_rows.as_str() {
+            "" => None,
+            rows => Some(rows.parse().map_err(|_| invalid(rows))?),
+        };
+        let dates = match self.date_order.as_str() {
+            "" => Order::Undeclared,
+            "day-first" => Order::DayFirst,
+            "month-first" => Order::MonthFirst,
+            "year-first" => Order::YearFirst,
+            other => return Err(invalid(other)),
+        };
+        Ok(Hints {
+            encoding,
+            skip_rows,
+            dates,
+            header: self.no_header.then_some(false),
+            ..Hints::default()
+        })
+    }
+
     /// The arguments for a command that reads the files.
     pub(super) fn arguments(&self) -> Vec<OsString> {
         let mut arguments = Vec::new();
@@ -171,7 +218,7 @@ mod tests {
     fn only_the_user_can_read_the_folder_and_it_goes_with_the_work() {
         use std::os::unix::fs::PermissionsExt as _;
         let folder = Folder::new().unwrap();
-        let path = folder.0.path().to_owned();
+        let path = folder.directory.path().to_owned();
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o700);
         drop(Work::new(1, Vec::new(), 0, Vec::new(), folder));
         assert!(!path.exists());

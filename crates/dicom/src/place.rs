@@ -6,6 +6,7 @@ use std::str::FromStr;
 use dicom_core::Tag;
 use dicom_core::dictionary::{DataDictionary, DataDictionaryEntry};
 use dicom_dictionary_std::StandardDataDictionary;
+use medveil_errors::Coded;
 
 /// An attribute: anywhere in the data set, or only inside certain sequences.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,10 +28,14 @@ pub enum Place {
 }
 
 /// A text that names no attribute.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error(
     "`{0}`: a keyword, a tag such as (0010,0020), or (0019,\"CREATOR\",0C) for a private attribute \
      is expected"
+)]
+#[coded(
+    "plan.dicom_tag",
+    "`{_0}`：应为关键字、(0010,0020) 形式的标签，或表示私有属性的 (0019,\"CREATOR\",0C)"
 )]
 pub struct PlaceError(String);
 

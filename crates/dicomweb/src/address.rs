@@ -12,6 +12,7 @@ use std::str::FromStr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use medveil_errors::Coded;
 use serde_json::Value;
 use ureq::http::{HeaderValue, Uri};
 use zeroize::Zeroizing;
@@ -51,25 +52,35 @@ const KEYS: [(&str, &str); 3] = [
 ];
 
 /// The reason for which an address is refused. No message repeats a value.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum AddressError {
     /// Something else than the URL of a service.
     #[error(
         "a PACS is written as `dicomweb:https://HOST/PATH`, without a name, a password or a query; \
          these follow after `;`"
     )]
+    #[coded(
+        "pacs.address",
+        "PACS 地址应写作 `dicomweb:https://HOST/PATH`；用户名、密码和查询条件请写在 `;` 之后"
+    )]
     Url,
     /// A part that is not understood.
     #[error(
-        "the address of the PACS: part {number} is none of `StudyDate=`, `ModalitiesInStudy=`, \
-         `StudyInstanceUID=`, `user=`, `password=`, `token=`, or stands twice"
+        "PACS address: part {number} is unknown or repeated; expected `StudyDate=`, \
+         `ModalitiesInStudy=`, `StudyInstanceUID=`, `user=`, `password=` or `token=`"
+    )]
+    #[coded(
+        "pacs.address",
+        "PACS 地址的第 {number} 部分无效或重复；可用 `StudyDate=`、`ModalitiesInStudy=`、\
+         `StudyInstanceUID=`、`user=`、`password=`、`token=`"
     )]
     Part {
         /// Its place, from 1.
         number: usize,
     },
     /// A value that its attribute cannot have.
-    #[error("`{name}` is written like `{name}={example}`")]
+    #[error("invalid `{name}`; for example `{name}={example}`")]
+    #[coded("pacs.address", "`{name}` 的写法应如 `{name}={example}`")]
     Value {
         /// The attribute.
         name: &'static str,
@@ -78,8 +89,13 @@ pub enum AddressError {
     },
     /// A secret in the address.
     #[error(
-        "`{name}` holds a secret, which others can read in the list of processes and in histories; \
-         write where it is: `{name}=env:VARIABLE` or `{name}=file:PATH`"
+        "`{name}` holds a secret, which is visible in the process list and shell history; use \
+         `{name}=env:VARIABLE` or `{name}=file:PATH`"
+    )]
+    #[coded(
+        "secret.exposed",
+        "`{name}` 含有机密，他人可在进程列表和命令历史中看到；请改用 `{name}=env:VARIABLE` 或 \
+         `{name}=file:PATH`"
     )]
     Secret {
         /// The part.
@@ -87,26 +103,30 @@ pub enum AddressError {
     },
     /// Credentials that do not go together.
     #[error("give `user` (without a colon) and `password` together, or `token` alone")]
+    #[coded("pacs.address", "请同时提供 `user`（不含冒号）和 `password`，或只提供 `token`")]
     Credentials,
 }
 
 /// The reason why a secret cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum SecretError {
     /// A variable that is not set.
     #[error("the variable `{variable}` is not set, or not text")]
+    #[coded("secret.unavailable", "环境变量 `{variable}` 未设置，或不是文本")]
     Unset {
         /// The variable.
         variable: String,
     },
     /// A file that others can read.
-    #[error("{}: others than its owner can read the secret in it (chmod 600)", path.display())]
+    #[error("{}: the secret is readable by other users (chmod 600)", path.display())]
+    #[coded("secret.exposed", "{}：其他用户可读取此机密文件（请执行 chmod 600）", path.display())]
     Exposed {
         /// The file.
         path: PathBuf,
     },
     /// A file that cannot be read.
     #[error("{}: {error}", path.display())]
+    #[coded("secret.unavailable", "{}：{error}", path.display())]
     Unread {
         /// The file.
         path: PathBuf,
@@ -114,7 +134,8 @@ pub enum SecretError {
         error: io::Error,
     },
     /// A token that cannot stand in a header.
-    #[error("the token has characters that no token has")]
+    #[error("the token contains invalid characters")]
+    #[coded("secret.unavailable", "令牌含有无效字符")]
     Token,
 }
 

@@ -2,6 +2,7 @@
 
 use std::io::Read;
 
+use medveil_errors::term;
 use memchr::memmem;
 
 use crate::error::{PacsError, broken};
@@ -62,7 +63,10 @@ impl<R: Read> Parts<R> {
         self.until(end, &mut |bytes| {
             skipped += bytes.len();
             match skipped > MAX_HEAD {
-                true => Err(PacsError::Malformed("a part of a study does not begin")),
+                true => Err(PacsError::Malformed(term(
+                    "a part of a study does not begin",
+                    "检查的某个分段缺少起始标记",
+                ))),
                 false => Ok(()),
             }
         })
@@ -96,7 +100,9 @@ impl<R: Read> Parts<R> {
         };
         self.buffer.truncate(before + read);
         match read {
-            0 => Err(PacsError::Unreachable { fault: "a study was cut short".to_owned() }),
+            0 => Err(PacsError::Unreachable {
+                fault: term("a study was cut short", "检查数据传输中断").to_owned(),
+            }),
             _ => Ok(()),
         }
     }

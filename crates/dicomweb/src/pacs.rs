@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use medveil_errors::term;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 use ureq::http::{HeaderValue, Response};
@@ -189,11 +190,18 @@ impl<'a> Pacs<'a> {
                 let (mut body, mut bytes) = (answer.into_body().into_reader(), Vec::new());
                 body.by_ref().take(MAX_PAGE + 1).read_to_end(&mut bytes).map_err(broken)?;
                 if bytes.len() as u64 > MAX_PAGE {
-                    return Err(PacsError::TooMany { most: MAX_PAGE, of: "bytes in a page" });
+                    return Err(PacsError::TooMany {
+                        most: MAX_PAGE,
+                        of: term("bytes in a page", "单页字节数"),
+                    });
                 }
                 // Names may be in any character set, and are not needed.
-                serde_json::from_str(&String::from_utf8_lossy(&bytes))
-                    .map_err(|_| PacsError::Malformed("a search gives no list in JSON"))?
+                serde_json::from_str(&String::from_utf8_lossy(&bytes)).map_err(|_| {
+                    PacsError::Malformed(term(
+                        "the search result is not a JSON list",
+                        "检索结果不是 JSON 列表",
+                    ))
+                })?
             }
             status => return Err(PacsError::Status { status }),
         };
@@ -210,23 +218,29 @@ impl<'a> Pacs<'a> {
             200 => {}
             206 => return Err(PacsError::Partial),
             404 if study.is_ambiguous => {
-                return Err(PacsError::Malformed(
+                return Err(PacsError::Malformed(term(
                     "one study UID is listed under two patients; correct that in the PACS",
-                ));
+                    "同一检查 UID 出现在两名患者名下；请在 PACS 中更正",
+                )));
             }
             404 | 410 => return Err(PacsError::Unsteady),
             status => return Err(PacsError::Status { status }),
         }
         let content_type = answer.headers().get("content-type").and_then(|of| of.to_str().ok());
         let boundary = content_type.and_then(boundary).map(str::to_owned);
-        let boundary =
-            boundary.ok_or(PacsError::Malformed("a study is not `multipart/related`"))?;
+        let boundary = boundary.ok_or(PacsError::Malformed(term(
+            "a study is not `multipart/related`",
+            "检查数据不是 `multipart/related`",
+        )))?;
         let (mut parts, mut found) = (Parts::new(answer.into_body().into_reader(), &boundary)?, 0);
         let mut retrieved = Retrieved::default();
         while self.write_next(&mut parts, folder, &mut retrieved)? {
             found += 1;
             if found > MAX_IMAGES {
-                return Err(PacsError::TooMany { most: MAX_IMAGES, of: "images in a study" });
+                return Err(PacsError::TooMany {
+                    most: MAX_IMAGES,
+                    of: term("images in a study", "单项检查的图像数"),
+                });
             }
         }
         // More may have arrived since the search.
@@ -249,7 +263,10 @@ impl<'a> Pacs<'a> {
             self.check()?;
             size += bytes.len() as u64;
             if size > self.max_image {
-                return Err(PacsError::TooMany { most: self.max_image, of: "bytes in an image" });
+                return Err(PacsError::TooMany {
+                    most: self.max_image,
+                    of: term("bytes in an image", "单幅图像的字节数"),
+                });
             }
             head.extend_from_slice(&bytes[..bytes.len().min(HEAD - head.len())]);
             digest.update(bytes);

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use medveil_errors::term;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -30,8 +31,9 @@ impl Study {
         let first = |tag: &str| &result[tag]["Value"][0];
         let uid = first(UID).as_str().map(|uid| uid.trim_matches([' ', '\0']));
         // It becomes a part of a URL.
-        let uid =
-            uid.filter(|uid| is_uid(uid)).ok_or(PacsError::Malformed("a study has no UID"))?;
+        let uid = uid
+            .filter(|uid| is_uid(uid))
+            .ok_or(PacsError::Malformed(term("a study has no UID", "某项检查没有 UID")))?;
         let patient = first(PATIENT_ID).as_str().unwrap_or_default();
         let digest = Sha256::digest(format!("{uid}\0{patient}"));
         // An integer string is a number or a text (PS3.18, Table F.2.3-1).

@@ -9,6 +9,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
+use medveil_errors::Coded;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -42,12 +43,17 @@ pub const BERT_BASE_CHINESE: Published<'static> = Published {
 };
 
 /// Why a model cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum EncoderError {
     /// No folder is named, and the cache of Hugging Face does not have the model.
     #[error(
         "the language model is not on this machine: get it by `hf download {name} {WEIGHTS} \
          {VOCABULARY}`, or set {FOLDER} to a folder with these two files"
+    )]
+    #[coded(
+        "model.missing",
+        "本机没有该语言模型；请用 `hf download {name} {WEIGHTS} {VOCABULARY}` 下载，\
+         或将 {FOLDER} 设为含这两个文件的文件夹"
     )]
     Absent {
         /// Its name at Hugging Face.
@@ -55,6 +61,7 @@ pub enum EncoderError {
     },
     /// A file cannot be read.
     #[error("cannot read the language model, `{}`: {cause}", path.display())]
+    #[coded("model.invalid", "无法读取语言模型 `{}`：{cause}", path.display())]
     Unreadable {
         /// The file.
         path: PathBuf,
@@ -63,6 +70,7 @@ pub enum EncoderError {
     },
     /// A file has another digest than the published one.
     #[error("`{}` is cut short, damaged, or not of the language model {name}", path.display())]
+    #[coded("model.invalid", "`{}` 不完整、已损坏，或不属于语言模型 {name}", path.display())]
     Other {
         /// The file.
         path: PathBuf,

@@ -34,6 +34,7 @@ extern crate self as medveil_errors;
 #[doc(hidden)]
 pub mod argument;
 mod io;
+mod parser;
 mod strings;
 
 use std::fmt;
@@ -42,6 +43,7 @@ pub use io::io_error;
 pub use medveil_errors_macros::{Coded, message, phrase};
 pub use medveil_words::Language;
 use medveil_words::Words;
+pub use parser::parser_error;
 pub use strings::{recall, term};
 
 /// The code of a message that has no more specific one.

@@ -14,27 +14,36 @@ use medveil_deid_core::order::{Order, Outgoing};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{merkle, pipeline};
+use medveil_errors::Coded;
 
 use crate::opening::Openings;
 use crate::{FhirExecutor, RecordError, RecordOutcome, Scratch, Tally, demographics, recode};
 
 /// The faults of a FHIR file, with their places. They contain no values.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum FhirFileError {
     /// Reading failed.
     #[error("cannot read: {0}")]
+    #[coded(_0, "无法读取：{_0}")]
     Read(std::io::Error),
     /// Writing failed.
     #[error("cannot write: {0}")]
+    #[coded(_0, "无法写入：{_0}")]
     Write(std::io::Error),
     /// The run was interrupted.
     #[error("interrupted")]
+    #[coded("run.interrupted", "已中断")]
     Interrupted,
     /// There is no record.
     #[error("the file is empty")]
+    #[coded("input.empty", "文件为空")]
     Empty,
     /// A line of NDJSON that is longer than the limit.
-    #[error("line {line}: longer than {limit} bytes; raise `--max-record` if it is meant")]
+    #[error("line {line}: longer than {limit} bytes; raise `--max-record` if this is expected")]
+    #[coded(
+        "input.record_too_long",
+        "第 {line} 行超过 {limit} 字节；如确有需要，请调大 `--max-record`"
+    )]
     TooLong {
         /// From 1.
         line: u64,
@@ -43,8 +52,12 @@ pub enum FhirFileError {
     },
     /// A resource or Bundle that is larger than the memory it may use.
     #[error(
-        "larger than the {limit} bytes of memory that may be used; raise `--memory`, or give the \
-         data as NDJSON, which is streamed"
+        "larger than the memory limit of {limit} bytes; raise `--memory`, or convert the data to \
+         NDJSON, which is streamed"
+    )]
+    #[coded(
+        "run.memory",
+        "文件超过 {limit} 字节的内存上限；请调大 `--memory`，或改用可流式读取的 NDJSON"
     )]
     TooLarge {
         /// The limit in bytes.
@@ -52,6 +65,7 @@ pub enum FhirFileError {
     },
     /// A record that cannot be processed.
     #[error("line {line}, {error}")]
+    #[coded(error, "第 {line} 行，{error}")]
     Record {
         /// From 1; 1 for files of one record.
         line: u64,

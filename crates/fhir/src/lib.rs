@@ -47,6 +47,7 @@ use medveil_deid_core::action::{Change, Effect, Method, ParameterError, Refusal,
 use medveil_deid_core::loss::Loss;
 use medveil_deid_core::plan::{Invalid, Match, Plan, Unmatched};
 use medveil_deid_core::study::{Record, Study};
+use medveil_errors::Coded;
 
 pub mod automaton;
 mod conditional;
@@ -116,8 +117,9 @@ pub struct FhirExecutor {
 }
 
 /// A rule of the plan that cannot be applied to FHIR.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("rule {}: {fault}", rule + 1)]
+#[coded(fault, "第 {} 条规则：{fault}", rule + 1)]
 pub struct FhirPlanError {
     /// The rule, counted from 0.
     pub rule: usize,
@@ -126,10 +128,11 @@ pub struct FhirPlanError {
 }
 
 /// The reasons why a rule cannot be applied to FHIR.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum FhirPlanFault {
     /// The path is not understood.
     #[error("`match.fhir`, {0}")]
+    #[coded(_0, "`match.fhir`，{_0}")]
     Path(PathError),
     /// The action cannot be bound to the study.
     #[error("{0}")]
@@ -137,8 +140,9 @@ pub enum FhirPlanFault {
 }
 
 /// A record that cannot be processed: the place and the reason, without the value.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("byte {offset}, {path}: {reason}")]
+#[coded(reason, "第 {offset} 字节，{path}：{reason}")]
 pub struct RecordError {
     /// The byte in the record, counted from 0.
     pub offset: usize,
@@ -155,7 +159,7 @@ impl RecordError {
 }
 
 /// The reasons why a record cannot be processed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum RecordFault {
     /// It is not FHIR JSON.
     #[error("{0}")]

@@ -22,10 +22,9 @@
 //! `Bundle.entry.resource.ofType(Patient).name`. `nodesByType`, `nodesByName` and `descendants` do
 //! not leave a resource, because rules are applied to each resource inside on its own.
 
-use std::fmt;
-
 use medveil_deid_core::fhirpath;
 use medveil_deid_core::fhirpath::{Form, Node, Operator, SyntaxError, SyntaxFault};
+use medveil_errors::{Coded, Message, phrase, recall, term};
 
 use crate::model::{Category, Model, TypeId};
 
@@ -99,8 +98,9 @@ pub enum Literal {
 }
 
 /// The place and the reason of a fault in a path.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("column {column}: {fault}")]
+#[coded(fault, "第 {column} 列：{fault}")]
 pub struct PathError {
     /// Counted from 1, in characters.
     pub column: usize,
@@ -109,10 +109,11 @@ pub struct PathError {
 }
 
 /// The faults of a path.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum PathFault {
     /// Another token is expected here.
     #[error("expected {expected}, found {found}")]
+    #[coded("plan.fhir_path", "此处应为{}，实际为{}", recall(expected), recall(found))]
     Expected {
         /// The token that is expected.
         expected: &'static str,
@@ -120,7 +121,8 @@ pub enum PathFault {
         found: String,
     },
     /// No type that the path can have reached has this element.
-    #[error("no element `{name}` here{}", Hint(suggestion))]
+    #[error("no element `{name}` here{}", hint(suggestion))]
+    #[coded("plan.fhir_path", "此处没有元素 `{name}`{}", hint(suggestion))]
     UnknownElement {
         /// The unknown word.
         name: String,
@@ -128,7 +130,8 @@ pub enum PathFault {
         suggestion: Option<String>,
     },
     /// No such type in FHIR R4.
-    #[error("no type `{name}` in FHIR R4{}", Hint(suggestion))]
+    #[error("no type `{name}` in FHIR R4{}", hint(suggestion))]
+    #[coded("plan.fhir_path", "FHIR R4 中没有类型 `{name}`{}", hint(suggestion))]
     UnknownType {
         /// The unknown word.
         name: String,
@@ -137,12 +140,17 @@ pub enum PathFault {
     },
     /// A path starts at a resource; data types are reached by `nodesByType`.
     #[error("a path starts at a resource; for elements of this type write `nodesByType('{name}')`")]
+    #[coded(
+        "plan.fhir_path",
+        "路径须从资源开始；如需匹配此类型的元素，请写 `nodesByType('{name}')`"
+    )]
     StartsAtDataType {
         /// The type.
         name: String,
     },
     /// The function is not in the supported subset.
-    #[error("function `{name}` is not part of the supported FHIRPath{}", Hint(suggestion))]
+    #[error("function `{name}` is not part of the supported FHIRPath{}", hint(suggestion))]
+    #[coded("plan.fhir_path", "不支持 FHIRPath 函数 `{name}`{}", hint(suggestion))]
     UnknownFunction {
         /// The unknown word.
         name: String,
@@ -151,18 +159,18 @@ pub enum PathFault {
     },
     /// Rules treat all items of a list alike.
     #[error("indexes are not supported: a rule treats all items of a list alike")]
+    #[coded("plan.fhir_path", "不支持下标：规则对列表中的所有项一律适用")]
     Index,
     /// More nesting than any sensible path has.
     #[error("nested too deep")]
+    #[coded("plan.fhir_path", "嵌套过深")]
     TooDeep,
 }
 
-struct Hint<'a>(&'a Option<String>);
-
-impl fmt::Display for Hint<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.as_ref().map_or(Ok(()), |word| write!(f, "; did you mean `{word}`?"))
-    }
+fn hint(suggestion: &Option<String>) -> Message {
+    let help =
+        suggestion.as_ref().map(|word| phrase!("did you mean `{word}`?", "是否想用 `{word}`？"));
+    Message::verbatim("").with_help(help)
 }
 
 impl Path {
@@ -217,7 +225,7 @@ impl Reader {
             }
             Form::Operation(Operator::As, parts) => match parts.as_slice() {
                 [inner, ty] => Ok(self.of_type(self.nodes(inner)?, self.type_name(ty)?)),
-                _ => Err(expected("the name of a type", part)),
+                _ => Err(expected(term("the name of a type", "类型名"), part)),
             },
             Form::Name(None, name) => self.start(name, part.column),
             Form::Name(Some(on), name) => {
@@ -237,7 +245,10 @@ impl Reader {
                 self.function(from, name, arguments, part)
             }
             Form::Item(..) => Err(PathError { column: part.column, fault: PathFault::Index }),
-            _ => Err(expected("a resource type, an element or a function", part)),
+            _ => Err(expected(
+                term("a resource type, an element or a function", "资源类型、元素或函数"),
+                part,
+            )),
         }
     }
 
@@ -344,7 +355,7 @@ impl Reader {
         };
         Ok(match (name, arguments) {
             ("nodesByType", [ty]) => {
-                let name = text(ty, "the name of a type in quotes")?;
+                let name = text(ty, term("the name of a type in quotes", "带引号的类型名"))?;
                 self.check_type(&name, ty.column)?;
                 let named =
                     self.model.types().filter(|(id, _)| self.model.instance_name(*id) == name);
@@ -352,7 +363,7 @@ impl Reader {
                 step(Step::NodesByType(name), Some(reach))
             }
             ("nodesByName", [name]) => {
-                let name = text(name, "the name of elements in quotes")?;
+                let name = text(name, term("the name of elements in quotes", "带引号的元素名"))?;
                 step(Step::NodesByName(name), Some(Reach::Any))
             }
             ("descendants", []) => step(Step::Descendants, Some(Reach::Any)),
@@ -410,7 +421,10 @@ impl Reader {
                         self.compare(left, Comparison::NotEqual, literal(right)?)
                     }
                     (Operator::Is, [left, ty]) => self.is(left, self.type_name(ty)?),
-                    _ => Err(expected("`=`, `!=`, `is`, `and` or `or`", part)),
+                    _ => Err(expected(
+                        term("`=`, `!=`, `is`, `and` or `or`", "`=`、`!=`、`is`、`and` 或 `or`"),
+                        part,
+                    )),
                 };
             }
             Form::Call(on, name, arguments) => (on.as_deref(), name.as_str(), arguments.as_slice()),
@@ -431,7 +445,8 @@ impl Reader {
             ("contains", [_]) => Comparison::Contains,
             _ => return Err(unknown_function(name, &NAMES, part)),
         };
-        let wanted = Literal::Text(text(&arguments[0], "a text in quotes")?);
+        let wanted =
+            Literal::Text(text(&arguments[0], term("a text in quotes", "带引号的字符串"))?);
         self.some(on, Vec::new(), &|path| Criteria::Compare(path, comparison, wanted.clone()))
     }
 
@@ -498,7 +513,7 @@ impl Reader {
             Form::Operation(Operator::As, parts) if parts.len() == 2 => {
                 self.some_of_type(&parts[0], self.type_name(&parts[1])?, rest, ask)
             }
-            _ => Err(expected("an element", part)),
+            _ => Err(expected(term("an element", "元素"), part)),
         }
     }
 
@@ -528,7 +543,7 @@ impl Reader {
             Form::Name(on, name) if on.as_deref().is_none_or(qualifier) => {
                 self.check_type(name, part.column)
             }
-            _ => Err(expected("the name of a type", part)),
+            _ => Err(expected(term("the name of a type", "类型名"), part)),
         }
     }
 
@@ -568,7 +583,7 @@ fn type_filter(part: &Node) -> Option<(&Node, &Node)> {
 
 /// The condition of `extension(url)`.
 fn has_url(url: &Node) -> Result<Criteria, PathError> {
-    let url = Literal::Text(text(url, "the extension's url in quotes")?);
+    let url = Literal::Text(text(url, term("the extension's url in quotes", "带引号的扩展 URL"))?);
     Ok(Criteria::Compare(vec!["url".into()], Comparison::Equal, url))
 }
 
@@ -588,7 +603,15 @@ fn literal(part: &Node) -> Result<Literal, PathError> {
             Form::Number(digits) => Literal::Number(format!("-{digits}")),
             _ => return Err(expected("a number", inner)),
         },
-        _ => return Err(expected("a text in quotes, a number, `true` or `false`", part)),
+        _ => {
+            return Err(expected(
+                term(
+                    "a text in quotes, a number, `true` or `false`",
+                    "带引号的字符串、数字、`true` 或 `false`",
+                ),
+                part,
+            ));
+        }
     })
 }
 

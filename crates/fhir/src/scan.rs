@@ -11,6 +11,8 @@
 
 use std::borrow::Cow;
 
+use medveil_errors::Coded;
+
 /// The deepest nesting that is read; `serde_json` has the same limit.
 pub const MAX_DEPTH: u32 = 127;
 
@@ -24,50 +26,64 @@ pub struct Fault {
 }
 
 /// The reasons why bytes are refused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum FaultKind {
     /// The bytes are not UTF-8.
     #[error("invalid UTF-8")]
+    #[coded("input.encoding", "不是有效的 UTF-8")]
     Utf8,
     /// Something else is expected here.
     #[error("expected {0}")]
+    #[coded("fhir.json", "此处应为{}", expected_in_chinese(_0))]
     Expected(&'static str),
     /// The record ends inside a value.
     #[error("the record ends in the middle of a value")]
+    #[coded("fhir.json", "记录在某个值的中间中断")]
     Truncated,
     /// Something follows the record.
-    #[error("something follows the end of the record")]
+    #[error("unexpected data after the end of the record")]
+    #[coded("fhir.json", "记录结束后还有多余内容")]
     Trailing,
     /// A control character stands unescaped in a string.
     #[error("control character in a string")]
+    #[coded("fhir.json", "字符串中含有控制字符")]
     Control,
     /// A backslash that begins no valid escape.
     #[error("invalid escape in a string")]
+    #[coded("fhir.json", "字符串中的转义无效")]
     Escape,
     /// Half of a surrogate pair.
     #[error("unpaired surrogate in a string")]
+    #[coded("fhir.json", "字符串中含有不成对的代理码元")]
     Surrogate,
     /// Not a JSON number.
     #[error("invalid number")]
+    #[coded("fhir.json", "数字无效")]
     Number,
     /// A number beyond the range of a double.
     #[error("number out of range")]
+    #[coded("fhir.json", "数字超出范围")]
     Range,
     /// More nesting than [`MAX_DEPTH`].
     #[error("nested deeper than {MAX_DEPTH} levels")]
+    #[coded("fhir.json", "嵌套超过 {MAX_DEPTH} 层")]
     Depth,
     /// The same key twice in one object.
     #[error("duplicate key in an object")]
+    #[coded("fhir.json", "对象中有重复的键")]
     Duplicate,
     /// More bytes than a record may have.
     #[error("record of 2 GiB or more")]
+    #[coded("input.too_large", "单条记录达到或超过 2 GiB")]
     Size,
     /// An object that should be a resource has no `resourceType`.
-    #[error("no `resourceType`, so this is no FHIR resource")]
+    #[error("no `resourceType`, so this is not a FHIR resource")]
+    #[coded("fhir.not_a_resource", "缺少 `resourceType`，不是 FHIR 资源")]
     NoResource,
     /// A resource type that FHIR R4 does not have.
     #[error("resource type unknown to FHIR R4")]
+    #[coded("fhir.resource_type", "FHIR R4 中没有此资源类型")]
     UnknownResource,
 }
 
@@ -455,6 +471,15 @@ impl Skimmer {
     /// Releases all keys after a fault.
     pub fn clear(&mut self) {
         self.keys.clear();
+    }
+}
+
+/// The token of [`FaultKind::Expected`]. The scanner's inner loop passes these as plain literals.
+fn expected_in_chinese(token: &str) -> String {
+    match token {
+        "a value" => "一个值".to_owned(),
+        "a key in quotes" => "带引号的键".to_owned(),
+        punctuation => format!(" {}", punctuation.replace(" or ", " 或 ")),
     }
 }
 

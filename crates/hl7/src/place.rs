@@ -3,6 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use medveil_errors::Coded;
+
 use crate::model::Name;
 
 /// A segment, field, component or subcomponent. Numbers count from 1, as in the standard. All
@@ -20,8 +22,9 @@ pub struct Place {
 }
 
 /// A text that names no place.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a place of a message, such as `PID-5` or `PID-5.1`")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
+#[error("expected a field such as `PID-5` or `PID-5.1`")]
+#[coded("plan.hl7_path", "应为字段位置，如 `PID-5` 或 `PID-5.1`")]
 pub struct PlaceError;
 
 impl Place {

@@ -210,7 +210,7 @@ fn a_patient_without_a_code_stops_the_run_even_if_the_plan_removes_bad_values() 
         let refused = run(study, name, text).err().unwrap().to_string();
         // The random name of the folder may hold anything.
         let refused = refused.replace(folder.to_str().unwrap(), "");
-        assert!(refused.contains("no pseudonym of the consortium"), "{refused}");
+        assert!(refused.contains("no consortium pseudonym"), "{refused}");
         assert!(!refused.contains("A7") && !out.exists());
     }
     let released = run("study", "visits.csv", "patient_id,n\nA1,1\nA1,2\nA2,3\nA5,4\nA6,5\n");

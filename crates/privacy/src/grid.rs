@@ -5,6 +5,8 @@
 //! like a measured one, and its low digits contain no other information. The plan sets the grid. It
 //! must not follow from the value, since the number of digits may depend on the value.
 
+use medveil_errors::Coded;
+
 use crate::decimal;
 
 /// All numbers with exactly this many fraction digits.
@@ -14,28 +16,32 @@ pub struct Grid {
 }
 
 /// The reason why a text is not a number on the grid. The message does not contain the text.
-#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq, Eq)]
 pub enum GridError {
     /// A 64-bit count of steps cannot hold so many decimals.
     #[error("{decimals} decimals are too many: at most {}", Grid::MAX_DECIMALS)]
+    #[coded("plan.parameter", "小数位数 {decimals} 过多：最多 {} 位", Grid::MAX_DECIMALS)]
     Decimals {
         /// The requested number of decimals.
         decimals: u8,
     },
     /// The text is not an optional sign, digits and at most one point.
     #[error("not a decimal number, at byte {at} of the value")]
+    #[coded("value.number", "不是十进制数（第 {at} 字节）")]
     NotDecimal {
         /// The place of the first invalid byte, or the length if digits are missing.
         at: usize,
     },
     /// A digit other than 0 follows the grid's last one.
     #[error("more than {decimals} decimals")]
+    #[coded("value.number", "小数超过 {decimals} 位")]
     Finer {
         /// The grid's number of decimals.
         decimals: u8,
     },
     /// The number of steps does not fit 64 bits.
     #[error("number too large for a grid of {decimals} decimals")]
+    #[coded("value.overflow", "数值过大，无法保留 {decimals} 位小数")]
     Overflow {
         /// The grid's number of decimals.
         decimals: u8,

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use medveil_errors::Coded;
+
 use crate::grid::{Grid, GridError};
 
 /// A range on a grid, with `lower < upper`.
@@ -31,13 +33,18 @@ impl fmt::Display for Bound {
 }
 
 /// The reason why a range is invalid.
-#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq, Eq)]
 pub enum IntervalError {
     /// The grid has too many decimals.
     #[error(transparent)]
     Grid(GridError),
     /// A bound is not a number on the grid.
     #[error("{bound}: {reason}")]
+    #[coded(
+        "plan.parameter",
+        "{}界：{reason}",
+        if matches!(bound, Bound::Lower) { "下" } else { "上" }
+    )]
     Bound {
         /// The bound.
         bound: Bound,
@@ -46,11 +53,17 @@ pub enum IntervalError {
     },
     /// The range is empty or a single number.
     #[error("the lower bound must be less than the upper bound")]
+    #[coded("plan.parameter", "下界须小于上界")]
     Empty,
     /// The range has more steps than the samplers allow.
     #[error(
         "range of {steps} grid steps is too wide: at most {}; use fewer decimals or a narrower \
          range",
+        Interval::MAX_STEPS
+    )]
+    #[coded(
+        "plan.parameter",
+        "取值范围有 {steps} 个步长，最多 {} 个；请减少小数位数或缩小范围",
         Interval::MAX_STEPS
     )]
     TooWide {

@@ -1,6 +1,7 @@
 //! The mechanisms, which return a number with noise. The [crate's documentation](crate) contains
 //! the proof.
 
+use medveil_errors::Coded;
 use rand_core::CryptoRng;
 
 use crate::budget::Spend;
@@ -31,7 +32,7 @@ pub struct GaussianMechanism {
 }
 
 /// The reason why a mechanism is not possible. The message contains only parameters of the plan.
-#[derive(Debug, thiserror::Error, PartialEq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq)]
 pub enum MechanismError {
     /// Epsilon or delta is invalid.
     #[error(transparent)]
@@ -43,9 +44,11 @@ pub enum MechanismError {
     #[error(
         "too much noise for the sampler: use fewer decimals, a narrower range or a larger epsilon"
     )]
+    #[coded("plan.parameter", "噪声过大，无法采样；请减少小数位数、缩小范围或增大 epsilon")]
     TooMuchNoise,
     /// The window of a square wave is less than a step, or wider than the range.
     #[error("the window must be a step of the grid at least, and no wider than the range")]
+    #[coded("plan.parameter", "窗口不得小于一个步长，也不得大于取值范围")]
     Window,
 }
 

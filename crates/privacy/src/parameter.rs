@@ -4,6 +4,8 @@
 //! shortest one that identifies the float, which Rust prints. It is cut after the last digit of the
 //! resolution. So both parameters can only become smaller, which means more noise.
 
+use medveil_errors::Coded;
+
 use crate::decimal;
 
 /// The privacy-loss parameter epsilon, in millionths.
@@ -15,16 +17,18 @@ pub struct Epsilon(u64);
 pub struct Delta(u64);
 
 /// The reason why a parameter is invalid: it would protect nothing, or cannot be represented.
-#[derive(Debug, thiserror::Error, PartialEq)]
+#[derive(Debug, thiserror::Error, Coded, PartialEq)]
 pub enum ParameterError {
     /// Epsilon is below the resolution, above a million, or not a number.
     #[error("epsilon {epsilon} is out of range: from 0.000001 to 1000000")]
+    #[coded("plan.parameter", "epsilon {epsilon} 超出范围：应在 0.000001 到 1000000 之间")]
     Epsilon {
         /// The requested value.
         epsilon: f64,
     },
     /// Delta is below the resolution, at least 1, or not a number.
     #[error("delta {delta} is out of range: from 0.000000000001 to less than 1")]
+    #[coded("plan.parameter", "delta {delta} 超出范围：应不小于 0.000000000001 且小于 1")]
     Delta {
         /// The requested value.
         delta: f64,

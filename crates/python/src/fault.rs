@@ -3,6 +3,7 @@
 use medveil_clinical::dataset::{DatasetError, SetupError};
 use medveil_clinical::key_file::KeyFileError;
 use medveil_deid::detect::Language;
+use medveil_errors::{Coded, Message};
 use pyo3::create_exception;
 use pyo3::exceptions::{PyException, PyValueError};
 use pyo3::prelude::*;
@@ -23,6 +24,9 @@ create_exception!(
 
 /// Adds the exceptions to the module.
 pub fn add(module: &Bound<'_, PyModule>) -> PyResult<()> {
+    // The default for exceptions that Python code raises.
+    module.py().get_type::<DataError>().setattr("code", medveil_errors::OTHER)?;
+    module.py().get_type::<Refused>().setattr("code", "release.refused")?;
     module.add("DataError", module.py().get_type::<DataError>())?;
     module.add("Refused", module.py().get_type::<Refused>())
 }
@@ -31,29 +35,34 @@ pub fn add(module: &Bound<'_, PyModule>) -> PyResult<()> {
 #[derive(Debug)]
 pub enum Fault {
     /// The data, the plan or the key cannot be used.
-    Data(String),
+    Data(Message),
     /// The result would be less private than required.
-    Refused { message: String, reasons: Vec<String>, report: String },
+    Refused { message: Message, reasons: Vec<String>, report: String },
 }
 
 impl Fault {
     /// A fault of what the caller gave.
     pub fn data(message: impl ToString) -> Fault {
-        Fault::Data(message.to_string())
+        Fault::Data(Message::verbatim(message.to_string()))
+    }
+
+    /// An error of the library, with its code.
+    pub fn coded(error: impl Coded) -> Fault {
+        Fault::Data(error.to_message())
     }
 
     /// A refusal that has no report.
     pub fn refused(message: impl ToString) -> Fault {
-        let message = message.to_string();
-        Fault::Refused { reasons: vec![message.clone()], message, report: String::new() }
+        let message = Message::verbatim(message.to_string()).or_code("release.refused");
+        Fault::Refused { reasons: vec![message.to_string()], message, report: String::new() }
     }
 
     /// Changes the message.
     pub fn map(self, change: impl Fn(&str) -> String) -> Fault {
         match self {
-            Fault::Data(message) => Fault::Data(change(&message)),
+            Fault::Data(message) => Fault::Data(message.map(&change)),
             Fault::Refused { message, reasons, report } => Fault::Refused {
-                message: change(&message),
+                message: message.map(&change),
                 reasons: reasons.iter().map(|reason| change(reason)).collect(),
                 report,
             },
@@ -63,12 +72,16 @@ impl Fault {
 
 impl From<DatasetError> for Fault {
     fn from(error: DatasetError) -> Fault {
-        let message = in_python(&error.to_string());
+        let message = error.to_message().map(in_python);
         match error {
             DatasetError::Refused { reasons, report } => {
                 Fault::Refused { message, reasons, report: report.to_html(Language::En) }
             }
-            _ if error.is_refusal() => Fault::refused(message),
+            _ if error.is_refusal() => Fault::Refused {
+                reasons: vec![message.to_string()],
+                message,
+                report: String::new(),
+            },
             _ => Fault::Data(message),
         }
     }
@@ -76,31 +89,34 @@ impl From<DatasetError> for Fault {
 
 impl From<SetupError> for Fault {
     fn from(error: SetupError) -> Fault {
-        Fault::Data(in_python(&error.to_string()))
+        Fault::Data(error.to_message().map(in_python))
     }
 }
 
 impl From<KeyFileError> for Fault {
     fn from(error: KeyFileError) -> Fault {
-        Fault::data(error)
+        Fault::coded(error)
     }
 }
 
 impl From<Fault> for PyErr {
     fn from(fault: Fault) -> PyErr {
-        match fault {
-            Fault::Data(message) => DataError::new_err(message),
-            Fault::Refused { message, reasons, report } => Python::attach(|py| {
-                let error = Refused::new_err(message);
-                let value = error.value(py);
-                let told = value.setattr("reasons", reasons);
-                match told.and_then(|()| value.setattr("report", report)) {
-                    Ok(()) => error,
-                    Err(other) => other,
-                }
-            }),
-        }
+        Python::attach(|py| exception(py, fault).unwrap_or_else(|other| other))
     }
+}
+
+fn exception(py: Python<'_>, fault: Fault) -> PyResult<PyErr> {
+    let (error, message) = match fault {
+        Fault::Data(message) => (DataError::new_err(message.to_string()), message),
+        Fault::Refused { message, reasons, report } => {
+            let error = Refused::new_err(message.to_string());
+            error.value(py).setattr("reasons", reasons)?;
+            error.value(py).setattr("report", report)?;
+            (error, message)
+        }
+    };
+    error.value(py).setattr("code", message.code())?;
+    Ok(error)
 }
 
 /// Turns the options that a message names into those of Python: `--skip-rows` into `skip_rows`.

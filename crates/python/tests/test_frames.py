@@ -94,7 +94,7 @@ def test_a_table_without_rows_is_released_without_rows(visits, plan, key):
         ),
         (
             lambda frame: frame.assign(patient_id=[1.1e17] * len(frame)),
-            "another program that took them for amounts",
+            "different patients now share a number",
         ),
     ],
 )

@@ -22,6 +22,7 @@ use medveil_deid_core::search::{Attribute, Problem, Recoding};
 use medveil_deid_core::study::FIRST_DAY;
 use medveil_deid_core::utility::{Table as Columns, Workload, WorkloadReport};
 use medveil_deid_core::{hierarchy, utility};
+use medveil_errors::{Coded, message};
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
 
@@ -201,9 +202,11 @@ impl Table {
     ) -> Result<Recoded, DatasetError> {
         let failed = |error| DatasetError::File { file: out.display().to_string(), error };
         if out.exists() && !overwrite {
-            return Err(failed(std::io::Error::other(
-                "exists; choose another name, or say --overwrite",
-            )));
+            return Err(failed(std::io::Error::other(message!(
+                "output.exists",
+                "exists; choose another name, or use --overwrite",
+                "已存在；请另选名称，或加 --overwrite"
+            ))));
         }
         let folder =
             out.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
@@ -220,7 +223,11 @@ impl Table {
         let recoded = self.source.table()?.recode(input, &mut output, &self.roles, recoding, job);
         let mut recoded = recoded.map_err(|error| in_file(&self.source.path, error))?;
         if recoded.rows + recoded.empty_rows != self.problem.tuples.rows() + self.nobody {
-            return Err(failed(std::io::Error::other("the input changed while it was read")));
+            return Err(failed(std::io::Error::other(message!(
+                "input.changed",
+                "the input changed while it was read",
+                "输入在读取期间被修改"
+            ))));
         }
         output.flush().map_err(failed)?;
         let path = || out.display().to_string();
@@ -458,7 +465,7 @@ fn hierarchies(
         let spec = hierarchy::draft_at(kind, &values, day);
         let hierarchy = spec.build(&values, None).map_err(|error| DatasetError::Hierarchy {
             column: name.clone(),
-            error: error.to_string(),
+            error: error.to_message().into(),
         })?;
         drafted.push((name.clone(), spec.method().name));
         hierarchies.push(Arc::new(hierarchy));

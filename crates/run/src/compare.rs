@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
+use medveil_errors::message;
+
 /// The first difference between a file of the release and the same file made again; `None` if they
 /// are equal.
 pub(super) fn first_difference(released: &Path, expected: &Path) -> io::Result<Option<String>> {
@@ -21,14 +23,24 @@ pub(super) fn first_difference(released: &Path, expected: &Path) -> io::Result<O
         match (n, m) {
             (0, 0) => return Ok(None),
             (0, _) => {
-                return Ok(Some(format!(
-                    "it ends before line {line}: records are missing at the end"
-                )));
+                return Ok(Some(
+                    message!(
+                        "verify.not_reproduced",
+                        "it ends before line {line}: records are missing at the end",
+                        "文件在第 {line} 行之前结束，末尾缺少记录"
+                    )
+                    .into(),
+                ));
             }
             (_, 0) => {
-                return Ok(Some(format!(
-                    "line {line} should not be there: the file ought to end before it"
-                )));
+                return Ok(Some(
+                    message!(
+                        "verify.not_reproduced",
+                        "line {line} should not be there: the file ought to end before it",
+                        "第 {line} 行是多余的，文件应在此之前结束"
+                    )
+                    .into(),
+                ));
             }
             _ if mine == theirs => {}
             _ => {
@@ -36,9 +48,19 @@ pub(super) fn first_difference(released: &Path, expected: &Path) -> io::Result<O
                 read_line(&mut a, &mut next_mine)?;
                 read_line(&mut b, &mut next_theirs)?;
                 return Ok(Some(if mine == next_theirs {
-                    format!("a record is missing: the one that ought to be line {line}")
+                    message!(
+                        "verify.not_reproduced",
+                        "a record is missing: the one that ought to be line {line}",
+                        "缺少应位于第 {line} 行的记录"
+                    )
+                    .into()
                 } else if next_mine == theirs {
-                    format!("line {line} was added")
+                    message!(
+                        "verify.not_reproduced",
+                        "line {line} was added",
+                        "第 {line} 行是后加的"
+                    )
+                    .into()
                 } else {
                     differing_fields(line, &mine, &theirs)
                 }));
@@ -58,12 +80,23 @@ fn differing_fields(line: u64, mine: &[u8], theirs: &[u8]) -> String {
             if a.len() > 1 && a.len() == b.len() {
                 let fields: Vec<String> =
                     (0..a.len()).filter(|i| a[*i] != b[*i]).map(|i| (i + 1).to_string()).collect();
-                return format!("line {line} was edited: field {}", fields.join(", "));
+                return message!(
+                    "verify.not_reproduced",
+                    "line {line} was edited: field {}",
+                    "第 {line} 行被修改：第 {} 个字段",
+                    fields.join(", ")
+                )
+                .into();
             }
         }
     }
     let byte = mine.iter().zip(theirs).take_while(|(a, b)| a == b).count();
-    format!("line {line} was edited, from byte {byte} of the line on")
+    message!(
+        "verify.not_reproduced",
+        "line {line} was edited, from byte {byte} of the line on",
+        "第 {line} 行自第 {byte} 字节起被修改"
+    )
+    .into()
 }
 
 /// Reads a line, at most 64 MiB of it.

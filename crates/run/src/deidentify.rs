@@ -16,6 +16,7 @@ use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::{Plan, Privacy};
 use medveil_deid_core::receipt::{Draft, FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_report::{Document, FileReport, Report, Verdict, Warning, unmet_needs};
 use medveil_table::{Beside, Protection, TableOutcome};
 use medveil_words::Words;
@@ -181,9 +182,10 @@ pub fn deidentify_and_deliver(
     if let Some(codes) = request.key.codes() {
         // The codes are stored before the release appears. Otherwise nobody could trace the release
         // back.
-        codes
-            .save()
-            .map_err(|error| DatasetError::File { file: "table of codes".to_owned(), error })?;
+        codes.save().map_err(|error| DatasetError::File {
+            file: phrase!("code table", "随机码对照表").into(),
+            error,
+        })?;
     }
     deliver(&released.receipt, stage.path())
         .map_err(|reason| DatasetError::Undelivered { reason })?;
@@ -342,12 +344,15 @@ pub(super) fn deidentify_into(
         }
     }
     let of_files = report.files.iter().flat_map(|file| {
-        let said =
-            |reason: &Words| format!("{}: {}", file.path, reason.in_language(request.language));
+        let said = |reason: &Words| {
+            Message::from(reason.clone()).located(&file.path).into_string(request.language)
+        };
         file.reasons.iter().map(said).collect::<Vec<_>>()
     });
-    let of_all =
-        report.reasons.iter().map(|reason| reason.in_language(request.language).to_owned());
+    let of_all = report
+        .reasons
+        .iter()
+        .map(|reason| Message::from(reason.clone()).into_string(request.language));
     let reasons: Vec<String> = of_files.chain(of_all).collect();
     if !reasons.is_empty() {
         return Err(DatasetError::Refused { reasons, report: Box::new(report) });

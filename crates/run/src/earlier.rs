@@ -18,6 +18,7 @@ use medveil_deid_core::persons::Persons;
 use medveil_deid_core::plan::{Knows, Plan};
 use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
+use medveil_errors::{Coded, message, phrase, recall};
 use medveil_report::{FileReport, Warning};
 use medveil_table::Tie;
 use medveil_words::Words;
@@ -57,7 +58,10 @@ impl EarlierReleases {
             let release = read(folder, key, &mut all.ties, job)?;
             let twice = |other: &VerifiedRelease| other.receipt.mac == release.receipt.mac;
             if all.releases.iter().any(twice) {
-                return Err(fault(folder, "it is named twice".to_owned()));
+                return Err(fault(
+                    folder,
+                    message!("release.earlier", "it is named twice", "被重复指定").into(),
+                ));
             }
             all.releases.push(release);
         }
@@ -177,7 +181,11 @@ fn read(
     let verification = verify(&path, None, &silent)?;
     if let Some(failed) = verification.checks.iter().find(|check| !check.holds) {
         let difference = failed.difference.clone().unwrap_or_default();
-        return Err(fault(folder, format!("{}: {difference}", failed.what)));
+        return Err(fault(
+            folder,
+            phrase!("{}: {}", "未通过核验“{}”：{}", recall(&failed.what), recall(&difference))
+                .into(),
+        ));
     }
     let shown = path.display().to_string();
     let text = std::fs::read_to_string(&path)
@@ -190,7 +198,7 @@ fn read(
     // An earlier release may have had another seed, and another list of known people.
     let counts = |it: &Contradiction| !matches!(it, Contradiction::Seed | Contradiction::Known);
     if let Some(found) = contradictions.into_iter().find(counts) {
-        return Err(fault(folder, found.to_string()));
+        return Err(fault(folder, found.to_message().into()));
     }
     let mut patients = Vec::new();
     let first_tie = ties.len();
@@ -236,12 +244,29 @@ fn of_file(folder: &Path, file: &FileReceipt, job: &Job<'_>) -> Result<Persons, 
     if Dialect::from_description(&file.format).is_some_and(|dialect| !dialect.header) {
         return Err(fault(
             folder,
-            format!("{}: a table without a header cannot be compared", file.path),
+            message!(
+                "release.earlier",
+                "{}: a table without a header cannot be compared",
+                "{}：没有表头的表无法比对",
+                file.path
+            )
+            .into(),
         ));
     }
     let persons = source.table()?.patients(input, &file.format, columns, job);
     let persons = persons.map_err(|error| DatasetError::Table { file: shown(), error })?;
-    persons.ok_or_else(|| fault(folder, format!("{}: not the format of the receipt", file.path)))
+    persons.ok_or_else(|| {
+        fault(
+            folder,
+            message!(
+                "release.earlier",
+                "{}: not the format of the receipt",
+                "{}：格式与回执不符",
+                file.path
+            )
+            .into(),
+        )
+    })
 }
 
 fn fault(folder: &Path, what: String) -> DatasetError {

@@ -7,15 +7,17 @@ use medveil_deid_core::receipt::ReceiptError;
 use medveil_deid_core::risk::SampleError;
 use medveil_deid_core::search::ProblemError;
 use medveil_deid_core::utility::WorkloadError;
+use medveil_errors::{Coded, recall};
 use medveil_fhir::{FhirFileError, FhirPlanError};
 use medveil_hl7::{FileError as MessageFileError, PlanFault};
 use medveil_report::Report;
+use medveil_words::Words;
 
 use crate::source::SourceError;
 use crate::stage::StageError;
 
 /// The reasons why a run stops.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum DatasetError {
     /// The inputs cannot be used.
     #[error(transparent)]
@@ -25,20 +27,29 @@ pub enum DatasetError {
     Stage(#[from] StageError),
     /// The plan's FHIR rules cannot be used.
     #[error("plan, {0}")]
+    #[coded(_0, "方案的{_0}")]
     FhirPlan(#[from] FhirPlanError),
     /// The plan's rules cannot be applied to messages.
     #[error("plan, {0}")]
+    #[coded(_0, "方案的{_0}")]
     Hl7Plan(#[from] PlanFault),
     /// The plan's rules cannot be applied to images.
     #[error("plan, {0}")]
+    #[coded(_0, "方案的{_0}")]
     DicomPlan(#[from] medveil_dicom::PlanFault),
     /// An image is faulty.
     #[error(transparent)]
     Dicom(#[from] medveil_dicom::FilesError),
     /// The plan computes ages for a day in an earlier year.
     #[error(
-        "plan, {place}: `as-of` lies in a year before this run ({run}), so people who have become \
-         very old since would not be pooled; name a later day"
+        "plan, {place}: `as-of` is in a year before this run ({run}), so people who have since \
+         passed the top age would not be pooled; use a later date"
+    )]
+    #[coded(
+        "plan.stale_date",
+        "方案的{}：`as-of` 早于本次运行（{run}）所在的年份，此后进入高龄组的人将不会被合并；\
+         请改用较晚的日期",
+        recall(place)
     )]
     Stale {
         /// The rule or hierarchy.
@@ -48,8 +59,13 @@ pub enum DatasetError {
     },
     /// The plan asks for a model that no release can be shown to satisfy.
     #[error(
-        "the release is refused: `{model}` needs a table of the population, and a plan has none; \
-         ask for `k` or `population-uniques`, or use `medveil anonymize --population-table FILE`"
+        "the release is refused: `{model}` needs a population table, which a plan cannot supply; \
+         use `k` or `population-uniques`, or `medveil anonymize --population-table FILE`"
+    )]
+    #[coded(
+        "privacy.population",
+        "拒绝发布：`{model}` 需要总体表，而方案无法提供；请改用 `k` 或 `population-uniques`，\
+         或使用 `medveil anonymize --population-table FILE`"
     )]
     NoPopulation {
         /// The model, as the plan has it.
@@ -57,6 +73,7 @@ pub enum DatasetError {
     },
     /// A table is faulty.
     #[error("{file}: {error}")]
+    #[coded(error.located(file))]
     Table {
         /// The input.
         file: String,
@@ -65,6 +82,7 @@ pub enum DatasetError {
     },
     /// A table is not a sample of the named population.
     #[error("{file}: {error}")]
+    #[coded(error.located(file))]
     Population {
         /// The table.
         file: String,
@@ -76,6 +94,11 @@ pub enum DatasetError {
     HierarchyFile(#[from] FileError),
     /// A hierarchy cannot be drafted.
     #[error("no hierarchy can be drafted for `{column}`: {error}; give it a hierarchy file")]
+    #[coded(
+        "hierarchy.missing",
+        "无法为 `{column}` 生成泛化层次：{}；请提供泛化层次文件",
+        recall(error)
+    )]
     Hierarchy {
         /// The column.
         column: String,
@@ -90,6 +113,7 @@ pub enum DatasetError {
     Problem(#[from] ProblemError),
     /// A FHIR file is faulty.
     #[error("{file}: {error}")]
+    #[coded(error.located(file))]
     Fhir {
         /// The input.
         file: String,
@@ -98,6 +122,7 @@ pub enum DatasetError {
     },
     /// A file of HL7 v2 messages is faulty.
     #[error("{file}: {error}")]
+    #[coded(error.located(file))]
     Hl7 {
         /// The input.
         file: String,
@@ -106,6 +131,11 @@ pub enum DatasetError {
     },
     /// The patient of a text file cannot be told or named.
     #[error("{file}: the plan's `[notes]` cannot name the patient of this text: {reason}")]
+    #[coded(
+        "notes.patient",
+        "{file}：按方案的 `[notes]` 无法确定此文本所属的患者：{}",
+        recall(reason)
+    )]
     NotePatient {
         /// The input.
         file: String,
@@ -114,6 +144,7 @@ pub enum DatasetError {
     },
     /// A file of the release cannot be read or written.
     #[error("{file}: {error}")]
+    #[coded(error, "{}：{error}", recall(file))]
     File {
         /// The file.
         file: String,
@@ -122,6 +153,7 @@ pub enum DatasetError {
     },
     /// A receipt cannot be read.
     #[error("{file}: {error}")]
+    #[coded(error.located(file))]
     Receipt {
         /// The file.
         file: String,
@@ -130,6 +162,7 @@ pub enum DatasetError {
     },
     /// An earlier release does not match its receipt, or cannot be compared.
     #[error("earlier release {folder}: {what}")]
+    #[coded("release.earlier", "此前的发布包 {folder}：{}", recall(what))]
     Earlier {
         /// Its folder.
         folder: String,
@@ -138,6 +171,7 @@ pub enum DatasetError {
     },
     /// The release could not be written to its second destination, or its workload cannot run.
     #[error("nothing is released: {reason}")]
+    #[coded(recall(reason).or_code("output.delivery"), "未发布任何内容：{}", recall(reason))]
     Undelivered {
         /// The reason.
         reason: String,
@@ -146,6 +180,11 @@ pub enum DatasetError {
     /// released in parts. Each part must be right by itself.
     #[error("{file}, column `{column}`: it repeats {}, whose numbers the plan changes; give the \
         column a rule", of.join(" and "))]
+    #[coded(
+        "release.repeated_key",
+        "{file} 的列 `{column}` 含有 {} 的编号，而方案会更改这些编号；请为该列设置规则",
+        in_chinese(of, "、")
+    )]
     Repeated {
         /// The file.
         file: String,
@@ -156,6 +195,7 @@ pub enum DatasetError {
     },
     /// The release would be less private than the plan requires. Each reason is named.
     #[error("the release is refused: {}", reasons.join("; "))]
+    #[coded("release.refused", "拒绝发布：{}", in_chinese(reasons, "；"))]
     Refused {
         /// The reasons, with the values compared.
         reasons: Vec<String>,
@@ -187,4 +227,9 @@ impl DatasetError {
             _ => false,
         }
     }
+}
+
+fn in_chinese(texts: &[String], separator: &str) -> String {
+    let texts = texts.iter().map(|text| Words::from(recall(text)).zh);
+    texts.collect::<Vec<_>>().join(separator)
 }

@@ -3,18 +3,19 @@
 //! The table of `hospital.key` is `hospital.key.codes`. It belongs to plans that draw codes instead
 //! of deriving them.
 
-use std::fmt::Display;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::codes::{Append, CODES_HEADER, CodeTable};
 use medveil_deid_core::study::{KEY_HEADER, MasterKey};
+use medveil_errors::{Coded, recall};
 use zeroize::Zeroizing;
 
 /// The reason why a key file cannot be used. It contains nothing of the file's content.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[error("{path}: {fault}")]
+#[coded(recall(fault).located(path))]
 pub struct KeyFileError {
     /// The file.
     pub path: String,
@@ -23,8 +24,11 @@ pub struct KeyFileError {
 }
 
 impl KeyFileError {
-    fn of<E: Display>(path: &Path) -> impl Fn(E) -> KeyFileError {
-        move |fault| KeyFileError { path: path.display().to_string(), fault: fault.to_string() }
+    fn of<E: Coded>(path: &Path) -> impl Fn(E) -> KeyFileError {
+        move |fault| KeyFileError {
+            path: path.display().to_string(),
+            fault: fault.to_message().into(),
+        }
     }
 }
 
@@ -108,7 +112,9 @@ fn with_codes(
     append: Append,
 ) -> Result<MasterKey, KeyFileError> {
     let mut seed = Zeroizing::new([0; 32]);
-    getrandom::fill(seed.as_mut_slice()).map_err(KeyFileError::of(table))?;
+    getrandom::fill(seed.as_mut_slice())
+        .map_err(|error| io::Error::other(error.to_string()))
+        .map_err(KeyFileError::of(table))?;
     let codes = CodeTable::new(text, *seed, append).map_err(KeyFileError::of(table))?;
     Ok(key.with_codes(codes))
 }

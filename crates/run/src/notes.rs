@@ -3,6 +3,7 @@
 
 use medveil_deid_core::action::Refusal;
 use medveil_deid_core::csv::dialect::Dialect;
+use medveil_errors::Coded;
 use medveil_table::{Alike, Fate, TableOutcome};
 use medveil_words::Words;
 
@@ -127,27 +128,8 @@ fn advice_on(refusal: Refusal) -> &'static str {
     }
 }
 
-fn in_chinese(refusal: Refusal) -> (&'static str, &'static str) {
-    let reason = match refusal {
-        Refusal::NotADate => "不是日历上的日期",
-        Refusal::NotANumber => "不是普通的十进制数",
-        Refusal::NumberOverflow => "数值超出所声明的精度",
-        Refusal::DateOverflow => "平移后的日期超出可写的年份",
-        Refusal::NoSubject => "无法确定该记录属于哪位患者",
-        Refusal::DateOrder => "日期中日与月的先后无法确定",
-        Refusal::Rounded => "电子表格已将该数字舍入，末位丢失",
-        Refusal::ForeignLetters => "含 A 至 Z 以外的字母，无法做保留格式加密",
-        Refusal::DomainTooSmall => "过短，无法做保留格式加密",
-        Refusal::TooLong { .. } => "过长，超出该处可容纳的长度",
-        Refusal::Unlinked => "该患者在此研究中尚无联盟假名",
-        Refusal::Unknown(what) => match what {
-            "ICD-10 code" => "不是已知的 ICD-10 编码",
-            "ZIP code" => "不是已知的美国邮政编码",
-            "division or address" => "不是已知的行政区划或地址",
-            "value of the map" => "不在对照表中",
-            _ => "不是已知的取值",
-        },
-    };
+fn in_chinese(refusal: Refusal) -> (String, &'static str) {
+    let reason = Words::from(refusal.to_message()).zh;
     let advice = match refusal {
         Refusal::NotADate => "请在源数据中写成 2024-01-31 的形式，或为该列另设规则",
         Refusal::NotANumber => "请在源数据中写成普通数字，或为该列另设规则",

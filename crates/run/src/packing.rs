@@ -7,6 +7,7 @@ use std::path::Path;
 use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
+use medveil_errors::{Coded, message};
 use medveil_sheets::SheetError;
 
 use crate::source::invalid;
@@ -24,19 +25,22 @@ pub(super) enum Packing {
 }
 
 /// The reasons why a file cannot be unpacked.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum UnpackError {
     /// The file is incomplete.
-    #[error("the compressed file is damaged or was cut off")]
+    #[error("the compressed file is damaged or truncated")]
+    #[coded("input.damaged", "压缩文件已损坏或不完整")]
     Damaged,
     /// A small file unpacks to a very large one.
     #[error(
-        "the compressed file unpacks to more than {RATIO} times its size, as no data of patients \
-         do; if it is right, decompress it first"
+        "the compressed file unpacks to more than {RATIO} times its size; if this is expected, \
+         decompress it first"
     )]
+    #[coded("input.expansion", "压缩文件解压后超过自身大小的 {RATIO} 倍；如确属正常，请先自行解压")]
     Swollen,
     /// An error of the file system, such as a full disk.
     #[error("cannot unpack: {0}")]
+    #[coded(_0, "无法解压：{_0}")]
     File(io::Error),
 }
 
@@ -107,7 +111,11 @@ impl Packing {
             let last_end = memchr::memrchr2(b'\n', b'\r', &buffer[..read]);
             line = last_end.map_or(line + read, |end| read - end);
             if line > LONGEST_LINE {
-                return Err(UnpackError::File(invalid("a line is longer than 1 GiB")));
+                return Err(UnpackError::File(invalid(message!(
+                    "input.too_large",
+                    "a line is longer than 1 GiB",
+                    "某行超过 1 GiB"
+                ))));
             }
             file.write_all(&buffer[..read]).map_err(UnpackError::File)?;
         }
@@ -147,9 +155,12 @@ fn decoding_fault(error: &io::Error) -> UnpackError {
     if !error.to_string().contains("too much memory") {
         return UnpackError::Damaged;
     }
-    UnpackError::File(invalid(
-        "its Zstandard window is larger than 128 MiB; decompress it first with `zstd -d --long=31`",
-    ))
+    UnpackError::File(invalid(message!(
+        "input.compression",
+        "its Zstandard window is larger than 128 MiB; decompress it first with `zstd -d \
+         --long=31`",
+        "Zstandard 窗口超过 128 MiB；请先用 `zstd -d --long=31` 解压"
+    )))
 }
 
 /// A file that is being written, and packed when it is complete.

@@ -6,6 +6,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
+use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Column, Indexer, Inference, Profile, Schema, SchemaError};
 
 use crate::deidentify::{Request, open};
@@ -127,5 +128,5 @@ fn tolerate<T>(source: &Source, result: Result<T, TableError>) -> Result<Option<
 }
 
 fn invalid(error: SchemaError) -> DatasetError {
-    DatasetError::File { file: "schema".to_owned(), error: std::io::Error::other(error) }
+    DatasetError::File { file: phrase!("schema", "结构文件").into(), error: io_error(error) }
 }

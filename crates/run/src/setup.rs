@@ -14,6 +14,7 @@ use medveil_deid_core::known_list::{KnownList, KnownListError};
 use medveil_deid_core::plan::{Plan, PlanError};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_deid_core::utility::Task;
+use medveil_errors::Coded;
 use medveil_schema::Schema;
 use zeroize::Zeroizing;
 
@@ -141,20 +142,23 @@ impl Run {
 }
 
 /// The reasons why a run cannot be set up.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum SetupError {
     /// Columns are needed, but the plan does not recode locally.
     #[error("--need: {0}")]
+    #[coded(_0, "--need：{_0}")]
     Need(PlanError),
     /// A schema is declared, but the plan would ignore it.
     #[error("--schema needs a plan with an `infer` rule, such as a built-in or drafted plan")]
+    #[coded("schema.unused", "--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")]
     SchemaWithoutInference,
     /// The key file or its table of codes is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),
     /// The list of known people is unreadable.
     #[error("cannot read the known names, `{}`: {error}", path.display())]
+    #[coded(error, "无法读取已知人员清单 `{}`：{error}", path.display())]
     KnownList {
         /// The list's file.
         path: PathBuf,
@@ -162,7 +166,8 @@ pub enum SetupError {
         error: KnownListError,
     },
     /// The operating system's random number generator failed.
-    #[error("the system gives no random numbers: {0}")]
+    #[error("the system's random number generator failed: {0}")]
+    #[coded("run.random", "系统随机数生成器不可用（{}）", _0.to_string())]
     Random(getrandom::Error),
 }
 

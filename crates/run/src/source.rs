@@ -10,6 +10,7 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
+use medveil_errors::Coded;
 use medveil_sheets::{Fault, SheetError};
 use medveil_table::TableFormat;
 use medveil_words::Words;
@@ -166,10 +167,11 @@ impl Source {
 }
 
 /// The reasons why the inputs cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum SourceError {
     /// Reading failed.
     #[error("{path}: cannot read: {error}")]
+    #[coded(error, "{path}：无法读取：{error}")]
     Read {
         /// The file.
         path: String,
@@ -182,14 +184,23 @@ pub enum SourceError {
          reads files with other extensions",
         READABLE
     )]
+    #[coded(
+        "input.no_data",
+        "{path}：文件夹中没有可读取的文件（CSV、工作簿、Parquet、FHIR、HL7 v2、DICOM、纯文本）；\
+         其他扩展名可用 `--format` 指定格式"
+    )]
     Nothing {
         /// The folder.
         path: String,
     },
     /// Two inputs would be written to the same place.
     #[error(
-        "two inputs would both be written as `{name}`; give their common folder instead, or run \
-         them apart"
+        "two inputs would both be written as `{name}`; pass their common folder instead, or run \
+         them separately"
+    )]
+    #[coded(
+        "input.duplicate_name",
+        "两个输入都将写为 `{name}`；请改用它们共同的上级文件夹作为输入，或分别处理"
     )]
     Twice {
         /// The place.
@@ -197,6 +208,7 @@ pub enum SourceError {
     },
     /// A compressed file that cannot be unpacked.
     #[error("{path}: {error}")]
+    #[coded(error.located(path))]
     Unpack {
         /// The file.
         path: String,
@@ -204,14 +216,17 @@ pub enum SourceError {
         error: UnpackError,
     },
     /// An archive, or a file that was compressed twice.
-    #[error("{path}: the file is compressed in a way that is not read; decompress it first")]
+    #[error("{path}: unsupported compression format; decompress it first")]
+    #[coded("input.compression", "{path}：不支持此压缩格式；请先解压")]
     Compressed {
         /// The file.
         path: String,
     },
     /// A file that is no workbook, although spreadsheet programs open it like one.
-    #[error(
-        "{path}: {what}, which is none; open it there and save it as an Excel workbook (.xlsx)"
+    #[error("{path}: {what}; open it in Excel and save it as an Excel workbook (.xlsx)")]
+    #[coded(
+        "input.unsupported",
+        "{path}：这是网页或 XML 文件，并非真正的工作簿；请用 Excel 打开并另存为 .xlsx"
     )]
     Workbook {
         /// The file.
@@ -221,6 +236,7 @@ pub enum SourceError {
     },
     /// A workbook that cannot be read.
     #[error("{path}: {error}")]
+    #[coded(error.located(path))]
     Sheet {
         /// The file.
         path: String,
@@ -228,13 +244,19 @@ pub enum SourceError {
         error: SheetError,
     },
     /// A workbook without a table.
-    #[error("{path}: no sheet that people see holds a table")]
+    #[error("{path}: no visible sheet contains a table")]
+    #[coded("input.no_data", "{path}：可见的工作表中没有表格")]
     NoTable {
         /// The file.
         path: String,
     },
     /// Several tables where one is needed.
     #[error("{path}: the workbook holds several tables; name one: {}", .tables.join(", "))]
+    #[coded(
+        "workbook.several_tables",
+        "{path}：工作簿含有多个表；请指定其中之一：{}",
+        tables.join("、")
+    )]
     Several {
         /// The file.
         path: String,
@@ -246,14 +268,23 @@ pub enum SourceError {
         "{path}: a workbook; datasets are registered as plain files, so save the sheet as CSV (in \
          Excel: \"CSV UTF-8\")"
     )]
+    #[coded(
+        "input.unsupported",
+        "{path}：工作簿不能登记为数据集；请将工作表另存为 CSV（Excel 中选择“CSV UTF-8”）"
+    )]
     NotPlain {
         /// The file.
         path: String,
     },
     /// Resources in an array.
     #[error(
-        "{path}: a JSON array; give its resources one a line (NDJSON, such as by `jq -c '.[]'`) or \
-         as the entries of a Bundle"
+        "{path}: a JSON array; write one resource per line (NDJSON, for example with `jq -c \
+         '.[]'`) or put them in a Bundle"
+    )]
+    #[coded(
+        "fhir.not_a_resource",
+        "{path}：这是 JSON 数组；请改为每行一个资源（NDJSON，可用 `jq -c '.[]'` 转换），\
+         或放入 Bundle"
     )]
     Array {
         /// The file.
@@ -261,6 +292,7 @@ pub enum SourceError {
     },
     /// JSON in UTF-16.
     #[error("{path}: JSON in UTF-16; save it as UTF-8")]
+    #[coded("input.encoding", "{path}：JSON 采用 UTF-16 编码；请另存为 UTF-8")]
     WideJson {
         /// The file.
         path: String,
@@ -270,12 +302,17 @@ pub enum SourceError {
         "{path}: JSON, but neither a FHIR resource nor FHIR NDJSON (an object with `resourceType` \
          is expected)"
     )]
+    #[coded(
+        "fhir.not_a_resource",
+        "{path}：此 JSON 既不是 FHIR 资源，也不是 FHIR NDJSON（应为含 `resourceType` 的对象）"
+    )]
     NotFhir {
         /// The file.
         path: String,
     },
     /// A format that only a later version reads.
-    #[error("{path}: {format} is not read by this version")]
+    #[error("{path}: {format} is not supported by this version")]
+    #[coded("input.unsupported", "{path}：当前版本在此处不支持该文件的格式")]
     Later {
         /// The file.
         path: String,
@@ -331,9 +368,12 @@ impl Sources {
     /// Takes the names of the unreadable files, each with the reason.
     pub(super) fn take_unreadable(&mut self) -> Vec<(String, String)> {
         let reason = |(name, error): (String, SourceError)| {
-            let message = error.to_string();
-            let after_path = message.split_once(&format!("{name}: ")).map(|(_, reason)| reason);
-            (name, after_path.unwrap_or(&message).to_owned())
+            let after_path = |text: &str| {
+                let split = |colon| text.split_once(&format!("{name}{colon}"));
+                split(": ").or_else(|| split("：")).map_or(text, |(_, reason)| reason).to_owned()
+            };
+            let reason = error.to_message().map(after_path);
+            (name, reason.into())
         };
         self.unreadable.drain(..).map(reason).collect()
     }
@@ -471,10 +511,8 @@ pub fn is_named_as_image(path: &Path) -> bool {
 }
 
 /// A fault in the content of a file.
-pub(super) fn invalid(
-    fault: impl Into<Box<dyn std::error::Error + Send + Sync>>,
-) -> std::io::Error {
-    std::io::Error::new(ErrorKind::InvalidData, fault)
+pub(super) fn invalid(fault: impl Coded) -> std::io::Error {
+    std::io::Error::new(ErrorKind::InvalidData, fault.to_message())
 }
 
 pub(super) fn read_error(path: &Path, error: std::io::Error) -> SourceError {
@@ -509,7 +547,7 @@ mod tests {
             of("e.txt", b"{\"resourceType\":\"Patient\"}\n{}\n").unwrap(),
             Format::FhirNdjson
         );
-        assert!(of("f.csv.gz", b"\x1f\x8b..").unwrap_err().to_string().contains("cut off"));
+        assert!(of("f.csv.gz", b"\x1f\x8b..").unwrap_err().to_string().contains("truncated"));
         assert_eq!(of("g.txt", b"MSH|^~\\&|A\r").unwrap(), Format::Hl7);
         assert_eq!(of("g.hl7", b"PID|1").unwrap(), Format::Hl7);
         assert_eq!(of("h.NDJSON", b"{\"resourceType\":\"Patient\"}").unwrap(), Format::FhirNdjson);
@@ -542,7 +580,7 @@ mod tests {
             assert!(error.contains(name) && error.contains(way_out), "{error}");
         }
         let zip = only(&file(folder.path(), "f.zip", b"PK\x03\x04....visits.csv")).unwrap_err();
-        assert!(zip.to_string().ends_with("the archive is damaged or was cut off"));
+        assert!(zip.to_string().ends_with("the archive is damaged or truncated"));
     }
 
     #[test]

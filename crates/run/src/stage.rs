@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use medveil_errors::{Coded, message, phrase};
+
 use crate::own_files;
 
 /// A folder that is written beside its destination. If it is dropped before [`Stage::publish`],
@@ -15,12 +17,16 @@ pub struct Stage {
 }
 
 /// The reasons why a release cannot be written.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum StageError {
     /// The destination is not empty.
     #[error(
         "{path}: the folder exists and is not empty; choose another (--overwrite replaces only \
          earlier output of Medveil)"
+    )]
+    #[coded(
+        "output.exists",
+        "{path}：文件夹已存在且不为空；请另选文件夹（--overwrite 只会覆盖 Medveil 此前的输出）"
     )]
     Exists {
         /// The destination.
@@ -28,20 +34,30 @@ pub enum StageError {
     },
     /// The destination is a file.
     #[error("{path}: is a file; a folder is needed")]
+    #[coded("output.not_a_folder", "{path}：此处需要文件夹，但给出的是文件")]
     NotAFolder {
         /// The destination.
         path: String,
     },
     /// The destination is `-`, by which people mean standard output.
     #[error(
-        "a folder is written, and standard output (`-`) cannot take one; name a folder. `deid \
-         --stdout` also prints a release of one file"
+        "cannot write a folder to standard output (`-`); name a folder. `deid --stdout` also \
+         prints a single-file release"
+    )]
+    #[coded(
+        "output.not_a_folder",
+        "输出是文件夹，无法写到标准输出（`-`）；请指定文件夹。若发布包只有一个文件，\
+         可用 `deid --stdout` 输出"
     )]
     StandardOutput,
     /// The output would be read as input the next time, or overwrite it.
     #[error(
-        "the output folder {output} and the input {input} lie inside one another; choose a folder \
-         outside"
+        "the output folder {output} and the input {input} overlap; choose a folder outside the \
+         input"
+    )]
+    #[coded(
+        "output.overlap",
+        "输出文件夹 {output} 与输入 {input} 存在包含关系；请选择输入之外的文件夹"
     )]
     Overlap {
         /// The destination.
@@ -51,6 +67,7 @@ pub enum StageError {
     },
     /// Writing failed.
     #[error("{path}: cannot write: {error}")]
+    #[coded(error, "{path}：无法写入：{error}")]
     Write {
         /// The place.
         path: String,
@@ -153,12 +170,14 @@ impl Stage {
 fn check_replaceable(folder: &Path) -> io::Result<()> {
     let files = match own_files::count_foreign(folder)? {
         0 => return Ok(()),
-        1 => "1 file that is".to_owned(),
-        count => format!("{count} files that are"),
+        1 => phrase!("1 file that is", "1 个文件"),
+        count => phrase!("{count} files that are", "{count} 个文件"),
     };
-    let message = format!(
-        "the folder holds {files} not recorded as Medveil's output, so nothing is replaced; choose \
-         another folder"
+    let message = message!(
+        "output.foreign_files",
+        "the folder holds {files} not recorded as Medveil's output, so nothing is replaced; \
+         choose another folder",
+        "文件夹中有 {files}不是 Medveil 的输出，因此未覆盖任何内容；请另选文件夹"
     );
     Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, message))
 }

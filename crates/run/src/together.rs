@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_errors::phrase;
 use medveil_table::{Alike, Beside, Grain, LocalRecoding, Look, Terms, Wanted};
 
 use crate::deidentify::{Request, open};
@@ -72,7 +73,9 @@ impl Together {
                 of: repeated
                     .of
                     .iter()
-                    .map(|(file, column)| format!("`{column}` of {file}"))
+                    .map(|(file, column)| {
+                        phrase!("`{column}` of {file}", "{file} 的 `{column}`").into()
+                    })
                     .collect(),
             });
         }

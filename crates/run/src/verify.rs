@@ -12,6 +12,7 @@ use medveil_deid_core::receipt::{
 };
 use medveil_deid_core::search::{Comparison, Searched};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
+use medveil_errors::{Coded, Message, message, phrase, recall};
 use medveil_table::{IN_PARTS, TableFormat, Written, hash_parts};
 use serde::Serialize;
 
@@ -60,8 +61,8 @@ impl Verification {
         self.verdict() == Some(true)
     }
 
-    fn add(&mut self, what: impl Into<String>, differences: Vec<String>) {
-        let what = what.into();
+    fn add(&mut self, what: Message, differences: Vec<Message>) {
+        let what = String::from(what);
         if differences.is_empty() {
             self.checks.push(Check { what, holds: true, difference: None });
             return;
@@ -70,7 +71,7 @@ impl Verification {
             self.checks.push(Check {
                 what: what.clone(),
                 holds: false,
-                difference: Some(difference),
+                difference: Some(difference.into()),
             });
         }
     }
@@ -112,8 +113,8 @@ pub fn verify(
     let mut result = Verification { checks: Vec::new(), repeated_by: None };
     let contradictions = receipt.contradictions();
     result.add(
-        "the receipt agrees with itself",
-        contradictions.iter().map(ToString::to_string).collect(),
+        phrase!("the receipt agrees with itself", "回执自身一致"),
+        contradictions.iter().map(Coded::to_message).collect(),
     );
     check_outputs(&receipt, folder, job, &mut result)?;
 
@@ -121,8 +122,8 @@ pub fn verify(
         let study = receipt.study_of(rerun.key, rerun.seed);
         let contradictions = receipt.contradictions_under(rerun.key, &study);
         result.add(
-            "key, seed and authentication code fit",
-            contradictions.iter().map(ToString::to_string).collect(),
+            phrase!("key, seed and authentication code fit", "密钥、种子和认证码相符"),
+            contradictions.iter().map(Coded::to_message).collect(),
         );
         if contradictions.iter().any(|it| matches!(it, Contradiction::Key | Contradiction::Known)) {
             // Another key or list makes another release of the same data, so nothing more can be
@@ -166,11 +167,15 @@ fn check_outputs(
 ) -> Result<(), DatasetError> {
     let leaves = receipt.output_leaves();
     for file in &receipt.files {
-        let what = format!("{} is the file of the receipt", file.path);
+        let what = phrase!("{} is the file of the receipt", "{} 与回执一致", file.path);
         if !is_inside(&file.path) {
             result.add(
                 what,
-                vec!["the path leads out of the release; the file is not read".to_owned()],
+                vec![message!(
+                    "verify.receipt",
+                    "the path leads out of the release; the file is not read",
+                    "该路径指向发布包之外，未予读取"
+                )],
             );
             continue;
         }
@@ -181,11 +186,21 @@ fn check_outputs(
                 .and_then(|mut files| hash_parts(&mut files, &leaves, receipt.suite, job));
             let differences = match side {
                 Ok(side) => with_size(
-                    side_differences(&file.output, &side, receipt, "the table", true),
+                    side_differences(
+                        &file.output,
+                        &side,
+                        receipt,
+                        message!("verify.changed", "the table", "表"),
+                        true,
+                    ),
                     file.output.bytes,
                     side.bytes,
                 ),
-                Err(error) => vec![format!("its parts cannot be read: {error}")],
+                Err(error) => vec![message!(
+                    "verify.unreadable",
+                    "its parts cannot be read: {error}",
+                    "无法读取各分片：{error}"
+                )],
             };
             result.add(what, differences);
             continue;
@@ -197,13 +212,20 @@ fn check_outputs(
             continue;
         }
         if !path.is_file() && !is_folder {
-            result.add(what, vec!["the file is missing".to_owned()]);
+            result.add(what, vec![message!("verify.missing", "the file is missing", "文件缺失")]);
             continue;
         }
         let source = match released(&path, &file.format) {
             Ok(source) => described(source, file),
             Err(error) => {
-                result.add(what, vec![format!("the file cannot be read: {error}")]);
+                result.add(
+                    what,
+                    vec![message!(
+                        "verify.unreadable",
+                        "the file cannot be read: {error}",
+                        "无法读取文件：{error}"
+                    )],
+                );
                 continue;
             }
         };
@@ -212,11 +234,21 @@ fn check_outputs(
             what,
             match side {
                 Ok(side) => with_size(
-                    side_differences(&file.output, &side, receipt, "the file", true),
+                    side_differences(
+                        &file.output,
+                        &side,
+                        receipt,
+                        message!("verify.changed", "the file", "文件"),
+                        true,
+                    ),
                     file.output.bytes,
                     source.size,
                 ),
-                Err(error) => vec![format!("the file cannot be read: {error}")],
+                Err(error) => vec![message!(
+                    "verify.unreadable",
+                    "the file cannot be read: {error}",
+                    "无法读取文件：{error}"
+                )],
             },
         );
     }
@@ -235,8 +267,12 @@ fn check_outputs(
             || matches!(name, "receipt.json" | "report.json")
     };
     let extra = there.iter().filter(|name| !known(name));
-    let extra = extra.map(|name| format!("{name} is not in the receipt")).collect();
-    result.add("the folder holds no other data", extra);
+    let extra = extra
+        .map(|name| {
+            message!("verify.extra_file", "{name} is not in the receipt", "回执中没有 {name}")
+        })
+        .collect();
+    result.add(phrase!("the folder holds no other data", "文件夹中没有其他数据"), extra);
     Ok(())
 }
 
@@ -255,12 +291,33 @@ fn check_inputs(
         let leaves = study.prf(&["input-leaves", &file.path]);
         let differences = match sources.get(&file.path) {
             Some(source) => match side_of(source, &file.format, &leaves, receipt.suite, job)? {
-                Ok(side) => side_differences(&file.input, &side, receipt, "the raw file", false),
-                Err(error) => vec![format!("the raw file cannot be read: {error}")],
+                Ok(side) => side_differences(
+                    &file.input,
+                    &side,
+                    receipt,
+                    message!("verify.raw_data", "the raw file", "原始文件"),
+                    false,
+                ),
+                Err(error) => vec![message!(
+                    "verify.unreadable",
+                    "the raw file cannot be read: {error}",
+                    "无法读取原始文件：{error}"
+                )],
             },
-            None => vec!["the file is missing among the raw data".to_owned()],
+            None => vec![message!(
+                "verify.raw_data",
+                "the file is missing among the raw data",
+                "原始数据中缺少该文件"
+            )],
         };
-        result.add(format!("{}: the raw data are those of the receipt", file.path), differences);
+        result.add(
+            phrase!(
+                "{}: the raw data are those of the receipt",
+                "{}：原始数据与回执一致",
+                file.path
+            ),
+            differences,
+        );
     }
     Ok(())
 }
@@ -296,11 +353,16 @@ fn side_of(
     leaves: &Prf,
     suite: Suite,
     job: &Job<'_>,
-) -> Result<Result<Side, String>, DatasetError> {
+) -> Result<Result<Side, Message>, DatasetError> {
     let side = source.format.hash(source, Written::Release(described), leaves, suite, job);
     let name = source.format.table().map_or("", TableFormat::name);
-    let other = || format!("it is {name}, the receipt speaks of another format");
-    Ok(side.map_err(|fault| fault.to_string()).and_then(|side| side.ok_or_else(other)))
+    let other = || {
+        phrase!(
+            "it is {name}, the receipt speaks of another format",
+            "文件格式为 {name}，与回执不符"
+        )
+    };
+    Ok(side.map_err(|fault| fault.to_message()).and_then(|side| side.ok_or_else(other)))
 }
 
 /// Whether a path of a receipt stays inside the release. A receipt comes from somebody else and may
@@ -312,11 +374,13 @@ fn is_inside(path: &str) -> bool {
 
 /// Adds a difference in size. The records exclude a byte-order mark and blank lines, so only the
 /// size reveals changes there.
-fn with_size(mut differences: Vec<String>, expected: u64, found: u64) -> Vec<String> {
+fn with_size(mut differences: Vec<Message>, expected: u64, found: u64) -> Vec<Message> {
     if differences.is_empty() && expected != found {
-        differences.push(format!(
-            "the file has {found} bytes, the receipt says {expected}: bytes outside of the records \
-             were changed"
+        differences.push(message!(
+            "verify.changed",
+            "the file has {found} bytes, the receipt says {expected}: bytes outside of the \
+             records were changed",
+            "文件有 {found} 字节，而回执为 {expected} 字节：记录之外的内容被修改"
         ));
     }
     differences
@@ -328,9 +392,9 @@ fn side_differences(
     expected: &Side,
     found: &Side,
     receipt: &Receipt,
-    what: &str,
+    what: Message,
     placed: bool,
-) -> Vec<String> {
+) -> Vec<Message> {
     if expected.root == found.root && expected.records == found.records {
         return Vec::new();
     }
@@ -340,25 +404,32 @@ fn side_differences(
         expected.checkpoints.first_difference(&found.checkpoints, receipt.suite, records + 1);
     let has_checkpoints = |side: &Side| side.records == 0 || !side.checkpoints.roots.is_empty();
     let place = if placed && has_checkpoints(expected) && has_checkpoints(found) {
-        format!(
+        phrase!(
             "; the first difference lies in records {} to {}",
+            "；第一处差异位于第 {} 至 {} 条记录之间",
             block.start.max(1),
             block.end.max(1)
         )
     } else {
-        String::new()
+        Message::verbatim("")
     };
     let mut differences = Vec::new();
     match expected.records.cmp(&found.records) {
-        std::cmp::Ordering::Equal => differences.push(format!("{what} was changed{place}")),
-        std::cmp::Ordering::Greater => differences.push(format!(
+        std::cmp::Ordering::Equal => {
+            differences.push(message!(what, "{what} was changed{place}", "{what}已被修改{place}"))
+        }
+        std::cmp::Ordering::Greater => differences.push(message!(
+            what,
             "{what} has {} records, the receipt says {}: {} dropped{place}",
+            "{what}有 {} 条记录，而回执为 {} 条：少了 {} 条{place}",
             found.records,
             expected.records,
             expected.records - found.records
         )),
-        std::cmp::Ordering::Less => differences.push(format!(
+        std::cmp::Ordering::Less => differences.push(message!(
+            what,
             "{what} has {} records, the receipt says {}: {} added{place}",
+            "{what}有 {} 条记录，而回执为 {} 条：多了 {} 条{place}",
             found.records,
             expected.records,
             found.records - expected.records
@@ -376,11 +447,16 @@ fn run_again(
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
     let sources = prepare::for_receipt(receipt, request.inputs, request.plan, request.study, job)?;
-    let again = tempfile::tempdir()
-        .map_err(|error| DatasetError::File { file: "temporary folder".into(), error })?;
+    let again = tempfile::tempdir().map_err(|error| DatasetError::File {
+        file: phrase!("temporary folder", "临时文件夹").into(),
+        error,
+    })?;
     let released = match release_readable(request, sources, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
-            result.add("the plan makes a release of the raw data", vec![error.to_string()]);
+            result.add(
+                phrase!("the plan makes a release of the raw data", "按方案可由原始数据生成发布包"),
+                vec![error.to_message()],
+            );
             return Ok(());
         }
         other => other?,
@@ -388,16 +464,35 @@ fn run_again(
     let now = &released.receipt;
     let names = |r: &Receipt| r.files.iter().map(|file| file.path.clone()).collect::<Vec<_>>();
     if names(now) != names(receipt) {
-        let message = "the raw data are other files than those of the receipt".to_owned();
-        result.add("the raw data are those of the receipt", vec![message]);
+        let message = message!(
+            "verify.raw_data",
+            "the raw data are other files than those of the receipt",
+            "原始数据的文件与回执所列不同"
+        );
+        result.add(
+            phrase!("the raw data are those of the receipt", "原始数据与回执一致"),
+            vec![message],
+        );
         return Ok(());
     }
     for (then, now) in receipt.files.iter().zip(&now.files) {
         // Masked subtree roots cannot be converted to another level.
         let placed = then.input.checkpoints.level == now.input.checkpoints.level;
-        let differences =
-            side_differences(&then.input, &now.input, receipt, "the raw file", placed);
-        result.add(format!("{}: the raw data are those of the receipt", then.path), differences);
+        let differences = side_differences(
+            &then.input,
+            &now.input,
+            receipt,
+            message!("verify.raw_data", "the raw file", "原始文件"),
+            placed,
+        );
+        result.add(
+            phrase!(
+                "{}: the raw data are those of the receipt",
+                "{}：原始数据与回执一致",
+                then.path
+            ),
+            differences,
+        );
 
         if !is_inside(&then.path) {
             // The check of the outputs has already reported it.
@@ -405,18 +500,32 @@ fn run_again(
         }
         let released_file = folder.join(&then.path);
         let is_folder = folder_format(then).is_some() || then.format == IN_PARTS;
-        let differences = match is_folder
-            .then(|| side_differences(&then.output, &now.output, receipt, "the release", true))
-        {
+        let differences = match is_folder.then(|| {
+            side_differences(
+                &then.output,
+                &now.output,
+                receipt,
+                message!("verify.not_reproduced", "the release", "发布包"),
+                true,
+            )
+        }) {
             Some(differences) => differences,
             None => match first_difference(&released_file, &again.path().join(&then.path)) {
                 Ok(None) => Vec::new(),
-                Ok(Some(difference)) => vec![difference],
-                Err(error) => vec![format!("the released file cannot be read: {error}")],
+                Ok(Some(difference)) => vec![recall(&difference)],
+                Err(error) => vec![message!(
+                    "verify.unreadable",
+                    "the released file cannot be read: {error}",
+                    "无法读取已发布的文件：{error}"
+                )],
             },
         };
         result.add(
-            format!("{}: the release is exactly what the plan makes of the raw data", then.path),
+            phrase!(
+                "{}: the release is exactly what the plan makes of the raw data",
+                "{}：发布内容与按方案重新处理的结果完全一致",
+                then.path
+            ),
             differences,
         );
         // Earlier versions listed the rules of every file, however many there were.
@@ -424,21 +533,44 @@ fn run_again(
         let counts = if then.dropped == now.dropped && (is_abridged || then.rules == now.rules) {
             Vec::new()
         } else {
-            vec!["the counts of the receipt are not those of the run".to_owned()]
+            vec![message!(
+                "verify.not_reproduced",
+                "the counts of the receipt are not those of the run",
+                "回执中的计数与重新运行的结果不符"
+            )]
         };
-        result.add(format!("{}: the counts are those of the run", then.path), counts);
+        result.add(
+            phrase!(
+                "{}: the counts are those of the run",
+                "{}：各项计数与重新运行的结果一致",
+                then.path
+            ),
+            counts,
+        );
         if then.search.is_some() || now.search.is_some() {
             let differences = match same_search(then.search.as_ref(), now.search.as_ref()) {
                 true => Vec::new(),
                 false => {
-                    vec!["the search on the raw data comes to other levels or figures".to_owned()]
+                    vec![message!(
+                        "verify.not_reproduced",
+                        "the search on the raw data comes to other levels or figures",
+                        "在原始数据上重新搜索，得到的层级或指标不同"
+                    )]
                 }
             };
             result.add(
                 if then.search.as_ref().is_some_and(|search| search.metric == "local") {
-                    format!("{}: the recoding is the one that the plan gives", then.path)
+                    phrase!(
+                        "{}: the recoding is the one that the plan gives",
+                        "{}：重编码与按方案得到的结果一致",
+                        then.path
+                    )
                 } else {
-                    format!("{}: the generalisation is the best that the plan allows", then.path)
+                    phrase!(
+                        "{}: the generalisation is the best that the plan allows",
+                        "{}：泛化结果是方案允许的最优解",
+                        then.path
+                    )
                 },
                 differences,
             );
@@ -447,16 +579,36 @@ fn run_again(
     if !(receipt.linked.is_empty() && now.linked.is_empty()) {
         let differences = match receipt.linked == now.linked {
             true => Vec::new(),
-            false => vec!["the tables of the run show other figures".to_owned()],
+            false => vec![message!(
+                "verify.not_reproduced",
+                "the tables of the run show other figures",
+                "重新运行得到的指标不同"
+            )],
         };
-        result.add("the figures of linked tables are those of the run", differences);
+        result.add(
+            phrase!(
+                "the figures of linked tables are those of the run",
+                "关联表的指标与重新运行的结果一致"
+            ),
+            differences,
+        );
     }
     if !request.earlier.is_empty() {
         let differences = match receipt.earlier == now.earlier {
             true => Vec::new(),
-            false => vec!["these earlier releases show other figures".to_owned()],
+            false => vec![message!(
+                "verify.not_reproduced",
+                "these earlier releases show other figures",
+                "由这些历次发布得到的指标不同"
+            )],
         };
-        result.add("the figures of earlier releases are those of the run", differences);
+        result.add(
+            phrase!(
+                "the figures of earlier releases are those of the run",
+                "历次发布的指标与重新运行的结果一致"
+            ),
+            differences,
+        );
     }
     Ok(())
 }
@@ -488,6 +640,7 @@ mod tests {
     fn a_size_is_named_only_where_records_agree() {
         assert!(with_size(Vec::new(), 3, 3).is_empty());
         assert_eq!(with_size(Vec::new(), 3, 4).len(), 1);
-        assert_eq!(with_size(vec!["changed".to_owned()], 3, 4), ["changed"]);
+        let changed = vec![Message::verbatim("changed")];
+        assert_eq!(with_size(changed.clone(), 3, 4), changed);
     }
 }

@@ -10,6 +10,7 @@ use medveil_deid_core::detect::Options;
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
+use medveil_errors::{Coded, phrase, recall};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
 use medveil_report::Warning;
@@ -147,7 +148,7 @@ fn probe(
 /// The reason, if `error` says that this file of a folder is malformed or has nothing to release.
 /// Faults of the plan, questions to the user and failures of the machine do not count.
 fn fault(error: &DatasetError, source: &Source) -> Option<String> {
-    let (file, reason): (_, &dyn ToString) = match error {
+    let (file, reason): (_, &dyn Coded) = match error {
         DatasetError::Table { file, error } if is_malformed(&error.trouble) => (file, error),
         DatasetError::Fhir { file, error } => match error {
             FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => {
@@ -169,7 +170,7 @@ fn fault(error: &DatasetError, source: &Source) -> Option<String> {
         },
         _ => return None,
     };
-    (source.in_folder && *file == source.path.to_string_lossy()).then(|| reason.to_string())
+    (source.in_folder && *file == source.path.to_string_lossy()).then(|| reason.to_message().into())
 }
 
 fn is_malformed(trouble: &Trouble) -> bool {
@@ -205,7 +206,7 @@ fn clear(folder: &Path) -> Result<(), DatasetError> {
 }
 
 fn note(reason: &str) -> Words {
-    Words { en: format!("withheld: {reason}"), zh: format!("未发布：{reason}") }
+    phrase!("withheld: {}", "未发布：{}", recall(reason)).into()
 }
 
 /// Tells the recipient that the release is incomplete. Only the steward learns the names.

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Not;
 
+use medveil_errors::{Coded, parser_error, phrase, recall};
 use medveil_identifiers::cell;
 use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::Kind;
@@ -129,34 +130,48 @@ pub enum ValueType {
 }
 
 /// Why a schema cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum SchemaError {
     /// The file is malformed.
     #[error("invalid schema: {0}")]
+    #[coded("schema.syntax", "结构文件无效：{}", recall(_0))]
     Syntax(String),
     /// The file is from a later version.
     #[error("schema version {0} is not supported; upgrade Medveil")]
+    #[coded("schema.version", "不支持第 {_0} 版结构文件；请升级 Medveil")]
     Version(u32),
     /// A table or column is listed twice.
     #[error("the schema lists `{0}` twice")]
+    #[coded("schema.duplicate", "结构文件重复列出了 `{_0}`")]
     Duplicate(String),
     /// The schema names a file that the input lacks, and leaves out one that it has.
     #[error("the input has no table {0}; correct `file` in the schema, or remove that table")]
+    #[coded("schema.no_table", "输入中没有表 {_0}；请更正结构文件中的 `file`，或删除该表")]
     UnknownTable(String),
     /// The schema names a column that the table lacks.
     #[error("{0} has no column `{1}`; correct the schema")]
+    #[coded("schema.no_column", "{_0} 没有列 `{_1}`；请更正结构文件")]
     UnknownColumn(String, String),
     /// The patient's column was named, and is in no table.
     #[error("no column is called `{0}`; `medveil scan` lists the columns")]
+    #[coded("table.no_column", "没有名为 `{_0}` 的列；可用 `medveil scan` 查看各列")]
     UnknownPatient(String),
     /// A `through` column leads to no patient.
     #[error(
         "{0}: `{1}` leads to no patient; give it the `key` of a column in a table with `patient`"
     )]
+    #[coded(
+        "schema.no_patient",
+        "{_0}：无法通过 `{_1}` 关联到患者；请使其 `key` 与某个设有 `patient` 的表中的列一致"
+    )]
     NoPath(String, String),
     /// Two columns of one key would get different pseudonyms.
     #[error("{0} and {1} have the same `key`; give them the same `kind`, `space` and `integer`")]
+    #[coded(
+        "schema.key_mismatch",
+        "{_0} 与 {_1} 的 `key` 相同；两者的 `kind`、`space` 和 `integer` 也须相同"
+    )]
     KeyMismatch(String, String),
 }
 
@@ -180,7 +195,14 @@ impl Schema {
         let file: File = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
             let line = before.matches('\n').count() + 1;
-            SchemaError::Syntax(format!("line {line}: {}", error.message().trim()))
+            SchemaError::Syntax(
+                phrase!(
+                    "line {line}: {}",
+                    "第 {line} 行：{}",
+                    parser_error(error.message().trim())
+                )
+                .into(),
+            )
         })?;
         if file.version != VERSION {
             return Err(SchemaError::Version(file.version));

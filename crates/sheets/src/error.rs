@@ -1,6 +1,8 @@
 //! The reasons why a workbook cannot be read, with their places. No error contains a value.
 
-use std::fmt::{Display, Formatter, Result};
+use std::fmt;
+
+use medveil_errors::{Coded, Message, message, phrase, recall};
 
 /// The reason why a workbook cannot be read.
 #[derive(Debug)]
@@ -21,26 +23,38 @@ pub struct Place {
 }
 
 /// A fault of a workbook.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum Fault {
     /// Reading or writing failed.
     #[error("cannot read or write: {0}")]
+    #[coded(_0, "无法读写：{_0}")]
     File(#[from] std::io::Error),
     /// It is encrypted.
     #[error("the workbook is locked with a password; save it without one")]
+    #[coded("workbook.password", "工作簿设有密码；请另存为不带密码的文件")]
     Password,
     /// It is incomplete.
     #[error(
-        "the workbook is damaged or was cut off ({0}); open it in Excel or LibreOffice and save it \
+        "the workbook is damaged or truncated ({0}); open it in Excel or LibreOffice and save it \
          again"
+    )]
+    #[coded(
+        "input.damaged",
+        "工作簿已损坏或不完整（{}）；请用 Excel 或 LibreOffice 打开并重新保存",
+        recall(_0)
     )]
     Damaged(&'static str),
     /// Its format is not supported.
-    #[error("{0} is not read; save it as an Excel workbook (.xlsx)")]
+    #[error("{0} is not supported; save it as an Excel workbook (.xlsx)")]
+    #[coded("input.unsupported", "不支持{}；请另存为 Excel 工作簿（.xlsx）", recall(_0))]
     Kind(&'static str),
     /// A part would take too much memory.
     #[error(
         "{part} of the workbook takes more than {limit} MB; split it, or save the sheet as CSV"
+    )]
+    #[coded(
+        "input.too_large",
+        "工作簿的某一部分超过 {limit} MB；请拆分工作簿，或将工作表另存为 CSV"
     )]
     TooLarge {
         /// The part.
@@ -50,9 +64,10 @@ pub enum Fault {
     },
     /// A small file unpacks to a very large one.
     #[error(
-        "the workbook holds more than {ratio} times its size in text, as no table of patients \
-         does; it is not read"
+        "the workbook holds more than {ratio} times its size in text; if this is expected, save \
+         it as CSV"
     )]
+    #[coded("input.expansion", "工作簿中的文本超过文件大小的 {ratio} 倍；如确属正常，请另存为 CSV")]
     Swollen {
         /// The limit.
         ratio: u64,
@@ -63,11 +78,20 @@ pub enum Fault {
          digits after leading zeros, and the rest is lost; give the column the format `Text` and \
          fill it from the source again"
     )]
+    #[coded(
+        "value.rounded",
+        "这是 15 位以上的整数（如证件号），而电子表格只保留前 15 位有效数字；\
+         请将该列设为“文本”格式，再从数据源重新填入"
+    )]
     LongNumber,
     /// A date that no spreadsheet can represent.
     #[error(
         "a date before 1900 or after 9999 that is kept as a number; write it as text, such as \
          `1899-12-31`"
+    )]
+    #[coded(
+        "value.date",
+        "早于 1900 年或晚于 9999 年的日期被存为数字；请改为文本，如 `1899-12-31`"
     )]
     Date,
     /// A formula that was saved without its value, as some libraries do.
@@ -75,17 +99,24 @@ pub enum Fault {
         "a formula that was saved without its value; open the workbook in Excel or LibreOffice and \
          save it again"
     )]
+    #[coded("workbook.formula", "公式未保存计算结果；请用 Excel 或 LibreOffice 打开并重新保存")]
     Uncalculated,
     /// A table that is larger than a sheet.
     #[error("the table has more {0} than a sheet can hold; write it as CSV")]
+    #[coded("workbook.full", "表的{}超出工作表的上限；请改为输出 CSV", recall(_0))]
     Full(&'static str),
     /// A table below another one.
     #[error("a second table begins here, below another one; give each table a sheet of its own")]
+    #[coded("workbook.layout", "此处是上下排列的第二个表；请将每个表放在单独的工作表中")]
     Below,
     /// A table beside another one.
     #[error(
         "a second table begins here, beside another one; give each table a sheet of its own, or \
          delete the blank column between them"
+    )]
+    #[coded(
+        "workbook.layout",
+        "此处是左右排列的第二个表；请将每个表放在单独的工作表中，或删除两者之间的空列"
     )]
     Beside,
 }
@@ -110,16 +141,33 @@ impl From<std::io::Error> for SheetError {
 
 impl std::error::Error for SheetError {}
 
-impl Display for SheetError {
-    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        if let Some(sheet) = &self.place.sheet {
-            write!(f, "sheet `{}`", sheet.escape_debug())?;
-            f.write_str(if self.place.cell.is_some() { ", " } else { ": " })?;
+impl Coded for SheetError {
+    fn to_message(&self) -> Message {
+        let error = &self.fault;
+        let sheet = self
+            .place
+            .sheet
+            .as_ref()
+            .map(|name| phrase!("sheet `{}`", "工作表 `{}`", name.escape_debug()));
+        let cell = self
+            .place
+            .cell
+            .map(|(row, column)| phrase!("cell {}{}", "单元格 {}{}", letters(column), row + 1));
+        match (sheet, cell) {
+            (None, None) => error.to_message(),
+            (Some(place), None) | (None, Some(place)) => {
+                message!(error, "{place}: {error}", "{place}：{error}")
+            }
+            (Some(sheet), Some(cell)) => {
+                message!(error, "{sheet}, {cell}: {error}", "{sheet}，{cell}：{error}")
+            }
         }
-        if let Some((row, column)) = self.place.cell {
-            write!(f, "cell {}{}: ", letters(column), row + 1)?;
-        }
-        self.fault.fmt(f)
+    }
+}
+
+impl fmt::Display for SheetError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.to_message().fmt(f)
     }
 }
 

@@ -9,6 +9,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Seek, SeekFrom, Write};
 use std::ops::Range;
 
+use medveil_errors::term;
 use memchr::{memchr_iter, memchr3};
 
 use crate::error::{Fault, Place, SheetError};
@@ -123,7 +124,7 @@ impl Grid {
             |fault| SheetError { place: Place { sheet: None, cell: Some((row, column)) }, fault };
         let behind = self.cells.last().is_some_and(|(last, _)| row == self.row && *last >= column);
         if row < self.row || behind {
-            return Err(at(Fault::Damaged("cells out of order")));
+            return Err(at(Fault::Damaged(term("cells out of order", "单元格顺序错误"))));
         }
         if row > self.row {
             self.end_row()?;

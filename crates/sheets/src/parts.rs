@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader, Cursor, Read, Write as _};
 use std::rc::Rc;
 
+use medveil_errors::term;
 use memchr::memmem::Finder;
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::reader::Reader;
@@ -60,7 +61,11 @@ impl Parts {
             }
         }
         if binary {
-            return Err(Fault::Kind("a binary Excel workbook (.xlsb)").into());
+            return Err(Fault::Kind(term(
+                "a binary Excel workbook (.xlsb)",
+                "二进制 Excel 工作簿（.xlsb）",
+            ))
+            .into());
         }
         Ok(Parts { zip, sheets: Vec::new(), texts: None })
     }
@@ -112,7 +117,7 @@ impl Parts {
             Some(())
         })?;
         match merged.len() > MERGED {
-            true => Err(Fault::Damaged("too many merged cells").into()),
+            true => Err(Fault::Damaged(term("too many merged cells", "合并单元格过多")).into()),
             false => Ok(merged),
         }
     }
@@ -221,7 +226,7 @@ impl Parts {
 }
 
 pub(crate) fn damaged() -> SheetError {
-    Fault::Damaged("a part is missing or broken").into()
+    Fault::Damaged(term("a part is missing or broken", "部分内容缺失或损坏")).into()
 }
 
 /// Calls `found` with each opening tag, until the one named `last`. A tag that `found` cannot read

@@ -7,6 +7,7 @@
 use std::io::Read;
 
 use calamine::{ExcelDateTime, ExcelDateTimeType};
+use medveil_errors::term;
 use memchr::{memchr, memchr_iter, memmem};
 
 use crate::error::{Fault, SheetError};
@@ -427,7 +428,9 @@ impl<R: Read> Window<R> {
         }
         match self.input.read(&mut self.buffer[self.end..]) {
             Ok(0) => Err(NotReadable::Unusual),
-            Err(_) => Err(NotReadable::Fault(Fault::Damaged("its compressed parts").into())),
+            Err(_) => Err(NotReadable::Fault(
+                Fault::Damaged(term("its compressed parts", "压缩数据有误")).into(),
+            )),
             Ok(read) => {
                 self.end += read;
                 Ok(())

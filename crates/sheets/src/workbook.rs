@@ -7,6 +7,7 @@ use calamine::{
     Data, DataRef, ExcelDateTimeType, Ods, OdsError, Range, Reader, SheetType, SheetVisible, Xls,
     XlsError, XlsOptions, Xlsx, XlsxError,
 };
+use medveil_errors::term;
 
 use crate::error::{Fault, Place, SheetError, letters};
 use crate::grid::{Grid, Merged, limit};
@@ -286,15 +287,19 @@ fn of_xlsx(error: XlsxError) -> SheetError {
     let fault = match error {
         XlsxError::Io(error) if error.kind() != io::ErrorKind::InvalidData => Fault::File(error),
         XlsxError::Password => Fault::Password,
-        XlsxError::Io(_) | XlsxError::Zip(_) => Fault::Damaged("its compressed parts"),
+        XlsxError::Io(_) | XlsxError::Zip(_) => {
+            Fault::Damaged(term("its compressed parts", "压缩数据有误"))
+        }
         XlsxError::Xml(_)
         | XlsxError::XmlEof(_)
         | XlsxError::XmlAttr(_)
         | XlsxError::Encoding(_) => Fault::Damaged("its XML"),
         XlsxError::FileNotFound(_)
         | XlsxError::RelationshipNotFound
-        | XlsxError::WorksheetNotFound(_) => Fault::Damaged("a part is missing"),
-        _ => Fault::Damaged("a cell or its place"),
+        | XlsxError::WorksheetNotFound(_) => {
+            Fault::Damaged(term("a part is missing", "部分内容缺失"))
+        }
+        _ => Fault::Damaged(term("a cell or its place", "单元格或其位置有误")),
     };
     fault.into()
 }
@@ -303,8 +308,10 @@ fn of_xls(error: XlsError) -> SheetError {
     let fault = match error {
         XlsError::Io(error) if error.kind() != io::ErrorKind::UnexpectedEof => Fault::File(error),
         XlsError::Password => Fault::Password,
-        XlsError::CellLimitExceeded { .. } => Fault::Damaged("cells lie too far apart"),
-        _ => Fault::Damaged("its records"),
+        XlsError::CellLimitExceeded { .. } => {
+            Fault::Damaged(term("cells lie too far apart", "单元格相距过远"))
+        }
+        _ => Fault::Damaged(term("its records", "记录有误")),
     };
     fault.into()
 }
@@ -312,9 +319,11 @@ fn of_xls(error: XlsError) -> SheetError {
 fn of_ods(error: OdsError) -> SheetError {
     let fault = match error {
         OdsError::Password => Fault::Password,
-        OdsError::CellLimitExceeded { .. } => Fault::Damaged("cells lie too far apart"),
-        OdsError::Zip(_) => Fault::Damaged("its compressed parts"),
-        OdsError::FileNotFound(_) => Fault::Damaged("a part is missing"),
+        OdsError::CellLimitExceeded { .. } => {
+            Fault::Damaged(term("cells lie too far apart", "单元格相距过远"))
+        }
+        OdsError::Zip(_) => Fault::Damaged(term("its compressed parts", "压缩数据有误")),
+        OdsError::FileNotFound(_) => Fault::Damaged(term("a part is missing", "部分内容缺失")),
         _ => Fault::Damaged("its XML"),
     };
     fault.into()

@@ -28,6 +28,7 @@ use medveil_deid_core::search::{
     Attribute, Comparison, Counter, Effort, Outcome, Problem, ProblemError, Recoding, SearchResult,
     Searched, SearchedColumn, SearchedModel, Sensitive, Solution, Step, neighbours_of, solve,
 };
+use medveil_errors::message;
 
 use crate::alike::Terms;
 use crate::bind::Binding;
@@ -439,10 +440,13 @@ impl<'a> Table<'a> {
             hierarchies.attributes.iter().map(|attribute| attribute.hierarchy.levels() as u64);
         let nodes = sizes.fold(1_u64, u64::saturating_mul);
         if nodes > MOST_NODES {
-            let reason = format!(
-                "{nodes} transformations are more than are searched ({MOST_NODES}); give the \
-                 columns hierarchies of fewer levels, or name fewer quasi-identifiers"
-            );
+            let reason = message!(
+                "privacy.too_complex",
+                "{nodes} transformations exceed the search limit ({MOST_NODES}); use hierarchies \
+                 with fewer levels, or fewer quasi-identifiers",
+                "共有 {nodes} 种泛化组合，超过搜索上限（{MOST_NODES}）；请减少泛化层级或准标识符"
+            )
+            .into();
             return Ok(Err(SearchResult::Impossible { reason }));
         }
         let problem = match self.problem(&hierarchies, self.share()) {

@@ -4,6 +4,7 @@ use medveil_anonymity::suggest;
 use medveil_deid_core::cell;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::plan::Plan;
+use medveil_errors::{Message, recall};
 
 /// The column with this name, in any spelling that reads the same.
 pub(super) fn find(names: &[String], name: &str) -> Result<usize, TableError> {
@@ -11,7 +12,7 @@ pub(super) fn find(names: &[String], name: &str) -> Result<usize, TableError> {
     exact.or_else(|| names.iter().position(|column| cell::same_header(column, name))).ok_or_else(
         || {
             let help = suggest(name, names.iter().map(String::as_str));
-            let help = help.map(|help| format!("; {help}")).unwrap_or_default();
+            let help = Message::verbatim("").with_help(help.as_deref().map(recall)).into();
             TableError::new(Trouble::NoColumn { name: name.to_owned(), help })
         },
     )

@@ -25,6 +25,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use medveil_errors::Coded;
+
 use crate::hierarchy::Hierarchy;
 
 mod costs;
@@ -79,10 +81,15 @@ impl Metric {
 }
 
 /// There is no metric with this name.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error(
     "no metric is called `{0}`; metrics are loss, loss-geometric, precision, entropy, \
      discernibility, average-class-size"
+)]
+#[coded(
+    "privacy.metric",
+    "未知的度量 `{_0}`；可选：loss、loss-geometric、precision、entropy、discernibility、\
+     average-class-size"
 )]
 pub struct UnknownMetric(pub String);
 

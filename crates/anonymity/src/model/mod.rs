@@ -45,6 +45,8 @@ mod population_uniques;
 mod recursive_cl;
 mod t_closeness;
 
+use medveil_errors::{Coded, Message, recall};
+
 pub use average_risk::AverageRisk;
 pub use beta_likeness::BetaLikeness;
 pub use delta_disclosure::DeltaDisclosure;
@@ -138,10 +140,11 @@ pub trait TableCriterion: Send + Sync + fmt::Debug {
 }
 
 /// The reason why a model cannot be read.
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error, Coded)]
 pub enum ModelError {
     /// There is no such model.
     #[error("no privacy model is called `{name}`{help}; models are {NAMES}")]
+    #[coded("privacy.model", "未知的隐私模型 `{name}`{}；可选：{NAMES}", recall(help))]
     Unknown {
         /// The unknown name.
         name: String,
@@ -150,6 +153,7 @@ pub enum ModelError {
     },
     /// A parameter is missing or wrong.
     #[error("`{name}` takes {expected}, as in `{example}`")]
+    #[coded("privacy.model", "`{name}` 的参数无效；示例：`{example}`")]
     Parameter {
         /// The name of the model.
         name: &'static str,
@@ -160,6 +164,7 @@ pub enum ModelError {
     },
     /// An attribute is named for a model of sizes.
     #[error("`{name}` is not about a sensitive attribute: write it without `{attribute}:`")]
+    #[coded("privacy.model", "`{name}` 不针对敏感属性；请去掉 `{attribute}:`")]
     NotSensitive {
         /// The name of the model.
         name: &'static str,
@@ -423,7 +428,7 @@ impl FromStr for Model {
         };
         let Some(entry) = MODELS.iter().find(|entry| entry.name == name) else {
             let help = crate::suggest(name, MODELS.iter().map(|entry| entry.name));
-            let help = help.map_or_else(String::new, |help| format!("; {help}"));
+            let help = Message::verbatim("").with_help(help.as_deref().map(recall)).into();
             return Err(ModelError::Unknown { name: name.to_owned(), help });
         };
         let kind = (entry.read)(parameter.trim()).ok_or(ModelError::Parameter {

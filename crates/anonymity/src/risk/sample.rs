@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use medveil_errors::Coded;
 use serde::Serialize;
 
 /// The number of classes of each size in a sample, and the number of persons in the population.
@@ -25,16 +26,18 @@ pub struct Sample {
 }
 
 /// The reason why figures cannot be a sample of a population.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "error")]
 pub enum SampleError {
     /// There is no record.
     #[error("the table has no records")]
+    #[coded("input.empty", "表中没有记录")]
     Empty,
     /// The population is smaller than the sample.
     #[error(
         "the population has {population} persons, fewer than the {records} records of the table"
     )]
+    #[coded("privacy.population", "总体只有 {population} 人，少于表中的 {records} 条记录")]
     SmallerThanSample {
         /// The number of persons.
         population: u64,
@@ -42,7 +45,8 @@ pub enum SampleError {
         records: u64,
     },
     /// The sampling fraction is not above 0 and at most 1.
-    #[error("a sampling fraction is greater than 0 and at most 1")]
+    #[error("the sampling fraction must be greater than 0 and at most 1")]
+    #[coded("privacy.population", "抽样比例须大于 0 且不超过 1")]
     Fraction,
 }
 

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use medveil_errors::Coded;
+
 use super::tuples::Tuples;
 use crate::hierarchy::Hierarchy;
 use crate::metric::Metric;
@@ -58,12 +60,16 @@ impl Problem {
 }
 
 /// The reason why a search cannot start.
-#[derive(Clone, Debug, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, thiserror::Error, Coded)]
 pub enum ProblemError {
     /// The tuples are too wide.
     #[error(
-        "the quasi-identifiers and sensitive attributes need {bits} bits a record, and at most \
-         {most} are possible; use fewer of them, or coarser values"
+        "the quasi-identifiers and sensitive attributes need {bits} bits per record, and the \
+         limit is {most}; use fewer of them, or coarser values"
+    )]
+    #[coded(
+        "privacy.too_complex",
+        "准标识符和敏感属性每条记录需要 {bits} 位，而上限为 {most} 位；请减少列数，或先泛化取值"
     )]
     TooWide {
         /// The number of bits that all codes need.
@@ -73,18 +79,26 @@ pub enum ProblemError {
     },
     /// There is no quasi-identifier.
     #[error("no quasi-identifier is named")]
+    #[coded("privacy.roles", "未指定准标识符")]
     NoAttributes,
     /// There is no record.
     #[error("the table has no records")]
+    #[coded("input.empty", "表中没有记录")]
     Empty,
     /// There is no privacy model.
-    #[error("no privacy model is asked for; say for instance `k=5`")]
+    #[error("no privacy model is specified; use for example `k=5`")]
+    #[coded("privacy.model", "未指定隐私模型；例如可用 `k=5`")]
     NoModels,
     /// The suppression limit is not a share.
-    #[error("the suppression limit is a share from 0 to 1")]
+    #[error("the suppression limit must be from 0 to 1")]
+    #[coded("privacy.setting", "抑制比例上限须在 0 到 1 之间")]
     Suppression,
     /// A model requires larger classes than the table can have.
     #[error("`{model}` asks for classes of {k} records, and the table has {records}")]
+    #[coded(
+        "privacy.too_few_records",
+        "`{model}` 要求每个等价类至少有 {k} 条记录，而表中只有 {records} 条"
+    )]
     ClassLargerThanTable {
         /// The model.
         model: String,
@@ -94,13 +108,15 @@ pub enum ProblemError {
         records: u64,
     },
     /// A model needs a sensitive attribute, but there is none.
-    #[error("`{model}` is about a sensitive attribute, and none is named")]
+    #[error("`{model}` needs a sensitive attribute, but none is specified")]
+    #[coded("privacy.roles", "`{model}` 需要敏感属性，但未指定")]
     NoSensitive {
         /// The model.
         model: String,
     },
     /// A model names an attribute that is not sensitive.
     #[error("`{model}`: `{attribute}` is not named as a sensitive attribute")]
+    #[coded("privacy.roles", "`{model}`：`{attribute}` 未被指定为敏感属性")]
     UnknownSensitive {
         /// The model.
         model: String,
@@ -108,7 +124,8 @@ pub enum ProblemError {
         attribute: String,
     },
     /// A model needs the population.
-    #[error("`{model}` needs a table of the population")]
+    #[error("`{model}` needs a population table")]
+    #[coded("privacy.population", "`{model}` 需要总体表")]
     NoPopulation {
         /// The model.
         model: String,
@@ -117,12 +134,14 @@ pub enum ProblemError {
     #[error(
         "{records} records have no match in the population table, of which the table must be a part"
     )]
+    #[coded("privacy.population", "有 {records} 条记录在总体表中没有对应项；该表须是总体的子集")]
     NotInPopulation {
         /// The number of these records.
         records: u64,
     },
     /// A model needs a hierarchy.
     #[error("`{model}` needs a hierarchy of `{attribute}`")]
+    #[coded("hierarchy.missing", "`{model}` 需要 `{attribute}` 的泛化层次")]
     NoHierarchy {
         /// The model.
         model: String,
@@ -134,12 +153,17 @@ pub enum ProblemError {
         "the hierarchies of {attributes} quasi-identifiers have more levels together than are \
          supported; use fewer"
     )]
+    #[coded(
+        "privacy.too_complex",
+        "{attributes} 个准标识符的泛化层级总数超出上限；请减少层级或列数"
+    )]
     TooManyLevels {
         /// The number of attributes.
         attributes: usize,
     },
     /// A weight is not a number above 0.
     #[error("the weight of `{attribute}` must be a number above 0")]
+    #[coded("privacy.setting", "`{attribute}` 的权重须大于 0")]
     Weight {
         /// The attribute.
         attribute: String,

@@ -30,6 +30,7 @@
 //! `task` reads the tasks. `classify`, `association`, `survival` and `regression` carry them out.
 //! `column` has the tables, and `features` converts them for classifiers.
 
+use medveil_errors::Coded;
 use serde::Serialize;
 
 mod association;
@@ -98,12 +99,17 @@ pub struct WorkloadReport {
 }
 
 /// The reason why a workload cannot be measured.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum WorkloadError {
     /// The text is no valid task.
     #[error(
-        "`{task}` is no task: write `target=COLUMN`, `associations`, \
+        "invalid task `{task}`: expected `target=COLUMN`, `associations`, \
          `survival=TIME:EVENT=VALUE[:GROUP]` or `regression=OUTCOME~A+B`"
+    )]
+    #[coded(
+        "workload.invalid",
+        "分析任务 `{task}` 无效；请写作 `target=COLUMN`、`associations`、\
+         `survival=TIME:EVENT=VALUE[:GROUP]` 或 `regression=OUTCOME~A+B`"
     )]
     Task {
         /// The text.
@@ -111,18 +117,21 @@ pub enum WorkloadError {
     },
     /// The table does not have the column.
     #[error("there is no column `{column}`")]
+    #[coded("table.no_column", "没有名为 `{column}` 的列")]
     NoColumn {
         /// The name.
         column: String,
     },
     /// The column has another number of records than the first one, or a code without a label.
     #[error("column `{column}` does not fit the others")]
+    #[coded("workload.data", "列 `{column}` 与其他列不匹配")]
     Malformed {
         /// The name.
         column: String,
     },
     /// The tables have different numbers of records.
     #[error("the raw table has {raw} records and the released one {released}")]
+    #[coded("workload.data", "原始表有 {raw} 条记录，而发布的表有 {released} 条")]
     Records {
         /// The number in the raw table.
         raw: u64,
@@ -131,12 +140,14 @@ pub enum WorkloadError {
     },
     /// There are too few records to measure anything.
     #[error("{records} records are too few to measure this")]
+    #[coded("workload.data", "只有 {records} 条记录，不足以评估")]
     TooFew {
         /// The number of usable records.
         records: u64,
     },
     /// The target has only one value.
     #[error("`{column}` has less than two values, so nothing can be predicted")]
+    #[coded("workload.data", "`{column}` 的取值少于两种，无法预测")]
     OneClass {
         /// The target.
         column: String,
@@ -146,6 +157,10 @@ pub enum WorkloadError {
         "predicting `{column}` from these columns takes {number} weights; name fewer or coarser \
          columns"
     )]
+    #[coded(
+        "workload.too_large",
+        "用这些列预测 `{column}` 需要 {number} 个权重；请减少列数，或改用取值较少的列"
+    )]
     Weights {
         /// The target.
         column: String,
@@ -153,25 +168,29 @@ pub enum WorkloadError {
         number: u64,
     },
     /// The outcome of a regression is neither a number nor one of two classes.
-    #[error("`{column}` is neither numeric nor of two values, so no regression explains it")]
+    #[error("`{column}` is neither numeric nor binary, so it cannot be a regression outcome")]
+    #[coded("workload.data", "`{column}` 既不是数值也不是二分类变量，无法做回归")]
     Outcome {
         /// The outcome.
         column: String,
     },
     /// A regression has no coefficient, or too many to read.
-    #[error("a regression of {number} coefficients is not fitted; between 1 and 200 are")]
+    #[error("the regression has {number} coefficients; 1 to 200 are supported")]
+    #[coded("workload.too_large", "回归有 {number} 个系数；仅支持 1 至 200 个")]
     Coefficients {
         /// The number of coefficients.
         number: u64,
     },
     /// A regression has no unique solution on the raw table.
     #[error("the regression of `{column}` has no unique solution on the raw table")]
+    #[coded("workload.data", "`{column}` 的回归在原始表上没有唯一解")]
     Singular {
         /// The outcome.
         column: String,
     },
     /// The workload has fewer than two folds.
     #[error("cross-validation needs at least 2 folds")]
+    #[coded("workload.invalid", "交叉验证至少需要 2 折")]
     Folds,
 }
 

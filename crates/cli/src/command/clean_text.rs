@@ -25,7 +25,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let known: Vec<&Known> = list.iter().map(KnownList::known).collect();
     let cleaner = cleaner(args.caution, args.language_model)?;
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
-    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite, console);
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
     let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut kinds: BTreeMap<Kind, u64> = BTreeMap::new();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use medveil_clinical::dataset::{
-    self, DatasetError, Format, Released, Request, Run, RunOptions, SetupError, Stage,
+    self, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
 };
 use medveil_deid::assess::Joined;
 use medveil_deid::decisions::Decisions;
@@ -18,6 +18,7 @@ use medveil_deid::report::{
     Document, IDENTIFIERS_REMOVED, LocalRecoding, Report, Warning, counted,
 };
 use medveil_deid::study::Study;
+use medveil_errors::{Message, message};
 use serde_json::json;
 
 use super::explanation::Explanation;
@@ -42,7 +43,7 @@ pub fn check(args: &DeidArgs) -> Result<(), Failure> {
     args.key.as_deref().map(read_key).transpose()?;
     args.known.as_deref().map(known::open).transpose()?;
     let stage = Stage::new(&args.out, &[], args.overwrite);
-    stage.map(drop).map_err(Failure::unusable)
+    stage.map(drop).map_err(Failure::invalid)
 }
 
 /// De-identifies files or folders.
@@ -50,8 +51,8 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let start = Instant::now();
     let plan = load_plan(&args.plan)?;
     let options = options(args)?;
-    let failed = |error| setup_failure(error, console);
-    let plan = options.apply(plan).map_err(failed)?;
+
+    let plan = options.apply(plan).map_err(Failure::invalid)?;
     #[cfg(feature = "node")]
     if plan.links() {
         // Before anything is taken from a quota.
@@ -59,13 +60,13 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
         super::consortium::linkage::prepare_run(args, &plan, console)?;
     }
     let decisions = options.decisions.clone();
-    let run = Run::new(plan, options).map_err(failed)?;
-    let request = run.request(&args.inputs, console.language()).map_err(failed)?;
+    let run = Run::new(plan, options).map_err(Failure::invalid)?;
+    let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
     let Request { plan, study, .. } = request;
     if let Some((list, path)) = study.known().zip(args.known.as_deref()) {
         known::warn_if_empty(list, path, console);
     }
-    let explanation = begin_explanation(args, console)?;
+    let explanation = begin_explanation(args)?;
     let cancelled = interruptible();
     let bar = console.progress(total_size(&args.inputs));
     let progress = |bytes| bar.inc(bytes);
@@ -75,17 +76,22 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             (false, _) => None,
             (true, [file]) => Some(folder.join(&file.path)),
             (true, files) => {
-                return Err(format!(
+                return Err(message!(
+                    "output.delivery",
                     "--stdout is for one file, and the release has {}",
+                    "--stdout 只适用于单个文件，而发布包有 {} 个",
                     files.len()
-                ));
+                )
+                .into());
             }
         };
         if let Some(target) = &target {
             target.write(receipt, folder, args.overwrite)?;
         }
         piped.map_or(Ok(()), |path| {
-            console.copy(&path).map_err(|error| format!("standard output: {error}"))
+            console.copy(&path).map_err(|error| {
+                message!(error, "standard output: {error}", "标准输出：{error}").into()
+            })
         })
     };
     let job = job(&args.run, &cancelled, &progress);
@@ -179,21 +185,12 @@ fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {
     Ok(options)
 }
 
-fn setup_failure(error: SetupError, console: &Console) -> Failure {
-    match (error, console.lang()) {
-        (SetupError::SchemaWithoutInference, Lang::Zh) => {
-            Failure::unusable("--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")
-        }
-        (error, _) => Failure::unusable(error),
-    }
-}
-
 /// Begins the file of `--explain`, if it is asked for.
-fn begin_explanation(args: &DeidArgs, console: &Console) -> Result<Option<Explanation>, Failure> {
+fn begin_explanation(args: &DeidArgs) -> Result<Option<Explanation>, Failure> {
     let plan = PathBuf::from(&args.plan);
     let read = args.inputs.iter().chain(&args.earlier).chain(&args.known).chain(&args.key);
     let others: Vec<&PathBuf> = read.chain([&plan, &args.out]).collect();
-    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite, console);
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     args.explain.as_deref().map(begin).transpose()
 }
 
@@ -239,7 +236,7 @@ fn refused(
     }
     // The residual check gives its own advice.
     if report.reasons.is_empty() && report.files.iter().all(|file| file.reasons.is_empty()) {
-        return Failure::Refused(message);
+        return Failure::refusal(Message::verbatim(message).or_code("release.refused"));
     }
     message += "\n";
     match &args.refused_report {
@@ -266,7 +263,7 @@ fn refused(
             }
         }
     }
-    Failure::Refused(message)
+    Failure::refusal(Message::verbatim(message).or_code("release.refused"))
 }
 
 /// The warnings that are also printed.

@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use medveil_desk::{serve, tools::Program};
+use medveil_desk::{serve_in_process, tools::Program};
 
 use crate::args::DeskArgs;
 use crate::console::Console;
@@ -11,7 +11,7 @@ use crate::failure::Failure;
 
 /// Serves the pages for files, to this user of this machine, until the program is stopped.
 pub fn run(args: &DeskArgs, console: &Console) -> Result<(), Failure> {
-    // The pages run the commands of this program.
+    // The pages run this program's consortium commands.
     let program = std::env::current_exe().map_err(Failure::unusable)?;
     let ready = |address: &str| {
         // Without an output nobody could read the address, but a browser may still open.
@@ -26,7 +26,7 @@ pub fn run(args: &DeskArgs, console: &Console) -> Result<(), Failure> {
         }
     };
     let port = args.port.unwrap_or(0);
-    serve(port, Arc::new(Program::new(program)), ready)
+    serve_in_process(port, Arc::new(Program::new(program)), ready)
         .map_err(|error| Failure::unusable(format!("127.0.0.1:{port}: {error}")))
 }
 

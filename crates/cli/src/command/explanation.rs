@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use medveil_clinical::dataset::Format;
 use medveil_deid::decisions::{Decided, Decisions};
 use medveil_deid::receipt::Receipt;
+use medveil_errors::{Coded, Message, message};
 use medveil_notes::{Decision, Reason};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
-use crate::console::Console;
 use crate::failure::Failure;
 
 /// An explanation that is being written. Only its owner can read it, and nothing is left of it
@@ -29,25 +29,26 @@ impl Explanation {
         others: &[&PathBuf],
         quotes: bool,
         overwrite: bool,
-        console: &Console,
     ) -> Result<Self, Failure> {
-        let refuse = |en, zh| {
-            Err(Failure::unusable(format!("`{}`: {}", path.display(), console.text(en, zh))))
+        let refuse = |reason: Message| {
+            Err(Failure::invalid(reason.located(format!("`{}`", path.display()))))
         };
         let failed = |error| cannot_write(path, &error);
         let whole = resolved(path).map_err(failed)?;
         let lies_in = |other: &PathBuf| resolved(other).is_ok_and(|other| whole.starts_with(other));
         if others.iter().copied().any(lies_in) {
-            return refuse(
+            return refuse(message!(
+                "output.overlap",
                 "the explanation stays with you: choose a place outside the inputs and --out",
-                "说明文件仅供本院留存：请选择输入与 --out 之外的位置",
-            );
+                "说明文件仅供本院留存：请选择输入与 --out 之外的位置"
+            ));
         }
         if whole.is_dir() || whole.exists() && !overwrite {
-            return refuse(
-                "it exists; choose another file, or say --overwrite",
-                "已存在；请另选文件，或加上 --overwrite",
-            );
+            return refuse(message!(
+                "output.exists",
+                "it exists; choose another file, or use --overwrite",
+                "已存在；请另选文件，或加上 --overwrite"
+            ));
         }
         let file = NamedTempFile::new_in(whole.parent().unwrap_or(&whole)).map_err(failed)?;
         Ok(Explanation { file: BufWriter::new(file), path: whole, quotes })
@@ -118,5 +119,10 @@ fn resolved(path: &Path) -> io::Result<PathBuf> {
 }
 
 fn cannot_write(path: &Path, error: &io::Error) -> Failure {
-    Failure::unusable(format!("cannot write `{}`: {error}", path.display()))
+    Failure::invalid(message!(
+        error,
+        "cannot write `{}`: {error}",
+        "无法写入 `{}`：{error}",
+        path.display()
+    ))
 }

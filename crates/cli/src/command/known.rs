@@ -4,6 +4,7 @@ use std::path::Path;
 
 use medveil_deid::known_list::KnownList;
 use medveil_deid::study::MasterKey;
+use medveil_errors::message;
 
 use crate::console::Console;
 use crate::failure::Failure;
@@ -11,7 +12,12 @@ use crate::failure::Failure;
 /// Reads a list of known people.
 pub(super) fn open(path: &Path) -> Result<KnownList, Failure> {
     KnownList::open(path).map_err(|error| {
-        Failure::unusable(format!("cannot read the known names, `{}`: {error}", path.display()))
+        Failure::invalid(message!(
+            error,
+            "cannot read the known names, `{}`: {error}",
+            "无法读取已知人员清单 `{}`：{error}",
+            path.display()
+        ))
     })
 }
 

@@ -9,6 +9,7 @@ use medveil_clinical::key_file;
 use medveil_deid::code::calendar::Date;
 use medveil_deid::study::{MasterKey, day_of_run};
 use medveil_deid::table::Job;
+use medveil_errors::{Coded, message};
 use zeroize::Zeroizing;
 
 use crate::args::RunArgs;
@@ -91,14 +92,19 @@ fn total_size(inputs: &[PathBuf]) -> u64 {
 
 /// Reads a key file.
 pub(super) fn read_key(path: &Path) -> Result<MasterKey, Failure> {
-    key_file::read(path).map_err(Failure::unusable)
+    key_file::read(path).map_err(Failure::invalid)
 }
 
 /// Random bytes from the operating system.
 pub(super) fn random() -> Result<Zeroizing<[u8; 32]>, Failure> {
     let mut bytes = Zeroizing::new([0; 32]);
     getrandom::fill(bytes.as_mut_slice()).map_err(|error| {
-        Failure::unusable(format!("the system gives no random numbers: {error}"))
+        let error = error.to_string();
+        Failure::invalid(message!(
+            "run.random",
+            "the system's random number generator failed: {error}",
+            "系统随机数生成器不可用（{error}）"
+        ))
     })?;
     Ok(bytes)
 }
@@ -111,10 +117,13 @@ pub(super) fn write_new(
     secret: bool,
 ) -> Result<(), Failure> {
     use std::io::Write as _;
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
+    let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(path.display()));
     if path.exists() && !overwrite {
-        return Err(fail(&"exists; choose another name, or say --overwrite"));
+        return Err(fail(&message!(
+            "output.exists",
+            "exists; choose another name, or use --overwrite",
+            "已存在；请另选名称，或加 --overwrite"
+        )));
     }
     let folder =
         path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use medveil_deid::plan::{Plan, builtin};
+use medveil_errors::{Coded, message};
 use medveil_schema::Schema;
 
 use crate::failure::Failure;
@@ -10,24 +11,24 @@ use crate::failure::Failure;
 /// Loads a plan file, or a built-in plan by its name.
 pub fn load_plan(name: &str) -> Result<Plan, Failure> {
     if let Some(text) = builtin::text(name).filter(|_| !names_a_file(name)) {
-        return Plan::from_toml(text)
-            .map_err(|error| Failure::unusable(format!("{name}: {error}")));
+        return Plan::from_toml(text).map_err(|error| Failure::invalid(error.located(name)));
     }
     let file = std::fs::read(name).map_err(|error| {
         let names: Vec<&str> = builtin::all().map(|plan| plan.name).collect();
-        Failure::unusable(format!(
+        Failure::invalid(message!(
+            "plan.not_found",
             "{name}: neither a plan file ({error}) nor a built-in plan ({})",
+            "{name}：既不是方案文件（{error}），也不是内置方案（{}）",
             names.join(", ")
         ))
     })?;
-    Plan::read(&file).map_err(|error| Failure::unusable(format!("{name}: {error}")))
+    Plan::read(&file).map_err(|error| Failure::invalid(error.located(name)))
 }
 
 /// Loads the file of `--schema`. Without one, nothing is declared.
 pub fn load_schema(path: Option<&Path>) -> Result<Schema, Failure> {
     let Some(path) = path else { return Ok(Schema::default()) };
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
+    let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(path.display()));
     let bytes = std::fs::read(path).map_err(|error| fail(&error))?;
     let text = medveil_deid::table::text_of(&bytes).map_err(|error| fail(&error))?;
     Schema::from_toml(&text).map_err(|error| fail(&error))

@@ -10,6 +10,7 @@ use medveil_deid::detect::{Options, Thoroughness, draft_extract_plan};
 use medveil_deid::hierarchy::{self, Hierarchy};
 use medveil_deid::kind::{Class, Kind};
 use medveil_deid::plan::ReleaseModel;
+use medveil_errors::{Coded, message};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -129,7 +130,11 @@ fn named(
     kinds: &BTreeMap<String, Option<Kind>>,
 ) -> Result<BTreeSet<String>, Failure> {
     match wanted.iter().find(|name| !kinds.contains_key(*name)) {
-        Some(name) => Err(Failure::unusable(format!("no column is called `{name}`"))),
+        Some(name) => Err(Failure::invalid(message!(
+            "table.no_column",
+            "no column is called `{name}`",
+            "没有名为 `{name}` 的列"
+        ))),
         None => Ok(wanted.iter().cloned().collect()),
     }
 }
@@ -167,30 +172,42 @@ fn write_hierarchies(
     kinds: &BTreeMap<String, Option<Kind>>,
     overwrite: bool,
 ) -> Result<Vec<WrittenHierarchy>, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", folder.display()));
+    let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(folder.display()));
     if values.is_empty() {
-        return Err(Failure::unusable(
+        return Err(Failure::invalid(message!(
+            "privacy.roles",
             "no column is a quasi-identifier; name them with --quasi-identifiers",
-        ));
+            "未发现准标识符；请用 --quasi-identifiers 指定"
+        )));
     }
     let holds_files =
         || std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
     if folder.exists() && !overwrite && holds_files() {
-        return Err(fail(&"the folder is not empty; choose another name, or say --overwrite"));
+        return Err(fail(&message!(
+            "output.exists",
+            "the folder is not empty; choose another name, or use --overwrite",
+            "文件夹不为空；请另选名称，或加 --overwrite"
+        )));
     }
     let mut built: Vec<(WrittenHierarchy, Hierarchy)> = Vec::with_capacity(values.len());
     for (column, values) in values {
         let shown = column.escape_debug();
         let Some(values) = values else {
-            return Err(Failure::unusable(format!(
+            return Err(Failure::invalid(message!(
+                "table.too_many_values",
                 "column `{shown}` has more than {MOST_VALUES} distinct values, too many for a \
                  hierarchy; name the other columns with --quasi-identifiers, or make the column \
-                 coarser first"
+                 coarser first",
+                "列 `{shown}` 的不同取值超过 {MOST_VALUES} 个，无法生成泛化层次；\
+                 请用 --quasi-identifiers 指定其他列，或先泛化该列"
             )));
         };
         let Some(file) = hierarchy::file::file_name(column) else {
-            return Err(Failure::unusable(format!("column `{shown}`: no file can have this name")));
+            return Err(Failure::invalid(message!(
+                "table.column_name",
+                "column `{shown}`: no file can have this name",
+                "列 `{shown}`：该列名不能用作文件名"
+            )));
         };
         if values.is_empty() {
             continue;
@@ -200,9 +217,9 @@ fn write_hierarchies(
         let mut values = values.clone();
         spec.arrange(&mut values);
         let values: Vec<&str> = values.iter().map(String::as_str).collect();
-        let hierarchy = spec
-            .build(&values, None)
-            .map_err(|error| Failure::unusable(format!("column `{shown}`: {error}")))?;
+        let hierarchy = spec.build(&values, None).map_err(|error| {
+            Failure::invalid(message!(error, "column `{shown}`: {error}", "列 `{shown}`：{error}"))
+        })?;
         let written = WrittenHierarchy {
             column: column.clone(),
             file,

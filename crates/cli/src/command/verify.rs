@@ -2,16 +2,18 @@
 
 use std::time::Instant;
 
-use medveil_clinical::dataset::{self, Rerun};
+use medveil_clinical::dataset::{self, Check, Rerun, Verification};
 use medveil_clinical::key_file;
+use medveil_errors::{message, recall};
+use serde::Serialize;
 use serde_json::json;
 
 #[cfg(feature = "node")]
 use super::consortium::emergency::report;
 use super::job;
 use crate::args::VerifyArgs;
-use crate::console::{Console, Lang, interruptible};
-use crate::failure::Failure;
+use crate::console::{Console, interruptible};
+use crate::failure::{Failure, JsonError};
 use crate::resources::Resources;
 
 /// Checks a receipt or an evidence file, and prints every check. If one does not hold, the exit
@@ -32,18 +34,19 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     }
     #[cfg(not(feature = "node"))]
     if args.genesis.is_some() {
-        let message = console.text(
+        let message = message!(
+            "usage.invalid",
             "this build has no ledger and checks receipts only: evidence needs one with the \
              feature `node`",
             "此构建不含账本，只能核验回执：核验证据需要启用 `node` 特性的构建",
         );
-        return Err(Failure::unusable(message));
+        return Err(Failure::invalid(message));
     }
     let start = Instant::now();
     let cancelled = interruptible();
     let progress = |_| {};
     let key =
-        args.key.as_deref().map(key_file::read_to_repeat).transpose().map_err(Failure::unusable)?;
+        args.key.as_deref().map(key_file::read_to_repeat).transpose().map_err(Failure::invalid)?;
     let known = args.known.as_deref();
     let key = key.map(|key| super::known::beside(key, known, console)).transpose()?;
     let rerun = key.as_ref().map(|key| Rerun {
@@ -55,11 +58,21 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
     });
     let result =
         dataset::verify(&args.file, rerun.as_ref(), &job(&args.run, &cancelled, &progress))?;
+    let verdict = verdict(&result);
     if args.json {
-        console.json(&json!({
-            "holds": result.verdict(), "checks": result.checks, "repeated_by": result.repeated_by,
-            "resources": Resources::since(start),
-        }))?;
+        let error = |difference: &str| JsonError::new(&recall(difference), console.language());
+        let checks = result
+            .checks
+            .iter()
+            .map(|check| JsonCheck { check, error: check.difference.as_deref().map(error) });
+        let mut printed = json!({
+            "holds": result.verdict(), "checks": checks.collect::<Vec<_>>(),
+            "repeated_by": result.repeated_by, "resources": Resources::since(start),
+        });
+        if let Err(failure) = &verdict {
+            printed["error"] = json!(failure.to_json(console.language()));
+        }
+        console.json(&printed)?;
     } else {
         for check in &result.checks {
             let mark = if check.holds {
@@ -67,27 +80,40 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
             } else {
                 console.text("FAILED", "不成立")
             };
-            console.print(format_args!("{mark}  {}", check.what))?;
+            console.print(format_args!("{mark}  {}", console.translate(&check.what)))?;
             if let Some(difference) = &check.difference {
-                console.print(format_args!("        {difference}"))?;
+                console.print(format_args!("        {}", console.translate(difference)))?;
             }
         }
     }
-    match (result.verdict(), result.repeated_by) {
+    verdict
+}
+
+#[derive(Serialize)]
+struct JsonCheck<'a> {
+    #[serde(flatten)]
+    check: &'a Check,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<JsonError>,
+}
+
+fn verdict(result: &Verification) -> Result<(), Failure> {
+    match (result.verdict(), &result.repeated_by) {
         (Some(true), _) => Ok(()),
-        (None, Some(engine)) => Err(Failure::OtherVersion(match console.lang() {
-            Lang::En => format!(
+        (None, Some(engine)) => Err(Failure::Coded(
+            3,
+            message!(
+                "verify.other_version",
                 "the files match the receipt, but this version does not reproduce the release: it \
-                 was made under the rules of {engine}; verify it with that version"
+                 was made under the rules of {engine}; verify it with that version",
+                "文件与回执一致，但当前版本无法重现此发布：它依 {engine} 的规则生成，\
+                 请用该版本核验"
             ),
-            Lang::Zh => format!(
-                "文件与回执一致，但当前版本无法重现此发布：它依 {engine} 的规则生成，请用该版本核验"
-            ),
-        })),
-        _ => Err(Failure::Refused(
-            console
-                .text("the receipt does not hold for this release", "回执与此发布包不符")
-                .to_owned(),
         )),
+        _ => Err(Failure::refusal(message!(
+            "verify.failed",
+            "the receipt does not hold for this release",
+            "回执与此发布包不符"
+        ))),
     }
 }

@@ -1,8 +1,14 @@
 //! Explains wrong usage in Chinese.
 
-use std::error::Error as _;
+use std::error::Error;
+use std::num::ParseIntError;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use medveil_clinical::dataset::UnknownFormat;
+use medveil_deid::assess::RecipientError;
+use medveil_deid::detect::Language;
+use medveil_deid::utility::WorkloadError;
+use medveil_errors::{Coded, Message, phrase, recall};
 
 /// The fault of the command line in Chinese. `None` for results that are no errors, such as
 /// `--help`.
@@ -36,7 +42,7 @@ pub(super) fn explain(error: &clap::Error) -> Option<String> {
         _ => return None,
     };
     if let Some(source) = error.source() {
-        problem.push_str(&format!("：{source}"));
+        problem.push_str(&format!("：{}", cause(source).in_language(Language::Zh)));
     }
     if error.get(ContextKind::ValidValue).is_some() {
         problem.push_str(&format!("，可选值：{}", say(ContextKind::ValidValue)));
@@ -55,6 +61,19 @@ pub(super) fn explain(error: &clap::Error) -> Option<String> {
         _ => String::new(),
     };
     Some(format!("错误：{problem}\n\n{usage}详见 `--help`。"))
+}
+
+/// The error of a value parser, whose type clap has erased.
+fn cause(error: &(dyn Error + 'static)) -> Message {
+    if error.is::<ParseIntError>() {
+        return phrase!("expected an integer in range", "应为有效范围内的整数");
+    }
+    error
+        .downcast_ref()
+        .map(UnknownFormat::to_message)
+        .or_else(|| error.downcast_ref().map(RecipientError::to_message))
+        .or_else(|| error.downcast_ref().map(WorkloadError::to_message))
+        .unwrap_or_else(|| recall(&error.to_string()))
 }
 
 #[cfg(test)]

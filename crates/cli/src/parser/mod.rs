@@ -7,16 +7,18 @@ use std::ffi::OsString;
 use std::io::Write as _;
 
 use clap::{Command, CommandFactory, FromArgMatches, ValueEnum};
+use medveil_errors::Message;
 
 use crate::command_line::Cli;
-use crate::console::Lang;
+use crate::console::{Console, Lang};
+use crate::failure::Failure;
 use chinese_errors::explain;
 use chinese_help::in_chinese;
 
 /// Parses the command line. Help and errors are in the user's language. Ends the process on
 /// `--help` and on wrong usage.
 pub fn parse() -> (Cli, clap::ArgMatches) {
-    let lang = language_named(std::env::args_os().skip(1)).unwrap_or_else(Lang::of_locale);
+    let lang = language();
     let mut command = command(lang);
     let parsed =
         command.try_get_matches_from_mut(with_stdin(std::env::args_os())).and_then(|matches| {
@@ -24,6 +26,19 @@ pub fn parse() -> (Cli, clap::ArgMatches) {
                 Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
             Ok((cli, matches))
         });
+    if let Err(error) = &parsed
+        && error.use_stderr()
+        && wants_json_errors()
+    {
+        let english = error.to_string();
+        let chinese = explain(error).unwrap_or_else(|| english.clone());
+        let message = Message::new(
+            "usage.invalid",
+            english.trim_start_matches("error: ").trim_end(),
+            chinese.trim_start_matches("错误："),
+        );
+        Console::new(Some(lang)).json_error(&Failure::invalid(message));
+    }
     parsed.unwrap_or_else(|error| match explain(&error) {
         Some(problem) if lang == Lang::Zh => {
             // A closed stderr must not change the exit code.
@@ -32,6 +47,20 @@ pub fn parse() -> (Cli, clap::ArgMatches) {
         }
         _ => error.exit(),
     })
+}
+
+/// The user's language, even if the command line is invalid.
+pub fn language() -> Lang {
+    language_named(std::env::args_os().skip(1)).unwrap_or_else(Lang::of_locale)
+}
+
+/// Whether the command is `scan`, `deid` or `verify` with `--json`, even if the rest is invalid.
+pub fn wants_json_errors() -> bool {
+    let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let mut words = words.take_while(|word| word != "--");
+    let command = words.find(|word| !word.starts_with('-') && Lang::from_str(word, false).is_err());
+    matches!(command.as_deref(), Some("scan" | "deid" | "verify"))
+        && words.any(|word| word == "--json")
 }
 
 /// The command line with its help in a language.

@@ -347,7 +347,7 @@ fn a_population_table_is_counted() {
     home.ok(&arguments("t.csv", "presence.csv", &[&options[..], &presence].concat()));
     let said = home.run(&arguments("t.csv", "out3.csv", &["--model", "k-map=6"]));
     assert!(
-        said.code == Some(2) && said.stderr.contains("needs a table of the population"),
+        said.code == Some(2) && said.stderr.contains("needs a population table"),
         "{}",
         said.all()
     );
@@ -536,11 +536,7 @@ fn a_value_that_its_hierarchy_lacks_is_named_by_row_and_column() {
         &home,
         &said,
         2,
-        &[
-            "t.csv",
-            "row 3, column 3 `ward`",
-            "the hierarchy of this column does not have the value",
-        ],
+        &["t.csv", "row 3, column 3 `ward`", "the value is not in this column's hierarchy"],
     );
 }
 
@@ -597,7 +593,7 @@ fn a_criterion_needs_its_sensitive_attribute() {
     };
     refuses(
         &["--model", "distinct-l=2"],
-        "`distinct-l=2` is about a sensitive attribute, and none is named",
+        "`distinct-l=2` needs a sensitive attribute, but none is specified",
     );
     refuses(
         &["--model", "note:t=0.2", "--sensitive", "diagnosis"],

@@ -197,7 +197,7 @@ fn impossible_dates_are_named_by_cell() {
         ["2023-02-30", "2023-13-01", "0000-00-00", "1900-02-29", "2023-02-28T25:00:00Z", MARK]
     {
         let text = format!("pid,day,num\n{MARK},{date},1\n");
-        refuses("t.csv", text, &["row 2, column 2 `day`", "not a date of the calendar"]);
+        refuses("t.csv", text, &["row 2, column 2 `day`", "not a valid date"]);
     }
 }
 
@@ -269,7 +269,7 @@ fn output_inside_input_and_output_that_exists_are_refused() {
     for out in ["in/out", "in", "in/../in/out", "."] {
         // This is refused even with `--overwrite`.
         let said = home.run(&[&args(out)[..], &["--overwrite"]].concat());
-        unusable(&home, &said, &["lie inside one another"]);
+        unusable(&home, &said, &["overlap"]);
     }
     assert_eq!(super::names(&home.path("in")), ["t.csv"]);
     std::fs::create_dir(home.path("full")).unwrap();

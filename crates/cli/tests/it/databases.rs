@@ -69,7 +69,7 @@ fn a_query_goes_through_every_command_and_back_into_the_database() {
         // The name of the release is that of the raw table.
         let said = home.run(&[&["deid"][..], &into, &plan].concat());
         assert!(
-            said.code == Some(2) && said.stderr.contains("`visits` is in the database already"),
+            said.code == Some(2) && said.stderr.contains("`visits` already exists"),
             "{}",
             said.stderr
         );
@@ -133,7 +133,7 @@ fn a_database_that_is_named_wrongly_is_told_without_its_password() {
         (&["odbc:DSN=his;PWD=hunter2", "--table", "visits"][..], "`PWD` holds a secret"),
         (&["odbc:DSN=his"], "say what to read of the database"),
         (&["plan.toml", "--table", "visits"], "need a database"),
-        (&["odbc:DSN=his", "--query", "q.sql"], "only queries that read are run"),
+        (&["odbc:DSN=his", "--query", "q.sql"], "only read-only queries are allowed"),
         (&["odbc:DSN=his", "--query", "absent.sql"], "absent.sql"),
         (
             &["odbc:DSN=his", "--table", "visits", "--table", "visits"],

@@ -14,6 +14,7 @@ mod contracts;
 mod custody;
 mod databases;
 mod emergencies;
+mod error_codes;
 mod hierarchies;
 mod images;
 mod joint_jobs;

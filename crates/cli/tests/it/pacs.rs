@@ -55,7 +55,7 @@ fn images_of_a_pacs_are_saved_released_and_verified() {
     for (credentials, more, told) in [
         ("token=s3cret", &saved[..], "`token=env:VARIABLE`"),
         ("token=env:TOKEN", &[], "--save-extract"),
-        ("", &saved, "it answers 401"),
+        ("", &saved, "the server returned 401"),
     ] {
         let said = deid(credentials, more);
         assert!(said.code == Some(2) && said.stderr.contains(told), "{}", said.all());

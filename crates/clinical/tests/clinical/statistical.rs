@@ -32,6 +32,6 @@ fn a_file_that_ends_within_its_records_is_refused() {
         let (bytes, cut) = (std::fs::read(&path).unwrap(), folder.path().join("cut"));
         std::fs::write(&cut, &bytes[..bytes.len() - 160]).unwrap();
         let error = discover(&[cut]).map(|_| path).unwrap_err().to_string();
-        assert!(error.ends_with("damaged or was cut off"), "{error}");
+        assert!(error.ends_with("damaged or truncated"), "{error}");
     }
 }

@@ -178,7 +178,7 @@ fn compressed_files_are_released_compressed() {
         let receipt = home.path(&format!("out-{name}/receipt.json"));
         let found = verify(&receipt, None, &runs::job(&AtomicBool::new(false))).unwrap();
         assert!(
-            !found.holds() && format!("{:?}", found.checks).contains("cut off"),
+            !found.holds() && format!("{:?}", found.checks).contains("truncated"),
             "{:?}",
             found.checks
         );

@@ -166,7 +166,7 @@ fn without_raw_strings(text: &str) -> String {
 }
 
 /// The Rust files below a folder of `crates`, with their texts.
-fn sources(folder: &str) -> Vec<(PathBuf, String)> {
+pub(crate) fn sources(folder: &str) -> Vec<(PathBuf, String)> {
     let mut paths = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder)];
     let mut found = Vec::new();
     while let Some(path) = paths.pop() {

@@ -9,6 +9,7 @@ mod builtin_plans;
 mod codes;
 mod detect;
 mod end_to_end;
+mod error_codes;
 mod fhir_bundles;
 mod ledger_signatures;
 mod microsoft;

@@ -71,7 +71,7 @@ pub(super) const METHOD: Method = Method {
         super::day("at", &action.at)?;
         match action.top {
             1..=150 => Ok(Box::new(action)),
-            _ => Err(ParameterError("`top` must be from 1 to 150".into())),
+            _ => Err(invalid_parameter!("`top` must be from 1 to 150", "`top` 须在 1 到 150 之间")),
         }
     },
 };

@@ -47,7 +47,10 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: CleanPixels = super::parameters(value)?;
         if action.areas.iter().any(|[.., width, height]| *width == 0 || *height == 0) {
-            return Err(ParameterError("an area needs a width and a height above 0".into()));
+            return Err(invalid_parameter!(
+                "an area needs a width and a height above 0",
+                "区域的宽和高须大于 0"
+            ));
         }
         Ok(Box::new(action))
     },

@@ -9,6 +9,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use medveil_errors::Coded;
 use medveil_notes::{Cleaner, Key, Known, LanguageModel, Model, StandIns, Surrogates, Tags};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -113,7 +114,10 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: CleanText = super::parameters(value)?;
         if action.caution > 100 {
-            return Err(ParameterError("`caution` must be from 0 to 100".into()));
+            return Err(invalid_parameter!(
+                "`caution` must be from 0 to 100",
+                "`caution` 须在 0 到 100 之间"
+            ));
         }
         Ok(Box::new(action))
     },
@@ -122,7 +126,7 @@ pub(super) const METHOD: Method = Method {
 impl CleanText {
     fn language(&self) -> Result<Option<&'static LanguageModel>, ParameterError> {
         let model = self.language_model.then(LanguageModel::installed).transpose();
-        model.map_err(|error| ParameterError(error.to_string()))
+        model.map_err(|error| ParameterError(error.to_message().into()))
     }
 }
 

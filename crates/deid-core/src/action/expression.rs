@@ -15,6 +15,7 @@
 use std::cmp::Ordering;
 use std::fmt;
 
+use medveil_errors::{Coded, Message, message, recall};
 use medveil_identifiers::decimal::Decimal;
 use regex::Regex;
 
@@ -26,21 +27,17 @@ use crate::fhirpath::{self, Form, Operator, SyntaxError};
 pub(super) struct Expression(Node);
 
 /// The reason why a text is no valid expression.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
+#[error("column {column}: {message}")]
+#[coded(message, "第 {column} 列：{message}")]
 pub(super) struct ExpressionError {
     column: usize,
-    message: String,
-}
-
-impl fmt::Display for ExpressionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "column {}: {}", self.column, self.message)
-    }
+    message: Message,
 }
 
 impl From<SyntaxError> for ExpressionError {
     fn from(error: SyntaxError) -> Self {
-        ExpressionError { column: error.column, message: error.fault.to_string() }
+        ExpressionError { column: error.column, message: error.fault.to_message() }
     }
 }
 
@@ -396,7 +393,7 @@ impl Node {
     fn of(part: fhirpath::Node) -> Result<Node, ExpressionError> {
         let found = part.found();
         let column = part.column;
-        let fault = |message: &str| Err(ExpressionError { column, message: message.to_owned() });
+        let fault = |message| Err(ExpressionError { column, message });
         Ok(match part.form {
             Form::This => Node::This,
             Form::Nothing => Node::Literal(Item::Nothing),
@@ -405,12 +402,22 @@ impl Node {
             Form::Number(digits) => match Decimal::parse(&digits) {
                 Ok(number) => Node::Literal(Item::Number(number)),
                 Err(_) => {
-                    return fault("a number of at most 18 digits and 18 decimals is expected");
+                    return fault(message!(
+                        "plan.expression",
+                        "a number of at most 18 digits and 18 decimals is expected",
+                        "此处应为不超过 18 位数字和 18 位小数的数值"
+                    ));
                 }
             },
             Form::Date(date) => match Moment::parse(&date) {
                 Some(moment) => Node::Literal(Item::Date(moment)),
-                None => return fault("a date is written as @2020, @2020-01 or @2020-01-31"),
+                None => {
+                    return fault(message!(
+                        "plan.expression",
+                        "a date is written as @2020, @2020-01 or @2020-01-31",
+                        "日期应写作 @2020、@2020-01 或 @2020-01-31"
+                    ));
+                }
             },
             Form::Negative(inner) => Node::Negate(Box::new(Node::of(*inner)?)),
             Form::Operation(operator, parts) => {
@@ -419,13 +426,21 @@ impl Node {
                     Operator::Union => Node::Set(parts),
                     Operator::And | Operator::Or => Node::Truth(operator == Operator::And, parts),
                     Operator::Is | Operator::As => {
-                        return fault("a condition sees only a value, which has no type of FHIR");
+                        return fault(message!(
+                            "plan.expression",
+                            "a condition sees only a value, which has no FHIR type",
+                            "条件只能访问单个值，不能判断 FHIR 类型"
+                        ));
                     }
                     _ => {
                         let right = parts.pop().map(Box::new);
                         let left = parts.pop().map(Box::new);
                         let (Some(left), Some(right)) = (left, right) else {
-                            return fault("an operator needs two sides");
+                            return fault(message!(
+                                "plan.expression",
+                                "an operator needs two operands",
+                                "运算符需要两个操作数"
+                            ));
                         };
                         Node::Binary(operator, left, right)
                     }
@@ -437,8 +452,11 @@ impl Node {
                 Node::function(column, on, &name, arguments)?
             }
             Form::Name(..) | Form::Item(..) => {
-                return fault(&format!(
-                    "{found} cannot be named here: a condition sees only `$this`"
+                return fault(message!(
+                    "plan.expression",
+                    "{} cannot be named here: a condition sees only `$this`",
+                    "此处不能使用{}：条件只能访问 `$this`",
+                    recall(&found)
                 ));
             }
         })
@@ -451,10 +469,14 @@ impl Node {
         name: &str,
         arguments: Vec<Node>,
     ) -> Result<Node, ExpressionError> {
-        let fault = |message: String| ExpressionError { column, message };
+        let fault = |message| ExpressionError { column, message };
         let Some(name) = FUNCTIONS.into_iter().find(|known| *known == name) else {
             let all = FUNCTIONS.join(", ");
-            return Err(fault(format!("unknown function `{name}`; there are {all}")));
+            return Err(fault(message!(
+                "plan.expression",
+                "unknown function `{name}`; there are {all}",
+                "未知函数 `{name}`；可用：{all}"
+            )));
         };
         let (fewest, most) = match name {
             "startsWith" | "endsWith" | "contains" | "indexOf" | "matches" => (1, 1),
@@ -464,15 +486,28 @@ impl Node {
             _ => (0, 0),
         };
         if !(fewest..=most).contains(&arguments.len()) {
-            return Err(fault(format!("`{name}` takes {most} arguments")));
+            return Err(fault(message!(
+                "plan.expression",
+                "`{name}` takes {most} arguments",
+                "`{name}` 需要 {most} 个参数"
+            )));
         }
         let literal = |i: usize| match arguments.get(i) {
             Some(Node::Literal(Item::Text(text))) => Ok(text.clone()),
-            _ => Err(fault(format!("`{name}` takes texts written in quotes"))),
+            _ => Err(fault(message!(
+                "plan.expression",
+                "`{name}` takes quoted strings",
+                "`{name}` 的参数须为带引号的字符串"
+            ))),
         };
         let compiled = |text: String| {
-            Regex::new(&bytes_classes(&text))
-                .map_err(|_| fault(format!("the pattern of `{name}` cannot be read")))
+            Regex::new(&bytes_classes(&text)).map_err(|_| {
+                fault(message!(
+                    "plan.expression",
+                    "the pattern of `{name}` cannot be read",
+                    "`{name}` 的正则表达式无效"
+                ))
+            })
         };
         let function = match name {
             "matches" => Function::Matches(compiled(literal(0)?)?),

@@ -4,6 +4,7 @@
 //! exactly, without floats, on the value's own decimal grid. The result is clamped again.
 //! [medveil_privacy] describes the mechanism, its proof, and what the key holder learns.
 
+use medveil_errors::Coded;
 use medveil_privacy::{GaussianMechanism, GridError};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -88,7 +89,7 @@ pub(super) const METHOD: Method = Method {
 impl Gaussian {
     fn mechanism(&self) -> Result<GaussianMechanism, ParameterError> {
         GaussianMechanism::new(self.epsilon, self.delta, self.lower, self.upper, self.decimals)
-            .map_err(|error| ParameterError(error.to_string()))
+            .map_err(|error| ParameterError(error.to_message().into()))
     }
 }
 

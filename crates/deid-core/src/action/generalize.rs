@@ -25,6 +25,8 @@ pub(crate) mod bins;
 
 use std::collections::BTreeMap;
 
+use medveil_errors::Message;
+use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value};
 
@@ -241,7 +243,6 @@ enum DateClass {
 impl Generalize {
     /// Chooses the hierarchy. `as_of` is the day for which ages are computed.
     fn generalizer(&self, kind: Option<Kind>, as_of: Date) -> Result<Generalizer, ParameterError> {
-        let fault = |message: String| Err(ParameterError(message));
         let edges = Edges {
             origin: self.origin.as_ref().or(self.bottom.as_ref()),
             bottom: self.bottom.as_ref(),
@@ -251,21 +252,33 @@ impl Generalize {
         if [self.to.is_some(), self.bin.is_some(), has_map].iter().filter(|given| **given).count()
             > 1
         {
-            return fault("`to`, `bin` and `map` exclude each other".into());
+            return Err(invalid_parameter!(
+                "`to`, `bin` and `map` are mutually exclusive",
+                "`to`、`bin` 和 `map` 不能同时使用"
+            ));
         }
         if self.other.is_some() && !has_map {
-            return fault("`other` belongs to `map`".into());
+            return Err(invalid_parameter!(
+                "`other` requires `map`",
+                "`other` 须与 `map` 一起使用"
+            ));
         }
         if has_map {
             if self.origin.is_some() || self.bottom.is_some() || self.top.is_some() {
-                return fault("`map` and `origin`, `bottom`, `top` exclude each other".into());
+                return Err(invalid_parameter!(
+                    "`map` cannot be combined with `origin`, `bottom` or `top`",
+                    "`map` 不能与 `origin`、`bottom`、`top` 同时使用"
+                ));
             }
             return Ok(Generalizer::Map { map: self.map.clone(), other: self.other.clone() });
         }
         let ages = kind == Some(Kind::Age);
         let Some(to) = self.to.as_deref() else {
             if self.bin.is_none() && self.top.is_none() && self.bottom.is_none() {
-                return fault("say `to`, `bin`, `bottom`, `top` or `map`".into());
+                return Err(invalid_parameter!(
+                    "set `to`, `bin`, `bottom`, `top` or `map`",
+                    "请设置 `to`、`bin`、`bottom`、`top` 或 `map`"
+                ));
             }
             return Bins::new(self.bin.as_ref(), &edges, ages).map(Generalizer::Number);
         };
@@ -287,7 +300,10 @@ impl Generalize {
             _ => None,
         };
         if self.origin.is_some() || self.bottom.is_some() {
-            return fault(format!("`origin` and `bottom` belong to numbers, not to `{to}`"));
+            return Err(invalid_parameter!(
+                "`origin` and `bottom` apply to numbers, not to `{to}`",
+                "`origin` 和 `bottom` 只适用于数值，不适用于 `{to}`"
+            ));
         }
         if let Some(class) = class {
             let oldest =
@@ -295,7 +311,10 @@ impl Generalize {
             return Ok(Generalizer::Date(class, oldest));
         }
         if self.top.is_some() {
-            return fault(format!("`top` belongs to numbers and dates, not to `{to}`"));
+            return Err(invalid_parameter!(
+                "`top` applies to numbers and dates, not to `{to}`",
+                "`top` 只适用于数值和日期，不适用于 `{to}`"
+            ));
         }
         Ok(match to {
             "province" if kind == Some(Kind::Postcode) => {
@@ -313,7 +332,13 @@ impl Generalize {
             "category" => Generalizer::Icd10(icd10::To::Category),
             "block" => Generalizer::Icd10(icd10::To::Block),
             "chapter" => Generalizer::Icd10(icd10::To::Chapter),
-            _ => return fault(format!("`to` must be one of: {}", METHOD.parameters[0].doc.en)),
+            _ => {
+                return Err(invalid_parameter!(
+                    "`to` must be one of: {}",
+                    "`to` 须为以下之一：{}",
+                    Message::from(Words::from(METHOD.parameters[0].doc))
+                ));
+            }
         })
     }
 }
@@ -326,9 +351,9 @@ impl OldestBirthYears {
             .or_else(|| top.as_f64().filter(|top| top.fract() == 0.0).map(|top| top as i64));
         match top.and_then(|top| i32::try_from(top).ok()) {
             Some(top @ 1..=150) => Ok(OldestBirthYears { newest: as_of.year() - top }),
-            _ => Err(ParameterError(
-                "`top` must be an age in whole years, from 1 to 150, where dates are generalized"
-                    .into(),
+            _ => Err(invalid_parameter!(
+                "`top` must be an age in whole years, from 1 to 150, where dates are generalized",
+                "`top` 须为 1 到 150 之间的整数年龄"
             )),
         }
     }
@@ -587,18 +612,18 @@ mod tests {
     #[test]
     fn contradicting_parameters_are_refused() {
         let fault = |value| (METHOD.parse)(value).unwrap_err().0;
-        assert!(fault(json!({})).contains("say `to`"));
+        assert!(fault(json!({})).contains("set `to`"));
         assert!(fault(json!({ "to": "galaxy" })).contains("`to` must be"));
-        assert!(fault(json!({ "to": "year", "map": { "a": "b" } })).contains("exclude"));
+        assert!(fault(json!({ "to": "year", "map": { "a": "b" } })).contains("mutually exclusive"));
         for as_of in ["soon", "2026", "2026-02-30", "2026-12-31T00:00:00Z"] {
             assert!(fault(json!({ "to": "year", "as-of": as_of })).contains("as-of"), "{as_of}");
         }
-        assert!(fault(json!({ "to": "year", "bin": 5 })).contains("exclude"));
+        assert!(fault(json!({ "to": "year", "bin": 5 })).contains("mutually exclusive"));
         assert!(fault(json!({ "to": "province", "top": 90 })).contains("province"));
         assert!(fault(json!({ "to": "block", "bottom": 1 })).contains("block"));
         assert!(fault(json!({ "to": "year", "bottom": 18 })).contains("bottom"));
         assert!(fault(json!({ "to": "year", "top": 89.5 })).contains("whole years"));
-        assert!(fault(json!({ "map": { "a": "b" }, "top": 90 })).contains("exclude"));
+        assert!(fault(json!({ "map": { "a": "b" }, "top": 90 })).contains("cannot be combined"));
         assert!(fault(json!({ "top": 90, "other": "*" })).contains("other"));
         assert!(fault(json!({ "to": "0" })).contains("width"));
     }

@@ -47,7 +47,10 @@ pub(super) const METHOD: Method = Method {
         let action: Hash = super::parameters(value)?;
         match action.length {
             16..=64 => Ok(Box::new(action)),
-            _ => Err(ParameterError("`length` must be from 16 to 64".into())),
+            _ => Err(invalid_parameter!(
+                "`length` must be from 16 to 64",
+                "`length` 须在 16 到 64 之间"
+            )),
         }
     },
 };

@@ -28,9 +28,10 @@ pub(super) const METHOD: Method = Method {
 
 fn nothing(map: Map<String, Value>) -> Result<Box<dyn Action>, ParameterError> {
     match map.keys().next() {
-        Some(name) => {
-            Err(ParameterError(format!("unknown field `{name}`: `keep` has no parameters")))
-        }
+        Some(name) => Err(invalid_parameter!(
+            "unknown field `{name}`: `keep` has no parameters",
+            "未知字段 `{name}`：`keep` 没有参数"
+        )),
         None => Ok(Box::new(Keep)),
     }
 }

@@ -4,6 +4,7 @@
 //! exactly, without floats, on the value's own decimal grid. The result is clamped again.
 //! [medveil_privacy] describes the mechanism, its proof, and what the key holder learns.
 
+use medveil_errors::Coded;
 use medveil_privacy::{GridError, LaplaceMechanism};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -77,7 +78,7 @@ pub(super) const METHOD: Method = Method {
 impl Laplace {
     fn mechanism(&self) -> Result<LaplaceMechanism, ParameterError> {
         LaplaceMechanism::new(self.epsilon, self.lower, self.upper, self.decimals)
-            .map_err(|error| ParameterError(error.to_string()))
+            .map_err(|error| ParameterError(error.to_message().into()))
     }
 }
 

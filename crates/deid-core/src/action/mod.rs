@@ -16,6 +16,7 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::{Coded, parser_error, recall};
 use medveil_identifiers::decimal::{Decimal, DecimalError};
 use serde_json::{Number, Value};
 
@@ -237,8 +238,9 @@ pub enum Shape {
 }
 
 /// The reason why the parameters of an action are refused.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error("{0}")]
+#[coded(recall(_0).or_code("plan.parameter"))]
 pub struct ParameterError(pub String);
 
 /// An action with its parameters. It is data, and can be compared by its JSON form.
@@ -483,51 +485,62 @@ pub enum Effect {
 
 /// The reason why a value cannot be transformed. It does not contain the value. The caller adds the
 /// place.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, BorshSerialize, BorshDeserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded, BorshSerialize, BorshDeserialize,
+)]
 pub enum Refusal {
     /// The value is not a valid date in any known spelling.
-    #[error("not a date of the calendar")]
+    #[error("not a valid date")]
+    #[coded("value.date", "不是有效的日期")]
     NotADate,
     /// The value may be several dates, and its column doesn't show which one.
-    #[error(
-        "the date can be read day first or month first, and the column does not tell which; say it \
-         with `--date-order`"
-    )]
+    #[error("the date can be read day first or month first; specify the order with `--date-order`")]
+    #[coded("value.date_order", "无法确定日期是日在前还是月在前；请用 `--date-order` 指定")]
     DateOrder,
     /// A spreadsheet has rounded the number.
     #[error(
         "a spreadsheet has rounded this number, and its last digits are lost; export the table \
          again with the column as text"
     )]
+    #[coded("value.rounded", "电子表格已将该数字舍入，末位丢失；请将该列设为文本后重新导出")]
     Rounded,
     /// Shifting would leave the years 1 to 9999.
-    #[error("the shifted date would leave the years 1 to 9999")]
+    #[error("the shifted date is outside the years 1 to 9999")]
+    #[coded("value.overflow", "平移后的日期超出公元 1 至 9999 年")]
     DateOverflow,
     /// The value is not a plain decimal number. NaN, infinity and exponents are not accepted.
     #[error("not a plain decimal number")]
+    #[coded("value.number", "不是普通的十进制数")]
     NotANumber,
     /// The number has more digits than the grid of the action.
     #[error("number too large for the declared precision")]
+    #[coded("value.overflow", "数值超出所声明的精度")]
     NumberOverflow,
     /// The value has letters that would stay readable.
     #[error(
-        "letters other than A to Z have no format-preserving encryption and would stay readable"
+        "format-preserving encryption supports only the letters A to Z; others would stay \
+         readable"
     )]
+    #[coded("value.encryption", "含 A 至 Z 以外的字母，无法做保留格式加密")]
     ForeignLetters,
     /// The value is not in the hierarchy or code system.
     #[error("not a known {0}")]
+    #[coded("value.unknown", "不是已知的{}", unknown_in_chinese(_0))]
     Unknown(#[borsh(deserialize_with = "read_name")] &'static str),
     /// The patient of the record is not known.
     #[error("the record's patient is not known, so its dates cannot be shifted consistently")]
+    #[coded("value.no_patient", "无法确定该记录属于哪位患者，因此无法一致地平移日期")]
     NoSubject,
     /// The value is too short for format-preserving encryption (NIST SP 800-38G: radix^length must
     /// be at least 1,000,000).
     #[error(
         "too short for format-preserving encryption: fewer than 1,000,000 values have this format"
     )]
+    #[coded("value.encryption", "过短，无法做保留格式加密：此格式的取值不足 1,000,000 个")]
     DomainTooSmall,
     /// The value is too long for its place.
     #[error("too long: {actual} bytes, at most {limit} fit")]
+    #[coded("value.too_long", "过长：共 {actual} 字节，最多 {limit} 字节")]
     TooLong {
         /// The length of the value in bytes.
         actual: usize,
@@ -536,9 +549,13 @@ pub enum Refusal {
     },
     /// The plan asks for the consortium's pseudonym, and the members have not computed this one.
     #[error(
-        "this patient has no pseudonym of the consortium in this study; check `--study`, and add a \
-         table with the patient's identity number to the inputs, or run `medveil linkage make` on \
-         it"
+        "this patient has no consortium pseudonym in this study; check `--study`, and add a table \
+         with the patient's identity number to the inputs, or run `medveil linkage make` on it"
+    )]
+    #[coded(
+        "value.unlinked",
+        "该患者在此研究中尚无联盟假名；请检查 `--study`，并在输入中加入含其身份证号的表，\
+         或对该表运行 `medveil linkage make`"
     )]
     Unlinked,
 }
@@ -578,7 +595,8 @@ impl From<DecimalError> for Refusal {
 pub(crate) fn parameters<T: serde::de::DeserializeOwned>(
     value: Value,
 ) -> Result<T, ParameterError> {
-    serde_json::from_value(value).map_err(|error| ParameterError(error.to_string()))
+    serde_json::from_value(value)
+        .map_err(|error| ParameterError(parser_error(&error.to_string()).into()))
 }
 
 /// The number of a plan as it is written there (`0.1` is a tenth), without zeros at its end.
@@ -589,7 +607,10 @@ pub(crate) fn decimal_setting(name: &str, number: &Number) -> Result<Decimal, Pa
         .filter(|_| number.is_f64())
         .map_or_else(|| number.to_string(), |n| n.to_string());
     Decimal::parse(&text).map(Decimal::trimmed).map_err(|_| {
-        ParameterError(format!("`{name}` must be a number of at most 18 digits and 18 decimals"))
+        invalid_parameter!(
+            "`{name}` must be a number of at most 18 digits and 18 decimals",
+            "`{name}` 须为数值，且不超过 18 位数字和 18 位小数"
+        )
     })
 }
 
@@ -616,7 +637,12 @@ pub(crate) fn day_of_reckoning(
 pub(crate) fn day(name: &str, text: &str) -> Result<Date, ParameterError> {
     let whole = |parsed: &Parsed<'_>| parsed.precision == Precision::Day && parsed.time.is_empty();
     let day = Date::parse(text).filter(whole).map(|parsed| parsed.date);
-    day.ok_or_else(|| ParameterError(format!("`{name}` must be a day, such as \"2026-12-31\"")))
+    day.ok_or_else(|| {
+        invalid_parameter!(
+            "`{name}` must be a day, such as \"2026-12-31\"",
+            "`{name}` 须为日期，如 \"2026-12-31\""
+        )
+    })
 }
 
 const EPSILON: Text = Text {
@@ -645,6 +671,24 @@ pub(crate) fn beyond_default<T: serde::Serialize + Default>(value: &T) -> Value 
     Value::Object(
         to_map(value).into_iter().filter(|(name, v)| default.get(name) != Some(v)).collect(),
     )
+}
+
+/// The subject of [`Refusal::Unknown`], which is made for each value and so is not formatted.
+fn unknown_in_chinese(what: &str) -> &'static str {
+    match what.split([':', ',']).next().unwrap_or_default() {
+        "ICD-10 code" => " ICD-10 编码",
+        "ZIP code" => "美国邮政编码",
+        "postcode" => "邮政编码",
+        "level of a postcode" => "邮政编码层级（只能泛化到省）",
+        "division or address" => "行政区划或地址",
+        "value of the map" => "对照表取值",
+        "birth date" => "出生日期（晚于年龄计算基准日）",
+        "age" => "年龄（应为 0 至 150 岁）",
+        "key" => "编号（疑似已被电子表格舍入）",
+        "UID" => " UID",
+        "id of FHIR" => " FHIR id（只能含字母、数字、`-` 和 `.`）",
+        _ => "取值",
+    }
 }
 
 #[cfg(test)]

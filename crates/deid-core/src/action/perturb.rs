@@ -88,11 +88,17 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: Perturb = super::parameters(value)?;
         if !action.span.as_f64().is_some_and(|span| (0.0..=1e9).contains(&span)) {
-            return Err(ParameterError("`span` must be from 0 to 1e9".into()));
+            return Err(invalid_parameter!(
+                "`span` must be from 0 to 1e9",
+                "`span` 须在 0 到 1e9 之间"
+            ));
         }
         decimal_setting("span", &action.span)?;
         if action.decimals > 28 {
-            return Err(ParameterError("`decimals` must be from 0 to 28".into()));
+            return Err(invalid_parameter!(
+                "`decimals` must be from 0 to 28",
+                "`decimals` 须在 0 到 28 之间"
+            ));
         }
         Ok(Box::new(action))
     },

@@ -21,6 +21,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use medveil_errors::{Message, message, phrase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -204,22 +205,27 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: Pseudonymize = super::parameters(value)?;
         if !(8..=48).contains(&action.length) {
-            return Err(ParameterError("`length` must be from 8 to 48".into()));
+            return Err(invalid_parameter!(
+                "`length` must be from 8 to 48",
+                "`length` 须在 8 到 48 之间"
+            ));
         }
         if action.reversible
             && action.alphabet != Alphabet::Auto
             && action.alphabet != Alphabet::Base32
         {
-            return Err(ParameterError(
-                "reversible pseudonyms are written in base32: leave `alphabet` out".into(),
+            return Err(invalid_parameter!(
+                "reversible pseudonyms are written in base32: leave `alphabet` out",
+                "可逆假名固定使用 base32；请去掉 `alphabet`"
             ));
         }
         let computed = action.reversible || action.alphabet == Alphabet::Preserve;
         if action.codes == Codes::Random && computed {
-            return Err(ParameterError(
+            return Err(invalid_parameter!(
                 "`codes = \"random\"` excludes `reversible` and `alphabet = \"preserve\"`, which \
-                 are computed from the value"
-                    .into(),
+                 are computed from the value",
+                "`codes = \"random\"` 不能与 `reversible` 或 `alphabet = \"preserve\"` 同时使用，\
+                 后两者由原值计算得出"
             ));
         }
         let is_local = computed
@@ -227,10 +233,11 @@ pub(super) const METHOD: Method = Method {
             || action.scope == Scope::File
             || action.namespace.is_some();
         if action.linkage == Linkage::Consortium && is_local {
-            return Err(ParameterError(
+            return Err(invalid_parameter!(
                 "`linkage = \"consortium\"` excludes `reversible`, `codes`, `namespace`, `scope` \
-                 and `alphabet = \"preserve\"`, whose results differ between hospitals"
-                    .into(),
+                 and `alphabet = \"preserve\"`, whose results differ between hospitals",
+                "`linkage = \"consortium\"` 不能与 `reversible`、`codes`、`namespace`、`scope` 或 \
+                 `alphabet = \"preserve\"` 同时使用，这些设置会使各医院的结果不同"
             ));
         }
         Ok(Box::new(action))
@@ -282,17 +289,26 @@ impl Action for Pseudonymize {
         if self.reversible {
             return Ok(Box::new(Reversible::new(site.study, &self.prefix).of_identities()));
         }
-        let table = |what: &str| {
-            let missing = format!("{what} are kept in a table beside a key file: give --key FILE");
-            site.study.codes().cloned().ok_or(ParameterError(missing))
+        let table = |what: Message| {
+            let missing = message!(
+                "key.required",
+                "{what} are kept in a table beside a key file: give --key FILE",
+                "{what}保存在密钥文件旁的对照表中；请提供 --key FILE"
+            );
+            site.study.codes().cloned().ok_or_else(|| ParameterError(missing.into()))
         };
         let local = || site.study.prf(&["pseudonym", namespace, scope]);
         let (origin, prf) = match (self.linkage, self.codes) {
             (Linkage::Local, Codes::Keyed) => (Origin::Keyed, local()),
-            (Linkage::Local, Codes::Random) => (Origin::Drawn(table("random codes")?), local()),
+            (Linkage::Local, Codes::Random) => {
+                (Origin::Drawn(table(phrase!("random codes", "随机码"))?), local())
+            }
             (Linkage::Consortium, _) => {
                 let used = Arc::clone(site.study.used_codes());
-                (Origin::Linked(table("linked pseudonyms")?, used), digests(site.study))
+                (
+                    Origin::Linked(table(phrase!("linked pseudonyms", "联盟假名"))?, used),
+                    digests(site.study),
+                )
             }
         };
         Ok(Box::new(Pseudonymizer {

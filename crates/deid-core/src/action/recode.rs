@@ -6,6 +6,7 @@
 //! with `otherwise = "keep"`. A condition that cannot be decided for a value counts as false. An
 //! example is a comparison of dates with different precision.
 
+use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -90,8 +91,17 @@ pub(super) const METHOD: Method = Method {
 impl Recode {
     fn compile(&self) -> Result<Vec<(Expression, Expression)>, ParameterError> {
         let parse = |i: usize, name: &str, text: &str| {
-            Expression::parse(text)
-                .map_err(|error| ParameterError(format!("case {}, `{name}`: {error}", i + 1)))
+            Expression::parse(text).map_err(|error| {
+                ParameterError(
+                    message!(
+                        error,
+                        "case {}, `{name}`: {error}",
+                        "第 {} 个分支的 `{name}`：{error}",
+                        i + 1
+                    )
+                    .into(),
+                )
+            })
         };
         let case = |(i, case): (usize, &Case)| {
             Ok((parse(i, "when", &case.when)?, parse(i, "value", &case.value)?))

@@ -114,13 +114,22 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: Redact = super::parameters(value)?;
         if day(&action.as_of).is_none() {
-            return Err(ParameterError("`as-of` must be a day, as in \"2026-12-31\"".into()));
+            return Err(invalid_parameter!(
+                "`as-of` must be a day, as in \"2026-12-31\"",
+                "`as-of` 须为日期，如 \"2026-12-31\""
+            ));
         }
         if action.restricted_zips.iter().any(String::is_empty) {
-            return Err(ParameterError("`restricted-zips` holds an empty text".into()));
+            return Err(invalid_parameter!(
+                "`restricted-zips` contains an empty string",
+                "`restricted-zips` 含有空字符串"
+            ));
         }
         if !action.partial.is_empty() && !action.with.is_empty() {
-            return Err(ParameterError("`with` and `partial` exclude each other".into()));
+            return Err(invalid_parameter!(
+                "`with` and `partial` are mutually exclusive",
+                "`with` 和 `partial` 不能同时使用"
+            ));
         }
         Ok(Box::new(action))
     },
@@ -316,7 +325,7 @@ mod tests {
     fn parameters_that_make_no_sense_are_refused() {
         let parse = |value| (super::METHOD.parse)(value).unwrap_err().to_string();
         assert!(parse(json!({ "as-of": "soon" })).contains("as-of"));
-        assert!(parse(json!({ "partial": ["date"], "with": "x" })).contains("exclude"));
+        assert!(parse(json!({ "partial": ["date"], "with": "x" })).contains("mutually exclusive"));
         assert!(parse(json!({ "restricted-zips": [""] })).contains("empty"));
     }
 }

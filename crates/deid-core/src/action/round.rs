@@ -54,11 +54,14 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: Round = super::parameters(value)?;
         if action.digits.is_some_and(|digits| !(1..=18).contains(&digits)) {
-            return Err(ParameterError("`digits` must be from 1 to 18".into()));
+            return Err(invalid_parameter!(
+                "`digits` must be from 1 to 18",
+                "`digits` 须在 1 到 18 之间"
+            ));
         }
         match decimal_setting("to", &action.to)?.mantissa {
             1.. => Ok(Box::new(action)),
-            _ => Err(ParameterError("`to` must be above 0".into())),
+            _ => Err(invalid_parameter!("`to` must be above 0", "`to` 须大于 0")),
         }
     },
 };

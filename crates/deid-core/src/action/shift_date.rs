@@ -84,7 +84,10 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: ShiftDate = super::parameters(value)?;
         if !(7..=3650).contains(&action.max_days) {
-            return Err(ParameterError("`max-days` must be from 7 to 3650".into()));
+            return Err(invalid_parameter!(
+                "`max-days` must be from 7 to 3650",
+                "`max-days` 须在 7 到 3650 之间"
+            ));
         }
         Ok(Box::new(action))
     },

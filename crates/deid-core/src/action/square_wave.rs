@@ -3,6 +3,7 @@
 //!
 //! [medveil_privacy] describes the mechanism, its proof, and what the key holder learns.
 
+use medveil_errors::Coded;
 use medveil_privacy::{GridError, SquareWaveMechanism};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -90,7 +91,7 @@ pub(super) const METHOD: Method = Method {
 impl SquareWave {
     fn mechanism(&self) -> Result<SquareWaveMechanism, ParameterError> {
         SquareWaveMechanism::new(self.epsilon, self.lower, self.upper, self.decimals, self.window)
-            .map_err(|error| ParameterError(error.to_string()))
+            .map_err(|error| ParameterError(error.to_message().into()))
     }
 }
 

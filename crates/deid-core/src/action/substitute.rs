@@ -59,9 +59,10 @@ pub(super) const METHOD: Method = Method {
     parse: |value| {
         let action: Substitute = super::parameters(value)?;
         match (action.with.is_null(), action.values.is_empty()) {
-            (true, true) | (false, false) => {
-                Err(ParameterError("say either `with` or `values`".into()))
-            }
+            (true, true) | (false, false) => Err(invalid_parameter!(
+                "set either `with` or `values`",
+                "请设置 `with` 或 `values` 其中之一"
+            )),
             _ => Ok(Box::new(action)),
         }
     },

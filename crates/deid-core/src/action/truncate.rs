@@ -58,9 +58,18 @@ pub(super) const METHOD: Method = Method {
         let action: Truncate = super::parameters(value)?;
         match (action.length, action.decimals) {
             (Some(1..=1000), None) | (None, Some(0..=18)) => Ok(Box::new(action)),
-            (Some(_), None) => Err(ParameterError("`length` must be from 1 to 1000".into())),
-            (None, Some(_)) => Err(ParameterError("`decimals` must be from 0 to 18".into())),
-            _ => Err(ParameterError("say either `length` or `decimals`".into())),
+            (Some(_), None) => Err(invalid_parameter!(
+                "`length` must be from 1 to 1000",
+                "`length` 须在 1 到 1000 之间"
+            )),
+            (None, Some(_)) => Err(invalid_parameter!(
+                "`decimals` must be from 0 to 18",
+                "`decimals` 须在 0 到 18 之间"
+            )),
+            _ => Err(invalid_parameter!(
+                "set either `length` or `decimals`",
+                "请设置 `length` 或 `decimals` 其中之一"
+            )),
         }
     },
 };

@@ -9,6 +9,7 @@
 //! Only for models that the assessment does not measure, the figures of the search count. The
 //! search has counted every class.
 
+use medveil_errors::recall;
 use medveil_words::counted;
 use serde::Serialize;
 
@@ -445,7 +446,9 @@ impl Breach {
                      {best}"
                 )
             }
-            Breach::NotSearched { reason } => format!("未能搜索泛化方案：{reason}"),
+            Breach::NotSearched { reason } => {
+                format!("未能搜索泛化方案：{}", recall(reason).in_language(Language::Zh))
+            }
         }
     }
 }

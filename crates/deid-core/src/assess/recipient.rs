@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 
+use medveil_errors::Coded;
 use serde::Serialize;
 
 use crate::kind::Text;
@@ -54,10 +55,15 @@ pub struct Context {
 }
 
 /// An invalid description of a recipient.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error(
     "invalid or repeated fact `{0}`: `controls` and `motive` take low, medium or high; \
      `prevalence` and `breach` take a number above 0 and at most 1"
+)]
+#[coded(
+    "usage.invalid",
+    "`{_0}` 无效或重复：`controls` 和 `motive` 可取 low、medium 或 high；\
+     `prevalence` 和 `breach` 须大于 0 且不超过 1"
 )]
 pub struct RecipientError(String);
 

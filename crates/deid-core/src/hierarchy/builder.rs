@@ -1,6 +1,7 @@
 //! Builds a hierarchy from values. All builders share this module.
 
 use medveil_anonymity::hierarchy::Assembly;
+use medveil_errors::Coded;
 use medveil_identifiers::decimal::DecimalError;
 
 use super::file::FileError;
@@ -25,12 +26,17 @@ pub(super) trait LabelBuilder {
 }
 
 /// The reason why a hierarchy cannot be built.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum BuildError {
     /// The builder cannot read a value.
     #[error(
         "value {number} (in the order given): {reason} (hierarchy `{hierarchy}`); to collect such \
-         values under one label, say `other` in the hierarchy"
+         values under one label, set `other` in the hierarchy"
+    )]
+    #[coded(
+        "hierarchy.value",
+        "第 {number} 个取值：{reason}（泛化层次 `{hierarchy}`）；如需将此类取值归为一类，\
+         请在泛化层次中设置 `other`"
     )]
     Value {
         /// The number of the value, from 1.
@@ -42,12 +48,14 @@ pub enum BuildError {
     },
     /// A hierarchy file does not have a value.
     #[error("value {number} (in the order given) is not in the hierarchy file")]
+    #[coded("hierarchy.value", "第 {number} 个取值不在泛化层次文件中")]
     Missing {
         /// The number of the value, from 1.
         number: usize,
     },
     /// The settings contradict each other.
     #[error("hierarchy `{hierarchy}`: {error}")]
+    #[coded(error, "泛化层次 `{hierarchy}`：{error}")]
     Settings {
         /// The builder.
         hierarchy: &'static str,
@@ -56,6 +64,7 @@ pub enum BuildError {
     },
     /// A hierarchy file is needed, but files are not available here.
     #[error("a hierarchy file cannot be read here; write the hierarchy into the plan")]
+    #[coded("hierarchy.missing", "此处无法读取泛化层次文件；请将泛化层次写入方案")]
     NoFiles,
     /// The hierarchy file cannot be used.
     #[error(transparent)]
@@ -66,19 +75,22 @@ pub enum BuildError {
 }
 
 /// The reason why a value has no place in a hierarchy. It does not contain the value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum Reason {
     /// The value has an unknown form.
     #[error(transparent)]
     Unreadable(#[from] Refusal),
     /// The number is outside `lower` and `upper`.
     #[error("a number outside `lower` and `upper`")]
+    #[coded("hierarchy.value", "数值不在 `lower` 与 `upper` 之间")]
     OutOfBounds,
     /// The interval is not within a single interval of the last level.
-    #[error("an interval that lies across the intervals of the hierarchy")]
+    #[error("an interval that spans several intervals of the hierarchy")]
+    #[coded("hierarchy.value", "该区间跨越了泛化层次中的多个区间")]
     Across,
     /// The code has another length.
-    #[error("{found} characters where `length` says {expected}")]
+    #[error("{found} characters, but `length` is {expected}")]
+    #[coded("hierarchy.value", "有 {found} 个字符，而 `length` 为 {expected}")]
     Length {
         /// The number of characters in the value.
         found: usize,
@@ -87,6 +99,7 @@ pub enum Reason {
     },
     /// The value is not in the list.
     #[error("not among the values of the hierarchy")]
+    #[coded("hierarchy.value", "不在泛化层次的取值之中")]
     Unlisted,
 }
 

@@ -139,17 +139,22 @@ impl Dates {
     }
 
     fn label_builder(&self) -> Result<DateLabels<'_>, ParameterError> {
-        let fault = |message: &str| Err(ParameterError(message.to_owned()));
         if self.levels.is_empty() || !self.levels.is_sorted_by(|finer, coarser| finer < coarser) {
-            return fault(
+            return Err(invalid_parameter!(
                 "`levels` must be periods that get longer, such as [\"month\", \"year\"]",
-            );
+                "`levels` 须为由短到长的时间单位，如 [\"month\", \"year\"]"
+            ));
         }
         let as_of = crate::action::day("as-of", &self.as_of)?;
         let newest = match self.top {
             None => None,
             Some(top @ 1..=150) => Some(as_of.year() - i32::from(top)),
-            Some(_) => return fault("`top` must be an age in whole years, from 1 to 150"),
+            Some(_) => {
+                return Err(invalid_parameter!(
+                    "`top` must be an age in whole years, from 1 to 150",
+                    "`top` 须为 1 到 150 之间的整数年龄"
+                ));
+            }
         };
         Ok(DateLabels { levels: &self.levels, order: self.order, newest })
     }

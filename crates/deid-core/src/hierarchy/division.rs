@@ -5,6 +5,7 @@
 //! those of codes are codes. A value that is wider than a level stays as it is at that level, such
 //! as `江苏省` at the level of districts.
 
+use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
@@ -92,8 +93,12 @@ impl Division {
 
     fn label_builder(&self) -> Result<DivisionLabels<'_>, ParameterError> {
         if self.levels.is_empty() || !self.levels.is_sorted_by(|narrow, wide| narrow < wide) {
-            let message =
-                "`levels` must be divisions that get wider, such as [\"prefecture\", \"province\"]";
+            let message = message!(
+                "plan.parameter",
+                "`levels` must be divisions that get wider, such as [\"prefecture\", \
+                 \"province\"]",
+                "`levels` 须为由小到大的行政区划，如 [\"prefecture\", \"province\"]"
+            );
             return Err(ParameterError(message.into()));
         }
         Ok(DivisionLabels(&self.levels))

@@ -10,6 +10,7 @@ use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 
 use medveil_anonymity::hierarchy::Assembly;
+use medveil_errors::{Coded, Message};
 use sha2::{Digest, Sha256};
 
 use super::{Hierarchy, HierarchyError};
@@ -31,10 +32,11 @@ pub struct FileError {
 }
 
 /// The kinds of errors in a hierarchy file or a folder of them.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 pub enum FileTrouble {
     /// Reading failed.
     #[error("cannot read: {0}")]
+    #[coded(_0, "无法读取：{_0}")]
     Read(#[from] std::io::Error),
     /// The file is no table of text.
     #[error(transparent)]
@@ -44,6 +46,7 @@ pub enum FileTrouble {
     Hierarchy(#[from] HierarchyError),
     /// The file is too large for memory.
     #[error("the hierarchy is larger than {limit} bytes")]
+    #[coded("hierarchy.too_large", "泛化层次超过 {limit} 字节")]
     TooLarge {
         /// The limit in bytes.
         limit: u64,
@@ -54,12 +57,22 @@ pub enum FileTrouble {
          `{column}.csv`",
         column.escape_debug()
     )]
+    #[coded(
+        "hierarchy.missing",
+        "列 `{0}` 没有泛化层次：未找到 `*hierarchy_{0}.csv` 或 `{0}.csv`",
+        column.escape_debug()
+    )]
     Missing {
         /// The column.
         column: String,
     },
     /// A column has several files.
     #[error("several hierarchies for column `{}`: {}", column.escape_debug(), names(files))]
+    #[coded(
+        "hierarchy.ambiguous",
+        "列 `{}` 有多个泛化层次：{}",
+        column.escape_debug(), names(files)
+    )]
     Ambiguous {
         /// The column.
         column: String,
@@ -69,6 +82,11 @@ pub enum FileTrouble {
     /// Two columns have the same file.
     #[error("the file `{}` is for columns `{}` and `{}`", file.escape_debug(),
         columns.0.escape_debug(), columns.1.escape_debug())]
+    #[coded(
+        "hierarchy.ambiguous",
+        "文件 `{}` 同时匹配列 `{}` 和 `{}`",
+        file.escape_debug(), columns.0.escape_debug(), columns.1.escape_debug()
+    )]
     Shared {
         /// The name of the file.
         file: String,
@@ -77,6 +95,7 @@ pub enum FileTrouble {
     },
     /// The file is not the one that the plan means.
     #[error("the file has the SHA-256 {found}, the plan asks for {expected}")]
+    #[coded("hierarchy.digest", "文件的 SHA-256 为 {found}，而方案要求 {expected}")]
     Digest {
         /// The digest of the file, in hexadecimal.
         found: String,
@@ -97,9 +116,15 @@ fn names(files: &[String]) -> String {
     names.join(", ")
 }
 
+impl Coded for FileError {
+    fn to_message(&self) -> Message {
+        self.trouble.located(self.path.display())
+    }
+}
+
 impl fmt::Display for FileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.path.display(), self.trouble)
+        self.to_message().fmt(f)
     }
 }
 

@@ -62,23 +62,26 @@ pub(super) const METHOD: Method = Method {
 
 impl FromFile {
     fn check(&self) -> Result<(), ParameterError> {
-        let fault = |message: &str| Err(ParameterError(message.to_owned()));
         let inside = |part| matches!(part, Component::Normal(_) | Component::CurDir);
         // `\` is a separator on Windows, and a plan must mean the same on every system.
         if self.path.is_empty()
             || self.path.contains('\\')
             || !Path::new(&self.path).components().all(inside)
         {
-            return fault(
+            return Err(invalid_parameter!(
                 "`path` must be a file in the plan's folder or below it, with `/` between its \
                  parts",
-            );
+                "`path` 须为方案所在文件夹或其子文件夹中的文件，并以 `/` 分隔各级路径"
+            ));
         }
         match &self.sha256 {
             Some(digest)
                 if digest.len() != 64 || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) =>
             {
-                fault("`sha256` must have 64 hexadecimal digits")
+                Err(invalid_parameter!(
+                    "`sha256` must have 64 hexadecimal digits",
+                    "`sha256` 须为 64 位十六进制数字"
+                ))
             }
             _ => Ok(()),
         }

@@ -4,6 +4,7 @@
 //! no block. They have their chapter at the level of blocks. If a value is already a category,
 //! block or chapter, it stays as it is at finer levels.
 
+use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
@@ -78,8 +79,11 @@ impl Icd10 {
 
     fn label_builder(&self) -> Result<Icd10Labels<'_>, ParameterError> {
         if self.levels.is_empty() || !self.levels.is_sorted_by(|narrow, wide| narrow < wide) {
-            let message =
-                "`levels` must be classes that get wider, such as [\"category\", \"chapter\"]";
+            let message = message!(
+                "plan.parameter",
+                "`levels` must be classes that get wider, such as [\"category\", \"chapter\"]",
+                "`levels` 须为由细到粗的分类，如 [\"category\", \"chapter\"]"
+            );
             return Err(ParameterError(message.into()));
         }
         Ok(Icd10Labels(&self.levels))

@@ -150,24 +150,34 @@ const MOST_LEVELS: usize = 32;
 impl IntervalLabels {
     /// The intervals by `spec`. With `ages`, values are ages in any unit.
     pub(super) fn new(spec: &Intervals, ages: bool) -> Result<IntervalLabels, ParameterError> {
-        let fault = |message: &str| Err(ParameterError(message.to_owned()));
         if spec.widths.is_empty() || spec.widths.len() > MOST_LEVELS {
-            return fault("`widths` must have from 1 to 32 widths");
+            return Err(invalid_parameter!(
+                "`widths` must have from 1 to 32 widths",
+                "`widths` 须含 1 到 32 个宽度"
+            ));
         }
         let read = |name: &str, number: Option<&Number>| {
             number.map(|number| decimal_setting(name, number)).transpose()
         };
-        let too_fine = |_| ParameterError("the numbers have too many digits together".into());
+        let too_fine = |_| {
+            invalid_parameter!("the numbers have too many digits together", "这些数值的总位数过多")
+        };
         let mut finer: Option<Decimal> = None;
         for width in &spec.widths {
             let width = decimal_setting("widths", width)?;
             if width.mantissa <= 0 {
-                return fault("every width must be above 0");
+                return Err(invalid_parameter!(
+                    "every width must be above 0",
+                    "每个宽度都须大于 0"
+                ));
             }
             if let Some(finer) = finer {
                 let (finer, wider, _) = finer.align(width).map_err(too_fine)?;
                 if wider <= finer || wider % finer != 0 {
-                    return fault("each width must be a multiple of the one before, and larger");
+                    return Err(invalid_parameter!(
+                        "each width must be a multiple of the one before, and larger",
+                        "每个宽度都须大于前一个，且为其整数倍"
+                    ));
                 }
             }
             finer = Some(width);
@@ -177,7 +187,10 @@ impl IntervalLabels {
         if let (Some(lower), Some(upper)) = (lower, upper)
             && lower.compare(upper).map_err(too_fine)?.is_ge()
         {
-            return fault("`lower` must be below `upper`");
+            return Err(invalid_parameter!(
+                "`lower` must be below `upper`",
+                "`lower` 须小于 `upper`"
+            ));
         }
         let edges = Edges {
             origin: spec.origin.as_ref().or(spec.lower.as_ref()).or(spec.bottom.as_ref()),

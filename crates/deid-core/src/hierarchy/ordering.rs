@@ -78,22 +78,30 @@ impl Ordering {
     }
 
     fn label_builder(&self) -> Result<OrderingLabels<'_>, ParameterError> {
-        let fault = |message: String| Err(ParameterError(message));
         if self.values.is_empty() {
-            return fault("`values` must have a value".into());
+            return Err(invalid_parameter!("`values` must not be empty", "`values` 不能为空"));
         }
         if self.groups.is_empty() || self.groups[0] < 2 {
-            return fault("`groups` must be numbers from 2, such as [2, 4]".into());
+            return Err(invalid_parameter!(
+                "`groups` must be numbers from 2, such as [2, 4]",
+                "`groups` 中的数须不小于 2，如 [2, 4]"
+            ));
         }
         if !self.groups.is_sorted_by(|small, large| large > small && large % small == 0) {
-            return fault(
-                "each of `groups` must be a multiple of the one before, and larger".into(),
-            );
+            return Err(invalid_parameter!(
+                "each of `groups` must be a multiple of the one before, and larger",
+                "`groups` 中的每个数都须大于前一个，且为其整数倍"
+            ));
         }
         let mut places = HashMap::with_capacity(self.values.len());
         for (at, value) in self.values.iter().enumerate() {
             if let Some(first) = places.insert(value.trim(), at) {
-                return fault(format!("`values` {} and {} are the same", first + 1, at + 1));
+                return Err(invalid_parameter!(
+                    "`values` {} and {} are the same",
+                    "`values` 的第 {} 项与第 {} 项相同",
+                    first + 1,
+                    at + 1
+                ));
             }
         }
         let mut labels = Vec::with_capacity(self.groups.len());
@@ -153,7 +161,7 @@ mod tests {
     fn lists_and_groups_that_make_no_sense_are_refused() {
         let given = |settings| fault(json!({ "ordering": settings }));
         assert!(given(json!({})).contains("missing field `values`"));
-        assert!(given(json!({ "values": [] })).contains("must have a value"));
+        assert!(given(json!({ "values": [] })).contains("must not be empty"));
         assert!(
             given(json!({ "values": ["a", "b", " a"] })).contains("`values` 1 and 3 are the same")
         );

@@ -107,18 +107,26 @@ impl Prefix {
     }
 
     fn label_builder(&self) -> Result<PrefixLabels, ParameterError> {
-        let fault = |message: &str| Err(ParameterError(message.to_owned()));
         if self.levels.is_empty() || !self.levels.is_sorted_by(|more, fewer| more > fewer) {
-            return fault("`levels` must be numbers that fall, such as [4, 3, 2]");
+            return Err(invalid_parameter!(
+                "`levels` must be decreasing numbers, such as [4, 3, 2]",
+                "`levels` 须为递减的数，如 [4, 3, 2]"
+            ));
         }
         if self.levels[0] > 64 {
-            return fault("`levels` must be at most 64");
+            return Err(invalid_parameter!("`levels` must be at most 64", "`levels` 不能超过 64"));
         }
         if self.length.is_some_and(|length| length <= self.levels[0]) {
-            return fault("`length` must be more than the first level keeps");
+            return Err(invalid_parameter!(
+                "`length` must be more than the first level keeps",
+                "`length` 须大于第一级保留的长度"
+            ));
         }
         if self.mask.is_control() {
-            return fault("`mask` must be a character that can be seen");
+            return Err(invalid_parameter!(
+                "`mask` must be a visible character",
+                "`mask` 须为可见字符"
+            ));
         }
         Ok(PrefixLabels {
             kept: self.levels.iter().filter(|kept| **kept > 0).map(|kept| *kept as usize).collect(),
@@ -198,9 +206,9 @@ mod tests {
     fn levels_that_do_not_fall_are_refused() {
         let given = |settings| fault(json!({ "prefix": settings }));
         assert!(given(json!({})).contains("missing field `levels`"));
-        assert!(given(json!({ "levels": [] })).contains("fall"));
-        assert!(given(json!({ "levels": [3, 4] })).contains("fall"));
-        assert!(given(json!({ "levels": [3, 3] })).contains("fall"));
+        assert!(given(json!({ "levels": [] })).contains("decreasing"));
+        assert!(given(json!({ "levels": [3, 4] })).contains("decreasing"));
+        assert!(given(json!({ "levels": [3, 3] })).contains("decreasing"));
         assert!(given(json!({ "levels": [65] })).contains("at most 64"));
         assert!(given(json!({ "levels": [6], "length": 6 })).contains("`length`"));
         assert!(given(json!({ "levels": [6], "mask": "\n" })).contains("`mask`"));

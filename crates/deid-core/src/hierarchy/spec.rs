@@ -7,6 +7,7 @@
 use std::fmt;
 use std::path::Path;
 
+use medveil_errors::{Message, message, recall};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
@@ -98,26 +99,36 @@ impl HierarchySpec {
             Value::String(name) => (name, Value::Object(Map::new())),
             Value::Object(map) if map.len() == 1 => map.into_iter().next().expect("one entry"),
             _ => {
-                return Err(ParameterError(
-                    "a hierarchy is a name or one table, for example { intervals = { widths = [5, \
-                     10] } }"
-                        .into(),
+                return Err(invalid_parameter!(
+                    "a hierarchy is a name or one table, for example {{ intervals = {{ widths = \
+                     [5, 10] }} }}",
+                    "泛化层次须为名称或单个表，如 {{ intervals = {{ widths = [5, 10] }} }}"
                 ));
             }
         };
         let Some(method) = METHODS.iter().find(|method| method.name == name) else {
             let help = suggest(&name, METHODS.iter().map(|method| method.name));
-            let help = help.map_or_else(String::new, |help| format!("; {help}"));
-            return Err(ParameterError(format!("unknown hierarchy `{name}`{help}")));
+            let help = Message::verbatim("").with_help(help.as_deref().map(recall));
+            return Err(invalid_parameter!(
+                "unknown hierarchy `{name}`{help}",
+                "未知的泛化层次 `{name}`{help}"
+            ));
         };
         let settings = match (method.short, settings) {
             (Some(parameter), Value::String(text)) => serde_json::json!({ parameter: text }),
             (_, settings) => settings,
         };
         (method.parse)(settings).map_err(|error| {
-            let help =
-                unknown_field_help(&error.0).map_or_else(String::new, |help| format!("; {help}"));
-            ParameterError(format!("hierarchy `{name}`: {error}{help}"))
+            let help = Message::verbatim("")
+                .with_help(unknown_field_help(&error.0).as_deref().map(recall));
+            ParameterError(
+                message!(
+                    error,
+                    "hierarchy `{name}`: {error}{help}",
+                    "泛化层次 `{name}`：{error}{help}"
+                )
+                .into(),
+            )
         })
     }
 

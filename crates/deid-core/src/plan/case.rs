@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 
 use super::{Plan, Privacy};
@@ -151,15 +152,23 @@ impl Privacy {
     /// Refuses a strength that cannot work, and a case that the requirements do not follow.
     pub(super) fn check_strength(&self) -> Result<(), String> {
         if !self.strength.is_fixed() && !self.clone().agreed().asks() {
-            return Err(
-                "`strength = \"case\"` needs `models` or `max-risk`: the least protection, \
-                which also holds without a contract"
-                    .into(),
-            );
+            return Err(message!(
+                "privacy.setting",
+                "`strength = \"case\"` needs `models` or `max-risk`: the least protection, which \
+                 also holds without a contract",
+                "`strength = \"case\"` 需要 `models` 或 `max-risk`，\
+                 作为没有合同时也适用的最低保护"
+            )
+            .into());
         }
         let Some(case) = self.case.clone() else { return Ok(()) };
         if self.clone().for_case(case.max_risk_ppm, case.circumstances) != *self {
-            return Err("`case` does not fit the requirements; a custodian writes it".into());
+            return Err(message!(
+                "privacy.setting",
+                "`case` does not fit the requirements; a custodian writes it",
+                "`case` 与隐私要求不符；该项应由托管方写入"
+            )
+            .into());
         }
         Ok(())
     }

@@ -703,8 +703,8 @@ mod tests {
     #[test]
     fn faults_have_their_line_column_and_suggestion() {
         for (text, fault) in [
-            ("{\n  \"fhirPathRules\": [", "line 2, column 20: EOF while parsing a list"),
-            ("{ é: 1 }", "line 1, column 3: key must be a string"),
+            ("{\n  \"fhirPathRules\": [", "line 2, column 20: Unterminated array"),
+            ("{ é: 1 }", "line 1, column 3: Expected string for object property"),
             ("[]", "line 1, column 1: a configuration must be an object"),
             ("{}", "line 1, column 1: `fhirPathRules` is missing"),
             (

@@ -31,6 +31,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use medveil_errors::{Coded, phrase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -355,7 +356,7 @@ impl Plan {
         let fault = |error: TableError| PlanError {
             line: 0,
             column: 0,
-            message: error.to_string(),
+            message: error.to_message().into(),
             help: None,
         };
         let text = text_of(bytes).map_err(fault)?;
@@ -492,8 +493,10 @@ impl Plan {
         let rule = self.rules.iter().position(|rule| is_stale(rule.action.age_day()));
         let mut hierarchies = self.privacy.iter().flat_map(|privacy| &privacy.hierarchies);
         let hierarchy = hierarchies.find(|(_, spec)| is_stale(spec.age_day()));
-        rule.map(|rule| format!("rule {}", rule + 1))
-            .or_else(|| hierarchy.map(|(column, _)| format!("hierarchy of `{column}`")))
+        rule.map(|rule| phrase!("rule {}", "第 {} 条规则", rule + 1).into()).or_else(|| {
+            hierarchy
+                .map(|(column, _)| phrase!("hierarchy of `{column}`", "`{column}` 泛化层次").into())
+        })
     }
 
     /// A model that needs a table of the population, if there is one. A release has no such table.

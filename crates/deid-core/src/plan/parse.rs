@@ -5,6 +5,7 @@ use std::fmt;
 use std::ops::Range;
 
 use medveil_anonymity::suggest;
+use medveil_errors::{Coded, Message, message, parser_error, phrase, recall};
 use serde::Deserialize;
 use serde_json::Value;
 use toml::Spanned;
@@ -28,16 +29,25 @@ pub struct PlanError {
     pub help: Option<String>,
 }
 
+impl Coded for PlanError {
+    fn to_message(&self) -> Message {
+        let PlanError { line, column, message, help } = self;
+        let error =
+            parser_error(message).or_code("plan.syntax").with_help(help.as_deref().map(recall));
+        if *line == 0 {
+            return error;
+        }
+        message!(
+            error,
+            "line {line}, column {column}: {error}",
+            "第 {line} 行第 {column} 列：{error}"
+        )
+    }
+}
+
 impl fmt::Display for PlanError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.line > 0 {
-            write!(f, "line {}, column {}: ", self.line, self.column)?;
-        }
-        f.write_str(&self.message)?;
-        match &self.help {
-            Some(help) => write!(f, "; {help}"),
-            None => Ok(()),
-        }
+        self.to_message().fmt(f)
     }
 }
 
@@ -151,11 +161,10 @@ pub(super) fn from_json(text: &str) -> Result<Plan, PlanError> {
         let parsed = matcher(raw.r#match, &(0..0)).and_then(|matcher| {
             Ok(Rule { matcher, action: action(raw.action, &(0..0))?, source: raw.source })
         });
-        rules.push(parsed.map_err(|fault| PlanError {
-            line: 0,
-            column: 0,
-            message: format!("rule {}: {}", i + 1, fault.message),
-            help: fault.help,
+        rules.push(parsed.map_err(|fault| {
+            let error = recall(&fault.message);
+            let message = message!(error, "rule {}: {error}", "第 {} 条规则：{error}", i + 1);
+            PlanError { line: 0, column: 0, message: message.into(), help: fault.help }
         })?);
     }
     if let Some(privacy) = &raw.privacy {
@@ -182,20 +191,30 @@ fn matcher(raw: BTreeMap<String, String>, span: &Range<usize>) -> Result<Match, 
     let (Some((form, value)), None) = (entries.next(), entries.next()) else {
         return Err(SpanError::at(
             span,
-            "`match` takes exactly one of `kind`, `column`, `fhir`, `dicom`, `hl7`",
+            message!(
+                "plan.match",
+                "`match` takes exactly one of `kind`, `column`, `fhir`, `dicom`, `hl7`",
+                "`match` 须且只能含 `kind`、`column`、`fhir`、`dicom`、`hl7` 之一"
+            ),
         ));
     };
     match form.as_str() {
         "kind" => Kind::from_name(&value).map(Match::Kind).ok_or_else(|| {
-            SpanError::at(span, format!("unknown kind `{value}`"))
-                .help(suggest(&value, Kind::ALL.iter().map(|kind| kind.name())))
+            SpanError::at(
+                span,
+                message!("plan.match", "unknown kind `{value}`", "未知的种类 `{value}`"),
+            )
+            .help(suggest(&value, Kind::ALL.iter().map(|kind| kind.name())))
         }),
         "column" => Ok(Match::Column(value)),
         "fhir" => Ok(Match::Fhir(value)),
         "dicom" => Ok(Match::Dicom(value)),
         "hl7" => Ok(Match::Hl7(value)),
-        _ => Err(SpanError::at(span, format!("unknown form of match `{form}`"))
-            .help(suggest(&form, FORMS.into_iter()))),
+        _ => Err(SpanError::at(
+            span,
+            message!("plan.match", "unknown form of match `{form}`", "未知的匹配方式 `{form}`"),
+        )
+        .help(suggest(&form, FORMS.into_iter()))),
     }
 }
 
@@ -206,17 +225,34 @@ fn action(raw: Value, span: &Range<usize>) -> Result<Box<dyn Action>, SpanError>
         _ => {
             return Err(SpanError::at(
                 span,
-                "an action is a name or one table `{ name = { parameters } }`",
+                message!(
+                    "plan.action",
+                    "an action is a name or one table `{{ name = {{ parameters }} }}`",
+                    "处理方法须为名称或单个表 `{{ name = {{ parameters }} }}`"
+                ),
             )
-            .help(Some("for example action = { generalize = { to = \"year\" } }".into())));
+            .help(Some(
+                phrase!(
+                    "for example action = {{ generalize = {{ to = \"year\" }} }}",
+                    "例如 action = {{ generalize = {{ to = \"year\" }} }}"
+                )
+                .into(),
+            )));
         }
     };
     let Some(method) = action::method(&name) else {
-        return Err(SpanError::at(span, format!("unknown action `{name}`"))
-            .help(suggest(&name, METHODS.iter().map(|method| method.name))));
+        return Err(SpanError::at(
+            span,
+            message!("plan.action", "unknown action `{name}`", "未知的处理方法 `{name}`"),
+        )
+        .help(suggest(&name, METHODS.iter().map(|method| method.name))));
     };
     (method.parse)(parameters).map_err(|error| {
-        SpanError::at(span, format!("action `{name}`: {error}")).help(unknown_field_help(&error.0))
+        SpanError::at(
+            span,
+            message!(error, "action `{name}`: {error}", "处理方法 `{name}`：{error}"),
+        )
+        .help(unknown_field_help(&error.0))
     })
 }
 
@@ -229,41 +265,68 @@ pub(super) const MIN_WEIGHT: f64 = 0.001;
 
 fn check_privacy(privacy: &Privacy) -> Result<(), String> {
     let share = |name: &str, value: Option<f64>| match value {
-        Some(v) if !(0.0..=1.0).contains(&v) => Err(format!("`{name}` must be from 0 to 1")),
+        Some(v) if !(0.0..=1.0).contains(&v) => Err(message!(
+            "privacy.setting",
+            "`{name}` must be from 0 to 1",
+            "`{name}` 须在 0 到 1 之间"
+        )),
         _ => Ok(()),
     };
     share("suppression", privacy.suppression)?;
     share("max-risk", privacy.max_risk)?;
     privacy.check_strength()?;
     if privacy.contributions.is_some_and(|most| !(1..=MOST_CONTRIBUTIONS).contains(&most)) {
-        return Err(format!("`contributions` must be from 1 to {MOST_CONTRIBUTIONS}"));
+        return Err(message!(
+            "privacy.setting",
+            "`contributions` must be from 1 to {MOST_CONTRIBUTIONS}",
+            "`contributions` 须在 1 到 {MOST_CONTRIBUTIONS} 之间"
+        )
+        .into());
     }
     if let Some((name, _)) = privacy.weights.iter().find(|(_, weight)| {
         **weight != f64::INFINITY && !(MIN_WEIGHT..=MAX_WEIGHT).contains(*weight)
     }) {
-        return Err(format!("the weight of `{name}` must be from {MIN_WEIGHT} to {MAX_WEIGHT}"));
+        return Err(message!(
+            "privacy.setting",
+            "the weight of `{name}` must be from {MIN_WEIGHT} to {MAX_WEIGHT}",
+            "`{name}` 的权重须在 {MIN_WEIGHT} 到 {MAX_WEIGHT} 之间"
+        )
+        .into());
     }
     for words in &privacy.models {
-        let model: Model = words.parse().map_err(|error: ModelError| error.to_string())?;
+        let model: Model = words.parse().map_err(|error: ModelError| error.to_message())?;
         if let Some(name) = model.attribute.filter(|name| !privacy.sensitive.contains(name)) {
             let help = suggest(&name, privacy.sensitive.iter().map(String::as_str));
-            let help = help.map_or_else(String::new, |help| format!("; {help}"));
-            return Err(format!(
-                "`{words}` is about `{name}`, which `sensitive` does not list{help}"
-            ));
+            let help = Message::verbatim("").with_help(help.as_deref().map(recall));
+            return Err(message!(
+                "privacy.roles",
+                "`{words}` is about `{name}`, which `sensitive` does not list{help}",
+                "`{words}` 针对 `{name}`，但 `sensitive` 中未列出该列{help}"
+            )
+            .into());
         }
     }
     if privacy.metric.as_deref() == Some(LOCAL) {
         if privacy.knows == Some(Knows::EveryVisit) {
-            return Err("local recoding cannot hide every visit; remove `recoding`".into());
+            return Err(message!(
+                "privacy.setting",
+                "local recoding cannot hide every visit; remove `recoding`",
+                "局部重编码无法隐藏每一次就诊；请删除 `recoding`"
+            )
+            .into());
         }
     } else if let Some(metric) = &privacy.metric {
-        metric.parse::<Metric>().map_err(|error| error.to_string())?;
+        metric.parse::<Metric>().map_err(|error| error.to_message())?;
     }
     if let Some(name) =
         privacy.sensitive.iter().find(|name| privacy.quasi_identifiers.contains(name))
     {
-        return Err(format!("`{name}` cannot be both quasi-identifier and sensitive"));
+        return Err(message!(
+            "privacy.roles",
+            "`{name}` cannot be both quasi-identifier and sensitive",
+            "`{name}` 不能既是准标识符又是敏感属性"
+        )
+        .into());
     }
     // If no quasi-identifiers are listed, they are found by kind.
     let known = || privacy.quasi_identifiers.iter().chain(&privacy.sensitive);
@@ -273,11 +336,14 @@ fn check_privacy(privacy: &Privacy) -> Result<(), String> {
     match privacy.hierarchies.keys().find(stray) {
         Some(name) => {
             let help = suggest(name, known().map(String::as_str));
-            let help = help.map_or_else(String::new, |help| format!("; {help}"));
-            Err(format!(
+            let help = Message::verbatim("").with_help(help.as_deref().map(recall));
+            Err(message!(
+                "privacy.roles",
                 "`hierarchies` names `{name}`, which is neither quasi-identifier nor \
-                 sensitive{help}"
-            ))
+                 sensitive{help}",
+                "`hierarchies` 中的 `{name}` 既不是准标识符也不是敏感属性{help}"
+            )
+            .into())
         }
         None => Ok(()),
     }

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_errors::{message, phrase};
 use serde::{Deserialize, Serialize};
 
 use super::parse::MAX_WEIGHT;
@@ -85,17 +86,27 @@ macro_rules! convert {
 }
 
 impl TryFrom<Written> for Privacy {
-    type Error = &'static str;
+    type Error = String;
 
     fn try_from(written: Written) -> Result<Privacy, Self::Error> {
         let metric = match (written.recoding, written.metric.as_deref()) {
             (Recoding::Global, _) if !written.need.is_empty() => {
-                return Err("`need` requires `recoding = \"local\"`");
+                return Err(message!(
+                    "privacy.setting",
+                    "`need` requires `recoding = \"local\"`",
+                    "`need` 须与 `recoding = \"local\"` 一起使用"
+                )
+                .into());
             }
             (Recoding::Global, _) => written.metric,
             (Recoding::Local, None | Some("loss")) => Some(LOCAL.to_owned()),
             (Recoding::Local, _) => {
-                return Err("local recoding has its own metric; remove `metric`");
+                return Err(message!(
+                    "privacy.setting",
+                    "local recoding has its own metric; remove `metric`",
+                    "局部重编码自带度量；请删除 `metric`"
+                )
+                .into());
             }
         };
         // A written `inf` stays an invalid weight.
@@ -154,8 +165,19 @@ impl Plan {
             return Err(super::PlanError {
                 line: 0,
                 column: 0,
-                message: "needed columns require privacy models and `recoding = \"local\"`".into(),
-                help: Some("use a plan such as gbt-37964-controlled".into()),
+                message: message!(
+                    "privacy.setting",
+                    "needed columns require privacy models and `recoding = \"local\"`",
+                    "指定必需列时，方案须设有隐私模型和 `recoding = \"local\"`"
+                )
+                .into(),
+                help: Some(
+                    phrase!(
+                        "use a plan such as gbt-37964-controlled",
+                        "请改用 gbt-37964-controlled 等方案"
+                    )
+                    .into(),
+                ),
             });
         }
         if let Some(privacy) = &mut self.privacy {

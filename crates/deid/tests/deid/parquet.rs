@@ -560,7 +560,7 @@ fn columns_need_names_of_their_own() {
         Schema::new(names.map(|name| Field::new(name, DataType::Int32, true)).to_vec())
     };
     for (names, of) in [
-        (["a", "a"], "column 2: the column has the name of column 1"),
+        (["a", "a"], "column 2: the column has the same name as column 1"),
         (["a", ""], "column 2: the column has no name"),
     ] {
         let numbers: ArrayRef = Arc::new(Int32Array::from(vec![1]));

@@ -237,7 +237,7 @@ fn why_values_are_gone_is_known_with_the_first_row() {
     let text = "title,\npatient_id,day\nP1,2024-01-05\n,\nP2,soon\nP3,later\n";
     let (_, outcome) = release(text, &rule("day", "\"shift-date\""), Order::Undeclared).unwrap();
     let (refusal, row) = outcome.refused[1].unwrap();
-    assert_eq!((refusal.to_string().as_str(), row), ("not a date of the calendar", 5));
+    assert_eq!((refusal.to_string().as_str(), row), ("not a valid date", 5));
     assert_eq!((outcome.columns[1].1.invalid, outcome.input.records), (2, 3));
 }
 

@@ -8,14 +8,11 @@ use std::{
     fs,
     num::NonZeroUsize,
     path::Path,
-    sync::{
-        Arc, LazyLock,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, LazyLock, atomic::AtomicBool},
     time::Duration,
 };
 
-use medveil_clinical::dataset::{DatasetError, Request, deidentify};
+use medveil_clinical::dataset::{Request, deidentify};
 use medveil_deid::{
     codes::CodeTable,
     detect::{Language, Options, TableScanner},
@@ -23,6 +20,7 @@ use medveil_deid::{
     study::{MasterKey, Study},
     table::{Hints, Job},
 };
+use medveil_errors::phrase;
 use serde_json::{Value, json};
 use tokio::{sync::Semaphore, time::timeout};
 
@@ -30,7 +28,7 @@ use super::{
     Column, Plan,
     trial::{NUMBER, Rows, Trial, Tried, numbered, parse},
 };
-use crate::{tools::Failed, work::PRIVATE};
+use crate::{backend::CancelOnDrop, tools::Failed, work::PRIVATE};
 
 /// The size of the table: some 4,000 visits. Of much fewer, most plans release nothing.
 const BYTES: u64 = 1_000_000;
@@ -72,7 +70,7 @@ impl MadeUp {
     pub async fn attempt(&'static self, plan: &Plan) -> Result<Trial, Failed> {
         static ONE: Semaphore = Semaphore::const_new(1);
         let plan = plan.clone();
-        let stopped = Stopped::default();
+        let stopped = CancelOnDrop::default();
         let cancelled = Arc::clone(&stopped.0);
         let run = async {
             let turn = ONE.acquire().await.map_err(Failed::new)?;
@@ -88,7 +86,8 @@ impl MadeUp {
             });
             run.await.map_err(Failed::new)?
         };
-        let late = || Failed::new("the plan takes too long to be tried here");
+        let late =
+            || Failed::coded(phrase!("the plan takes too long to be tried here", "方案试运行超时"));
         timeout(LONGEST, run).await.unwrap_or_else(|_| Err(late()))
     }
 
@@ -103,7 +102,8 @@ impl MadeUp {
         promise: bool,
         cancelled: &AtomicBool,
     ) -> Result<(Value, Vec<u8>), Failed> {
-        let rules = Rules::read(plan.for_rows(NUMBER, promise)?.as_bytes()).map_err(Failed::new)?;
+        let rules =
+            Rules::read(plan.for_rows(NUMBER, promise)?.as_bytes()).map_err(Failed::coded)?;
         let room = tempfile::Builder::new().prefix(PRIVATE).tempdir()?;
         let (input, out) = (room.path().join(TABLE), room.path().join("release"));
         fs::write(&input, numbered(&self.rows))?;
@@ -114,16 +114,6 @@ impl MadeUp {
 
 /// The name of the table in messages.
 const TABLE: &str = "visits.csv";
-
-/// Tells a run to end when nobody waits for it any more.
-#[derive(Default)]
-struct Stopped(Arc<AtomicBool>);
-
-impl Drop for Stopped {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
 
 /// Makes the release, and returns its figures as `medveil deid --json` prints them.
 fn release(
@@ -162,11 +152,7 @@ fn release(
             let figures = released.figures;
             Ok(json!({ "files": figures.files, "risk": figures.risk, "utility": figures.utility }))
         }
-        Err(DatasetError::Refused { reasons, .. }) => {
-            let message = format!("the release is refused\n  {}", reasons.join("\n  "));
-            Err(Failed { code: Some(1), message })
-        }
-        Err(other) => Err(Failed::new(other)),
+        Err(error) => Err(Failed::from_run(&error)),
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use medveil_errors::phrase;
 use serde_json::Value;
 
 use crate::{parts, tools::Failed};
@@ -52,7 +53,9 @@ impl Trial {
         refused: Option<Failed>,
     ) -> Result<Self, Failed> {
         let left = parse(left, &parts::text(&figures["files"][0]["format"]));
-        let (names, left) = left.split_first().ok_or_else(|| Failed::new("no rows are left"))?;
+        let (names, left) = left
+            .split_first()
+            .ok_or_else(|| Failed::coded(phrase!("no rows are left", "没有剩余的数据行")))?;
         let row = |row: &Vec<String>| {
             let cells = names.iter().cloned().zip(row.iter().cloned());
             let cells: BTreeMap<String, String> = cells.collect();

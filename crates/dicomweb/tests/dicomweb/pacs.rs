@@ -71,12 +71,12 @@ fn pacs_whose_search_may_be_incomplete_or_is_none_is_refused() {
     for (bytes, said) in [
         (answer(200, JSON, one), "next page"),
         (answer(200, more, b"[]"), "next page"),
-        (answer(200, "", b"<html>P0000</html>"), "no list in JSON"),
+        (answer(200, "", b"<html>P0000</html>"), "not a JSON list"),
         (answer(200, JSON, br#"[{"0020000D":{"Value":["../x"]}}]"#), "no UID"),
         (answer(200, JSON, b"[7]"), "no UID"),
         (answer(302, "Location: /elsewhere\r\n", b""), "redirect is not followed"),
         (answer(404, "", b"P0000"), "`/dicom-web`"),
-        (answer(503, "Retry-After: 0\r\n", b"P0000"), "answers 503"),
+        (answer(503, "Retry-After: 0\r\n", b"P0000"), "returned 503"),
     ] {
         let found = refusal("/studies?", bytes);
         assert!(found.contains(said), "{found}");
@@ -87,9 +87,9 @@ fn pacs_whose_search_may_be_incomplete_or_is_none_is_refused() {
 fn pacs_that_gives_a_study_in_part_or_something_else_is_refused() {
     let whole = multipart(&[image(0, 1), image(0, 2)]);
     for (bytes, said) in [
-        (multipart(&[image(0, 1)]), "has 2 images by the search, and only 1 came"),
+        (multipart(&[image(0, 1)]), "lists 2 images for a study, but only 1 were received"),
         (whole[..whole.len() - 50].to_vec(), "end of file"),
-        (answer(206, "", b""), "only a part"),
+        (answer(206, "", b""), "only part"),
         (answer(410, "", b""), "removed"),
         (answer(200, JSON, b"[]"), "not `multipart/related`"),
         (multipart(&[image(0, 1).repeat(20)]), "more than 1048576 bytes in an image"),

@@ -118,22 +118,22 @@ fn damage_is_named_with_its_place_and_without_a_value() {
         (
             &plain,
             format!("{one}\x0b{one}"),
-            "line 3: the message was cut short: its frame (MLLP) begins and does not end",
+            "line 3: the message is truncated: its MLLP frame is not terminated",
         ),
         (
             &plain,
             "PID|1||DOE\r".to_owned(),
-            "line 1: a message begins with the segment MSH, and this one does not",
+            "line 1: the message does not begin with an MSH segment",
         ),
         (
             &plain,
             format!("PID|1||DOE\r{one}"),
-            "line 1: a message begins with the segment MSH, and this one does not",
+            "line 1: the message does not begin with an MSH segment",
         ),
         (
             &plain,
             one.replace("PID|", "PID,"),
-            "line 2: the line is no segment: three letters and the separator of MSH-1 are expected",
+            "line 2: invalid segment: expected three letters and the separator from MSH-1",
         ),
         (
             &plain,
@@ -148,9 +148,9 @@ fn damage_is_named_with_its_place_and_without_a_value() {
         (
             &plain,
             format!("BHS|^~\\&|A\r\n{one}BTS|3\r"),
-            "line 4: BTS-1 counts 3 messages, and the batch has 1: it may have been cut short",
+            "line 4: BTS-1 counts 3 messages, and the batch has 1: it may be truncated",
         ),
-        (&shift, one.replace("19110102", "DOE"), "line 2, PID-7: not a date of the calendar"),
+        (&shift, one.replace("19110102", "DOE"), "line 2, PID-7: not a valid date"),
         (&plain, " \r\n".to_owned(), "the file holds no message"),
     ] {
         assert_eq!(fault(plan, input.as_bytes()), expected);

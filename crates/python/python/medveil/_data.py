@@ -111,7 +111,14 @@ def text_of(path: Path) -> str:
             return content.decode(encoding)
         except UnicodeDecodeError:
             continue
-    raise _native.DataError(f"{path}: no text in UTF-8, UTF-16 or GB 18030")
+    raise error("input.encoding", f"{path}: no text in UTF-8, UTF-16 or GB 18030")
+
+
+def error(code: str, message: str) -> _native.DataError:
+    """An exception with one of the codes in docs/errors.md."""
+    raised = _native.DataError(message)
+    raised.code = code
+    return raised
 
 
 def _split(data: Data) -> tuple[list[tuple[str, object, bool]], list[str]]:

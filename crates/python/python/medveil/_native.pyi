@@ -5,9 +5,12 @@ __version__: str
 class DataError(ValueError):
     """The data, the plan or the key cannot be used."""
 
+    code: str
+
 class Refused(Exception):
     """The release would be less private than its plan requires."""
 
+    code: str
     reasons: list[str]
     report: str
 

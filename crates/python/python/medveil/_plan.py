@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from ._data import Data, Table, library_of, path_or_none, paths, reading, run, text_of
+from ._data import Data, Table, error, library_of, path_or_none, paths, reading, run, text_of
 from ._data import Path as AnyPath
 from ._native import DataError
 from ._schema import Schema, declared
@@ -45,7 +45,8 @@ class Plan:
             self.text, self._folder = text_of(path), str(path.absolute().parent)
         else:
             names = ", ".join(plans())
-            raise DataError(f"{source}: neither a plan file nor a built-in plan ({names})")
+            message = f"{source}: neither a plan file nor a built-in plan ({names})"
+            raise error("plan.not_found", message)
         self._read()
 
     @classmethod
@@ -122,7 +123,7 @@ class Plan:
         """
         before = paths(earlier)
         if before and key is None:
-            raise DataError("earlier: the key of those releases is needed too")
+            raise error("key.required", "earlier: the key of those releases is needed too")
         scratch = None
         if out is None:
             scratch = tempfile.TemporaryDirectory(prefix="medveil-")

@@ -5,8 +5,7 @@ from __future__ import annotations
 import os
 from typing import Any
 
-from ._data import Path, run, text_of
-from ._native import DataError
+from ._data import Path, error, run, text_of
 
 
 class Schema:
@@ -19,7 +18,7 @@ class Schema:
     def __init__(self, path: Path) -> None:
         """Reads a schema file, such as that of `medveil scan --write-schema`."""
         if not os.path.isfile(path):
-            raise DataError("schema: no such file; for a text, use `Schema.from_text`")
+            raise error("io.not_found", "schema: no such file; for a text, use `Schema.from_text`")
         self.text: str = Schema.from_text(text_of(path)).text
 
     @classmethod

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
 use medveil_clinical::dataset::file_keys;
 use medveil_deid::table::{Beside, Job, Partition, Terms};
+use medveil_errors::Coded;
 use serde::Deserialize;
 use sha2::{Digest as _, Sha256};
 
@@ -63,7 +64,7 @@ impl Worker {
         let (mut output, mut ranks) = (BufWriter::with_capacity(1 << 20, &released), Vec::new());
         let answer = Partition { file, first: self.first, total: self.total, terms }
             .serve(&message[end + 1..], &mut output, &mut ranks, &job)
-            .map_err(|error| Fault::Data(in_python(&error.to_string())))?;
+            .map_err(|error| Fault::Data(error.to_message().map(in_python)))?;
         output.flush().map_err(no_room)?;
         drop(output);
         self.post.put(&post::answer(self.round, self.partition), answer)?;

@@ -50,7 +50,7 @@ impl Run for Anonymize {
                 .ok_or_else(|| Fault::data("deadline: a number of seconds is needed, 0 or more"))
         });
         let end = end.transpose()?;
-        let models = self.models.iter().map(|text| text.parse::<Model>().map_err(Fault::data));
+        let models = self.models.iter().map(|text| text.parse::<Model>().map_err(Fault::coded));
         let request = Anonymization {
             input: inputs.only()?,
             population: self.population.as_deref(),
@@ -62,7 +62,7 @@ impl Run for Anonymize {
             weights: self.weights.clone(),
             models: models.collect::<Result<_, _>>()?,
             suppression: self.suppression,
-            metric: self.metric.parse::<Metric>().map_err(Fault::data)?,
+            metric: self.metric.parse::<Metric>().map_err(Fault::coded)?,
         };
         let job = self.reading.job(cancelled)?;
         let stage = inputs.cluster.as_ref().map(|_| Stage::new(&self.out, &[], self.overwrite));
@@ -80,8 +80,8 @@ impl Run for Anonymize {
         let effort = Effort { threads: cores(), memory: 256 << 20, stop: &stop, progress: &|_| () };
         let (mut outcome, mut local): (Option<Outcome>, Option<LocalOutcome>) = (None, None);
         match self.local {
-            true => local = solve_locally(&table.problem, &effort).map_err(Fault::data)?,
-            false => outcome = Some(solve(&table.problem, &effort).map_err(Fault::data)?),
+            true => local = solve_locally(&table.problem, &effort).map_err(Fault::coded)?,
+            false => outcome = Some(solve(&table.problem, &effort).map_err(Fault::coded)?),
         }
         let solution = outcome.as_ref().and_then(|outcome| outcome.solution.as_ref());
         let recoding = solution.map(|it| &it.recoding).or(local.as_ref().map(|it| &it.recoding));

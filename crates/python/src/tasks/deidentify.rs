@@ -52,8 +52,8 @@ impl Deidentify {
         options.need.clone_from(&self.need);
         options.schema = self.schema.as_deref().map(|text| declared(Some(text))).transpose()?;
         options.seed = self.seed.as_deref().map(seed).transpose()?;
-        options.recipient = self.recipient.parse().map_err(Fault::data)?;
-        options.workload = tasks.map_err(Fault::data)?;
+        options.recipient = self.recipient.parse().map_err(Fault::coded)?;
+        options.workload = tasks.map_err(Fault::coded)?;
         options.plan_folder.clone_from(&self.folder);
         options.earlier.clone_from(&self.earlier);
         Ok(options)
@@ -62,7 +62,7 @@ impl Deidentify {
 
 impl Run for Deidentify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
-        let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::data)?;
+        let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::coded)?;
         if inputs.cluster.is_some() && plan.draws_codes() {
             return Err(Fault::data(
                 "the plan draws random codes, and two workers would draw two for one patient; use \
@@ -79,7 +79,7 @@ impl Run for Deidentify {
             None => dataset::deidentify(&request, &self.out, self.overwrite, &job)?,
             Some(cluster) => {
                 let name =
-                    dataset::discover(inputs.paths()).map_err(Fault::data)?.files.remove(0).name;
+                    dataset::discover(inputs.paths()).map_err(Fault::coded)?.files.remove(0).name;
                 cluster.tell(Brief {
                     plan: plan.to_json().to_string(),
                     key: cluster.key()?,

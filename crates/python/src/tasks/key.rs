@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid::study::MasterKey;
+use medveil_errors::Coded;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -32,7 +33,7 @@ impl Run for NewKey {
         });
         match written {
             Ok(()) => Ok(Value::Null),
-            Err(error) => Err(Fault::data(format!("{}: {error}", self.out.display()))),
+            Err(error) => Err(Fault::coded(Coded::located(&error, self.out.display()))),
         }
     }
 }

@@ -18,6 +18,7 @@ use medveil_deid::code::calendar::Order;
 use medveil_deid::known_list::KnownList;
 use medveil_deid::study::MasterKey;
 use medveil_deid::table::{Encoding, Hints, Job};
+use medveil_errors::Coded;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -118,7 +119,7 @@ fn seed(text: &str) -> Result<[u8; 32], Fault> {
 /// The key together with a list of known people, if one is named.
 fn with_known(key: MasterKey, list: Option<&Path>) -> Result<MasterKey, Fault> {
     let Some(path) = list else { return Ok(key) };
-    let failed = |error| Fault::Data(format!("{}: {error}", path.display()));
+    let failed = |error| Fault::coded(Coded::located(&error, path.display()));
     Ok(key.with_known(KnownList::open(path).map_err(failed)?))
 }
 

@@ -21,7 +21,7 @@ pub(super) struct CheckOverwrite {
 impl Run for CheckOverwrite {
     fn run(&self, _: &Inputs, _: &AtomicBool) -> Result<Value, Fault> {
         if self.path.is_dir() {
-            Stage::new(&self.path, &[], true).map_err(Fault::data)?;
+            Stage::new(&self.path, &[], true).map_err(Fault::coded)?;
         } else if key_file::holds_secret(&self.path) {
             return Err(Fault::data(format!(
                 "{}: the file holds a key, so it is not replaced; choose another name",

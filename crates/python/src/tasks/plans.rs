@@ -29,7 +29,7 @@ pub(super) struct ReadPlan {
 
 impl Run for ReadPlan {
     fn run(&self, _: &Inputs, _: &AtomicBool) -> Result<Value, Fault> {
-        let plan = Plan::read(self.text.as_bytes()).map_err(Fault::data)?;
+        let plan = Plan::read(self.text.as_bytes()).map_err(Fault::coded)?;
         Ok(json!({ "plan": plan.to_json(), "sha256": hex::encode(plan.digest()) }))
     }
 }

@@ -24,5 +24,5 @@ impl Run for ReadSchema {
 
 /// The caller's declarations, if there are any.
 pub(super) fn declared(text: Option<&str>) -> Result<Schema, Fault> {
-    Ok(text.map(Schema::from_toml).transpose().map_err(Fault::data)?.unwrap_or_default())
+    Ok(text.map(Schema::from_toml).transpose().map_err(Fault::coded)?.unwrap_or_default())
 }

@@ -16,6 +16,7 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
+use medveil_errors::Coded;
 use medveil_report::Warning;
 use medveil_table::Written;
 use medveil_words::Words;
@@ -271,7 +272,9 @@ fn note((name, reason): &(String, Reason)) -> Words {
     let (en, zh) = match reason {
         Reason::Pixels(it) if it.is_face() => (it.to_string(), "可能显示面部".to_owned()),
         Reason::Pixels(reason) => (reason.to_string(), "像素中可能含有身份信息".to_owned()),
-        Reason::Fault(fault) => (fault.to_string(), format!("文件无法读取（{fault}）")),
+        Reason::Fault(fault) => {
+            (fault.to_string(), format!("文件无法读取（{}）", Words::from(fault.to_message()).zh))
+        }
     };
     let name = name.escape_debug();
     Words { en: format!("withheld: {name}: {en}"), zh: format!("未发布：{name}：{zh}") }

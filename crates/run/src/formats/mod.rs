@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
+use medveil_errors::Coded;
 use medveil_fhir::FhirFileError;
 
 use self::contract::FileFormat;
@@ -100,7 +101,7 @@ pub(super) fn idle_rules(
 }
 
 /// The faults of files, by format.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[error(transparent)]
 pub(super) enum FormatError {
     Table(#[from] TableError),

@@ -11,6 +11,7 @@ use medveil_deid_core::action::{
 use medveil_deid_core::cell;
 use medveil_deid_core::plan::{Match, Notes, PathPart, Plan};
 use medveil_deid_core::study::Study;
+use medveil_errors::{Coded, message};
 
 use super::Format;
 use crate::error::DatasetError;
@@ -48,8 +49,16 @@ pub(crate) fn rename(
             return Err(fault(
                 source,
                 match notes.patient {
-                    PathPart::FileName => "its name must begin with the patient's number",
-                    PathPart::Folder => "it must lie in a patient's folder within the input",
+                    PathPart::FileName => message!(
+                        "notes.patient",
+                        "its name must begin with the patient's number",
+                        "文件名须以患者编号开头"
+                    ),
+                    PathPart::Folder => message!(
+                        "notes.patient",
+                        "it must be in a patient's folder within the input",
+                        "文件须位于输入中某位患者的文件夹内"
+                    ),
                 },
             ));
         }
@@ -102,7 +111,7 @@ fn folder(action: &dyn Transform, patient: &str, study: &Study) -> Result<String
     Ok(format!("{FOLDER}/{name}"))
 }
 
-fn fault(source: &Source, reason: impl ToString) -> DatasetError {
+fn fault(source: &Source, reason: impl Coded) -> DatasetError {
     let file = source.path.display().to_string();
-    DatasetError::NotePatient { file, reason: reason.to_string() }
+    DatasetError::NotePatient { file, reason: reason.to_message().into() }
 }

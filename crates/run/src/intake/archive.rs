@@ -4,6 +4,7 @@
 use std::io::{self, BufReader, Read};
 use std::path::Path;
 
+use medveil_errors::Coded;
 use zip::ZipArchive;
 
 use super::entry::Entry;
@@ -17,29 +18,43 @@ const MAX_MEMBERS: usize = 200_000;
 const MAX_GIB: u64 = 256;
 
 /// The reasons why a whole archive is refused.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 enum ArchiveFault {
-    #[error("the archive is damaged or was cut off")]
+    #[error("the archive is damaged or truncated")]
+    #[coded("input.damaged", "压缩包已损坏或不完整")]
     Damaged,
     #[error("the archive has more than {MAX_MEMBERS} members; unpack it and give the folder")]
+    #[coded("input.too_large", "压缩包中的文件超过 {MAX_MEMBERS} 个；请先解压，再以文件夹作为输入")]
     TooMany,
     #[error(
         "the archive unpacks to more than {RATIO} times its size or more than {MAX_GIB} GiB; if \
          that is intended, unpack it and give the folder"
     )]
+    #[coded(
+        "input.expansion",
+        "压缩包解压后超过自身大小的 {RATIO} 倍或 {MAX_GIB} GiB；如确属正常，请先解压，\
+         再以文件夹作为输入"
+    )]
     TooLarge,
     #[error("the path of member {0} leads out of the archive")]
+    #[coded("input.archive_path", "压缩包中第 {_0} 个文件的路径指向压缩包之外")]
     Escapes(usize),
 }
 
 /// The reasons why one member cannot be read.
-#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[derive(Clone, Copy, Debug, thiserror::Error, Coded)]
 pub(super) enum MemberFault {
     #[error("it is encrypted; unpack the archive with its password and give the folder")]
+    #[coded("input.encrypted", "文件已加密；请先用密码解压，再以文件夹作为输入")]
     Encrypted,
     #[error("it is a link or not compressed with Deflate; unpack the archive and give the folder")]
+    #[coded(
+        "input.compression",
+        "该文件是链接，或未采用 Deflate 压缩；请先解压，再以文件夹作为输入"
+    )]
     Unsupported,
     #[error("it is damaged")]
+    #[coded("input.damaged", "文件已损坏")]
     Damaged,
 }
 

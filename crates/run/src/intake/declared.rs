@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Mutex, PoisonError};
 
+use medveil_errors::Coded;
+
 use crate::formats::Format;
 
 /// The format of some files, parsed from `FORMAT` or `PATTERN=FORMAT`, such as `*.txt=text`.
@@ -18,8 +20,9 @@ pub struct FormatRule {
 }
 
 /// A rule that names no known format.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[error("unknown format; expected one of {}", NAMES.map(|(name, _)| name).join(", "))]
+#[coded("usage.invalid", "未知格式；可选：{}", NAMES.map(|(name, _)| name).join("、"))]
 #[non_exhaustive]
 pub struct UnknownFormat;
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use medveil_deid_core::error::Trouble;
+use medveil_errors::message;
 use medveil_table::merge_partitions;
 use percent_encoding::percent_decode_str;
 
@@ -50,13 +51,22 @@ impl Partitioned {
         let fail = |error| read_error(&self.path, error);
         let keys = self.files.first().map(|file| columns(file).0).unwrap_or_default();
         if self.files.iter().any(|file| columns(file).0 != keys) {
-            return Err(fail(invalid("its folders name different partition columns")));
+            return Err(fail(invalid(message!(
+                "parquet.invalid",
+                "its folders name different partition columns",
+                "各文件夹的分区列不一致"
+            ))));
         }
         let mut merged = tempfile::tempfile().map_err(fail)?;
         let files = self.files.iter().map(|file| (file.open(), columns(file).1));
         merge_partitions(&keys, files, &mut merged).map_err(|error| match error.trouble {
             Trouble::Read(error) | Trouble::Write(error) => fail(error),
-            _ => fail(invalid(error.to_string())),
+            _ => fail(invalid(message!(
+                "parquet.invalid",
+                "{}",
+                "无法读取 Parquet 分区（{}）",
+                error.to_string()
+            ))),
         })?;
         let size = merged.metadata().map_err(fail)?.len();
         let source = Source::new(self.path, self.name, Format::Parquet, size);

@@ -17,6 +17,7 @@ use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::receipt::Receipt;
+use medveil_errors::{Message, io_error};
 use medveil_report::Report;
 use medveil_schema::Identifiers;
 use medveil_words::Words;
@@ -52,7 +53,8 @@ pub(super) fn check(
     if reasons.is_empty() {
         return Ok(());
     }
-    let reasons = reasons.iter().take(10).map(|words| words.in_language(language).to_owned());
+    let reasons =
+        reasons.iter().take(10).map(|words| Message::from(words.clone()).into_string(language));
     Err(DatasetError::Refused { reasons: reasons.collect(), report: Box::new(report.clone()) })
 }
 
@@ -94,7 +96,7 @@ impl Sweep<'_> {
         if !source.format.is_folder() {
             let file = match source.packing {
                 Packing::Plain => File::open(path)?,
-                _ => open_text(&path).map_err(io::Error::other)?,
+                _ => open_text(&path).map_err(io_error)?,
             };
             return Ok(self.stream(file, None)?.map(|hit| in_record(name, hit)));
         }

@@ -75,6 +75,6 @@ fn a_table_that_no_sheet_can_hold_is_refused() {
     let error = book(&format!("note\n{}\n", "x".repeat(32_768))).unwrap_err().to_string();
     assert_eq!(
         error,
-        "cell A2: the table has more letters in a cell than a sheet can hold; write it as CSV"
+        "cell A2: the table has more characters in a cell than a sheet can hold; write it as CSV"
     );
 }

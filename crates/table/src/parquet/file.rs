@@ -15,6 +15,7 @@ use std::sync::Arc;
 use arrow_array::{Array, ArrayRef, RecordBatch};
 use arrow_schema::{ArrowError, Field, Schema, SchemaRef, TimeUnit};
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_errors::{message, phrase, term};
 use parquet::arrow::arrow_reader::{
     ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReader,
     ParquetRecordBatchReaderBuilder,
@@ -71,7 +72,10 @@ impl Source {
         }
         let mut metadata = guard(
             || ArrowReaderMetadata::load(&file, ArrowReaderOptions::new()),
-            "its footer cannot be read; the file is cut off, damaged or no Parquet file",
+            term(
+                "its footer cannot be read; the file is truncated, damaged or not Parquet",
+                "无法读取文件尾；文件不完整、已损坏或不是 Parquet 文件",
+            ),
         )?;
         let int96 = int96::columns(&metadata);
         let mut in_seconds = None;
@@ -81,7 +85,7 @@ impl Source {
                 let options = ArrowReaderOptions::new().with_schema(schema);
                 guard(
                     || ArrowReaderMetadata::try_new(metadata.metadata().clone(), options),
-                    "its timestamps cannot be read",
+                    term("its timestamps cannot be read", "无法读取时间戳"),
                 )
             };
             let in_micros = retyped(TimeUnit::Microsecond)?;
@@ -94,15 +98,16 @@ impl Source {
             let count = u64::try_from(group.num_rows()).ok();
             rows = count
                 .and_then(|count| rows.checked_add(count))
-                .ok_or_else(|| damaged("its footer is wrong"))?;
+                .ok_or_else(|| damaged(term("its footer is wrong", "文件尾无效")))?;
             for (c, column) in group.columns().iter().enumerate() {
                 match supported(column.compression()) {
                     Ok(codec) if (i, c) == (0, 0) => compression = codec,
                     Ok(_) => {}
                     Err(name) => {
-                        let help = "write it again with zstd, snappy, gzip or none";
-                        return Err(damaged(&format!(
-                            "it is compressed with {name}, which is not supported; {help}"
+                        return Err(damaged(phrase!(
+                            "it is compressed with {name}, which is not supported; write it again \
+                             with zstd, snappy, gzip or none",
+                            "不支持 {name} 压缩；请改用 zstd、snappy、gzip 或不压缩"
                         )));
                     }
                 }
@@ -235,8 +240,11 @@ impl Source {
                 }
                 builder.with_batch_size(batch).build()
             },
-            "its columns cannot be read; the file is damaged or uses a feature that is not \
-             supported",
+            term(
+                "its columns cannot be read; the file is damaged or uses a feature that is not \
+                 supported",
+                "无法读取各列；文件已损坏，或使用了不支持的特性",
+            ),
         )
     }
 
@@ -270,7 +278,7 @@ impl Source {
                 }
                 .build()
             },
-            "its timestamps cannot be read",
+            term("its timestamps cannot be read", "无法读取时间戳"),
         )?;
         let places = wanted
             .iter()
@@ -346,7 +354,10 @@ impl Batches {
 
     /// The next records.
     pub(super) fn next_batch(&mut self) -> Result<Option<Batch>, TableError> {
-        let damage = "its data cannot be decoded from here on; the file is cut off or damaged";
+        let damage = term(
+            "its data cannot be decoded from here on; the file is truncated or damaged",
+            "从此处起无法解码；文件不完整或已损坏",
+        );
         let mut records = match self.rest.take() {
             Some(rest) => Some(rest),
             None => {
@@ -373,7 +384,10 @@ impl Batches {
         let first = self.done;
         self.done += count;
         if self.done > self.expected || records.is_none() && self.done < self.expected {
-            return Err(damaged("it does not hold as many records as its footer says"));
+            return Err(damaged(term(
+                "its record count differs from its footer",
+                "记录数与文件尾的声明不符",
+            )));
         }
         let at = |row: u64| {
             (u128::from(self.size) * u128::from(row) / u128::from(self.expected.max(1))) as u64
@@ -387,7 +401,10 @@ impl Batches {
     /// Refuses a timestamp that is too far away to be written.
     fn check_timestamps(&mut self, records: &RecordBatch) -> Result<(), TableError> {
         let Some(again) = &mut self.again else { return Ok(()) };
-        let seconds = guard(|| again.reader.next().transpose(), "its timestamps cannot be read")?;
+        let seconds = guard(
+            || again.reader.next().transpose(),
+            term("its timestamps cannot be read", "无法读取时间戳"),
+        )?;
         let columns: Vec<&dyn Array> =
             again.places.iter().map(|at| &**records.column(*at)).collect();
         let beyond = seconds.and_then(|seconds| int96::overflow(&columns, &seconds));
@@ -395,7 +412,7 @@ impl Batches {
             None => Ok(()),
             Some(row) => {
                 let mut error =
-                    damaged("a timestamp (INT96) lies hundreds of thousands of years from today");
+                    damaged(term("a timestamp (INT96) is out of range", "时间戳（INT96）超出范围"));
                 error.place.row = Some(self.done + row as u64 + 1);
                 Err(error)
             }
@@ -509,13 +526,18 @@ fn guard<T, E: Into<ParquetError>>(
     }
 }
 
-fn damaged(damage: &str) -> TableError {
-    TableError::new(Trouble::Parquet(damage.to_owned()))
+fn damaged(damage: impl Into<String>) -> TableError {
+    TableError::new(Trouble::Parquet(damage.into()))
 }
 
 fn write_error(error: ParquetError) -> TableError {
-    let error = system_error(error)
-        .unwrap_or_else(|| std::io::Error::other("the records do not make a Parquet file"));
+    let error = system_error(error).unwrap_or_else(|| {
+        std::io::Error::other(message!(
+            "io.failed",
+            "cannot write the records as Parquet",
+            "无法将记录写为 Parquet 文件"
+        ))
+    });
     TableError::new(Trouble::Write(error))
 }
 

@@ -16,6 +16,7 @@ use arrow_select::interleave::interleave_record_batch;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::merkle::{Builder, Hash};
 use medveil_deid_core::order::Scratch;
+use medveil_errors::term;
 use parquet::basic::Compression;
 
 use super::file::{Batches, Sink, Source, schema};
@@ -236,5 +237,7 @@ fn rank(mark: &[u8]) -> u128 {
 }
 
 fn lost<E>(_: E) -> TableError {
-    TableError::new(Trouble::Parquet("its records cannot be put into another order".into()))
+    TableError::new(Trouble::Parquet(
+        term("its records cannot be reordered", "无法重排记录").into(),
+    ))
 }

@@ -16,6 +16,7 @@ use arrow_array::{ArrayRef, BinaryArray, BooleanArray, RecordBatch, StringArray}
 use arrow_schema::{DataType, Field};
 use arrow_select::filter::filter_record_batch;
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_errors::term;
 use parquet::basic::Compression;
 
 use super::file::{Batch, Sink, Source, schema};
@@ -214,13 +215,21 @@ fn too_long(batch: &Batch, limit: usize) -> TableError {
 }
 
 fn declared(row: u64) -> TableError {
-    TableError::at_row(row, Trouble::Parquet("a column is not as declared".into()))
+    TableError::at_row(
+        row,
+        Trouble::Parquet(
+            term("a column does not match its declared type", "某列与其声明的类型不符").into(),
+        ),
+    )
 }
 
 fn unrestorable() -> Trouble {
     Trouble::Parquet(
-        "a value is not restored from its text, so that nobody could check what is made of it"
-            .into(),
+        term(
+            "a value does not round-trip through text, so the result could not be verified",
+            "某个值无法由其文本形式还原，处理结果将无法核验",
+        )
+        .into(),
     )
 }
 

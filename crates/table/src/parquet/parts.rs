@@ -11,6 +11,7 @@ use medveil_deid_core::merkle::{Builder, Hash, leaf};
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::pipeline;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_errors::term;
 
 use super::file::Source;
 use super::reader::ParquetReader;
@@ -89,5 +90,7 @@ pub(super) fn leaves(
 }
 
 pub(super) fn other_columns() -> TableError {
-    TableError::new(Trouble::Parquet("its parts have different columns".into()))
+    TableError::new(Trouble::Parquet(
+        term("its parts have different columns", "各分片的列不一致").into(),
+    ))
 }

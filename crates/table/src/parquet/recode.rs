@@ -11,6 +11,7 @@ use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::search::Recoding;
+use medveil_errors::term;
 use sha2::{Digest, Sha256};
 
 use super::file::{Batch, Batches, Sink, Source, schema};
@@ -239,7 +240,12 @@ fn replace(
     let columns =
         (0..batch.records.num_columns()).filter(|c| !places.dropped.contains(c)).map(column);
     RecordBatch::try_new(released.clone(), columns.collect()).map_err(|_| {
-        TableError::at_row(batch.first + 1, Trouble::Parquet("a column is not as declared".into()))
+        TableError::at_row(
+            batch.first + 1,
+            Trouble::Parquet(
+                term("a column does not match its declared type", "某列与其声明的类型不符").into(),
+            ),
+        )
     })
 }
 

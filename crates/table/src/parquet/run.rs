@@ -32,6 +32,7 @@ use medveil_deid_core::pipeline::Width;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_deid_core::{detect, merkle, pipeline};
+use medveil_errors::term;
 
 use super::file::{Batch, BatchSizes, Batches, Sink, Source, compression_name, schema};
 use super::order::OutgoingBatches;
@@ -552,7 +553,10 @@ impl Run<'_> {
         let mut records = RecordBatch::try_new(self.released.clone(), arrays).map_err(|_| {
             TableError::at_row(
                 batch.first + 1,
-                Trouble::Parquet("a column is not as declared".into()),
+                Trouble::Parquet(
+                    term("a column does not match its declared type", "某列与其声明的类型不符")
+                        .into(),
+                ),
             )
         })?;
         if done.dropped.contains(&true) {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use medveil_deid::plan::Plan;
 use medveil_deid::report::counted;
+use medveil_errors::message;
 use medveil_ledger::Digest;
 use medveil_ledger::action::StudyEvaluate;
 use medveil_ledger::state::Record as _;
@@ -124,7 +125,8 @@ pub fn prepare_run(args: &DeidArgs, plan: &Plan, console: &Console) -> Result<()
     let study =
         args.study.as_deref().and_then(|name| Some((name, name.parse::<IdOrLabel>().ok()?)));
     let (Some(key), Some((name, study))) = (&args.key, study) else {
-        return Err(Failure::unusable(console.text(
+        return Err(Failure::invalid(message!(
+            "key.required",
             "the plan asks for the consortium's pseudonyms: give --key FILE and --study \
              SPONSOR/LABEL",
             "方案要求使用联盟假名：请给出 --key FILE 和 --study 发起机构/标签",

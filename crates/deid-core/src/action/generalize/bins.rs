@@ -54,9 +54,12 @@ impl Bins {
         let scale =
             [width, Some(origin), bottom, top].iter().flatten().map(|n| n.scale).max().unwrap_or(0);
         let units = |number: Decimal| {
-            number
-                .at_scale(scale)
-                .map_err(|_| ParameterError("the numbers have too many digits together".into()))
+            number.at_scale(scale).map_err(|_| {
+                invalid_parameter!(
+                    "the numbers have too many digits together",
+                    "这些数值的总位数过多"
+                )
+            })
         };
         let bins = Bins {
             scale,
@@ -68,10 +71,16 @@ impl Bins {
             completed: false,
         };
         if matches!(bins.width, Width::Of(..=0)) {
-            return Err(ParameterError("the width (`bin`) must be above 0".into()));
+            return Err(invalid_parameter!(
+                "the width (`bin`) must be above 0",
+                "区间宽度（`bin`）须大于 0"
+            ));
         }
         if bins.bottom.zip(bins.top).is_some_and(|(bottom, top)| bottom >= top) {
-            return Err(ParameterError("`bottom` must be below `top`".into()));
+            return Err(invalid_parameter!(
+                "`bottom` must be below `top`",
+                "`bottom` 须小于 `top`"
+            ));
         }
         Ok(bins)
     }

@@ -8,6 +8,8 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 
+use medveil_errors::Coded;
+
 use super::sheets::{file_name, stem};
 use crate::source::{Source, invalid};
 
@@ -27,15 +29,19 @@ pub(crate) enum Package {
 }
 
 /// The reasons why such a file cannot be read.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 enum Fault {
-    #[error("the file is damaged or was cut off")]
+    #[error("the file is damaged or truncated")]
+    #[coded("input.damaged", "文件已损坏或不完整")]
     Damaged,
-    #[error("only SAS transport files (XPORT) are read; export the data set as .xpt or CSV")]
+    #[error("only SAS transport files (XPORT) are supported; export the data set as .xpt or CSV")]
+    #[coded("input.unsupported", "仅支持 SAS 传输文件（XPORT）；请将数据集导出为 .xpt 或 CSV")]
     SasNative,
     #[error("the file unpacks to far more than its size; export it as CSV")]
+    #[coded("input.expansion", "文件解压后远大于其自身大小；请导出为 CSV")]
     TooLarge,
     #[error("record {record}, column {column}: the date is out of range")]
+    #[coded("value.date", "第 {record} 条记录第 {column} 列：日期超出范围")]
     Date { record: u64, column: usize },
 }
 

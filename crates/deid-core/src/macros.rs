@@ -1,0 +1,8 @@
+//! Macros for the whole crate.
+
+/// A `ParameterError` from an English and a Chinese format string.
+macro_rules! invalid_parameter {
+    ($($text:tt)*) => {
+        $crate::action::ParameterError(medveil_errors::message!("plan.parameter", $($text)*).into())
+    };
+}
