@@ -47,6 +47,9 @@ pub const ENGINE: &str = concat!("medveil ", env!("CARGO_PKG_VERSION"));
 /// ([`repeats`]), and does not call the release false.
 pub const RULES: [u32; 3] = [0, 3, 0];
 
+/// The key for the version of the text model, in the first file's part of `utility`.
+const TEXT_MODEL: &str = "text_model";
+
 /// The highest number of files for which receipt and report describe each file in full.
 pub const MAX_DETAILED_FILES: usize = 1_000;
 
@@ -206,6 +209,10 @@ impl Draft<'_> {
             earlier: self.earlier,
             mac: [0; 32],
         };
+        // Receipts of version 0.2 name no model, and must come out the same when repeated.
+        if let (Some(model @ 2..), Some(file)) = (self.plan.text_model(), receipt.files.first()) {
+            receipt.utility[&file.path][TEXT_MODEL] = model.into();
+        }
         receipt.mac = receipt.expected_mac(self.study);
         receipt
     }
@@ -305,9 +312,11 @@ impl Receipt {
         text
     }
 
-    /// The plan.
+    /// The plan, with the text model of the run.
     pub fn plan(&self) -> Result<Plan, ReceiptError> {
-        Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)
+        let plan = Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)?;
+        let named = self.files.first().and_then(|file| self.utility[&file.path].get(TEXT_MODEL));
+        Ok(plan.with_text_rules(named.is_none()))
     }
 
     /// The schema of the run, if it had one. Each table's model is in `utility`, under its file. A

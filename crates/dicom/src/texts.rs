@@ -10,7 +10,7 @@ use dicom_core::{Tag, VR};
 use dicom_dictionary_std::StandardDataDictionary;
 use medveil_deid_core::detect::{Strength, detect_value, find_spans, hidden_identifier};
 use medveil_deid_core::kind::Kind;
-use medveil_notes::{Cleaner, Finding, Known, Layer};
+use medveil_notes::{Cleaner, Finding, Known, Layer, Model};
 
 use crate::element::representation;
 use crate::profile::attribute_of;
@@ -67,7 +67,11 @@ impl<'a> Identifiers<'a> {
         });
         let text = text.replace('^', " ");
         let known: Vec<&Known> = [known].into_iter().chain(self.list).collect();
-        Cleaner::default().find(&text, &known).iter().any(|found| is_sure(&text, found))
+        // Model 1 decided this in earlier releases, which must stay repeatable.
+        Cleaner::new(Model::first(), Cleaner::CAUTION)
+            .find(&text, &known)
+            .iter()
+            .any(|found| is_sure(&text, found))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The three layers together.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -9,6 +10,7 @@ use medveil_identifiers::name::{self, is_han};
 use medveil_identifiers::{Span, find_spans};
 use serde::Serialize;
 
+use crate::context::{Context, with_year};
 use crate::known::{self, Known, Squeezed};
 use crate::language::LanguageModel;
 use crate::lexicon::{self, Sense};
@@ -121,8 +123,11 @@ impl<'a> Cleaner<'a> {
 
     fn in_plain(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let mut found = find_known(text, known);
+        let context = self.has_rules().then(|| Context::new(text));
+        let context = context.as_ref();
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
             .filter(|span| span.kind != Kind::Geography)
+            .filter(|span| context.is_none_or(|context| !context.is_false_telephone(span)))
             .partition(|span| span.kind == Kind::PersonName);
         let of = |span: &Span, start| Finding {
             kind: span.kind,
@@ -134,8 +139,22 @@ impl<'a> Cleaner<'a> {
             Kind::Phone => of(span, with_country(text, span.start)),
             _ => of(span, span.start),
         }));
-        let meant = self.guess(text, &mut found, terms);
+        if let Some(context) = context {
+            // A pattern knows the kind better, and the time of day that belongs to a date.
+            let is_new = |new: &Finding| {
+                let at = others.partition_point(|span| span.end < new.end);
+                others.get(at).is_none_or(|span| span.start > new.start)
+            };
+            found.extend(context.findings().into_iter().filter(is_new));
+        }
+        let meant = self.guess(text, context, &mut found, terms);
         found.extend(in_name_fields(text));
+        if let Some(context) = context {
+            context.complete_places(&mut found);
+            context.complete_names(&mut found);
+            found.extend(self.across_line_breaks(context, text));
+        }
+        let taken = context.map(|_| merged(found.clone())).unwrap_or_default();
         found.retain(|finding| !self.kept.contains(finding.kind));
         let mut found = merged(found);
         if !self.kept.contains(Kind::PersonName) {
@@ -143,11 +162,47 @@ impl<'a> Cleaner<'a> {
             // of a name is known, as of a relative, the rest of it belongs to it.
             let missed = names.iter().filter(|span| !touches(&found, span.start, span.start + 1));
             let missed = missed.filter(|span| !cuts_word(text, span.start));
-            let missed: Vec<Finding> = missed.map(|span| of(span, span.start)).collect();
+            let mut missed: Vec<Finding> = missed.map(|span| of(span, span.start)).collect();
+            if let Some(context) = context {
+                missed.extend(
+                    context.listed_names().filter(|name| !touches(&taken, name.start, name.end)),
+                );
+                missed.retain(|name| !context.is_vocabulary(name));
+            }
             found.extend(missed);
         }
         found.extend(meant.into_iter().filter(|finding| !self.kept.contains(finding.kind)));
         merged(found)
+    }
+
+    /// Whether the rules of [`Context`] apply. Model 1 was released without them.
+    fn has_rules(&self) -> bool {
+        self.model.version() > 1
+    }
+
+    /// What a line break cuts in two, in Chinese text that is wrapped at a fixed width.
+    fn across_line_breaks(&self, context: &Context<'_>, text: &str) -> Vec<Finding> {
+        /// The tokens that are read on each side. A shorter line was not wrapped.
+        const WIDTH: usize = 16;
+        let (mut found, mut above) = (Vec::new(), &[][..]);
+        for line in context.tokens.split(|token| token.sort == Sort::Line) {
+            let tail = std::mem::replace(&mut above, line).last_chunk::<WIDTH>();
+            let head = line.first().zip(line.iter().take(WIDTH).next_back());
+            let Some(([first, .., left], (right, last))) = tail.zip(head) else { continue };
+            let (before, after) = (&text[first.start..left.end], &text[right.start..last.end]);
+            if left.sort != right.sort || left.sort == Sort::Mark || !before.contains(is_han) {
+                continue;
+            }
+            let cleaner = self.with_language_model(None);
+            for cut in cleaner.in_plain(&[before, after].concat(), &[], &mut Vec::new()) {
+                if cut.start < before.len() && before.len() < cut.end && cut.kind != Kind::UniqueId
+                {
+                    let end = right.start + cut.end - before.len();
+                    found.push(Finding { start: first.start + cut.start, end, ..cut });
+                }
+            }
+        }
+        found
     }
 
     /// Appends the text with a stand-in for each piece that identifies somebody, and gives what
@@ -178,10 +233,18 @@ impl<'a> Cleaner<'a> {
         };
         terms.retain(|term| !touches(&found, term.start, term.end));
         let chinese = text.chars().any(is_han);
-        let mut at = 0;
+        let (mut at, mut previous) = (0, Cow::Borrowed(""));
         for finding in &found {
-            out.push_str(&text[at..finding.start]);
-            stand_ins.write(finding.kind, &text[finding.start..finding.end], chinese, out);
+            let (between, piece) = (&text[at..finding.start], &text[finding.start..finding.end]);
+            out.push_str(between);
+            let is_date = self.has_rules() && finding.kind == Kind::EventDate;
+            let dated = is_date.then(|| with_year(&previous, between, piece)).flatten();
+            previous = dated.map_or(piece.into(), Cow::Owned);
+            let start = out.len();
+            stand_ins.write(finding.kind, &previous, chinese, out);
+            if self.has_rules() && !out[start..].contains(LAYOUT) {
+                out.extend(piece.matches(LAYOUT));
+            }
             at = finding.end;
         }
         out.push_str(&text[at..]);
@@ -192,18 +255,28 @@ impl<'a> Cleaner<'a> {
     fn guess(
         &self,
         text: &str,
+        context: Option<&Context<'_>>,
         found: &mut Vec<Finding>,
         terms: &mut Vec<Finding>,
     ) -> Vec<Finding> {
         let opinion = self.language.map(|model| model.read(text));
-        let tokens = tokens(text);
+        let tokens =
+            context.map_or_else(|| tokens(text).into(), |context| Cow::from(&context.tokens));
+        let is_vocabulary =
+            |guess: &Finding| context.is_some_and(|context| context.is_vocabulary(guess));
         let has_capitals = tokens.iter().any(|token| {
             token.sort == Sort::Word
                 && token.end > token.start + 1
                 && text[token.start..].starts_with(char::is_uppercase)
         });
-        let patterns: Vec<Finding> =
-            found.iter().filter(|found| found.layer() == Layer::Pattern).copied().collect();
+        let is_named =
+            |kind| matches!(kind, Kind::PersonName | Kind::Geography | Kind::Institution);
+        let patterns =
+            found.iter().filter(|found| found.layer() == Layer::Pattern && !is_named(found.kind));
+        let mut patterns: Vec<Finding> = patterns.copied().collect();
+        if context.is_some() {
+            patterns = merged(patterns);
+        }
         let mut names = BTreeSet::new();
         let meant = opinion.as_ref().map_or_else(Vec::new, |it| it.findings(self.caution));
         let meant = meant.into_iter().filter(|finding| {
@@ -213,7 +286,9 @@ impl<'a> Cleaner<'a> {
                 kind == Kind::PersonName && matches!(reason, Reason::Meaning { percent: 98.. });
             // The model takes 桥本 for a man even in the name of his disease. Only a title tells.
             let is_titled = is_somebody && begins_with_title(&text[end..]);
-            if !is_titled && is_protected(text, &tokens, first, name, end) {
+            if !is_titled
+                && (is_protected(text, &tokens, first, name, end) || is_vocabulary(finding))
+            {
                 terms.push(Finding { reason: Reason::MedicalTerm, ..*finding });
                 return false;
             }
@@ -225,7 +300,17 @@ impl<'a> Cleaner<'a> {
         });
         let meant: Vec<Finding> = meant.collect();
         let against_staying = (i16::from(self.caution) - NEUTRAL) * STEP;
-        for guess in model::guesses(text, &tokens, self.model, against_staying) {
+        let guesses = match context {
+            Some(context) => model::guesses_near_candidates(
+                text,
+                context,
+                &patterns,
+                self.model,
+                against_staying,
+            ),
+            None => model::guesses(text, &tokens, self.model, against_staying),
+        };
+        for guess in guesses {
             for (first, mut behind) in apart(&guess, &tokens, &patterns) {
                 // `Ann felt` is no full name.
                 while guess.kind == Kind::PersonName
@@ -238,13 +323,13 @@ impl<'a> Cleaner<'a> {
                 let pieces = &tokens[first..behind];
                 let (mut start, mut end) = (pieces[0].start, pieces[pieces.len() - 1].end);
                 let (piece, piece_end) = (&text[start..end], end);
-                if is_protected(text, &tokens, first, piece, end) {
-                    terms.push(Finding {
-                        kind: guess.kind,
-                        start,
-                        end,
-                        reason: Reason::MedicalTerm,
-                    });
+                let reason = Reason::Guess { lead: guess.lead };
+                let term = Finding { kind: guess.kind, start, end, reason };
+                let uses_short_list = context.is_none() || piece.contains(is_han);
+                if uses_short_list && is_protected(text, &tokens, first, piece, end)
+                    || is_vocabulary(&term)
+                {
+                    terms.push(Finding { reason: Reason::MedicalTerm, ..term });
                     continue;
                 }
                 if !is_plausible(guess.kind, pieces, text, has_capitals) {
@@ -268,7 +353,6 @@ impl<'a> Cleaner<'a> {
                             .insert(&text[start..title.filter(|_| alone).map_or(end, |it| it.end)]);
                     }
                 }
-                let reason = Reason::Guess { lead: guess.lead };
                 found.push(Finding { kind: guess.kind, start, end, reason });
             }
         }
@@ -328,6 +412,9 @@ fn in_name_fields(text: &str) -> impl Iterator<Item = Finding> + '_ {
         is_name.then_some(Finding { kind: Kind::PersonName, start, end, reason: Reason::Context })
     })
 }
+
+/// Lines and cells stay apart, even if an identifier spans several.
+const LAYOUT: [char; 3] = ['\r', '\n', '\t'];
 
 /// The caution with which a model decides as it has learnt to.
 const NEUTRAL: i16 = 8;
@@ -419,13 +506,13 @@ fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> {
 }
 
 /// Whether a text begins with a Chinese title or office.
-fn begins_with_title(text: &str) -> bool {
+pub(crate) fn begins_with_title(text: &str) -> bool {
     known::TITLES.iter().chain(&name::TITLES).chain(&OFFICES).any(|title| text.starts_with(title))
 }
 
 /// The title in which the guess of a Chinese name ends: 女士 in 李女士, and 小姐 if only 王小 of
 /// 王小姐 was guessed. A title identifies nobody, and stays.
-fn title_at_end(text: &str, start: usize, end: usize) -> Option<Range<usize>> {
+pub(crate) fn title_at_end(text: &str, start: usize, end: usize) -> Option<Range<usize>> {
     let surname = start + name::chinese_surname(&text[start..])?;
     // 某 is no title, but stands for the given name.
     let titles = || known::TITLES.iter().chain(&name::TITLES).filter(|title| **title != "某");

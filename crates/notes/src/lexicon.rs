@@ -89,6 +89,12 @@ pub(crate) fn is_medicine(text: &str) -> bool {
     !text.is_empty() && medicine_at(text) == text.len()
 }
 
+/// Whether an English word is among the best-known eponyms.
+pub(crate) fn is_eponym(word: &str) -> bool {
+    static WORDS: OnceLock<HashSet<&str, FixedState>> = OnceLock::new();
+    WORDS.get_or_init(|| EPONYMS.split_whitespace().collect()).contains(&*word.to_lowercase())
+}
+
 /// The length in bytes of the word of medicine with which a text begins, or of the person after
 /// whom medicine names things; 0 where there is none.
 pub(crate) fn medicine_at(text: &str) -> usize {

@@ -33,6 +33,7 @@
 //! | `cleaner`, `reason` | the three layers together; the reasons of their decisions |
 //! | `known`, `needles` | identifiers that are known beforehand; the search for them |
 //! | [`model`], `token` | the trained model; the tokens that it reads |
+//! | `context`, `terms` | the rules of model 2; its lists of words, names and medical terms |
 //! | [`language`] | the optional language model |
 //! | `lexicon`, [`vocabulary`] | places and words of medicine; Chinese words with their rarity |
 //! | `stand_in` | tags and surrogates in the place of identifiers |
@@ -40,6 +41,7 @@
 //! | [`corpus`], [`score`] | labelled notes; how well they are cleaned |
 
 mod cleaner;
+mod context;
 pub mod corpus;
 mod known;
 pub mod language;
@@ -52,6 +54,7 @@ mod reason;
 pub mod score;
 mod stand_in;
 mod stream;
+mod terms;
 mod token;
 pub mod vocabulary;
 

@@ -21,6 +21,7 @@ pub struct Tags;
 impl StandIns for Tags {
     fn write(&self, kind: Kind, _: &str, chinese: bool, out: &mut String) {
         let name = match kind {
+            Kind::Age => return out.push_str("90+"),
             _ if !chinese => kind.name(),
             Kind::Address => "地址",
             Kind::EventDate => "日期",
@@ -97,6 +98,7 @@ impl StandIns for Surrogates<'_> {
                 self.characters("email", piece.split('@').next().unwrap_or_default(), out);
                 out.push_str("@example.org");
             }
+            Kind::Age => Tags.write(kind, piece, chinese, out),
             Kind::Url => out.push_str("https://example.org/"),
             _ => self.characters(kind.namespace(), piece, out),
         }

@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn each_decision_has_its_place_and_its_reason() {
         let text = "患者冷清秋，清秋诉头痛。\r\n身份证11010519491231002X，住院号：A77031\r\
-                    电话13812345678\n医师签名：张建国\n患者帕金森，男，72岁。";
+                    电话13812345678\n已告知家属张建国\n患者帕金森，男，72岁。";
         assert_eq!(
             decisions(text, &Known::new([(Kind::PersonName, "冷清秋")])),
             [

@@ -15,6 +15,7 @@ use medveil_identifiers::code::division::{self, Level};
 use medveil_identifiers::name::{self, GIVEN_CHARACTERS, is_han};
 
 use crate::lexicon::{COMMON_WORDS, mix};
+pub use crate::terms::words_under;
 
 /// A word of the lists.
 #[derive(Clone, Copy, Debug)]

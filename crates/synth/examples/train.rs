@@ -18,7 +18,7 @@ use medveil_notes::model::train::{Course, train};
 use medveil_notes::score::Score;
 use medveil_notes::{Cleaner, Model};
 use medveil_synth::Hospital;
-use medveil_synth::notes::{Notes, Textbook, lessons, prose, prose_lessons};
+use medveil_synth::notes::{Notes, Textbook, clinical_lessons, lessons, prose, prose_lessons};
 
 #[expect(clippy::print_stdout, reason = "an example tells its result")]
 fn main() -> Result<(), Box<dyn Error>> {
@@ -27,7 +27,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let (mut course, mut count, mut show, mut caution) =
         (Course::default(), 20_000, 0, Cleaner::CAUTION);
     let (mut files, mut proses) = (Vec::new(), 4);
-    let mut out = here.join("../notes/src/model/weights.bin");
+    let mut out = here.join("../notes/src/model/weights-2.bin");
     for argument in std::env::args().skip(1) {
         match argument.split_once('=') {
             Some(("rounds", value)) => course.rounds = value.parse()?,
@@ -57,6 +57,14 @@ fn main() -> Result<(), Box<dyn Error>> {
             words: [chinese, english, chinese],
         };
         let mut lessons = lessons(book, count);
+        // Most English comes from the clinical lessons, which have real names.
+        let mut index = 0_u64;
+        lessons.retain(|lesson| {
+            index += 1;
+            !index.is_multiple_of(3) || lesson.text.contains(medveil_identifiers::name::is_han)
+        });
+        let english = read("learn_clinical_en.txt")?.repeat(6) + &templates[1];
+        lessons.extend(clinical_lessons(&read("learn_clinical_zh.txt")?, &english, count / 2));
         let prose = prose(&here.join("src/notes/prose"))?;
         // Names in Latin letters are learnt from English: by their letters alone, user names cannot
         // be told from words.

@@ -22,6 +22,7 @@ use crate::decisions::{Decided, Decisions, TextPlace};
 use crate::extract::{Extract, Notice};
 use crate::kind::{Kind, Text};
 use crate::known_list::KnownList;
+use crate::plan::TextRules;
 use crate::study::Prf;
 
 /// Replaces what identifies people in a text.
@@ -30,6 +31,8 @@ use crate::study::Prf;
 pub struct CleanText {
     stand_ins: StandInStyle,
     caution: u8,
+    #[serde(skip)]
+    rules: TextRules,
     keep: Vec<Kind>,
     language_model: bool,
 }
@@ -47,6 +50,7 @@ impl Default for CleanText {
         CleanText {
             stand_ins: StandInStyle::Tags,
             caution: Cleaner::CAUTION,
+            rules: TextRules::default(),
             keep: Vec::new(),
             language_model: false,
         }
@@ -139,6 +143,14 @@ impl Action for CleanText {
         super::beyond_default(self)
     }
 
+    fn with_text_rules(&self, rules: TextRules) -> Option<Box<dyn Action>> {
+        Some(Box::new(CleanText { rules, ..self.clone() }))
+    }
+
+    fn text_model(&self) -> Option<u8> {
+        Some(if self.rules.first_model { 1 } else { 2 })
+    }
+
     fn is_heuristic(&self) -> bool {
         true
     }
@@ -149,9 +161,12 @@ impl Action for CleanText {
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
         let language = self.language()?;
-        let cleaner = Cleaner::new(Model::built_in(), self.caution).with_language_model(language);
+        let model = if self.rules.first_model { Model::first() } else { Model::built_in() };
+        let mut kept = self.keep.clone();
+        kept.extend(self.rules.keeps_ages.then_some(Kind::Age));
+        let cleaner = Cleaner::new(model, self.caution).with_language_model(language);
         Ok(Box::new(TextCleaner {
-            cleaner: cleaner.except_kinds(&self.keep),
+            cleaner: cleaner.except_kinds(&kept),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,

@@ -284,6 +284,17 @@ pub trait Action: fmt::Debug + Send + Sync {
         false
     }
 
+    /// The same action with the settings that follow from its plan, if it cleans text.
+    #[doc(hidden)]
+    fn with_text_rules(&self, _rules: crate::plan::TextRules) -> Option<Box<dyn Action>> {
+        None
+    }
+
+    /// The version of the model with which it cleans text, if it does.
+    fn text_model(&self) -> Option<u8> {
+        None
+    }
+
     /// Checks that this machine has what the action needs besides the program.
     ///
     /// # Errors

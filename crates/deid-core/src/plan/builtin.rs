@@ -59,6 +59,12 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
     texts.filter_map(|text| Plan::from_toml(text).ok()).find(|plan| plan.digest() == *digest)
 }
 
+/// Whether a built-in plan had this name and version in an earlier release.
+pub(super) fn is_earlier(name: &str, version: u32) -> bool {
+    let head = format!("\nname = \"{name}\"\nversion = {version}\n");
+    EARLIER.iter().any(|text| text.contains(&head))
+}
+
 macro_rules! earlier {
     ($($name:literal)*) => {
         /// Built-in plans of earlier versions. A released plan is never edited. Whoever changes a

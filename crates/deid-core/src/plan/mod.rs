@@ -54,6 +54,7 @@ mod notes;
 mod parse;
 mod recoding;
 pub mod schema;
+mod text_rules;
 mod yaml;
 
 pub use case::{Case, Circumstance, Strength};
@@ -64,6 +65,8 @@ pub use parse::PlanError;
 pub(crate) use parse::unknown_field_help;
 #[doc(hidden)]
 pub use recoding::LOCAL;
+#[doc(hidden)]
+pub use text_rules::TextRules;
 
 /// A plan (see the [module](self)).
 #[derive(Debug)]
@@ -369,12 +372,12 @@ impl Plan {
 
     /// Reads the TOML form.
     pub fn from_toml(text: &str) -> Result<Self, PlanError> {
-        parse::from_toml(text)
+        parse::from_toml(text).map(Plan::with_own_text_model)
     }
 
     /// Reads the JSON form.
     pub fn from_json(text: &str) -> Result<Self, PlanError> {
-        parse::from_json(text)
+        parse::from_json(text).map(Plan::with_own_text_model)
     }
 
     /// The canonical form, with keys in byte order and without default parameters of actions.

@@ -6,11 +6,16 @@ use medveil_identifiers::name;
 
 use super::reading::{Edge, Reader, Reading};
 use crate::lexicon::{Sense, is_common, listed, mix};
+use crate::terms::{self, Classes};
 use crate::token::{Sort, Token};
 
 /// The attributes of each token of a text.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Attributes(pub(super) Vec<Attribute>);
+pub(crate) struct Attributes {
+    all: Vec<Attribute>,
+    /// How many features a token has that is not an ideograph.
+    features: usize,
+}
 
 /// The attributes of one token.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,6 +34,8 @@ pub(super) struct Attribute {
     pub(super) listed: u32,
     /// Of an ideograph: how its row is read as words and names.
     reading: Reading,
+    /// The classes by which it tells something about its neighbours, as a title does.
+    cues: Classes,
 }
 
 /// Bits of [`Attribute::listed`].
@@ -42,29 +49,38 @@ pub(super) mod bit {
     pub(crate) const EPONYM: u32 = 64;
     pub(crate) const COMMON: u32 = 128;
     pub(crate) const COMMON_INSIDE: u32 = 256;
+    pub(crate) const RARE_NAME: u32 = 512;
+    pub(crate) const FREQUENT: u32 = 1024;
 }
 
 impl Attributes {
-    /// Of the tokens of a text.
-    pub(crate) fn of(text: &str, tokens: &[Token]) -> Attributes {
-        Attributes::knowing(text, tokens, false)
+    /// Of consecutive tokens of a text. Model 2 needs their `classes`; model 1 has none.
+    pub(crate) fn of(text: &str, tokens: &[Token], classes: Option<&[Classes]>) -> Attributes {
+        Attributes::knowing(text, tokens, classes, false)
     }
 
     /// Of the tokens of a lesson, where some words are not known, as in any text.
     pub(super) fn of_lesson(text: &str, tokens: &[Token]) -> Attributes {
-        Attributes::knowing(text, tokens, true)
+        Attributes::knowing(text, tokens, Some(&terms::classify(text, tokens)), true)
     }
 
-    fn knowing(text: &str, tokens: &[Token], some: bool) -> Attributes {
+    fn knowing(
+        text: &str,
+        tokens: &[Token],
+        classes: Option<&[Classes]>,
+        some: bool,
+    ) -> Attributes {
         let mut before = 0;
         let mut all: Vec<Attribute> = tokens
             .iter()
-            .map(|token| {
+            .enumerate()
+            .map(|(at, token)| {
                 let attribute = Attribute::of(
                     &text[token.start..token.end],
                     &text[token.start..],
                     *token,
                     before,
+                    classes.map(|classes| classes[at]),
                 );
                 before = token.end;
                 attribute
@@ -72,7 +88,15 @@ impl Attributes {
             .collect();
         read_rows(text, tokens, some, &mut all);
         let mut at = 0;
-        for word in listed(text) {
+        // Model 2 has its own lists of English words.
+        let mut han = tokens.iter().filter(|token| token.sort == Sort::Han);
+        let searched = match (classes, han.next()) {
+            (None, _) => 0..text.len(),
+            (Some(_), Some(first)) => first.start..han.next_back().unwrap_or(first).end,
+            (Some(_), None) => 0..0,
+        };
+        for mut word in listed(&text[searched.clone()]) {
+            (word.start, word.end) = (searched.start + word.start, searched.start + word.end);
             while tokens.get(at).is_some_and(|token| token.end <= word.start) {
                 at += 1;
             }
@@ -93,25 +117,29 @@ impl Attributes {
                 at += 1;
             }
         }
-        Attributes(all)
+        Attributes {
+            all,
+            features: if classes.is_some() { OF_ANY_TOKEN + CUES } else { OF_ANY_TOKEN },
+        }
     }
 
     /// Whether a token is an ideograph.
     pub(super) fn is_han(&self, at: usize) -> bool {
-        self.0[at].sort() == Sort::Han as u32
+        self.all[at].sort() == Sort::Han as u32
     }
 
     /// Takes a token's letters and names away, as if it was never seen: by this, training learns
     /// from what stands around it.
     pub(super) fn forget(&mut self, at: usize, lists: bool) {
-        let attribute = &mut self.0[at];
+        let attribute = &mut self.all[at];
         attribute.word = UNSEEN;
         // An ideograph keeps its `head`, because many ideographs share that value.
         if attribute.sort() != Sort::Han as u32 {
             attribute.head = UNSEEN;
         }
         if lists {
-            attribute.listed &= !(bit::SURNAME | bit::GIVEN | bit::PLACE | bit::PLACE_INSIDE);
+            attribute.listed &=
+                !(bit::SURNAME | bit::GIVEN | bit::PLACE | bit::PLACE_INSIDE | bit::RARE_NAME);
         }
     }
 
@@ -124,11 +152,11 @@ impl Attributes {
     /// All features, and how many of them apply to the token.
     #[inline]
     pub(super) fn feature_array(&self, at: usize) -> ([u32; FEATURES], usize) {
-        let get = |by: isize| self.0.get(at.wrapping_add_signed(by)).unwrap_or(&EDGE);
+        let get = |by: isize| self.all.get(at.wrapping_add_signed(by)).unwrap_or(&EDGE);
         let [c, d, e, this, f, g, h] = [get(-3), get(-2), get(-1), get(0), get(1), get(2), get(3)];
         let Reading { odds, piece, beside, sorts } = this.reading;
         let odds = odds.map(u32::from);
-        let all = [
+        let mut all = [
             // Scripts have nothing in common.
             say(1, this.sort() + 1, 0, 0),
             say(2, this.word, 0, 0),
@@ -169,8 +197,18 @@ impl Attributes {
             say(36, piece, sorts, 0),
             say(37, piece, this.word, 0),
         ];
-        let count = if this.sort() == Sort::Han as u32 { all.len() } else { OF_ANY_TOKEN };
-        (all, count)
+        if this.sort() == Sort::Han as u32 {
+            return (all, FEATURES);
+        }
+        all[OF_ANY_TOKEN..OF_ANY_TOKEN + CUES].copy_from_slice(&[
+            say(38, this.cues, this.shape, 0),
+            say(39, e.cues, this.shape, 0),
+            say(40, f.cues, this.shape, 0),
+            say(41, d.cues, e.shape, this.shape),
+            say(42, g.cues, f.shape, this.shape),
+            say(43, h.cues, f.shape, g.shape),
+        ]);
+        (all, self.features)
     }
 }
 
@@ -239,6 +277,8 @@ const INSIDE: u32 = 13;
 pub(super) const FEATURES: usize = 37;
 /// How many features every token has.
 const OF_ANY_TOKEN: usize = 28;
+/// How many more features model 2 gives to other tokens than ideographs.
+const CUES: usize = 6;
 
 /// The hash of a feature: its number, and what it is about.
 #[inline(always)]
@@ -247,8 +287,15 @@ fn say(number: u32, a: u32, b: u32, c: u32) -> u32 {
 }
 
 /// The attributes of the places before the first token and after the last.
-const EDGE: Attribute =
-    Attribute { word: 1, head: 1, tail: [1; 2], shape: 1, listed: 0, reading: Reading::NONE };
+const EDGE: Attribute = Attribute {
+    word: 1,
+    head: 1,
+    tail: [1; 2],
+    shape: 1,
+    listed: 0,
+    reading: Reading::NONE,
+    cues: 0,
+};
 /// The letters of a word that is taken for one never seen.
 const UNSEEN: u32 = 2;
 
@@ -259,7 +306,13 @@ impl Attribute {
         self.shape >> 1 & 7
     }
 
-    fn of(piece: &str, rest: &str, token: Token, before: usize) -> Attribute {
+    fn of(
+        piece: &str,
+        rest: &str,
+        token: Token,
+        before: usize,
+        classes: Option<Classes>,
+    ) -> Attribute {
         let apart = u32::from(token.start > before);
         let (mut word, mut listed) = (HASH, 0);
         let mut shape = token.sort as u32;
@@ -321,7 +374,20 @@ impl Attribute {
                 };
                 shape |= case << 4 | u32::from(other) << 7 | u32::from(letters > 3) << 8;
                 tail = [mix(last[1], last[2]), mix(mix(last[0], last[1]), last[2])];
-                if letters > 1 {
+                if let Some(classes) = classes {
+                    let bits = [
+                        (terms::GIVEN, bit::GIVEN),
+                        (terms::SURNAME, bit::SURNAME),
+                        (terms::NAME, bit::RARE_NAME),
+                        (terms::PLACE, bit::PLACE),
+                        (terms::TITLE, bit::TITLE),
+                        (terms::EVERYDAY, bit::COMMON),
+                        (terms::FREQUENT, bit::FREQUENT),
+                        (terms::MEDICAL, bit::MEDICINE),
+                    ];
+                    listed =
+                        bits.iter().map(|(class, bit)| u32::from(classes & class != 0) * bit).sum();
+                } else if letters > 1 {
                     let known = [
                         (name::is_given_name(piece), bit::GIVEN),
                         (name::is_western_surname(piece), bit::SURNAME),
@@ -337,7 +403,15 @@ impl Attribute {
             }
             Sort::Line => {}
         }
-        Attribute { word, head, tail, shape: shape << 1 | apart, listed, reading: Reading::NONE }
+        Attribute {
+            word,
+            head,
+            tail,
+            shape: shape << 1 | apart,
+            listed,
+            reading: Reading::NONE,
+            cues: classes.unwrap_or(0) / terms::FUNCTION,
+        }
     }
 }
 

@@ -9,13 +9,17 @@
 //! It is [trained](train) on text that `medveil-synth` generates; the weights are in the
 //! repository.
 
+mod candidates;
 mod features;
 mod reading;
+mod recent;
 pub mod train;
 mod weights;
 
 use medveil_identifiers::kind::Kind;
 
+use crate::Finding;
+use crate::context::Context;
 use crate::token::{Sort, Token};
 pub(crate) use features::Attributes;
 pub use weights::Model;
@@ -88,11 +92,56 @@ pub(crate) struct Guess {
     pub(crate) lead: i32,
 }
 
-/// The model's guesses about a text. `caution` counts against the label of words that stay.
-pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i16) -> Vec<Guess> {
-    let attributes = Attributes::of(text, tokens);
+/// The guesses of model 2. It reads only the passages that may hold an identifier, and leaves dates
+/// to the rules.
+pub(crate) fn guesses_near_candidates(
+    text: &str,
+    context: &Context<'_>,
+    patterns: &[Finding],
+    weights: &Model,
+    caution: i16,
+) -> Vec<Guess> {
     let mut found = Vec::new();
-    let mut from = 0;
+    for passage in candidates::passages(text, &context.tokens, &context.classes, patterns) {
+        let first = passage.start.saturating_sub(candidates::REACH);
+        let seen = first..context.tokens.len().min(passage.end + candidates::REACH);
+        let (tokens, classes) = (&context.tokens[seen.clone()], &context.classes[seen]);
+        let (start, text) = (tokens[0].start, &text[..tokens[tokens.len() - 1].end]);
+        let (from, to) = (passage.start - first, passage.end - first);
+        let guess = || {
+            let attributes = Attributes::of(text, tokens, Some(classes));
+            label(&attributes, &tokens[..to], from, weights, caution + VETTED)
+        };
+        // The classes of English words may depend on text outside the passage.
+        let is_self_contained = tokens.iter().all(|token| token.sort != Sort::Word);
+        let guesses = if is_self_contained && std::ptr::eq(weights, Model::built_in()) {
+            let setting = recent::Setting { labelled: from..to, begins_text: start == 0, caution };
+            recent::or_else(&text[start..], setting, guess)
+        } else {
+            guess()
+        };
+        for mut guess in guesses {
+            guess.tokens = (first + guess.tokens.0, first + guess.tokens.1);
+            found.extend((guess.kind != Kind::EventDate).then_some(guess));
+        }
+    }
+    found
+}
+
+/// The guesses of model 1. `caution` counts against the label of words that stay.
+pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i16) -> Vec<Guess> {
+    label(&Attributes::of(text, tokens, None), tokens, 0, weights, caution)
+}
+
+/// The guesses about the tokens from an index on.
+fn label(
+    attributes: &Attributes,
+    tokens: &[Token],
+    mut from: usize,
+    weights: &Model,
+    caution: i16,
+) -> Vec<Guess> {
+    let mut found = Vec::new();
     // Lines are read together, for addresses and signatures go over several; long texts in parts.
     while from < tokens.len() {
         let longest = (from + LONGEST).min(tokens.len());
@@ -104,7 +153,7 @@ pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i1
             }
         };
         let scores = (from..to).map(|at| {
-            let mut scores = weights.scores(&attributes, at);
+            let mut scores = weights.scores(attributes, at);
             if attributes.is_han(at) {
                 scores[begins(0)] += FAVOUR;
                 scores[begins(0) + 1] += FAVOUR;
@@ -144,6 +193,9 @@ pub(crate) fn guesses(text: &str, tokens: &[Token], weights: &Model, caution: i1
 /// The bonus of an ideograph as a part of a name. Real names are less regular than those of
 /// lessons, and a name that stays is worse than a word that goes.
 const FAVOUR: i16 = 80;
+
+/// Model 2 guesses more readily, because the word lists then reject most wrong guesses.
+const VETTED: i16 = 48;
 
 /// Tokens that are read together at most.
 const LONGEST: usize = 2_048;

@@ -1,6 +1,8 @@
 //! Weights of features and of pairs of labels, and how they are kept in a file.
 //!
-//! A file begins with `MVN1`, the weights of the pairs of labels (13 by 13, little endian), and the
+//! A file begins with `MVN1` or `MVN2`, by the version of its features and rules.
+//!
+//! Then come the weights of the pairs of labels (13 by 13, little endian), and the
 //! number of features. Each feature is the distance of its hash from the one before (LEB128), a bit
 //! for each label that has a weight, and those weights, a byte each.
 
@@ -12,6 +14,7 @@ use super::{Attributes, LABELS, Scores, may_follow};
 /// The learnt weights of a model.
 #[derive(Clone)]
 pub struct Model {
+    version: u8,
     /// The least number where a label may not follow another.
     pairs: [Scores; LABELS],
     /// An open table of hashes, each beside its row; 0 is an empty place.
@@ -41,13 +44,27 @@ impl Model {
     pub fn built_in() -> &'static Model {
         static WEIGHTS: OnceLock<Model> = OnceLock::new();
         WEIGHTS.get_or_init(|| {
-            Model::read(include_bytes!("weights.bin"))
+            Model::read(include_bytes!("weights-2.bin"))
                 .expect("a test reads the weights of the repository")
         })
     }
 
+    /// Text model 1, which repeats the releases of Medveil 0.2.
+    pub fn first() -> &'static Model {
+        static WEIGHTS: OnceLock<Model> = OnceLock::new();
+        WEIGHTS.get_or_init(|| {
+            Model::read(include_bytes!("weights-1.bin"))
+                .expect("a test reads the weights of the repository")
+        })
+    }
+
+    /// The version of the features, word lists and rules that go with these weights.
+    pub fn version(&self) -> u8 {
+        self.version
+    }
+
     /// Of pairs of labels and of features; the hashes rise.
-    pub(super) fn new(pairs: [[i16; LABELS]; LABELS], features: &[(u32, [i8; 16])]) -> Model {
+    fn new(version: u8, pairs: [[i16; LABELS]; LABELS], features: &[(u32, [i8; 16])]) -> Model {
         let pairs = std::array::from_fn(|before| {
             std::array::from_fn(|label| match label < LABELS && may_follow(before, label) {
                 true => pairs[before][label],
@@ -55,8 +72,12 @@ impl Model {
             })
         });
         let size = (features.len() * 2).next_power_of_two().max(16);
-        let mut weights =
-            Model { pairs, rows: vec![(0, [0; 16]); size], present: vec![0; PRESENT / 64] };
+        let mut weights = Model {
+            version,
+            pairs,
+            rows: vec![(0, [0; 16]); size],
+            present: vec![0; PRESENT / 64],
+        };
         for (key, row) in features {
             let (word, bit) = place(*key);
             weights.present[word] |= 1 << bit;
@@ -112,7 +133,8 @@ impl Model {
     /// Reads a file that [`train`](super::train::train) gave; `None` where it is none of this
     /// version, or damaged.
     pub fn read(bytes: &[u8]) -> Option<Model> {
-        let mut rest = bytes.strip_prefix(MAGIC)?;
+        let mut rest = bytes.strip_prefix(b"MVN")?;
+        let [version @ (b'1' | b'2')] = *take(&mut rest)? else { return None };
         let mut pairs = [[0; LABELS]; LABELS];
         for weight in pairs.iter_mut().flatten() {
             *weight = i16::from_le_bytes(*take(&mut rest)?);
@@ -141,7 +163,7 @@ impl Model {
             }
             features.push((key, row));
         }
-        rest.is_empty().then(|| Model::new(pairs, &features))
+        rest.is_empty().then(|| Model::new(version - b'0', pairs, &features))
     }
 
     /// The file of these weights.
@@ -171,7 +193,7 @@ impl Model {
     }
 }
 
-const MAGIC: &[u8] = b"MVN1";
+const MAGIC: &[u8] = b"MVN2";
 
 fn take<'a, const N: usize>(rest: &mut &'a [u8]) -> Option<&'a [u8; N]> {
     let (first, behind) = rest.split_first_chunk()?;
@@ -195,12 +217,12 @@ mod tests {
         assert_eq!(read.pairs[2][..5], [0, -300, 0, 0, i16::MIN]);
         assert_eq!(read.rows.iter().filter(|(key, _)| *key != 0).count(), 3);
         assert!(Model::read(&file[..file.len() - 1]).is_none());
-        assert!(Model::read(b"MVN2").is_none());
+        assert!(Model::read(&[b"MVN3", &file[4..]].concat()).is_none());
     }
 
     #[test]
     fn the_weights_of_the_repository_are_whole_and_small() {
-        let file = include_bytes!("weights.bin");
+        let file = include_bytes!("weights-2.bin");
         assert!(Model::read(file).is_some());
         assert!(file.len() < 1_000_000, "{} bytes", file.len());
     }

@@ -18,6 +18,7 @@ use crate::hospital::Hospital;
 use crate::{Error, RUN, parallel};
 
 mod chinese;
+mod clinical;
 mod english;
 mod people;
 mod prose;
@@ -25,6 +26,7 @@ mod template;
 mod vocabulary;
 
 use chinese::Chinese;
+pub use clinical::clinical_lessons;
 use english::English;
 pub use prose::{prose, prose_lessons};
 use template::Templates;
@@ -176,7 +178,12 @@ mod tests {
         let words = [chinese, english, chinese];
         let learnt = lessons(Textbook { templates, words }, 800);
         let written = (0..300).flat_map(|index| notes.of(index)).map(|(_, example)| example);
-        for example in written.chain(learnt) {
+        let clinical = clinical_lessons(
+            include_str!("templates/learn_clinical_zh.txt"),
+            include_str!("templates/learn_clinical_en.txt"),
+            100,
+        );
+        for example in written.chain(learnt).chain(clinical) {
             assert!(!example.text.contains(['{', '}']), "{}", example.text);
             assert!(example.spans.iter().all(|span| span.start < span.end), "{}", example.text);
         }

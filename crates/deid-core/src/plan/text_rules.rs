@@ -1,0 +1,96 @@
+//! What `clean-text` takes from the rest of its plan.
+
+use super::{Plan, builtin};
+use crate::action::Change;
+use crate::kind::Kind;
+
+/// Settings of `clean-text` that are not among its parameters.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TextRules {
+    /// Whether text model 1 repeats a release of Medveil 0.2.
+    pub(crate) first_model: bool,
+    /// Whether ages over 89 stay.
+    pub(crate) keeps_ages: bool,
+}
+
+impl Plan {
+    /// The version of the model with which the plan cleans text, if it does.
+    pub fn text_model(&self) -> Option<u8> {
+        self.rules.iter().find_map(|rule| rule.action.text_model())
+    }
+
+    /// The built-in plans of Medveil 0.2 keep their model, because contracts name them.
+    pub(super) fn with_own_text_model(self) -> Plan {
+        let (name, version) = (&self.head.name, self.head.version);
+        let first_model =
+            self.text_model().is_some() && version <= 2 && builtin::is_earlier(name, version);
+        self.with_text_rules(first_model)
+    }
+
+    pub(crate) fn with_text_rules(mut self, first_model: bool) -> Plan {
+        let age = self.rule_for_column("", Some(Kind::Age)).map(|rule| &self.rules[rule]);
+        let keeps_ages =
+            age.is_some_and(|rule| rule.action.method().change == Change::Kept && !rule.infers());
+        for rule in &mut self.rules {
+            if let Some(action) = rule.action.with_text_rules(TextRules { first_model, keeps_ages })
+            {
+                rule.action = action;
+            }
+        }
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::action::{Cell, Secret, Site};
+    use crate::receipt::Draft;
+    use crate::study::{MasterKey, Study, Suite};
+
+    fn plan(name: &str) -> Plan {
+        Plan::from_toml(builtin::text(name).unwrap()).unwrap()
+    }
+
+    fn study() -> Study {
+        Study::new(&MasterKey::from_bytes([1; 32]), "s", Suite::International, None)
+    }
+
+    fn clean(plan: &Plan) -> String {
+        let (study, kind) = (&study(), Some(Kind::FreeText));
+        let action = &plan.rules[plan.rule_for_column("note", kind).unwrap()].action;
+        let (noise, mut out) = (study.noise("file"), String::new());
+        let value = Secret("A 93-year-old man. Pain is 8/10 since 2024-03-05.");
+        let cell = Cell { value, subject: None, record: &noise.record(0, [0; 32]), occurrence: 0 };
+        action
+            .prepare(&Site { study, kind, label: "note" })
+            .unwrap()
+            .apply(&cell, &mut out)
+            .unwrap();
+        out
+    }
+
+    #[test]
+    fn ages_over_89_stay_only_if_the_plan_keeps_ages() {
+        assert!(clean(&plan("hipaa-limited-data-set")).starts_with("A 93-year-old"));
+        assert!(clean(&plan("gbt-37964-enclave")).starts_with("A 90+-year-old man. Pain is 8/10"));
+    }
+
+    #[test]
+    fn earlier_plans_and_receipts_that_name_no_model_use_the_first() {
+        let earlier = clean(&plan("gbt-37964-enclave@2"));
+        assert!(earlier.starts_with("A 93-year-old man. Pain is [event-date]"), "{earlier}");
+        let draft = Draft {
+            plan: &plan("gbt-37964-enclave"),
+            key: &MasterKey::from_bytes([1; 32]),
+            study: &study(),
+            output_leaf_key: [0; 32],
+            files: Vec::new(),
+            risk: serde_json::json!({}),
+            utility: serde_json::json!({}),
+            linked: Vec::new(),
+            earlier: None,
+        };
+        assert_eq!(clean(&draft.seal().plan().unwrap()), earlier);
+    }
+}

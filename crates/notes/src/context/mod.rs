@@ -1,0 +1,158 @@
+//! The rules of text model 2, which read a token together with its neighbours.
+//!
+//! The trained model guesses names and places in running text. These rules find what has a fixed
+//! form or a label, and reject guesses that are medical or everyday language.
+
+mod dates;
+mod names;
+mod numbers;
+mod places;
+#[cfg(test)]
+mod tests;
+mod vetting;
+
+use std::ops::Range;
+
+use medveil_identifiers::kind::Kind;
+
+use crate::terms::{self, Classes};
+use crate::token::{Sort, Token, tokens};
+use crate::{Finding, Reason};
+pub(crate) use dates::with_year;
+
+/// The index of a token. Beyond the ends of the text, tokens are empty.
+type At = isize;
+
+/// A text with its tokens and their classes.
+pub(crate) struct Context<'a> {
+    text: &'a str,
+    pub(crate) tokens: Vec<Token>,
+    pub(crate) classes: Vec<Classes>,
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn new(text: &'a str) -> Self {
+        let tokens = tokens(text);
+        Context { text, classes: terms::classify(text, &tokens), tokens }
+    }
+
+    /// What the rules find. The findings may overlap.
+    pub(crate) fn findings(&self) -> Vec<Finding> {
+        let (mut found, mut after_dates) = (Vec::new(), 0);
+        for (at, token) in (0..).zip(&self.tokens) {
+            match token.sort {
+                Sort::Digits | Sort::Word => {
+                    if at >= after_dates {
+                        after_dates = self.dates(at, &mut found);
+                    }
+                    found.extend(self.telephone(at));
+                    found.extend(self.identifying_number(at));
+                    found.extend(self.high_age(at));
+                    found.extend(self.western_name(at));
+                    found.extend(self.organisation(at));
+                    found.extend(self.address(at));
+                    found.extend(self.chinese_address(at));
+                }
+                Sort::Han => {
+                    found.extend(self.chinese_field(at));
+                    found.extend(self.in_chinese_numerals(at));
+                }
+                Sort::Mark | Sort::Line => {}
+            }
+        }
+        found
+    }
+
+    fn token(&self, at: At) -> Option<&Token> {
+        self.tokens.get(at.cast_unsigned())
+    }
+
+    #[inline]
+    fn word(&self, at: At) -> &'a str {
+        self.token(at).map_or("", |token| &self.text[token.start..token.end])
+    }
+
+    fn sort(&self, at: At) -> Sort {
+        self.token(at).map_or(Sort::Line, |token| token.sort)
+    }
+
+    /// Whether a token has any of these classes.
+    fn has(&self, at: At, classes: Classes) -> bool {
+        self.classes.get(at.cast_unsigned()).is_some_and(|own| own & classes != 0)
+    }
+
+    /// Whether a token is one of these words, in any letter case.
+    #[inline]
+    fn is(&self, at: At, words: &[&str]) -> bool {
+        let own = self.word(at);
+        words.iter().any(|word| word.eq_ignore_ascii_case(own))
+    }
+
+    /// The index after a token if it is one of these words, and otherwise its own.
+    fn skip(&self, at: At, words: &[&str]) -> At {
+        at + At::from(self.is(at, words))
+    }
+
+    fn is_capitalised(&self, at: At) -> bool {
+        self.sort(at) == Sort::Word && self.word(at).starts_with(char::is_uppercase)
+    }
+
+    fn is_upper(&self, at: At) -> bool {
+        self.is_capitalised(at) && !self.word(at).contains(char::is_lowercase)
+    }
+
+    /// The blanks before a token.
+    fn gap(&self, at: At) -> &'a str {
+        let pair = self.token(at - 1).zip(self.token(at));
+        pair.map_or("\n", |(before, token)| &self.text[before.end..token.start])
+    }
+
+    fn is_joined(&self, at: At) -> bool {
+        self.gap(at).is_empty()
+    }
+
+    /// The text before a token, without the blanks at its end.
+    fn before(&self, at: At) -> &'a str {
+        self.token(at - 1).map_or("", |token| &self.text[..token.end])
+    }
+
+    /// The text from a token on.
+    fn rest(&self, at: At) -> &'a str {
+        self.token(at).map_or("", |token| &self.text[token.start..])
+    }
+
+    fn digits(&self, at: At) -> usize {
+        if self.sort(at) == Sort::Digits { self.word(at).chars().count() } else { 0 }
+    }
+
+    /// The value of up to four digits, which may be full-width.
+    fn value(&self, at: At) -> Option<u32> {
+        let digits = (1..=4).contains(&self.digits(at)).then(|| self.word(at).chars())?;
+        Some(digits.fold(0, |value, digit| value * 10 + (u32::from(digit) & 0xf)))
+    }
+
+    /// Whether a unit of measurement begins at a token.
+    fn is_unit(&self, at: At) -> bool {
+        const CHINESE: [&str; 24] = [
+            "次", "天", "周", "个", "枚", "片", "粒", "度", "级", "斤", "岁", "秒", "克", "元",
+            "毫", "厘米", "公斤", "小时", "分钟", "单位", "拷贝", "椎", "肋", "组",
+        ];
+        self.has(at, terms::UNIT)
+            && !self.is(at + 1, &[":"])
+            && (self.is_joined(at) || !matches!(self.word(at), "M" | "Unit" | "UNIT"))
+            || self.is(at, &["%", "％", "°", "℃", "×", "μg", "μmol"])
+            || CHINESE.iter().any(|unit| self.rest(at).starts_with(unit))
+    }
+
+    /// The tokens that a finding touches.
+    fn span(&self, finding: &Finding) -> Range<At> {
+        let first = self.tokens.partition_point(|token| token.end <= finding.start);
+        let end = self.tokens.partition_point(|token| token.start < finding.end);
+        first.cast_signed()..end.cast_signed()
+    }
+
+    fn finding(&self, kind: Kind, span: Range<At>) -> Option<Finding> {
+        let (start, end) = (self.token(span.start)?.start, self.token(span.end - 1)?.end);
+        (start < end).then_some(Finding { kind, start, end, reason: Reason::Context })
+    }
+}

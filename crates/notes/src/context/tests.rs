@@ -1,0 +1,98 @@
+use std::sync::LazyLock;
+
+use proptest::prelude::*;
+
+use super::with_year;
+use crate::{Cleaner, Model, Tags};
+
+/// Checks that exactly the pieces between `<` and `>` are found.
+fn check(cases: &[&str]) {
+    let marked = |case: &&str| {
+        let mut text = case.replace(['<', '>'], "");
+        for finding in Cleaner::default().find(&text, &[]).iter().rev() {
+            text.insert(finding.end, '>');
+            text.insert(finding.start, '<');
+        }
+        (text != *case).then_some(text)
+    };
+    assert_eq!(cases.iter().filter_map(marked).collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn drugs_eponyms_and_labels_stay() {
+    check(&[
+        "Hold Eliquis. He takes Lipitor and Zoloft. Allergic to Keflex. Hx of CHF.",
+        "Wilson disease, Gleason 7, positive Murphy sign. A Jackson-Pratt drain was placed.",
+        "Brief Hospital Course: referred to Pain Clinic.",
+        "Heart Failure And Shock W MCC",
+        "Sag T2 FLAIR",
+        "Strongly Agree",
+        "予赫赛汀联合长春瑞滨，口服安博维150mg。高敏肌钙蛋白阴性。",
+    ]);
+}
+
+#[test]
+fn scores_counts_and_ranges_are_not_dates() {
+    check(&[
+        "Rates it 7/10, grip 3/5, a 3/6 murmur, 1/4 tablet, born at 36 3/7 weeks, 2/14 nodes.",
+        "Platelets 245000, titer 1/160, 1500-2000 mL, vision 20/20, L4-5.",
+        "肠旁淋巴结（2/15），距肛缘8-12cm，L4/5膨出，咳嗽3月余，波动于7-9。",
+    ]);
+}
+
+#[test]
+fn partial_dates_and_whole_series_are_found() {
+    check(&[
+        "Seen on <7/10>, stent in <May of 2011>, CT <3/14>, again <June 3rd> and <5th>.",
+        "于<2019-11-4>、<11-25>、<12-16>化疗，<2018.6>手术，<3月8日>、<9日>复查。",
+        "Drawn <05-28-2010> 10:00:00",
+        "<二〇二一年三月八日>入院",
+    ]);
+    assert_eq!(with_year("2019-12-16", "、", "1-6").as_deref(), Some("2020-1-6"));
+    assert_eq!(with_year("2019-12-16", "出院。", "1-6"), None);
+}
+
+#[test]
+fn headers_and_signatures_lose_their_names_and_numbers() {
+    check(&[
+        "PATIENT: <GREEN, ROSE>  MR#: <40417>  Acct #: <77120945>\nNHS No: <943 476 5919>",
+        "Signed by <Laura Hill>, RN. Seen by Dr. <Peter Brown> at <Mercy Hospital>.",
+        "术后病理（<B2019-04417>），病理号：<40417>。手术医师：<王 刚> 巡回护士：<刘 敏>",
+        "CT <4/10> was clear. Spoke with wife <maria>. She works at <Home Depot>.",
+        "A <94>-year-old and an 89-year-old. 患者<92>岁。",
+    ]);
+}
+
+#[test]
+fn a_line_break_hides_nothing_and_stays() {
+    check(&["患者今日体温正常，切口愈合良好，已将病情告知患者家属<赵秀\n兰>，同意出院。"]);
+    let mut out = String::new();
+    Cleaner::default().clean("Discharged on June\n2, 2021 to home.", &[], &Tags, &mut out);
+    assert_eq!(out, "Discharged on [event-date]\n to home.");
+}
+
+proptest! {
+    #[test]
+    fn earlier_texts_do_not_change_the_findings(
+        texts in prop::collection::vec("(患者|张|伟|欧阳|高|医院|12| |，|。){1,7}", 20)
+    ) {
+        // Only the built-in model itself remembers passages.
+        static COPY: LazyLock<Model> = LazyLock::new(|| Model::built_in().clone());
+        for text in texts {
+            let fresh = Cleaner::new(&COPY, Cleaner::CAUTION).find(&text, &[]);
+            prop_assert_eq!(Cleaner::default().find(&text, &[]), fresh);
+        }
+    }
+
+    #[test]
+    fn findings_are_in_order_and_within_the_text(
+        text in "(Dr|St|May|Ann|Hospital|MRN|É|2021|3|12|９５|[-/.,:' \n]|[年月日岁九十张伟号：、]|医师){0,40}"
+    ) {
+        let mut end = 0;
+        for finding in Cleaner::default().find(&text, &[]) {
+            prop_assert!(end <= finding.start && finding.start < finding.end);
+            prop_assert!(text.get(finding.start..finding.end).is_some());
+            end = finding.end;
+        }
+    }
+}
