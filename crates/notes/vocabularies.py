@@ -59,7 +59,8 @@ def census(file: str) -> list[str]:
 def drugs() -> set[str]:
     data = pickle.loads(bz2.decompress(member("drug_named_entity_recognition", ".pkl.bz2")))
     facts = data["drug_canonical_to_data"]
-    marketed = {name for name in facts if {"medline_plus_id", "nhs_url", "mesh_id"} & {*facts[name]}}
+    sources = {"medline_plus_id", "nhs_url", "mesh_id"}
+    marketed = {name for name in facts if sources.intersection(facts[name])}
     variants = data["drug_variant_to_canonical"].items()
     names = [variant for variant, drug in variants if marketed.intersection(drug)]
     return words(name for name in [*names, *facts] if re.fullmatch("[a-z]+([ -][a-z]+)?", name))

@@ -10,8 +10,9 @@ use crate::terms::{
 };
 use crate::token::Sort;
 
-const STATES: &str = "AL AK AZ AR CA CO CT DE DC FL GA HI ID IL IN IA KS KY LA ME MD MA MI MN MS MO \
-                      MT NE NV NH NJ NM NY NC ND OH OK OR PA PR RI SC SD TN TX UT VT VA WA WV WI WY";
+const STATES: &str = "AL AK AZ AR CA CO CT DE DC FL GA HI ID IL IN IA KS KY LA ME MD MA MI MN MS \
+                      MO MT NE NV NH NJ NM NY NC ND OH OK OR PA PR RI SC SD TN TX UT VT VA WA \
+                      WV WI WY";
 const SAINTS: [&str; 4] = ["st", "mt", "saint", "mount"];
 
 impl Context<'_> {

@@ -86,7 +86,8 @@ proptest! {
 
     #[test]
     fn findings_are_in_order_and_within_the_text(
-        text in "(Dr|St|May|Ann|Hospital|MRN|É|2021|3|12|９５|[-/.,:' \n]|[年月日岁九十张伟号：、]|医师){0,40}"
+        text in "(Dr|St|May|Ann|Hospital|MRN|É|2021|3|12|９５|[-/.,:' \n]|\
+                 [年月日岁九十张伟号：、]|医师){0,40}"
     ) {
         let mut end = 0;
         for finding in Cleaner::default().find(&text, &[]) {
