@@ -1,0 +1,102 @@
+//! The text of sections. Its markup stays, because entries refer to it.
+
+use medveil_identifiers::kind::Kind;
+use roxmltree::Node;
+
+use super::kinds::{self, name};
+use super::values::content;
+use super::writer::{Writer, prefix};
+
+/// The text nodes of a paragraph, line or cell. Inline markup may split a name among them.
+type Run<'a, 'x> = Vec<Node<'a, 'x>>;
+
+impl Writer<'_> {
+    pub(super) fn narrative(&mut self, text: Node<'_, '_>) {
+        let mut runs = vec![(Kind::FreeText, Run::new())];
+        collect(text, Kind::FreeText, &mut Vec::new(), &mut runs);
+        for (kind, run) in runs {
+            self.replace_run(text, kind, &run);
+        }
+    }
+
+    fn replace_run(&mut self, section: Node<'_, '_>, kind: Kind, run: &Run<'_, '_>) {
+        let mut pieces: Vec<String> = run.iter().map(|text| content(*text).to_owned()).collect();
+        for at in 1..pieces.len() {
+            // Style sheets set such pieces apart: <content>Signed</content><content>Ann Lee</..
+            if pieces[at - 1].ends_with(char::is_lowercase)
+                && pieces[at].starts_with(char::is_uppercase)
+            {
+                pieces[at - 1].push(' ');
+            }
+        }
+        let old = pieces.concat();
+        let words = old.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
+        let is_indented = old.contains("\n\t") || old.contains("\n    ");
+        let shown = if is_indented { &words } else { &old }.trim();
+        let Some(new) = self.ask(section, Some(kind), shown, false) else { return };
+        if new == shown {
+            return self.texts.extend(run.iter().map(|text| (text.id(), content(*text).into())));
+        }
+        // Unchanged pieces at both ends stay in their elements. The first changed one gets the rest.
+        let (mut rest, mut first, mut last) = (new.as_str(), 0, pieces.len() - 1);
+        while first < last
+            && let Some(after) = rest.trim_start().strip_prefix(pieces[first].trim())
+        {
+            pieces[first] = rest[..rest.len() - after.len()].to_owned();
+            (rest, first) = (after, first + 1);
+        }
+        while first < last
+            && let Some(before) = rest.trim_end().strip_suffix(pieces[last].trim())
+        {
+            pieces[last] = rest[before.len()..].to_owned();
+            (rest, last) = (before, last - 1);
+        }
+        pieces[first..=last].fill(String::new());
+        pieces[first] = rest.to_owned();
+        self.texts.extend(run.iter().map(Node::id).zip(pieces));
+    }
+}
+
+/// Collects runs. A cell under or beside a heading such as `MRN` has the kind of that heading.
+fn collect<'a, 'x>(
+    node: Node<'a, 'x>,
+    kind: Kind,
+    columns: &mut Vec<Option<Kind>>,
+    runs: &mut Vec<(Kind, Run<'a, 'x>)>,
+) {
+    let cells = || node.children().filter(Node::is_element);
+    if name(node) == "tr" && cells().all(|cell| name(cell) == "th") {
+        *columns = cells().flat_map(|cell| vec![heading(cell); span(cell)]).take(100).collect();
+    }
+    let (mut column, mut beside) = (0, None);
+    for child in node.children() {
+        match name(child) {
+            _ if child.is_text() => runs.last_mut().into_iter().for_each(|run| run.1.push(child)),
+            _ if prefix(child).is_none() => {}
+            "content" | "linkHtml" | "sub" | "sup" => collect(child, kind, columns, runs),
+            block => {
+                let above = columns.get(column).copied().flatten();
+                let labelled =
+                    beside.take().or(above).filter(|_| block == "td" && span(child) == 1);
+                if block == "th" || block == "td" && columns.is_empty() && labelled.is_none() {
+                    beside = heading(child);
+                }
+                column += span(child);
+                let (inner, mut own) = (labelled.unwrap_or(kind), Vec::new());
+                runs.push((inner, Run::new()));
+                collect(child, inner, if block == "table" { &mut own } else { columns }, runs);
+                runs.push((kind, Run::new()));
+            }
+        }
+    }
+}
+
+fn heading(cell: Node<'_, '_>) -> Option<Kind> {
+    kinds::label(
+        &cell.descendants().take(10).filter(Node::is_text).map(content).collect::<String>(),
+    )
+}
+
+fn span(cell: Node<'_, '_>) -> usize {
+    cell.attribute("colspan").and_then(|span| span.parse::<u8>().ok()).map_or(1, usize::from)
+}

@@ -1,0 +1,184 @@
+//! The walk over the elements of a document.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::LazyLock;
+
+use medveil_identifiers::kind::Kind;
+use roxmltree::{Node, NodeId};
+
+use super::kinds::{self, XSI, data_type, name, parent};
+use super::{ATTRIBUTES, Field};
+use crate::error::Budget;
+use crate::{Extracted, xml};
+
+pub(super) struct Writer<'a> {
+    decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>,
+    pub(super) out: Extracted,
+    /// The new content of text nodes. Any other text node is written only if it is blank.
+    pub(super) texts: HashMap<NodeId, String>,
+    /// Limits the work on attachments.
+    pub(super) budget: Budget,
+    /// XML IDs are renumbered, since systems build them from record numbers and dates.
+    ids: BTreeMap<String, usize>,
+    seen: [bool; ATTRIBUTES.len()],
+}
+
+/// An element as it will be written.
+#[derive(Default)]
+pub(super) struct Element {
+    pub(super) attributes: BTreeMap<String, String>,
+    /// The text that replaces all children.
+    pub(super) content: Option<String>,
+}
+
+impl Element {
+    pub(super) fn set(&mut self, name: &str, value: impl Into<String>) {
+        self.attributes.insert(name.to_owned(), value.into());
+    }
+
+    /// Marks the value as withheld, and removes the children, which may repeat it.
+    pub(super) fn mask(&mut self) {
+        self.set("nullFlavor", "MSK");
+        self.content = Some(String::new());
+    }
+}
+
+impl<'a> Writer<'a> {
+    pub(super) fn new(decide: &'a mut dyn FnMut(&Field<'_>) -> Option<String>) -> Self {
+        let (out, texts, ids, seen) = Default::default();
+        Writer { decide, out, texts, budget: Budget::new("CDA"), ids, seen }
+    }
+
+    pub(super) fn document(mut self, root: Node<'_, '_>) -> Extracted {
+        self.out.text.push_str("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
+        self.element(root, false);
+        self.out.text.push('\n');
+        self.out
+    }
+
+    /// Asks the caller about a value.
+    pub(super) fn ask(
+        &mut self,
+        node: Node<'_, '_>,
+        kind: Option<Kind>,
+        value: &str,
+        is_code: bool,
+    ) -> Option<String> {
+        let value = Some(value.trim()).filter(|value| !value.is_empty())?;
+        let is_of_patient = kinds::is_of_patient(node);
+        let attribute = kinds::attribute(node)
+            .filter(|(_, own)| is_of_patient && kind == Some(*own))
+            .map(|(at, _)| at)
+            .filter(|at| !std::mem::replace(&mut self.seen[*at], true));
+        let place = [name(parent(node)), name(node)];
+        (self.decide)(&Field { value, kind, is_code, place, is_of_patient, attribute })
+            .filter(|new| !new.is_empty())
+    }
+
+    pub(super) fn new_id(&mut self, old: &str) -> String {
+        let next = self.ids.len() + 1;
+        format!("n{}", self.ids.entry(old.to_owned()).or_insert(next))
+    }
+
+    /// Writes an element. `is_decided` says that its text was handled with that of an ancestor.
+    fn element(&mut self, node: Node<'_, '_>, mut is_decided: bool) {
+        let Some(prefix) = prefix(node) else {
+            self.out.omitted += 1;
+            return;
+        };
+        let mut element = self.structure(node);
+        if !is_decided {
+            is_decided = self.values(node, &mut element);
+        }
+        self.out.text.extend(["<", prefix, name(node)]);
+        for (name, value) in &element.attributes {
+            self.out.text.extend([" ", name, "=\""]);
+            xml::escape(value, &mut self.out.text);
+            self.out.text.push('"');
+        }
+        if element.content.as_ref().map_or(!node.has_children(), String::is_empty) {
+            return self.out.text.push_str("/>");
+        }
+        self.out.text.push('>');
+        match &element.content {
+            Some(text) => xml::escape(text, &mut self.out.text),
+            None => node.children().for_each(|child| self.child(child, is_decided)),
+        }
+        self.out.text.extend(["</", prefix, name(node), ">"]);
+    }
+
+    fn child(&mut self, node: Node<'_, '_>, is_decided: bool) {
+        if node.is_element() {
+            self.element(node, is_decided);
+        } else if let Some(text) = self.texts.remove(&node.id()) {
+            xml::escape(&text, &mut self.out.text);
+        } else if node.is_text() {
+            self.out.text.extend(node.text().filter(|text| text.trim().is_empty()));
+        }
+    }
+
+    /// The attributes that say nothing about a person.
+    fn structure(&mut self, node: Node<'_, '_>) -> Element {
+        let mut element = Element::default();
+        if parent(node).is_root() {
+            element.set("xmlns", V3);
+            element.set("xmlns:sdtc", SDTC);
+            element.set("xmlns:xsi", XSI);
+        }
+        for attribute in node.attributes() {
+            let (key, value) = (attribute.name(), attribute.value());
+            match (attribute.namespace(), key) {
+                (Some(XSI), "type") if is_keyword(data_type(node)) => {
+                    let space = node.lookup_namespace_uri(value.split_once(':').map(|pair| pair.0));
+                    let prefix = if space == Some(SDTC) { "sdtc:" } else { "" };
+                    element.set("xsi:type", format!("{prefix}{}", data_type(node)));
+                }
+                (Some(XSI), "nil") if is_keyword(value) => element.set("xsi:nil", value),
+                (None, "ID" | "IDREF" | "referencedObject" | "headers") => {
+                    let ids: Vec<_> = value.split_whitespace().map(|id| self.new_id(id)).collect();
+                    element.set(key, ids.join(" "));
+                }
+                (None, "href") if value.starts_with('#') => {
+                    element.set(key, format!("#{}", self.new_id(&value[1..])));
+                }
+                (None, _) if KEYWORDS.contains(key) && is_keyword(value) => element.set(key, value),
+                _ => {}
+            }
+        }
+        element
+    }
+}
+
+/// The prefix under which an element is written; `None` if no standard defines the element.
+pub(super) fn prefix(node: Node<'_, '_>) -> Option<&'static str> {
+    match node.tag_name().namespace() {
+        _ if !ELEMENTS.contains(name(node)) => None,
+        Some(V3 | "") | None => Some(""),
+        Some(SDTC) => Some("sdtc:"),
+        Some(_) => None,
+    }
+}
+
+fn is_keyword(value: &str) -> bool {
+    value.len() <= 40
+        && value.matches(char::is_numeric).count() <= 4
+        && value.chars().all(|c| c.is_ascii_alphanumeric() || " _-+/.%".contains(c))
+}
+
+const V3: &str = "urn:hl7-org:v3";
+const SDTC: &str = "urn:hl7-org:sdtc";
+
+/// The elements of CDA, of HL7's SDTC extensions and of WS/T 500.
+static ELEMENTS: LazyLock<HashSet<&str>> =
+    LazyLock::new(|| include_str!("elements.txt").split_whitespace().collect());
+
+/// Attributes whose values come from a short list, or describe the layout.
+static KEYWORDS: LazyLock<HashSet<&str>> = LazyLock::new(|| {
+    "align alignment border cellpadding cellspacing classCode colspan contextConductionInd \
+     contextControlCode currency denominator determinerCode distributionType frame inclusive \
+     institutionSpecified inversionInd inverted isNotOrdered language listType mediaType moodCode \
+     negationInd nullFlavor operator partType period probability qty qualifier revised rowspan \
+     rules scope span styleCode typeCode unsorted use valign width"
+        .split(' ')
+        .collect()
+});

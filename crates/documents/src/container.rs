@@ -1,0 +1,135 @@
+//! Recognises a document and extracts its text.
+
+use memchr::memmem;
+
+use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, pdf, rtf};
+
+/// A format that holds one note.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Container {
+    /// Word, since 2007.
+    Docx,
+    /// Rich Text Format.
+    Rtf,
+    /// A web page.
+    Html,
+    /// PDF.
+    Pdf,
+    /// HL7 CDA Release 2, which [`Cda`](crate::cda::Cda) reads by structure.
+    Cda,
+}
+
+/// The text of a document.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Extracted {
+    /// Line feeds end paragraphs and rows, and tabs separate cells.
+    pub text: String,
+    /// The number of images, embedded objects and PDF form fields, which are not in the text.
+    pub omitted: usize,
+}
+
+impl Container {
+    /// The container of a file with this name and these first bytes.
+    pub fn detect(name: &str, head: &[u8]) -> Option<Container> {
+        let extension = name.rsplit_once('.').map_or("", |(_, end)| end).to_ascii_lowercase();
+        if head.starts_with(b"PK\x03\x04") {
+            let is_word = memmem::find(head, b"word/document.xml").is_some();
+            return (matches!(&*extension, "docx" | "docm") || is_word && extension != "zip")
+                .then_some(Container::Docx);
+        }
+        let (text, ..) = encoding_rs::UTF_8.decode(head);
+        let text = text.trim_start();
+        let is_markup = text.starts_with('<');
+        match &*extension {
+            _ if text.starts_with("%PDF-") => Some(Container::Pdf),
+            _ if text.starts_with(rtf::MARK) => Some(Container::Rtf),
+            _ if is_markup && has_cda_root(text) => Some(Container::Cda),
+            "html" | "htm" | "xhtml" => Some(Container::Html),
+            // Hospital systems export web pages under Word's extension.
+            "doc" if is_markup && text.to_ascii_lowercase().contains("<html") => {
+                Some(Container::Html)
+            }
+            "docx" | "docm" | "doc" => Some(Container::Docx),
+            "pdf" => Some(Container::Pdf),
+            "rtf" => Some(Container::Rtf),
+            _ => None,
+        }
+    }
+
+    /// The text of a document.
+    ///
+    /// # Errors
+    /// The document cannot be read completely, or is CDA.
+    pub fn extract(self, bytes: &[u8], fallback: Fallback<'_>) -> Result<Extracted, DocumentError> {
+        if bytes.len() > MAX_SIZE {
+            return Err(DocumentError::TooLarge);
+        }
+        let extracted = match self {
+            Container::Docx => docx::extract(bytes)?,
+            Container::Rtf => rtf::extract(bytes)?,
+            Container::Html => html::extract(&decode_markup(bytes, fallback)?),
+            Container::Pdf => pdf::extract(bytes)?,
+            Container::Cda => return Err(DocumentError::Unsupported("CDA as plain text")),
+        };
+        Ok(Extracted { text: tidy(&extracted.text), ..extracted })
+    }
+}
+
+/// The text of a value whose markup would hide names: RTF, or HTML with escaped letters. `None` for
+/// any other value, including the XHTML of FHIR, which must stay XHTML.
+pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
+    memchr::memchr2(b'\\', b'&', value.as_bytes())?;
+    let extracted = if value.contains(rtf::MARK) {
+        rtf::extract(value.as_bytes())
+    } else if html::hides_letters(value) {
+        Ok(html::extract(value))
+    } else {
+        return None;
+    };
+    Some(extracted.map(|extracted| tidy(&extracted.text).trim_end().to_owned()))
+}
+
+fn has_cda_root(text: &str) -> bool {
+    use quick_xml::events::Event;
+    let mut reader = quick_xml::Reader::from_str(text);
+    loop {
+        match reader.read_event() {
+            Ok(Event::Start(tag)) => return tag.local_name().as_ref() == "ClinicalDocument",
+            Ok(Event::Eof) | Err(_) => return false,
+            Ok(_) => {}
+        }
+    }
+}
+
+/// Removes control characters, soft hyphens, trailing spaces and repeated blank lines.
+fn tidy(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for line in text.trim().lines().map(str::trim_end) {
+        if !line.is_empty() || !out.ends_with("\n\n") {
+            let is_visible = |c: &char| !c.is_control() && !matches!(c, '\u{ad}' | '\u{feff}');
+            out.extend(line.chars().filter(|c| *c == '\t' || is_visible(c)));
+            out.push('\n');
+        }
+    }
+    out
+}
+
+impl Extracted {
+    /// Marks the start of a raised number. Otherwise 10⁹/L would become 109/L.
+    pub(crate) fn superscript(&mut self, raised: &str) {
+        if self.text.ends_with("10") && raised.starts_with(|c: char| c.is_numeric() || c == '-') {
+            self.text.push('^');
+        }
+    }
+
+    /// Ends a table cell on the line of its last paragraph, so that a label stays beside its value.
+    pub(crate) fn end_cell(&mut self) {
+        self.text.truncate(self.text.trim_end_matches(' ').len());
+        if self.text.ends_with('\n') && !self.text.ends_with("\t\n") {
+            self.text.pop();
+        }
+        self.text.push('\t');
+    }
+}

@@ -1,0 +1,92 @@
+//! The text of a web page, without its title, scripts, comments and attributes.
+
+use html5gum::{DefaultEmitter, StartTag, Token, Tokenizer};
+
+use crate::{Extracted, xml};
+
+/// A web page that shows a plain text.
+pub fn html_page(text: &str) -> String {
+    let mut page = String::from("<!DOCTYPE html>\n<meta charset=\"utf-8\">\n");
+    page.push_str("<pre style=\"white-space: pre-wrap\">\n");
+    xml::escape(text, &mut page);
+    page + "</pre>\n"
+}
+
+pub(crate) fn extract(html: &str) -> Extracted {
+    let mut emitter = DefaultEmitter::default();
+    emitter.naively_switch_states(true);
+    let (mut out, mut skipped) = (Extracted::default(), None);
+    let (mut is_preformatted, mut is_raised) = (false, false);
+    for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
+        let (name, start) = match &token {
+            Token::StartTag(tag) => (String::from_utf8_lossy(&tag.name), Some(tag)),
+            Token::EndTag(tag) => (String::from_utf8_lossy(&tag.name), None),
+            Token::String(text) if skipped.is_none() => {
+                let text = String::from_utf8_lossy(text);
+                if is_raised {
+                    out.superscript(&text);
+                }
+                push_text(&text, is_preformatted, &mut out.text);
+                continue;
+            }
+            _ => continue,
+        };
+        if skipped.is_some() {
+            skipped = skipped.filter(|open| start.is_some() || *open != name);
+            continue;
+        }
+        match (&*name, start) {
+            ("br", _) | ("tr", None) => out.text.push('\n'),
+            ("td" | "th", None) => out.end_cell(),
+            ("td" | "th", _) if !out.text.ends_with(['\t', '\n']) => out.end_cell(),
+            ("sup", _) => is_raised = start.is_some(),
+            ("pre" | "textarea", _) => is_preformatted = start.is_some(),
+            ("img" | "object" | "embed" | "iframe" | "select", Some(_)) => out.omitted += 1,
+            ("input", Some(tag)) => out.text.push_str(&input_value(tag)),
+            _ => {}
+        }
+        skipped = SKIPPED.split(' ').find(|tag| start.is_some() && *tag == name);
+        if BLOCKS.split(' ').any(|tag| tag == name) && !out.text.ends_with(['\n', '\t']) {
+            out.text.push('\n');
+        }
+    }
+    out
+}
+
+/// Whether a value is HTML that writes letters or digits as character references.
+pub(crate) fn hides_letters(value: &str) -> bool {
+    let is_letter = |(at, _)| {
+        let length = value[at..].bytes().take(12).position(|byte| byte == b';');
+        length.is_some_and(|n| extract(&value[at..=at + n]).text.starts_with(char::is_alphanumeric))
+    };
+    let start = value.trim_start();
+    start.starts_with('<')
+        && !start.starts_with("<?xml")
+        && !(start.starts_with("<div") && value.contains("/1999/xhtml"))
+        && value.match_indices('&').any(is_letter)
+}
+
+fn push_text(text: &str, is_preformatted: bool, out: &mut String) {
+    for c in text.chars() {
+        if is_preformatted || !c.is_ascii_whitespace() {
+            out.push(if c == '\u{a0}' { ' ' } else { c });
+        } else if !out.ends_with([' ', '\n', '\t']) {
+            out.push(' ');
+        }
+    }
+}
+
+/// What a form field shows.
+fn input_value(tag: &StartTag<()>) -> String {
+    let get = |name: &[u8]| tag.attributes.get(name).map(|value| String::from_utf8_lossy(value));
+    match &*get(b"type").unwrap_or_default().to_ascii_lowercase() {
+        "checkbox" | "radio" => if get(b"checked").is_some() { "☒" } else { "☐" }.to_owned(),
+        "" | "text" | "number" | "date" => format!(" {} ", get(b"value").unwrap_or_default()),
+        _ => String::new(),
+    }
+}
+
+const SKIPPED: &str = "title script style template noscript noembed noframes iframe select xml rt";
+const BLOCKS: &str = "address article aside blockquote caption center dd div dl dt fieldset \
+    figcaption footer form h1 h2 h3 h4 h5 h6 header hr legend li main nav ol p pre section \
+    summary table textarea tr ul";

@@ -1,0 +1,243 @@
+//! The text of Rich Text Format 1.9, in the code page of each font.
+
+use std::collections::BTreeMap;
+
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, WINDOWS_1252, X_USER_DEFINED};
+
+use crate::Extracted;
+use crate::error::{DocumentError, MAX_DEPTH};
+
+pub(crate) const MARK: &str = "{\\rtf";
+
+/// Reads every RTF document in `bytes`. Text around them stays, as systems append addenda.
+pub(crate) fn extract(bytes: &[u8]) -> Result<Extracted, DocumentError> {
+    let find = |bytes: &[u8]| memchr::memmem::find(bytes, MARK.as_bytes());
+    find(bytes).ok_or(DAMAGED)?;
+    let is_utf8 = std::str::from_utf8(bytes).is_ok();
+    let mut reader = Reader { rest: bytes, is_utf8, ..Reader::default() };
+    while !reader.rest.is_empty() {
+        let plain = reader.take(find(reader.rest).unwrap_or(reader.rest.len()))?;
+        // After a surplus brace, the remaining escapes would pass as plain text.
+        let plain = std::str::from_utf8(plain).ok().filter(|text| !text.contains('\\'));
+        reader.out.text.push_str(plain.ok_or(DAMAGED)?.trim_matches(['}', '\0']));
+        if !reader.rest.is_empty() {
+            reader.document()?;
+        }
+    }
+    Ok(reader.out)
+}
+
+#[derive(Default)]
+struct Reader<'a> {
+    rest: &'a [u8],
+    /// Whether unescaped bytes are UTF-8, as in RTF from a database column.
+    is_utf8: bool,
+    group: Group,
+    code_page: Option<&'static Encoding>,
+    default_font: u16,
+    fonts: BTreeMap<u16, &'static Encoding>,
+    /// Bytes that are not decoded yet. A character may span several escapes.
+    pending: Vec<u8>,
+    pending_encoding: Option<&'static Encoding>,
+    /// How many characters are still to be skipped as the substitute of a `\u`.
+    substitutes: u16,
+    out: Extracted,
+}
+
+/// The state that ends with a closing brace.
+#[derive(Clone, Copy, Default)]
+struct Group {
+    is_skipped: bool,
+    is_hidden: bool,
+    is_deleted: bool,
+    is_raised: bool,
+    /// Whether it is a header, footnote or text box, which must not run into its neighbours.
+    is_block: bool,
+    font: Option<u16>,
+    substitutes: Option<u16>,
+}
+
+impl<'a> Reader<'a> {
+    fn document(&mut self) -> Result<(), DocumentError> {
+        let mut outer = Vec::new();
+        loop {
+            match self.take(1)?[0] {
+                b'{' if outer.len() == MAX_DEPTH => return Err(DocumentError::TOO_DEEP),
+                b'{' => {
+                    outer.push(self.group);
+                    (self.group.is_block, self.substitutes) = (false, 0);
+                }
+                b'}' => {
+                    self.substitutes = 0;
+                    if self.group.is_block || outer.len() == 1 {
+                        self.push(b"\n", UTF_8);
+                    }
+                    self.group = outer.pop().ok_or(DAMAGED)?;
+                    if outer.is_empty() {
+                        self.flush();
+                        return Ok(());
+                    }
+                }
+                b'\\' => self.control()?,
+                b'\r' | b'\n' => {}
+                byte @ 0x80.. if self.is_utf8 => self.push(&[byte], UTF_8),
+                byte => self.push(&[byte], self.encoding()),
+            }
+        }
+    }
+
+    fn control(&mut self) -> Result<(), DocumentError> {
+        let word = self.take(self.rest.iter().take_while(|c| c.is_ascii_alphabetic()).count())?;
+        if word.is_empty() {
+            return self.symbol();
+        }
+        let sign = usize::from(matches!(self.rest, [b'-', b'0'..=b'9', ..]));
+        let digits = self.rest[sign..].iter().take_while(|c| c.is_ascii_digit()).count();
+        let number = String::from_utf8_lossy(self.take(sign + digits)?).parse::<i64>().ok();
+        self.rest = self.rest.strip_prefix(b" ").unwrap_or(self.rest);
+        if word == b"bin" {
+            self.take(usize::try_from(number.unwrap_or(0)).map_err(|_| DAMAGED)?)?;
+        }
+        // Parameters are signed 16-bit numbers, and a flag without one is on.
+        self.word(&String::from_utf8_lossy(word), number.unwrap_or(1) as u16);
+        Ok(())
+    }
+
+    fn symbol(&mut self) -> Result<(), DocumentError> {
+        match self.take(1)?[0] {
+            b'\'' => {
+                let byte = u8::from_str_radix(&String::from_utf8_lossy(self.take(2)?), 16);
+                self.push(&[byte.map_err(|_| DAMAGED)?], self.encoding());
+            }
+            b'*' => self.group.is_skipped |= !self.rest.starts_with(b"\\shpinst"),
+            b'~' => self.push(b" ", UTF_8),
+            b'_' => self.push(b"-", UTF_8),
+            b'\r' | b'\n' => self.push(b"\n", UTF_8),
+            byte @ (b'\\' | b'{' | b'}') => self.push(&[byte], self.encoding()),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn word(&mut self, word: &str, number: u16) {
+        let group = &mut self.group;
+        match word {
+            "ansicpg" => self.code_page = codepage::to_encoding(number),
+            "mac" => self.code_page = Some(encoding_rs::MACINTOSH),
+            "deff" => self.default_font = number,
+            "f" => group.font = Some(number),
+            "fcharset" => self.fonts.extend(group.font.zip(charset(number))),
+            "plain" => {
+                (group.font, group.is_raised) = (None, false);
+                (group.is_hidden, group.is_deleted) = (false, false);
+            }
+            "v" => group.is_hidden = number != 0,
+            "deleted" => group.is_deleted = number != 0,
+            "super" | "nosupersub" => group.is_raised = word == "super" && number != 0,
+            "uc" => group.substitutes = Some(number),
+            "u" => {
+                self.substitutes = 0;
+                self.push(&number.to_be_bytes(), UTF_16BE);
+                self.substitutes = self.group.substitutes.unwrap_or(1);
+            }
+            "pict" | "objdata" => {
+                self.out.omitted += 1;
+                group.is_skipped = true;
+            }
+            "fonttbl" | "colortbl" | "stylesheet" | "info" | "revtbl" | "listtable" | "fldinst"
+            | "annotation" | "atnauthor" | "atnid" | "sp" | "shprslt" | "nonesttables" | "xe"
+            | "tc" | "template" => group.is_skipped = true,
+            "header" | "headerl" | "headerr" | "headerf" | "footer" | "footerl" | "footerr"
+            | "footerf" | "footnote" | "shptxt" => {
+                group.is_block = true;
+                self.push(b"\n", UTF_8);
+            }
+            _ => {
+                if let Some(text) = special_character(word) {
+                    self.push(text.as_bytes(), UTF_8);
+                }
+            }
+        }
+    }
+
+    fn encoding(&self) -> &'static Encoding {
+        let font = self.fonts.get(&self.group.font.unwrap_or(self.default_font));
+        font.copied().or(self.code_page).unwrap_or(WINDOWS_1252)
+    }
+
+    fn push(&mut self, bytes: &[u8], encoding: &'static Encoding) {
+        let Group { is_skipped, is_hidden, is_deleted, is_raised, .. } = self.group;
+        if self.substitutes > 0 {
+            self.substitutes -= 1;
+        } else if !(is_skipped || is_hidden || is_deleted) {
+            if is_raised && matches!(bytes, [b'0'..=b'9' | b'-']) {
+                self.flush();
+                self.out.superscript(&String::from_utf8_lossy(bytes));
+            }
+            if self.pending_encoding != Some(encoding) {
+                self.flush();
+            }
+            self.pending_encoding = Some(encoding);
+            self.pending.extend_from_slice(bytes);
+        }
+    }
+
+    fn flush(&mut self) {
+        let Some(encoding) = self.pending_encoding.take() else { return };
+        let bytes = std::mem::take(&mut self.pending);
+        if encoding == X_USER_DEFINED {
+            let symbol = |byte: &u8| pdf_encoding::SYMBOL.get(*byte).unwrap_or(' ');
+            return self.out.text.extend(bytes.iter().map(symbol));
+        }
+        // Word writes Chinese under a Western font. Ideographs are pairs of high bytes.
+        let has_pair = bytes.windows(2).any(|pair| pair[0] >= 0x81 && pair[1] >= 0x80);
+        let eastern = self.code_page.filter(|page| !page.is_single_byte());
+        let eastern = eastern.filter(|_| has_pair && encoding == WINDOWS_1252);
+        self.out.text.push_str(&eastern.unwrap_or(encoding).decode_without_bom_handling(&bytes).0);
+    }
+
+    fn take(&mut self, length: usize) -> Result<&'a [u8], DocumentError> {
+        self.rest.split_off(..length).ok_or(DAMAGED)
+    }
+}
+
+fn special_character(word: &str) -> Option<&'static str> {
+    Some(match word {
+        "par" | "line" | "row" | "sect" | "page" | "column" => "\n",
+        "tab" | "cell" | "nestcell" => "\t",
+        "emspace" | "enspace" | "qmspace" => " ",
+        "emdash" => "—",
+        "endash" => "–",
+        "bullet" => "•",
+        "lquote" => "‘",
+        "rquote" => "’",
+        "ldblquote" => "“",
+        "rdblquote" => "”",
+        _ => return None,
+    })
+}
+
+/// The encoding of a `\fcharset`. The user-defined one stands for the Symbol font.
+fn charset(number: u16) -> Option<&'static Encoding> {
+    codepage::to_encoding(match number {
+        0 => 1252,
+        2 => return Some(X_USER_DEFINED),
+        77 => 10000,
+        128 => 932,
+        129 => 949,
+        134 => 936,
+        136 => 950,
+        161 => 1253,
+        162 => 1254,
+        163 => 1258,
+        177 => 1255,
+        178 => 1256,
+        186 => 1257,
+        204 => 1251,
+        222 => 874,
+        238 => 1250,
+        _ => return None,
+    })
+}
+
+const DAMAGED: DocumentError = DocumentError::Damaged("RTF");
