@@ -28,6 +28,11 @@ provide() {
         timeout 900 "$CARGO_TARGET_DIR/hub/bin/hf" download --quiet \
           google-bert/bert-base-chinese model.safetensors vocab.txt
       ;;
+    "the English model")
+      virtualenv hub huggingface_hub &&
+        timeout 900 "$CARGO_TARGET_DIR/hub/bin/hf" download --quiet \
+          dslim/bert-base-NER config.json model.safetensors vocab.txt
+      ;;
     "permission to mount" | "a file system of 2 MB in MEDVEIL_SMALL_FOLDER")
       export MEDVEIL_SMALL_FOLDER=${scratch:?}/small
       mkdir -p "$MEDVEIL_SMALL_FOLDER"

@@ -45,7 +45,12 @@ def inside(found: dict[str, Any]) -> set[str]:
 def texts(package: dict[str, Any]) -> list[str]:
     folder = Path(package["manifest_path"]).parent
     files = sorted(file for file in folder.iterdir() if file.is_file() and NAMES.search(file.name))
-    return [file.read_text("utf-8", "replace").strip() for file in files]
+    found = [file.read_text("utf-8", "replace").strip() for file in files]
+    # pdf_encoding embeds Adobe's glyph list, whose licence is in its header.
+    for glyphs in folder.glob("*/glyphlist.txt"):
+        lines = glyphs.read_text("utf-8").splitlines()
+        found.append("\n".join(line[2:] for line in lines if line.startswith("#")))
+    return found
 
 
 def main() -> None:

@@ -9,7 +9,7 @@
 
 use libfuzzer_sys::fuzz_target;
 use medveil_notes::corpus::Example;
-use medveil_notes::{Cleaner, Known, Tags};
+use medveil_notes::{Cleaner, Known, SiteRules, Tags};
 
 fuzz_target!(|data: &[u8]| {
     let cleaner = Cleaner::default();
@@ -21,7 +21,8 @@ fuzz_target!(|data: &[u8]| {
     let known = Known::new([
         (medveil_notes::Kind::PersonName, name),
         (medveil_notes::Kind::PatientId, name),
-    ]);
+    ])
+    .with_rules(SiteRules::parse(text).0);
     for note in [note.to_owned(), format!("<div>{note}</div>")] {
         let mut out = String::new();
         let found = cleaner.clean(&note, &[&known], &Tags, &mut out);

@@ -502,13 +502,14 @@ pub struct VerifyArgs {
 /// `medveil clean-text`.
 #[derive(Args, Debug)]
 pub struct CleanTextArgs {
-    /// Files, or folders of which the `.txt` files are taken
+    /// Files or folders: plain text, DOCX, RTF, HTML, PDF, CDA, JSON lines
     #[arg(required = true, value_name = "INPUT")]
     pub inputs: Vec<PathBuf>,
     /// The folder for the cleaned texts
     #[arg(long)]
     pub out: PathBuf,
-    /// A file of names, numbers and addresses to look for, one a line: patients, staff
+    /// A file of names, numbers and addresses to look for, one a line: patients, staff. It may
+    /// also have `keep: WORDS`, `pattern: REGEX` and `misspellings: yes`
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
     /// The readiness to remove doubtful words, from 0 to 100
@@ -520,6 +521,13 @@ pub struct CleanTextArgs {
     /// Find more Chinese names with bert-base-chinese, which must be installed. Slow
     #[arg(long)]
     pub language_model: bool,
+    /// Find more English names with an installed BERT token classifier, such as
+    /// dslim/bert-base-NER. Slow
+    #[arg(long, value_name = "NAME|FOLDER")]
+    pub english_model: Option<String>,
+    /// Encoding of text files, such as gb18030, windows-1252, big5 [default: detected]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub encoding: Option<Encoding>,
     /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     pub explain: Option<PathBuf>,

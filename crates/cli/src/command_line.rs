@@ -101,7 +101,7 @@ quasi-identifiers are `*`.")]
                             hospital.key\
                             \n  medveil verify dataset.evidence --genesis genesis.toml")]
     Verify(VerifyArgs),
-    /// Remove what identifies people from notes in plain text
+    /// Remove what identifies people from notes and documents
     #[command(
         name = "clean-text",
         after_help = "Example:\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\

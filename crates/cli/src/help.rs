@@ -397,18 +397,23 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
     (
         "clean-text",
         &[
-            ("about", "从纯文本文书中移除可识别个人的内容"),
+            ("about", "从文书中移除可识别个人的内容"),
             (
                 "after",
                 "示例：\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\
                  表格、FHIR 与 HL7 v2 中的文本由 `deid` 按方案中的 `action = \"clean-text\"` \
                  处理。",
             ),
-            ("inputs", "文件，或取其中 `.txt` 文件的文件夹"),
+            ("inputs", "文件或文件夹：纯文本、DOCX、RTF、HTML、PDF、CDA、JSON Lines"),
             ("out", "存放处理后文本的文件夹"),
-            ("known", "已知姓名、号码与地址的清单，每行一个：患者、员工"),
+            (
+                "known",
+                "已知姓名、号码与地址的清单，每行一个；也可写 `保留：`、`格式：`、`错别字：是`",
+            ),
             ("caution", "对存疑词语的谨慎程度，0 至 100"),
             ("language_model", "用 bert-base-chinese 找出更多中文姓名；须先安装该模型，速度较慢"),
+            ("english_model", "用已安装的 BERT 标注模型（如 dslim/bert-base-NER）找出更多英文姓名"),
+            ("encoding", "文本文件的编码，如 gb18030、windows-1252、big5 [默认：自动识别]"),
             ("explain", "将每项判定的位置、类别、识别层与理由写入此文件（JSON Lines）"),
             ("quote", "与 --explain 合用：同时写出原文词语，此时该文件可识别患者"),
         ],

@@ -1,5 +1,5 @@
 //! The list of people whom an organisation knows beforehand, such as its staff. `clean-text` looks
-//! for them in every text.
+//! for them in every text. The list may also have [the site's rules](SiteRules).
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -8,7 +8,7 @@ use std::path::Path;
 
 use medveil_errors::Coded;
 use medveil_identifiers::name::{self, is_han};
-use medveil_notes::Known;
+use medveil_notes::{Known, SiteRules};
 use sha2::{Digest, Sha256};
 
 use crate::csv::encoding::text_of;
@@ -42,7 +42,7 @@ pub enum KnownListError {
 const MOST_MIB: u64 = 4;
 
 impl KnownList {
-    /// Reads the file at `path`, as [`KnownList::read`] does.
+    /// Reads the file at `path`, as [`KnownList::read`] does, and checks its rules.
     ///
     /// # Errors
     /// [`KnownListError`].
@@ -53,7 +53,11 @@ impl KnownList {
         {
             return Err(KnownListError::Large);
         }
-        Ok(KnownList::read(&bytes)?)
+        let text = decode(&bytes)?;
+        match SiteRules::parse(&text).1.into_iter().next() {
+            Some(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error).into()),
+            None => Ok(KnownList::of_text(&text)),
+        }
     }
 
     /// Reads a file with one entry a line. Its encoding and the order of its lines do not matter.
@@ -61,17 +65,18 @@ impl KnownList {
     /// # Errors
     /// Bytes that are no text.
     pub fn read(file: &[u8]) -> Result<KnownList, TableError> {
-        let text = text_of(file).or_else(|error| chinese(file).ok_or(error))?;
-        Ok(KnownList::of_text(text.trim_start_matches('\u{feff}')))
+        Ok(KnownList::of_text(&decode(file)?))
     }
 
     /// The list with these lines. They may be rows of a table, with a column of names.
     pub fn of_text(text: &str) -> KnownList {
         let lines = text.split(['\r', '\n']).map(str::trim);
-        let lines: BTreeSet<&str> = lines.filter(|line| !line.is_empty()).collect();
+        let mut lines: BTreeSet<&str> = lines.filter(|line| !line.is_empty()).collect();
         let text: String = lines.iter().flat_map(|line| [line, "\n"]).collect();
+        lines.retain(|line| !SiteRules::is_rule(line));
         KnownList {
-            known: Known::new(entries(&lines).into_iter().map(|entry| (kind(entry), entry))),
+            known: Known::new(entries(&lines).into_iter().map(|entry| (kind(entry), entry)))
+                .with_rules(SiteRules::parse(&text).0),
             digest: Sha256::digest(&text).into(),
             text,
         }
@@ -91,6 +96,11 @@ impl KnownList {
     pub(crate) fn digest(&self) -> &[u8; 32] {
         &self.digest
     }
+}
+
+fn decode(file: &[u8]) -> Result<String, TableError> {
+    let text = text_of(file).or_else(|error| chinese(file).ok_or(error))?;
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
 /// The text of a list in GB18030. Names have too many rare ideographs to tell it by them. Read this

@@ -2,7 +2,7 @@
 
 use memchr::memmem;
 
-use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, pdf, rtf};
+use crate::{DocumentError, Fallback, MAX_SIZE, decode_markup, docx, html, json_lines, pdf, rtf};
 
 /// A format that holds one note.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,8 +77,8 @@ impl Container {
     }
 }
 
-/// The text of a value whose markup would hide names: RTF, or HTML with escaped letters. `None` for
-/// any other value, including the XHTML of FHIR, which must stay XHTML.
+/// The text of a value whose markup would hide names: RTF, or HTML or JSON with escaped letters.
+/// `None` for any other value, including the XHTML of FHIR, which must stay XHTML.
 pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
     memchr::memchr2(b'\\', b'&', value.as_bytes())?;
     let extracted = if value.contains(rtf::MARK) {
@@ -86,7 +86,7 @@ pub fn embedded_text(value: &str) -> Option<Result<String, DocumentError>> {
     } else if html::hides_letters(value) {
         Ok(html::extract(value))
     } else {
-        return None;
+        return json_lines::unescape(value).map(Ok);
     };
     Some(extracted.map(|extracted| tidy(&extracted.text).trim_end().to_owned()))
 }

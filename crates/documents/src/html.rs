@@ -16,7 +16,7 @@ pub(crate) fn extract(html: &str) -> Extracted {
     let mut emitter = DefaultEmitter::default();
     emitter.naively_switch_states(true);
     let (mut out, mut skipped) = (Extracted::default(), None);
-    let (mut is_preformatted, mut is_raised) = (false, false);
+    let (mut is_preformatted, mut is_raised, mut is_in_cell) = (false, false, false);
     for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
         let (name, start) = match &token {
             Token::StartTag(tag) => (String::from_utf8_lossy(&tag.name), Some(tag)),
@@ -35,10 +35,16 @@ pub(crate) fn extract(html: &str) -> Extracted {
             skipped = skipped.filter(|open| start.is_some() || *open != name);
             continue;
         }
+        // End tags of cells and rows are optional.
+        if matches!(&*name, "td" | "th" | "tr" | "table") {
+            if is_in_cell {
+                out.end_cell();
+            }
+            is_in_cell = start.is_some() && matches!(&*name, "td" | "th");
+        }
         match (&*name, start) {
-            ("br", _) | ("tr", None) => out.text.push('\n'),
-            ("td" | "th", None) => out.end_cell(),
-            ("td" | "th", _) if !out.text.ends_with(['\t', '\n']) => out.end_cell(),
+            ("tr" | "table", _) if out.text.ends_with('\t') => out.text.push('\n'),
+            ("br", _) => out.text.push('\n'),
             ("sup", _) => is_raised = start.is_some(),
             ("pre" | "textarea", _) => is_preformatted = start.is_some(),
             ("img" | "object" | "embed" | "iframe" | "select", Some(_)) => out.omitted += 1,

@@ -15,22 +15,23 @@ pub type Object = Map<String, Value>;
 /// Whether a file with this name and these first bytes has JSON lines.
 pub fn detect(name: &str, head: &[u8]) -> bool {
     let name = name.to_ascii_lowercase();
-    without_mark(head).trim_ascii_start().starts_with(b"{")
-        && (name.ends_with(".jsonl")
-            || name.ends_with(".ndjson")
-            || objects(head).next().is_some_and(|first| first.is_ok()))
+    let is_object = |line| matches!(without_mark(line).trim_ascii(), [] | [b'{', ..]);
+    name.ends_with(".jsonl")
+        || name.ends_with(".ndjson")
+        || head.split(|byte| *byte == b'\n').all(is_object)
+            && objects(head).next().is_some_and(|first| first.is_ok())
 }
 
-/// Whether the first lines hold notes, and are neither FHIR nor an export's log.
+/// Whether the first lines hold notes, and are not FHIR, an export's log or an explanation.
 pub fn has_notes(head: &[u8]) -> bool {
     let is_note = |(path, value): &(String, String)| {
         value.len() >= 80 && value.contains([' ', '，']) || kind(path) == Some(Kind::FreeText)
     };
     let has = |key: &str| memchr::memmem::find(head, key.as_bytes()).is_some();
     // The first note may be longer than `head`.
-    let is_cut = head.len() >= 32 << 10 && !head.contains(&b'\n');
+    let is_cut = head.len() >= 32 << 10 && head.starts_with(b"{") && !head.contains(&b'\n');
     let mut lines = objects(head).map_while(Result::ok);
-    !["\"resourceType\"", "\"exportId\"", "\"eventId\""].into_iter().any(has)
+    !["\"resourceType\"", "\"exportId\"", "\"eventId\"", "\"layer\":"].into_iter().any(has)
         && (is_cut || lines.any(|line| members(&line).is_ok_and(|all| all.iter().any(is_note))))
 }
 
@@ -59,6 +60,9 @@ pub fn objects(mut input: impl BufRead) -> impl Iterator<Item = io::Result<Objec
 
 /// The kind of the member at a path such as `patient.name`, if its name is clear.
 pub fn kind(path: &str) -> Option<Kind> {
+    if path.eq_ignore_ascii_case("name") {
+        return Some(Kind::PersonName);
+    }
     header_kind(path).or_else(|| header_kind(path.rsplit('.').next()?))
 }
 
@@ -86,6 +90,27 @@ pub fn members(object: &Object) -> Result<Vec<(String, String)>, DocumentError> 
         }
     }
     Ok(all)
+}
+
+/// Replaces escapes such as `\u5f20`, which leaves JSON valid; `None` if there is none.
+pub(crate) fn unescape(text: &str) -> Option<String> {
+    let mut parts = text.split("\\u");
+    let mut out = parts.next()?.to_owned();
+    for part in parts {
+        let code = part.get(..4).and_then(|hex| u32::from_str_radix(hex, 16).ok());
+        match code.and_then(char::from_u32).filter(|c| c.is_alphanumeric() || *c >= '\u{a0}') {
+            Some(c) => {
+                // In JSON within JSON, the backslash is escaped too.
+                if (out.len() - out.trim_end_matches('\\').len()) % 2 == 1 {
+                    out.pop();
+                }
+                out.push(c);
+                out.push_str(&part[4..]);
+            }
+            None => out.extend(["\\u", part]),
+        }
+    }
+    (out.len() < text.len()).then_some(out)
 }
 
 fn children(object: &Object) -> Vec<(&str, &Value)> {

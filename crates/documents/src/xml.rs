@@ -1,5 +1,7 @@
 //! Encodings, limits and escapes of markup.
 
+use std::collections::BTreeSet;
+
 use encoding_rs::Encoding;
 use quick_xml::events::Event;
 use roxmltree::{Document, Node};
@@ -39,19 +41,26 @@ pub(crate) fn parse(text: &str) -> Result<Document<'_>, DocumentError> {
     let text = text.trim_start();
     let invalid = |line| DocumentError::Syntax { format: "XML", line };
     let (mut reader, mut depth) = (quick_xml::Reader::from_str(text), 0_usize);
+    let mut prefixes = BTreeSet::new();
     for _ in 0..MAX_NODES {
         let event = reader.read_event().map_err(|_| {
             let before = text.bytes().take(reader.error_position() as usize);
             invalid(before.filter(|byte| *byte == b'\n').count() + 1)
         })?;
+        if let Event::Start(tag) | Event::Empty(tag) = &event {
+            for (count, attribute) in tag.attributes().with_checks(false).flatten().enumerate() {
+                if attribute.key.as_namespace_binding().is_some() {
+                    prefixes.insert(attribute.key.0.to_owned());
+                }
+                if count == MAX_ATTRIBUTES || prefixes.len() > MAX_ATTRIBUTES {
+                    let what = "namespace prefixes, or attributes in an element";
+                    return Err(DocumentError::TooMany(MAX_ATTRIBUTES, what));
+                }
+            }
+        }
         match event {
             Event::DocType(_) => {
                 return Err(DocumentError::Unsupported("XML with a DTD or entity declarations"));
-            }
-            Event::Start(tag) | Event::Empty(tag)
-                if tag.attributes().with_checks(false).nth(MAX_ATTRIBUTES).is_some() =>
-            {
-                return Err(DocumentError::TooMany(MAX_ATTRIBUTES, "attributes in an element"));
             }
             Event::Start(_) if depth == MAX_DEPTH => return Err(DocumentError::TOO_DEEP),
             Event::Start(_) => depth += 1,

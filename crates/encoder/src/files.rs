@@ -1,7 +1,7 @@
 //! Where the model lies, and that it is the right one.
 //!
-//! Only files with known digests are read. So the folder has no bearing on a result, and nothing
-//! that a stranger made is parsed.
+//! A [`Published`] model is read only if its files have the known digests. A classifier may come
+//! from anybody, so the size of every tensor is checked.
 
 use std::collections::HashMap;
 use std::ffi::OsString;
@@ -13,13 +13,13 @@ use medveil_errors::Coded;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
-use crate::Matrix;
+use crate::linear::{Linear, Matrix};
 
 /// The variable that names the folder of the model.
 pub const FOLDER: &str = "MEDVEIL_MODEL";
 
-const WEIGHTS: &str = "model.safetensors";
-const VOCABULARY: &str = "vocab.txt";
+pub(crate) const WEIGHTS: &str = "model.safetensors";
+pub(crate) const VOCABULARY: &str = "vocab.txt";
 
 /// A model as it was published.
 #[derive(Clone, Copy, Debug)]
@@ -89,18 +89,9 @@ impl Published<'_> {
     }
 
     fn folder_by(&self, get: &dyn Fn(&str) -> Option<OsString>) -> Result<PathBuf, EncoderError> {
-        let path = |name: &str| get(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-        let cached = || {
-            let hub = path("HF_HUB_CACHE")
-                .or_else(|| Some(path("HF_HOME")?.join("hub")))
-                .or_else(|| Some(path("XDG_CACHE_HOME")?.join("huggingface/hub")))
-                .or_else(|| Some(path("HOME")?.join(".cache/huggingface/hub")))?;
-            let model = hub.join(format!("models--{}", self.name.replace('/', "--")));
-            let snapshots = std::fs::read_dir(model.join("snapshots")).ok()?;
-            let folders = snapshots.filter_map(|entry| Some(entry.ok()?.path()));
-            folders.filter(|it| it.join(WEIGHTS).exists() && it.join(VOCABULARY).exists()).min()
-        };
-        path(FOLDER).or_else(cached).ok_or_else(|| EncoderError::Absent { name: self.name.into() })
+        let named = get(FOLDER).filter(|value| !value.is_empty()).map(PathBuf::from);
+        let folder = named.or_else(|| cached(self.name, &[WEIGHTS, VOCABULARY], get));
+        folder.ok_or_else(|| EncoderError::Absent { name: self.name.into() })
     }
 
     /// The text of the vocabulary and the weights, after their digests were checked.
@@ -113,23 +104,47 @@ impl Published<'_> {
     }
 
     fn checked(&self, path: &Path, digest: &str) -> Result<File, EncoderError> {
-        let mut file = File::open(path).map_err(at(path))?;
-        let (mut hash, mut part) = (Sha256::new(), Vec::new());
-        // No model here is larger, and a device would never end.
-        for _ in 0..1_024 {
-            part.clear();
-            (&file).take(1 << 20).read_to_end(&mut part).map_err(at(path))?;
-            hash.update(&part);
-        }
-        if hex::encode(hash.finalize()) != digest {
+        let (file, found) = hashed(path)?;
+        if found != digest {
             return Err(EncoderError::Other { path: path.into(), name: self.name.into() });
         }
-        file.rewind().map_err(at(path))?;
         Ok(file)
     }
 }
 
-fn at(path: &Path) -> impl Fn(io::Error) -> EncoderError + '_ {
+/// The snapshot of a model in the cache of Hugging Face that has these files.
+pub(crate) fn cached(
+    name: &str,
+    files: &[&str],
+    get: &dyn Fn(&str) -> Option<OsString>,
+) -> Option<PathBuf> {
+    let path = |name: &str| get(name).filter(|value| !value.is_empty()).map(PathBuf::from);
+    let hub = path("HF_HUB_CACHE")
+        .or_else(|| Some(path("HF_HOME")?.join("hub")))
+        .or_else(|| Some(path("XDG_CACHE_HOME")?.join("huggingface/hub")))
+        .or_else(|| Some(path("HOME")?.join(".cache/huggingface/hub")))?;
+    let model = hub.join(format!("models--{}", name.replace('/', "--")));
+    let snapshots = std::fs::read_dir(model.join("snapshots")).ok()?;
+    let folders = snapshots.filter_map(|entry| Some(entry.ok()?.path()));
+    folders.filter(|folder| files.iter().all(|file| folder.join(file).exists())).min()
+}
+
+/// Opens a file of at most 2 GiB, and gives its SHA-256.
+pub(crate) fn hashed(path: &Path) -> Result<(File, String), EncoderError> {
+    let mut file = File::open(path).map_err(at(path))?;
+    let (mut hash, mut part) = (Sha256::new(), Vec::new());
+    for _ in 0..=2_048 {
+        part.clear();
+        if (&file).take(1 << 20).read_to_end(&mut part).map_err(at(path))? == 0 {
+            file.rewind().map_err(at(path))?;
+            return Ok((file, hex::encode(hash.finalize())));
+        }
+        hash.update(&part);
+    }
+    Err(at(path)(io::Error::other("it is larger than 2 GiB")))
+}
+
+pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> EncoderError + '_ {
     move |cause| EncoderError::Unreadable { path: path.into(), cause }
 }
 
@@ -147,31 +162,65 @@ pub(crate) struct Tensors {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Entry {
+    dtype: String,
     shape: Vec<usize>,
     data_offsets: (u64, u64),
 }
 
 impl Tensors {
-    fn open(mut file: File, path: PathBuf) -> io::Result<Tensors> {
+    pub(crate) fn open(mut file: File, path: PathBuf) -> io::Result<Tensors> {
         let (mut length, mut json) = ([0; 8], Vec::new());
         file.read_exact(&mut length)?;
-        let length = (&file).take(u64::from_le_bytes(length)).read_to_end(&mut json)?;
+        let length =
+            (&file).take(u64::from_le_bytes(length).min(16 << 20)).read_to_end(&mut json)?;
         let contents = serde_json::from_slice(&json)?;
         Ok(Tensors { file, path, contents, start: 8 + length as u64 })
     }
 
-    /// The numbers of a tensor of 32-bit floats, row by row.
-    pub(crate) fn values(&mut self, name: &str) -> Result<Vec<f32>, EncoderError> {
-        let (first, end) = self.entry(name)?.data_offsets;
-        let mut bytes = vec![0; end.saturating_sub(first) as usize];
-        self.file.seek(SeekFrom::Start(self.start + first)).map_err(at(&self.path))?;
-        self.file.read_exact(&mut bytes).map_err(at(&self.path))?;
-        Ok(bytes.as_chunks().0.iter().map(|bytes| f32::from_le_bytes(*bytes)).collect())
+    /// The `count` numbers of a tensor, row by row.
+    pub(crate) fn values(&mut self, name: &str, count: usize) -> Result<Vec<f32>, EncoderError> {
+        let entry = self.entry(name)?;
+        let ((first, end), mut bytes) = (entry.data_offsets, Vec::new());
+        let mut file = &self.file;
+        file.seek(SeekFrom::Start(self.start.saturating_add(first))).map_err(at(&self.path))?;
+        file.take(end.saturating_sub(first)).read_to_end(&mut bytes).map_err(at(&self.path))?;
+        let values: Vec<f32> = bytes.as_chunks().0.iter().map(|b| f32::from_le_bytes(*b)).collect();
+        let is_finite = values.iter().all(|value| value.is_finite());
+        if entry.dtype != "F32" || count == 0 || values.len() != count || !is_finite {
+            return Err(self.lacks(&format!("{count} floats of 32 bits in {name}")));
+        }
+        Ok(values)
     }
 
-    pub(crate) fn matrix(&mut self, name: &str) -> Result<Matrix, EncoderError> {
-        let width = self.entry(name)?.shape.last().copied().unwrap_or(1);
-        Ok(Matrix::new(width, self.values(name)?))
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.contents.contains_key(name)
+    }
+
+    /// The rows and columns of a matrix.
+    pub(crate) fn shape(&self, name: &str) -> Result<[usize; 2], EncoderError> {
+        self.entry(name)?.shape[..].try_into().map_err(|_| self.lacks(name))
+    }
+
+    /// A matrix of this width with at least `rows` rows.
+    pub(crate) fn matrix(
+        &mut self,
+        name: &str,
+        rows: usize,
+        width: usize,
+    ) -> Result<Matrix, EncoderError> {
+        let rows = self.shape(name)?[0].max(rows);
+        Ok(Matrix::new(width, self.values(name, rows.saturating_mul(width))?))
+    }
+
+    pub(crate) fn linear(
+        &mut self,
+        name: &str,
+        inputs: usize,
+        outputs: usize,
+    ) -> Result<Linear, EncoderError> {
+        let weights = self.values(&format!("{name}.weight"), inputs.saturating_mul(outputs))?;
+        let biases = self.values(&format!("{name}.bias"), outputs)?;
+        Ok(Linear::new(&Matrix::new(inputs, weights), biases))
     }
 
     fn entry(&self, name: &str) -> Result<&Entry, EncoderError> {

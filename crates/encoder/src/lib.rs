@@ -17,15 +17,18 @@
 //! | `files` | where the model lies, and that it is the right one |
 //! | `pieces` | the pieces into which a text is cut |
 //! | `network` | embeddings, attention and layers |
+//! | `classifier` | models that label each piece |
 //! | `linear` | products of matrices, as integers |
 //! | [`math`] | the exponential function, and what is made of it |
 
+mod classifier;
 mod files;
 mod linear;
 pub mod math;
 mod network;
 mod pieces;
 
+pub use classifier::Classifier;
 pub use files::{BERT_BASE_CHINESE, EncoderError, FOLDER, Published};
 pub use linear::Matrix;
 pub use network::Encoder;

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use fearless_simd::{Level, dispatch};
 
+use crate::Classifier;
 use crate::files::{EncoderError, Published, Tensors};
 use crate::linear::{Linear, Matrix, vectors};
 use crate::math::{gelu, softmax, standardise};
@@ -11,7 +12,7 @@ use crate::pieces::{Piece, Vocabulary};
 
 /// The lower layers of a BERT model.
 pub struct Encoder {
-    vocabulary: Vocabulary,
+    pub(crate) vocabulary: Vocabulary,
     /// A vector for each piece, one for each place in a text, and one that all pieces get.
     words: Matrix,
     places: Matrix,
@@ -33,17 +34,34 @@ impl Encoder {
     /// Files that are missing, or not those that were published.
     pub fn open(folder: &Path, model: &Published<'_>, layers: usize) -> Result<Self, EncoderError> {
         let (vocabulary, mut tensors) = model.read(folder)?;
-        let mut table = |name| tensors.matrix(&format!("bert.embeddings.{name}_embeddings.weight"));
+        Encoder::read(&vocabulary, &mut tensors, model.heads, layers)
+    }
+
+    pub(crate) fn read(
+        vocabulary: &str,
+        tensors: &mut Tensors,
+        heads: usize,
+        layers: usize,
+    ) -> Result<Self, EncoderError> {
+        let name = |table| format!("bert.embeddings.{table}_embeddings.weight");
+        let [_, width] = tensors.shape(&name("word"))?;
+        if !width.is_multiple_of(heads) {
+            return Err(tensors.lacks("a width that its heads divide"));
+        }
         Ok(Encoder {
-            words: table("word")?,
-            places: table("position")?,
-            segments: table("token_type")?,
-            vocabulary: Vocabulary::read(&vocabulary).ok_or_else(|| tensors.lacks("[CLS]"))?,
-            norm: Norm::read(&mut tensors, "bert.embeddings")?,
+            words: tensors.matrix(&name("word"), vocabulary.lines().count(), width)?,
+            places: tensors.matrix(&name("position"), Classifier::MAX_PIECES + 2, width)?,
+            segments: tensors.matrix(&name("token_type"), 1, width)?,
+            vocabulary: Vocabulary::read(vocabulary).ok_or_else(|| tensors.lacks("[CLS]"))?,
+            norm: Norm::read(tensors, "bert.embeddings", width)?,
             layers: (0..layers)
-                .map(|at| Layer::read(&mut tensors, at, model.heads))
+                .map(|at| Layer::read(tensors, at, heads, width))
                 .collect::<Result<_, _>>()?,
         })
+    }
+
+    pub(crate) fn width(&self) -> usize {
+        self.words.width()
     }
 
     /// Cuts a text into pieces. Blanks are in none.
@@ -90,14 +108,17 @@ struct Layer {
 }
 
 impl Layer {
-    fn read(tensors: &mut Tensors, at: usize, heads: usize) -> Result<Layer, EncoderError> {
+    fn read(
+        tensors: &mut Tensors,
+        at: usize,
+        heads: usize,
+        width: usize,
+    ) -> Result<Layer, EncoderError> {
         let name = |part: &str| format!("bert.encoder.layer.{at}.{part}");
-        let attention = Norm::read(tensors, &name("attention.output"))?;
-        let output = Norm::read(tensors, &name("output"))?;
-        let mut linear = |part: &str| {
-            let weights = tensors.matrix(&format!("{}.weight", name(part)))?;
-            Ok(Linear::new(&weights, tensors.values(&format!("{}.bias", name(part)))?))
-        };
+        let attention = Norm::read(tensors, &name("attention.output"), width)?;
+        let output = Norm::read(tensors, &name("output"), width)?;
+        let [wide, _] = tensors.shape(&name("intermediate.dense.weight"))?;
+        let mut linear = |part: &str| tensors.linear(&name(part), width, width);
         Ok(Layer {
             heads,
             looks: [
@@ -106,8 +127,8 @@ impl Layer {
                 linear("attention.self.value")?,
             ],
             seen: (linear("attention.output.dense")?, attention),
-            widen: linear("intermediate.dense")?,
-            narrow: (linear("output.dense")?, output),
+            widen: tensors.linear(&name("intermediate.dense"), width, wide)?,
+            narrow: (tensors.linear(&name("output.dense"), wide, width)?, output),
         })
     }
 
@@ -168,11 +189,13 @@ struct Norm {
 }
 
 impl Norm {
-    fn read(tensors: &mut Tensors, of: &str) -> Result<Norm, EncoderError> {
-        Ok(Norm {
-            scales: tensors.values(&format!("{of}.LayerNorm.gamma"))?,
-            shifts: tensors.values(&format!("{of}.LayerNorm.beta"))?,
-        })
+    fn read(tensors: &mut Tensors, of: &str, width: usize) -> Result<Norm, EncoderError> {
+        let name = |part: &str| format!("{of}.LayerNorm.{part}");
+        // Models that were converted from TensorFlow have the older names.
+        let parts =
+            if tensors.has(&name("gamma")) { ["gamma", "beta"] } else { ["weight", "bias"] };
+        let [scales, shifts] = parts.map(|part| tensors.values(&name(part), width));
+        Ok(Norm { scales: scales?, shifts: shifts? })
     }
 
     #[inline(always)]

@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use unicode_normalization::UnicodeNormalization;
+
 /// A piece of a text that the model has a vector for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Piece {
@@ -41,12 +43,28 @@ impl Vocabulary {
                 && text[..at].trim_end_matches([' ', '\t']).ends_with(char::is_alphanumeric)
         };
         let read = |(at, c)| (at, if ends_line(at, c) { '。' } else { plain(c) });
-        let chars: Vec<(usize, char)> = text.char_indices().map(read).collect();
-        let belong = |(_, a): &(usize, char), (_, b): &(usize, char)| {
-            is_letter(*a) && is_letter(*b) || a.is_ascii_digit() && b.is_ascii_digit()
-        };
+        self.cut(text, text.char_indices().map(read).collect(), |a, b| {
+            is_letter(a) && is_letter(b) || a.is_ascii_digit() && b.is_ascii_digit()
+        })
+    }
+
+    /// Cuts a text for an English model. An uncased one knows neither capitals nor accents.
+    pub(crate) fn western_pieces(&self, text: &str, is_uncased: bool) -> Vec<Piece> {
+        let fold = |c: char| c.to_lowercase().nfd().next().filter(|_| is_uncased).unwrap_or(c);
+        let is_in_word = |c: char| c.is_alphanumeric() && c < '\u{2e80}';
+        let chars = text.char_indices().map(|(at, c)| (at, fold(c))).collect();
+        self.cut(text, chars, |a, b| is_in_word(a) && is_in_word(b))
+    }
+
+    fn cut(
+        &self,
+        text: &str,
+        chars: Vec<(usize, char)>,
+        belong: impl Fn(char, char) -> bool,
+    ) -> Vec<Piece> {
         let mut pieces = Vec::with_capacity(chars.len());
-        for word in chars.chunk_by(belong).filter(|word| !word[0].1.is_whitespace()) {
+        let words = chars.chunk_by(|a, b| belong(a.1, b.1));
+        for word in words.filter(|word| !word[0].1.is_whitespace()) {
             let piece = |part: &[(usize, char)], id| {
                 let last = part[part.len() - 1].0;
                 let end = last + text[last..].chars().next().map_or(0, char::len_utf8);

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::context::{Context, with_year};
 use crate::known::{self, Known, Squeezed};
-use crate::language::LanguageModel;
+use crate::language::{EnglishModel, LanguageModel};
 use crate::lexicon::{self, Sense};
 use crate::markup;
 use crate::model::{self, Guess, Model};
@@ -73,6 +73,7 @@ impl Finding {
 pub struct Cleaner<'a> {
     model: &'a Model,
     language: Option<&'a LanguageModel>,
+    english: Option<&'a EnglishModel>,
     caution: u8,
     kept: KindSet,
 }
@@ -90,12 +91,23 @@ impl<'a> Cleaner<'a> {
     /// A cleaner that takes doubtful words out the more readily, the higher `caution` is: from 0 to
     /// 100.
     pub fn new(model: &'a Model, caution: u8) -> Self {
-        Cleaner { model, language: None, caution: caution.min(100), kept: KindSet::EMPTY }
+        Cleaner {
+            model,
+            language: None,
+            english: None,
+            caution: caution.min(100),
+            kept: KindSet::EMPTY,
+        }
     }
 
     /// Asks a language model too about Chinese lines, if one is given.
     pub fn with_language_model(self, language: Option<&'a LanguageModel>) -> Self {
         Cleaner { language, ..self }
+    }
+
+    /// Asks a token classifier too about all other lines, if one is given.
+    pub fn with_english_model(self, english: Option<&'a EnglishModel>) -> Self {
+        Cleaner { english, ..self }
     }
 
     /// Leaves what is of these kinds where it stands.
@@ -110,6 +122,34 @@ impl<'a> Cleaner<'a> {
 
     /// As [`find`](Self::find). `terms` is empty, and gets the guesses that stay as medical terms.
     fn decide(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
+        let mut found = self.built_in(text, known, terms);
+        let mut sites = known.iter().filter_map(|known| known.rules.as_deref()).peekable();
+        if self.english.is_none() && sites.peek().is_none() {
+            return found;
+        }
+        if let Some(model) = self.english {
+            let context = Context::new(text);
+            found.extend(model.find(text, self.caution).into_iter().filter(|finding| {
+                let word = text[finding.start..finding.end].to_lowercase();
+                match finding.kind {
+                    // Telling Hope from hope is what the classifier is for.
+                    Kind::PersonName if lexicon::is_common(&word) => !lexicon::is_medicine(&word),
+                    Kind::PersonName | Kind::Geography | Kind::Institution => {
+                        !context.is_vocabulary(finding)
+                    }
+                    _ => true,
+                }
+            }));
+        }
+        sites.for_each(|site| site.apply(text, known, &mut found, terms));
+        // A word to keep never shields a known person.
+        found.extend(find_known(text, known));
+        found.retain(|finding| !self.kept.contains(finding.kind));
+        merged(found)
+    }
+
+    /// The findings without the English model and the rules of the site.
+    fn built_in(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
         let Some(plain) = Plain::of(text) else { return self.in_plain(text, known, terms) };
         let mut found = self.in_plain(&plain.text, known, terms);
         for finding in found.iter_mut().chain(terms) {

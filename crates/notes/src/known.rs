@@ -12,8 +12,9 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::name::{self, is_han};
 
+use crate::misspelt::Names;
 use crate::needles::Needles;
-use crate::{Finding, Reason, lexicon};
+use crate::{Finding, Reason, SiteRules, lexicon};
 
 /// Values that stand in a record, ready to be looked for.
 ///
@@ -31,6 +32,8 @@ use crate::{Finding, Reason, lexicon};
 pub struct Known {
     words: Needles<String>,
     entries: Vec<Entry>,
+    pub(crate) names: Names,
+    pub(crate) rules: Option<Box<SiteRules>>,
 }
 
 /// A spelling to look for.
@@ -69,6 +72,7 @@ impl Known {
     /// other text, are left out.
     pub fn new<'a>(values: impl IntoIterator<Item = (Kind, &'a str)>) -> Known {
         let mut spellings: Vec<(String, Entry)> = Vec::new();
+        let mut people = Names::default();
         for (kind, value) in values {
             let value = value.trim();
             let mut add = |text: &str, condition| {
@@ -79,7 +83,10 @@ impl Known {
                 }
             };
             match kind {
-                Kind::PersonName => names(value, &mut add),
+                Kind::PersonName => {
+                    people.push(value);
+                    names(value, &mut add);
+                }
                 Kind::BirthDate => dates(value, &mut add),
                 Kind::Address => addresses(value, &mut add),
                 Kind::Phone => {
@@ -92,6 +99,9 @@ impl Known {
                     }
                 }
                 Kind::Employer => add(value, Condition::None),
+                Kind::Institution if value.contains(|c| c == ' ' || is_han(c)) => {
+                    add(value, Condition::None)
+                }
                 _ if kind.class() == Class::DirectIdentifier && value.chars().count() >= 4 => {
                     add(value, Condition::None)
                 }
@@ -102,12 +112,23 @@ impl Known {
         spellings.sort_by(|a, b| a.0.cmp(&b.0).then(rank(&a.1).cmp(&rank(&b.1))));
         spellings.dedup_by(|a, b| a.0 == b.0 && a.1.needs_title() == b.1.needs_title());
         let (words, entries) = spellings.into_iter().unzip();
-        Known { words: Needles::new(words), entries }
+        Known { words: Needles::new(words), entries, names: people, rules: None }
+    }
+
+    /// Adds the rules of a site. They apply to every text that is cleaned with these values.
+    #[must_use]
+    pub fn with_rules(self, rules: SiteRules) -> Known {
+        Known { rules: (!rules.is_empty()).then(|| Box::new(rules)), ..self }
+    }
+
+    /// Whether a text has one of the values.
+    pub fn occurs_in(&self, text: &str) -> bool {
+        !self.find(&Squeezed::of(text), text).is_empty()
     }
 
     /// Whether there is nothing to look for.
     pub fn is_empty(&self) -> bool {
-        self.entries.is_empty()
+        self.entries.is_empty() && self.rules.is_none()
     }
 
     /// Where the values stand in a text.

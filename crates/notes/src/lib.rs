@@ -38,6 +38,7 @@
 //! | `lexicon`, [`vocabulary`] | places and words of medicine; Chinese words with their rarity |
 //! | `stand_in` | tags and surrogates in the place of identifiers |
 //! | `stream`, `markup`, `plain` | notes of any length; XHTML; invisible characters |
+//! | `site`, `misspelt` | a site's own words and patterns; known names with a typing error |
 //! | [`corpus`], [`score`] | labelled notes; how well they are cleaned |
 
 mod cleaner;
@@ -47,11 +48,13 @@ mod known;
 pub mod language;
 mod lexicon;
 mod markup;
+mod misspelt;
 pub mod model;
 mod needles;
 mod plain;
 mod reason;
 pub mod score;
+mod site;
 mod stand_in;
 mod stream;
 mod terms;
@@ -60,10 +63,11 @@ pub mod vocabulary;
 
 pub use cleaner::{Cleaner, Finding, Layer};
 pub use known::Known;
-pub use language::LanguageModel;
+pub use language::{EnglishModel, LanguageModel};
 pub use lexicon::COMMON_WORDS;
 pub use medveil_identifiers::kind::Kind;
 pub use model::Model;
 pub use reason::Reason;
+pub use site::{SiteRuleError, SiteRules};
 pub use stand_in::{Key, StandIns, Surrogates, Tags};
 pub use stream::{Decision, Removed, StreamError};

@@ -18,7 +18,8 @@ use medveil_notes::{COMMON_WORDS, Cleaner, Model as TextModel};
 use medveil_schema::{Schema, table_name};
 use medveil_words::Words;
 
-use crate::formats::Format;
+use crate::formats::recognise::ends_in;
+use crate::formats::{Format, documents};
 use crate::source::{Source, SourceError, Sources, bare, holds_data};
 
 /// Renames the sources, except those whose names `is_fixed` accepts.
@@ -41,10 +42,12 @@ pub(super) fn rename(
                 *folder = pseudonym(folder, "folder", &key);
             }
         }
-        let known = bare(file).rsplit_once('.').filter(|_| holds_data(file));
+        let has_extension = holds_data(file)
+            || source.container.is_some() && ends_in(bare(file).as_ref(), documents::EXTENSIONS);
+        let known = bare(file).rsplit_once('.').filter(|_| has_extension);
         let stem = known.map_or(bare(file), |(stem, _)| stem);
         if could_identify(stem, is_document(source)) && !is_in_plan(file, plan) {
-            let added = source.format.facts().endings.first().filter(|_| known.is_none());
+            let added = known.is_none().then(|| documents::extension(source));
             let added = added.map(|extension| format!(".{extension}")).unwrap_or_default();
             *file = format!("{}{added}{}", pseudonym(stem, "file", &key), &file[stem.len()..]);
         }

@@ -11,7 +11,7 @@ use medveil_deid_core::study::Study;
 
 use crate::deidentify::Request;
 use crate::error::DatasetError;
-use crate::formats::{sheets, text_names};
+use crate::formats::{documents, sheets, text_names};
 use crate::intake::Scope;
 use crate::source::Sources;
 use crate::verify::described;
@@ -36,6 +36,7 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
         file_names::rename(&mut sources, plan, study, &|_| false)?;
         sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
     }
+    documents::rename(&mut sources)?;
     Ok(sources)
 }
 
@@ -54,6 +55,7 @@ pub(super) fn for_receipt(
     if plan.infers_schema() {
         file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
     }
+    documents::rename(&mut sources)?;
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
         *source = described(source.clone(), file);

@@ -10,6 +10,7 @@ use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
 use medveil_dicom::Image;
+use medveil_documents::Container;
 use medveil_errors::Coded;
 use medveil_sheets::{Fault, SheetError};
 use medveil_table::TableFormat;
@@ -51,8 +52,10 @@ pub struct Source {
     pub(super) origin: Option<String>,
     /// The encoding of `text`, if it is known.
     pub(super) encoding: Option<Encoding>,
-    /// Whether `text` is CSV that was made from the file of a statistical package.
+    /// Whether `text` is CSV that was made from JSON lines or the file of a statistical package.
     pub(super) is_converted: bool,
+    /// The container of a note, unless it is plain text.
+    pub(super) container: Option<Container>,
     pub(super) labels: BTreeMap<String, String>,
     /// The columns of a sheet that hold numbers or dates.
     pub(super) typed_columns: Vec<usize>,
@@ -95,6 +98,7 @@ impl Source {
             origin: None,
             encoding: None,
             is_converted: false,
+            container: None,
             labels: BTreeMap::new(),
             typed_columns: Vec::new(),
             typed_names: Vec::new(),
@@ -470,7 +474,7 @@ const BOOKS: [&str; 4] = ["xlsx", "xlsm", "xls", "ods"];
 /// Extensions of compressed files, after that of their content.
 const PACKED: [&str; 3] = ["gz", "zst", "zstd"];
 
-/// The names of all files in a folder that may contain data, judged by name alone.
+/// The names of all files in a folder that may contain data. Only XML is judged by its content.
 pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in std::fs::read_dir(folder)? {
@@ -480,12 +484,19 @@ pub(super) fn names(folder: &Path) -> std::io::Result<Vec<String>> {
             names.extend(
                 self::names(&entry.path())?.into_iter().map(|inner| format!("{name}/{inner}")),
             );
-        } else if holds_data(&name) {
+        } else if holds_data(&name) || is_cda(&entry.path()) {
             names.push(name);
         }
     }
     names.sort();
     Ok(names)
+}
+
+fn is_cda(path: &Path) -> bool {
+    let is_document = |head: Vec<u8>| Container::detect("", &head) == Some(Container::Cda);
+    ends_in(path, &["xml"])
+        && path.is_file()
+        && File::open(path).and_then(intake::head).is_ok_and(is_document)
 }
 
 /// Opens the files of a table in parts, in order.
@@ -587,7 +598,7 @@ mod tests {
     fn documents_without_line_breaks_are_no_tables() {
         let folder = tempfile::tempdir().unwrap();
         for (content, format) in [
-            ("<ClinicalDocument><name>Ada Brook</name></ClinicalDocument>", "XML"),
+            ("<Export><name>Ada Brook</name></Export>", "XML"),
             ("ISA*00*          *00*          ~GS*HC~ST*837*0001~NM1*IL*1*BROOK*ADA~", "X12"),
             ("UNA:+.? 'UNB+UNOA:2'UNH+1+MEDRUC'PNA+PAT+1+++SU:Brook'", "EDIFACT"),
         ] {

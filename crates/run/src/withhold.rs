@@ -10,6 +10,7 @@ use medveil_deid_core::detect::Options;
 use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
+use medveil_documents::DocumentError;
 use medveil_errors::{Coded, phrase, recall};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
@@ -150,6 +151,9 @@ fn probe(
 fn fault(error: &DatasetError, source: &Source) -> Option<String> {
     let (file, reason): (_, &dyn Coded) = match error {
         DatasetError::Table { file, error } if is_malformed(&error.trouble) => (file, error),
+        DatasetError::File { file, error } if error.get_ref()?.is::<DocumentError>() => {
+            (file, error)
+        }
         DatasetError::Fhir { file, error } => match error {
             FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => {
                 return None;

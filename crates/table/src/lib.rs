@@ -50,7 +50,7 @@ mod trial;
 mod watch;
 
 pub use medveil_deid_core::csv::dialect::{Around, Dialect, Hints};
-pub use medveil_deid_core::csv::encoding::{Encoding, text_of};
+pub use medveil_deid_core::csv::encoding::{Encoding, note_reader, note_text, text_of};
 pub use medveil_deid_core::error::{Place, TableError, Trouble};
 pub use medveil_deid_core::file_keys::FileKeys;
 pub use medveil_deid_core::job::{Counts, Job, Side};

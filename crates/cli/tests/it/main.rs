@@ -13,6 +13,7 @@ mod certificates;
 mod contracts;
 mod custody;
 mod databases;
+mod documents;
 mod emergencies;
 mod error_codes;
 mod hierarchies;

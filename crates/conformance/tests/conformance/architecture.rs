@@ -18,6 +18,7 @@ const ORDER: &[&str] = &[
     "medveil-identifiers",
     "medveil-detect",
     "medveil-anonymity",
+    "medveil-documents",
     "medveil-encoder",
     "medveil-notes",
     "medveil-schema",

@@ -10,7 +10,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use medveil_errors::Coded;
-use medveil_notes::{Cleaner, Key, Known, LanguageModel, Model, StandIns, Surrogates, Tags};
+use medveil_notes::{
+    Cleaner, EnglishModel, Key, Known, LanguageModel, Model, StandIns, Surrogates, Tags,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -35,6 +37,7 @@ pub struct CleanText {
     rules: TextRules,
     keep: Vec<Kind>,
     language_model: bool,
+    english_model: String,
 }
 
 /// The kind of replacement for the identifiers in a text.
@@ -53,6 +56,7 @@ impl Default for CleanText {
             rules: TextRules::default(),
             keep: Vec::new(),
             language_model: false,
+            english_model: String::new(),
         }
     }
 }
@@ -104,6 +108,17 @@ pub(super) const METHOD: Method = Method {
                 zh: "用 `bert-base-chinese` 找出更多中文姓名；须先安装该模型，速度较慢",
             },
         },
+        Parameter {
+            name: "english-model",
+            shape: Shape::Text,
+            default: Some("\"\""),
+            doc: Text {
+                en: "find more English names with an installed BERT token classifier: \
+                    `dslim/bert-base-NER`, or another as `NAME@DIGEST`; slow",
+                zh: "用已安装的 BERT 标注模型找出更多英文姓名：`dslim/bert-base-NER`，\
+                    其他模型写作 `名称@摘要`；速度较慢",
+            },
+        },
     ],
     guarantee: Text {
         en: "a heuristic: it finds most of what identifies people, not all; read a sample before a \
@@ -128,6 +143,11 @@ pub(super) const METHOD: Method = Method {
 };
 
 impl CleanText {
+    fn english(&self) -> Result<Option<&'static EnglishModel>, ParameterError> {
+        let name = Some(self.english_model.as_str()).filter(|name| !name.is_empty());
+        name.map(EnglishModel::pinned).transpose().map_err(|e| ParameterError(e.to_string()))
+    }
+
     fn language(&self) -> Result<Option<&'static LanguageModel>, ParameterError> {
         let model = self.language_model.then(LanguageModel::installed).transpose();
         model.map_err(|error| ParameterError(error.to_message().into()))
@@ -156,7 +176,7 @@ impl Action for CleanText {
     }
 
     fn check_installed(&self) -> Result<(), ParameterError> {
-        self.language().map(drop)
+        self.language().and(self.english()).map(drop)
     }
 
     fn prepare(&self, site: &Site<'_>) -> Result<Box<dyn Transform>, ParameterError> {
@@ -166,7 +186,7 @@ impl Action for CleanText {
         kept.extend(self.rules.keeps_ages.then_some(Kind::Age));
         let cleaner = Cleaner::new(model, self.caution).with_language_model(language);
         Ok(Box::new(TextCleaner {
-            cleaner: cleaner.except_kinds(&kept),
+            cleaner: cleaner.with_english_model(self.english()?).except_kinds(&kept),
             surrogates: self.stand_ins == StandInStyle::Surrogates,
             prf: site.study.prf(&["clean-text"]),
             dates: (super::shift_date::METHOD.parse)(json!({}))?.prepare(site)?,
@@ -190,6 +210,20 @@ struct TextCleaner {
 }
 
 impl TextCleaner {
+    /// Reduces RTF and escaped HTML to their text first. What cannot be read is removed.
+    fn clean_formatted(&self, value: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
+        let text = match medveil_documents::embedded_text(value) {
+            None => return self.clean(value, cell, out),
+            Some(Ok(text)) if !text.is_empty() => text,
+            Some(_) => return Effect::Removed,
+        };
+        let start = out.len();
+        if self.clean(&text, cell, out) == Effect::Kept {
+            out.replace_range(start.., &text);
+        }
+        Effect::Replaced
+    }
+
     /// Cleans a text, and then replaces the identifiers of the run that are still in it.
     fn clean(&self, text: &str, cell: &Cell<'_>, out: &mut String) -> Effect {
         let has_schema =
@@ -268,12 +302,12 @@ impl Transform for TextCleaner {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
         let value = cell.value.0;
         if !Document::is_encoded(value) {
-            return Ok(self.clean(value, cell, out));
+            return Ok(self.clean_formatted(value, cell, out));
         }
         // A value that is not text is removed: nothing has checked its content.
         let Some(document) = Document::read(value) else { return Ok(Effect::Removed) };
         let mut text = String::new();
-        let effect = self.clean(document.text(), cell, &mut text);
+        let effect = self.clean_formatted(document.text(), cell, &mut text);
         if effect == Effect::Replaced {
             out.push_str(&Document::write(&text));
         }

@@ -167,6 +167,20 @@ fn legacy(text: &[u8], whole: bool) -> Option<Encoding> {
     detector.feed(&sample, true);
     let guess = detector.guess(None, Utf8Detection::Deny);
     let double = [BIG5, SHIFT_JIS, EUC_JP, EUC_KR].contains(&guess);
+    // Typographic quotes and dashes in English: `patient’s` is valid GB 18030 as well.
+    let is_english = |word: &&[u8]| {
+        word.iter().all(|byte| matches!(byte, ..0x80 | 0x85 | 0x91..=0x97 | 0xa0..=0xbe | 0xd7))
+            && word
+                .windows(2)
+                .all(|pair| pair[0] < 0x98 && pair[1] < 0x98 || pair.iter().any(u8::is_ascii))
+    };
+    let has_letters = |word: &&[u8]| word.windows(2).any(|pair| pair.is_ascii());
+    if (guess == GBK || guess == WINDOWS_1252 || double)
+        && words.iter().all(is_english)
+        && words.iter().any(|word| word.len() == 1 || has_letters(word))
+    {
+        return Some(Encoding::Other(WINDOWS_1252));
+    }
     if is_gb18030(text, whole) && (guess == GBK || !double && speaks_chinese(&words)) {
         return Some(Encoding::Gb18030);
     }
@@ -240,6 +254,7 @@ fn is_plausible(sample: &[u8], encoding: &'static encoding_rs::Encoding) -> bool
                 !(three[0].is_alphabetic()
                     && foreign(&three[1])
                     && !three[1].is_alphabetic()
+                    && !"’–—…".contains(three[1])
                     && three[2].is_alphabetic())
             })
     };
@@ -420,6 +435,44 @@ pub fn text_of(bytes: &[u8]) -> Result<String, TableError> {
         true => Err(TableError::new(Trouble::UnknownEncoding { offset: 0 })),
         false => Ok(text.into_owned()),
     }
+}
+
+/// A note of any length as UTF-8. Its encoding is detected as that of a table, unless it is named.
+///
+/// # Errors
+/// Reading fails, or the encoding cannot be detected.
+pub fn note_reader(mut input: impl Read, named: Option<Encoding>) -> Result<impl Read, TableError> {
+    const HEAD: usize = 1 << 20;
+    let mut head = Vec::new();
+    let whole = input.by_ref().take(HEAD as u64).read_to_end(&mut head)? < HEAD;
+    let encoding = note_encoding(&head, whole, named)?;
+    Ok(TextReader::new(input, head, Encoding::Other(encoding)))
+}
+
+/// The text of a note in memory, as [`note_reader`] reads it.
+///
+/// # Errors
+/// The encoding cannot be detected, or does not fit.
+pub fn note_text(bytes: &[u8], named: Option<Encoding>) -> Result<String, TableError> {
+    let (text, encoding, has_errors) = note_encoding(bytes, true, named)?.decode(bytes);
+    let trouble = Trouble::BadEncoding { encoding: encoding.name(), offset: 0 };
+    if has_errors { Err(TableError::new(trouble)) } else { Ok(text.into_owned()) }
+}
+
+fn note_encoding(
+    head: &[u8],
+    whole: bool,
+    named: Option<Encoding>,
+) -> Result<&'static encoding_rs::Encoding, TableError> {
+    // The name applies to a whole folder, in which some notes may be UTF-8 already.
+    let is_utf8 = std::str::from_utf8(head).is_ok_and(|text| !text.contains(['\0', '\x1b']));
+    let is_marked = encoding_rs::Encoding::for_bom(head).is_some();
+    let named = named.filter(|_| !(is_marked || is_utf8 && whole));
+    Ok(match named.map_or_else(|| Encoding::detect(head, whole), Ok)? {
+        Encoding::Utf8 => UTF_8,
+        Encoding::Gb18030 => GB18030,
+        Encoding::Other(other) => other,
+    })
 }
 
 #[cfg(test)]

@@ -33,11 +33,16 @@ impl Writer<'_> {
         let words = old.split_ascii_whitespace().collect::<Vec<_>>().join(" ");
         let is_indented = old.contains("\n\t") || old.contains("\n    ");
         let shown = if is_indented { &words } else { &old }.trim();
+        // A column `Encounter` or `Device` describes one more often than it numbers one.
+        let is_prose = !shown.contains(|c: char| c.is_numeric() || c == '@')
+            || shown.split(' ').filter(|word| word.contains(char::is_alphabetic)).count() > 1;
+        let may_be_prose = matches!(kind, Kind::PersonName | Kind::Address);
+        let kind = if is_prose && !may_be_prose { Kind::FreeText } else { kind };
         let Some(new) = self.ask(section, Some(kind), shown, false) else { return };
         if new == shown {
             return self.texts.extend(run.iter().map(|text| (text.id(), content(*text).into())));
         }
-        // Unchanged pieces at both ends stay in their elements. The first changed one gets the rest.
+        // Unchanged pieces at both ends stay in their elements. The next one gets the rest.
         let (mut rest, mut first, mut last) = (new.as_str(), 0, pieces.len() - 1);
         while first < last
             && let Some(after) = rest.trim_start().strip_prefix(pieces[first].trim())

@@ -40,7 +40,7 @@ impl Read {
 }
 
 /// The probability that stands for these odds at a caution. 16 more steps of it halve the odds.
-fn least(odds: f32, caution: u8) -> f32 {
+pub(super) fn least(odds: f32, caution: u8) -> f32 {
     let odds = odds * exp((f32::from(Cleaner::CAUTION) - f32::from(caution)) / 23.0);
     odds / (1.0 + odds)
 }

@@ -4,7 +4,10 @@
 //! given name from a flower. Google's `bert-base-chinese` can, at a thousandth of the speed. It is
 //! used as it was published. A small *head* reads its vectors, and is [trained](train) on text
 //! that `medveil-synth` generates. Only the head is in the program.
+//!
+//! For English, an [`EnglishModel`] runs a published token classifier with its own head.
 
+mod english;
 mod findings;
 mod head;
 mod passages;
@@ -16,6 +19,7 @@ use std::sync::OnceLock;
 use medveil_encoder::{BERT_BASE_CHINESE, Encoder};
 pub use medveil_encoder::{EncoderError, FOLDER};
 
+pub use english::{EnglishModel, EnglishModelError};
 use findings::Opinion;
 pub use head::Head;
 

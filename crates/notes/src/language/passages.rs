@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
-use medveil_encoder::Piece;
+use medveil_encoder::{Classifier, Piece};
 use medveil_identifiers::name::is_han;
 
 /// The pieces of the longest passage. BERT has learnt mostly from passages of 128.
-const LONGEST: usize = 126;
+const LONGEST: usize = Classifier::MAX_PIECES;
 /// The pieces that are read beyond a cut within a sentence, so that no name is cut.
 const MARGIN: usize = 10;
 

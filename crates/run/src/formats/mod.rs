@@ -6,6 +6,7 @@
 //! | `layout` | those that it answers for a custodian and an auditor, about single records |
 //! | `recognise` | finds the format of a file, and refuses files that only look like data |
 //! | `csv`, `parquet`, `resources`, `messages`, [`images`], `texts` | the formats, a file each |
+//! | `documents`, `cda`, `cda_rules` | notes in containers; CDA by its structure |
 //! | `text_names` | the patients of texts, and the names under which texts are released |
 //! | `sheets` | workbooks, whose sheets become CSV |
 //! | `statistical` | SAS transport, SPSS and Stata files, whose tables become CSV |
@@ -22,8 +23,11 @@ use self::contract::FileFormat;
 use crate::error::DatasetError;
 use crate::records::Patients;
 
+pub(super) mod cda;
+mod cda_rules;
 mod contract;
 mod csv;
+pub(super) mod documents;
 pub mod images;
 mod layout;
 mod messages;
@@ -53,7 +57,7 @@ pub enum Format {
     Hl7,
     /// DICOM images, a file each.
     Dicom,
-    /// Plain text, a record each.
+    /// Notes, a record each: plain text, DOCX, RTF, HTML, PDF and CDA.
     Text,
 }
 
@@ -84,7 +88,7 @@ impl Format {
 
 /// The formats, for the message that a folder holds none of them.
 pub(super) const READABLE: &str =
-    "CSV, workbooks, Parquet, FHIR JSON, FHIR NDJSON, HL7 v2, DICOM, plain text";
+    "CSV, workbooks, Parquet, FHIR JSON, FHIR NDJSON, HL7 v2, DICOM, plain text, documents";
 
 /// The rules that matched nothing in a run. `columns` are those of its tables, and `others` has the
 /// patients of its other formats by their names.
@@ -97,7 +101,10 @@ pub(super) fn idle_rules(
     if met(Format::Text).is_some() && !columns.is_empty() {
         columns.push((String::new(), Some(Kind::FreeText)));
     }
-    plan.idle_rules(&columns, met(Format::FhirJson), met(Format::Hl7), met(Format::Dicom))
+    let mut idle =
+        plan.idle_rules(&columns, met(Format::FhirJson), met(Format::Hl7), met(Format::Dicom));
+    idle.retain(|rule| met(Format::Text).is_none_or(|met| !met[*rule]));
+    idle
 }
 
 /// The faults of files, by format.

@@ -78,7 +78,8 @@ pub(crate) fn rename(
         };
         let count = counts.entry(folder.clone()).or_default();
         *count += 1;
-        source.rename(format!("{folder}/{count:04}.txt{}", source.packing.suffix()));
+        let extension = super::documents::extension(source);
+        source.rename(format!("{folder}/{count:04}.{extension}{}", source.packing.suffix()));
     }
     Ok(sources.sort()?)
 }

@@ -1,4 +1,4 @@
-//! Files of plain text in a run: notes, letters, reports. Each file is one record.
+//! Notes in a run, as plain text or in a container. Each file is one record.
 //!
 //! The first rule for `free-text` decides about it. A text names no patient by itself, so dates in
 //! it move with those of the tables only if the plan's `[notes]` tells the patient.
@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::Read as _;
 
-use medveil_deid_core::action::{Cell, Effect, Secret, Site, Transform};
+use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
 use medveil_deid_core::assess::{Assessor, Spec};
-use medveil_deid_core::csv::encoding::{Encoding, text_of};
+use medveil_deid_core::csv::encoding::{note_text, text_of};
 use medveil_deid_core::detect::{ColumnFinding, TableScanner, Thoroughness, header_kind};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::{Counts, Job, Side};
@@ -19,20 +19,27 @@ use medveil_deid_core::merkle::Builder;
 use medveil_deid_core::plan::{Invalid, Match, Unmatched};
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_deid_core::{detect, merkle};
+use medveil_documents::{Container, MAX_SIZE};
 use medveil_notes::Cleaner;
 use medveil_table::Written;
 use medveil_table::csv::are_column_names;
 
+use super::cda::{self, CdaDocuments};
 use super::contract::{Extent, Facts, FileFormat};
+use super::documents::{self, Opened};
 use super::recognise::Unknown;
 use super::{FormatError, text_names};
-use crate::deidentify::{Request, open};
+use crate::deidentify::Request;
 use crate::error::DatasetError;
+use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
 use crate::source::{Source, SourceError};
 
 /// The format, for receipts and reports.
 const FORMAT: &str = "text";
+
+/// The same of a text that was extracted from a document.
+const EXTRACTED: &str = "text (extracted)";
 
 /// The place of all that a text says, as if it were the column of a table.
 const COLUMN: &str = "text";
@@ -60,7 +67,7 @@ impl FileFormat for TextFiles {
     }
 
     fn is_described(&self, description: &str) -> bool {
-        description == FORMAT
+        [FORMAT, EXTRACTED, cda::FORMAT].contains(&description)
     }
 
     fn scan(
@@ -69,7 +76,11 @@ impl FileFormat for TextFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(scan(source.open()?, options, job)?)
+        let Opened { bytes, text, .. } = open(source, job)?;
+        let findings =
+            if cda::is_cda(source) { cda::scan(&text, options)? } else { scan(&text, options) };
+        (job.progress)(bytes.len() as u64);
+        Ok((description(source).to_owned(), findings))
     }
 
     fn hash(
@@ -80,7 +91,9 @@ impl FileFormat for TextFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Some(hash(source.open()?, leaves, suite, job)?))
+        // Tags and escapes may make a release longer than its input.
+        let limit = job.max_record.max(MAX_SIZE).saturating_mul(8).min(usize::MAX / 2);
+        Ok(Some(hash(&read(source.open()?, limit).map_err(TableError::new)?, leaves, suite)))
     }
 
     fn begin(
@@ -94,74 +107,82 @@ impl FileFormat for TextFiles {
 
 /// The texts of a run.
 struct Texts {
-    /// The rule for free text, and its action.
-    rule: Option<(usize, Box<dyn Transform>)>,
-    loss: Option<Loss>,
-    /// Whether the rule decided about something.
+    /// The rule for free text.
+    rule: Option<BoundRule>,
+    cda: Option<CdaDocuments>,
+    /// Whether each rule decided about something.
     met: Vec<bool>,
+}
+
+/// The first rule for a kind, bound to the study.
+pub(super) struct BoundRule {
+    pub(super) index: usize,
+    pub(super) action: Box<dyn Transform>,
+    pub(super) change: Change,
+    pub(super) loss: Option<Loss>,
+}
+
+impl BoundRule {
+    pub(super) fn new(
+        request: &Request<'_>,
+        kind: Kind,
+        label: &str,
+    ) -> Result<Option<Self>, DatasetError> {
+        let rules = &request.plan.rules;
+        let Some(index) = rules.iter().position(|rule| rule.matcher == Match::Kind(kind)) else {
+            return Ok(None);
+        };
+        let (action, site) =
+            (&rules[index].action, Site { study: request.study, kind: Some(kind), label });
+        let refused = |error| {
+            let trouble = Trouble::Action { action: action.method().name, error };
+            DatasetError::Table { file: label.to_owned(), error: TableError::new(trouble) }
+        };
+        Ok(Some(BoundRule {
+            index,
+            action: action.prepare(&site).map_err(refused)?,
+            change: action.method().change,
+            loss: Loss::of_parameters(&action.parameters()),
+        }))
+    }
 }
 
 impl Texts {
     fn new(request: &Request<'_>) -> Result<Texts, DatasetError> {
-        let (plan, study) = (request.plan, request.study);
-        let is_for_text = Match::Kind(Kind::FreeText);
-        let at = plan.rules.iter().position(|rule| rule.matcher == is_for_text);
-        let action = at.map(|at| &plan.rules[at].action);
-        let prepare = |at: usize| {
-            let site = Site { study, kind: Some(Kind::FreeText), label: COLUMN };
-            let action = &plan.rules[at].action;
-            let refused = |error| {
-                let trouble = Trouble::Action { action: action.method().name, error };
-                DatasetError::Table { file: COLUMN.to_owned(), error: TableError::new(trouble) }
-            };
-            Ok::<_, DatasetError>((at, action.prepare(&site).map_err(refused)?))
-        };
-        Ok(Texts {
-            rule: at.map(prepare).transpose()?,
-            loss: action.and_then(|action| Loss::of_parameters(&action.parameters())),
-            met: vec![false; plan.rules.len()],
-        })
+        let rule = BoundRule::new(request, Kind::FreeText, COLUMN)?;
+        Ok(Texts { rule, cda: None, met: vec![false; request.plan.rules.len()] })
     }
-}
 
-impl RecordFormat for Texts {
-    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
+    fn release_text(&self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
         let (source, plan) = (task.source, task.request.plan);
-        let fail = |trouble| {
-            let error = TableError::new(trouble);
-            DatasetError::Table { file: source.path.display().to_string(), error }
-        };
-        let bytes = read(open(source)?, job).map_err(fail)?;
+        let Opened { bytes, text, omitted } =
+            open(source, job).map_err(|error| error.in_file(source.path.display().to_string()))?;
         if bytes.is_empty() {
-            return Err(fail(Trouble::Empty));
+            return Err(fault(source, Trouble::Empty));
         }
-        let text = decoded(&bytes, job).map_err(|error| DatasetError::Table {
-            file: source.path.display().to_string(),
-            error,
-        })?;
-        let leaf = merkle::leaf(&task.keys.input_leaves, &bytes);
-        let record = task.keys.noise.record(0, leaf);
+        let record = task.keys.noise.record(0, merkle::leaf(&task.keys.input_leaves, &bytes));
         let patient = plan.notes.map(|notes| (notes.kind, text_names::patient(notes, source)));
         record.tell(|| patient.iter().cloned().collect());
         let (mut cleaned, mut counts) = (String::new(), Counts::default());
         let effect = match &self.rule {
-            Some((_, action)) => {
+            Some(rule) => {
                 let value = Secret(&text);
                 let subject = patient.as_ref().map(|(_, number)| Secret(number));
                 let cell = Cell { value, subject, record: &record, occurrence: 0 };
-                match action.apply(&cell, &mut cleaned) {
+                match rule.action.apply(&cell, &mut cleaned) {
                     Ok(effect) => effect,
                     Err(refusal) if plan.head.invalid == Invalid::Redact && !refusal.stops() => {
                         counts.invalid += 1;
                         Effect::Removed
                     }
-                    Err(refusal) => return Err(fail(Trouble::Undecided(refusal))),
+                    Err(refusal) => return Err(fault(source, Trouble::Undecided(refusal))),
                 }
             }
             None if plan.head.unmatched == Unmatched::Keep => Effect::Kept,
             None => Effect::Removed,
         };
         let released: &[u8] = match effect {
+            Effect::Kept if source.container.is_some() => text.as_bytes(),
             Effect::Kept => &bytes,
             Effect::Replaced => cleaned.as_bytes(),
             Effect::Removed | Effect::DropRecord => &[],
@@ -171,41 +192,43 @@ impl RecordFormat for Texts {
             Effect::Replaced => counts.changed += 1,
             Effect::Removed | Effect::DropRecord => counts.removed += 1 - counts.invalid,
         }
-        let output = task.write(false, job, |_, mut outgoing, _| {
-            let leaves: Vec<_> = (!released.is_empty())
-                .then(|| merkle::leaf(&task.keys.output_leaves, released))
-                .into_iter()
-                .collect();
-            let ends: Vec<_> = leaves.iter().map(|_| released.len()).collect();
-            let written = outgoing.records(released, &ends, &leaves, &[]);
-            written.and_then(|()| outgoing.finish()).map_err(|error| fail(Trouble::Write(error)))
-        })?;
-        (job.progress)(bytes.len() as u64);
-        let rule = self.rule.as_ref().map(|(at, _)| *at);
-        if let Some(at) = rule {
-            self.met[at] = true;
-        }
-        let mut tree = Builder::new(task.request.study.suite());
-        tree.push(leaf);
         Ok(Changes {
-            format: FORMAT,
-            input: Side::new(&tree, 1, bytes.len() as u64),
-            dropped: 1 - output.records,
-            output,
-            dropped_records: Vec::new(),
-            origins: None,
-            rules: vec![(rule, counts)],
-            otherwise: match plan.head.unmatched {
-                Unmatched::Keep => ("no rule", "keep"),
-                Unmatched::Drop => ("no rule", "drop"),
-            },
-            loss: self.loss,
-            warnings: Vec::new(),
-            notes: Vec::new(),
+            rules: vec![(self.rule.as_ref().map(|rule| rule.index), counts)],
+            loss: self.rule.as_ref().and_then(|rule| rule.loss),
+            warnings: documents::omission(omitted).into_iter().collect(),
+            ..write(task, description(source), &bytes, released, job)?
         })
+    }
+}
+
+impl RecordFormat for Texts {
+    fn prepare(
+        &mut self,
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        self.cda = CdaDocuments::new(request, sources, job)?;
+        Ok(())
+    }
+
+    fn recodable(&mut self) -> Option<&mut dyn Recodable> {
+        Some(self.cda.as_mut()?)
+    }
+
+    fn release(&mut self, task: &Task<'_>, job: &Job<'_>) -> Result<Changes, DatasetError> {
+        let changes = match self.cda.as_mut().filter(|_| cda::is_cda(task.source)) {
+            Some(documents) => documents.release(task, job)?,
+            None => self.release_text(task, job)?,
+        };
+        changes.rules.iter().filter_map(|(rule, _)| *rule).for_each(|rule| self.met[rule] = true);
+        Ok(changes)
     }
 
     fn finish(self: Box<Self>) -> Patients {
+        if let Some(documents) = self.cda {
+            return documents.finish(self.met);
+        }
         let nobody = Spec::as_it_stands(Vec::new(), Vec::new(), Vec::new(), 1);
         Patients {
             name: "texts",
@@ -217,39 +240,84 @@ impl RecordFormat for Texts {
     }
 }
 
-/// The bytes of a text, if they are not more than a record may have.
-fn read(input: File, job: &Job<'_>) -> Result<Vec<u8>, Trouble> {
+/// Writes and hashes a file that is one record. The caller adds what the rules did.
+pub(super) fn write(
+    task: &Task<'_>,
+    format: &'static str,
+    input: &[u8],
+    released: &[u8],
+    job: &Job<'_>,
+) -> Result<Changes, DatasetError> {
+    let output = task.write(false, job, |_, mut outgoing, _| {
+        let leaves: Vec<_> = (!released.is_empty())
+            .then(|| merkle::leaf(&task.keys.output_leaves, released))
+            .into_iter()
+            .collect();
+        let ends: Vec<_> = leaves.iter().map(|_| released.len()).collect();
+        let written = outgoing.records(released, &ends, &leaves, &[]);
+        written.and_then(|()| outgoing.finish()).map_err(|e| fault(task.source, Trouble::Write(e)))
+    })?;
+    (job.progress)(input.len() as u64);
+    Ok(Changes {
+        format,
+        input: hash(input, &task.keys.input_leaves, task.request.study.suite()),
+        dropped: 1 - output.records,
+        output,
+        dropped_records: Vec::new(),
+        origins: None,
+        rules: Vec::new(),
+        otherwise: match task.request.plan.head.unmatched {
+            Unmatched::Keep => ("no rule", "keep"),
+            Unmatched::Drop => ("no rule", "drop"),
+        },
+        loss: None,
+        warnings: Vec::new(),
+        notes: Vec::new(),
+    })
+}
+
+pub(super) fn fault(source: &Source, trouble: Trouble) -> DatasetError {
+    DatasetError::Table { file: source.path.display().to_string(), error: TableError::new(trouble) }
+}
+
+fn description(source: &Source) -> &'static str {
+    match source.container {
+        None => FORMAT,
+        Some(Container::Cda) => cda::FORMAT,
+        Some(_) => EXTRACTED,
+    }
+}
+
+fn open(source: &Source, job: &Job<'_>) -> Result<Opened, FormatError> {
+    if let Some(container) = source.container {
+        return Ok(documents::open(source, container, job)?);
+    }
+    let bytes = read(source.open()?, job.max_record).map_err(TableError::new)?;
+    Ok(Opened { text: note_text(&bytes, job.hints.encoding)?, bytes, omitted: 0 })
+}
+
+fn read(input: File, limit: usize) -> Result<Vec<u8>, Trouble> {
     let mut bytes = Vec::new();
-    let limit = job.max_record;
     input.take(limit as u64 + 1).read_to_end(&mut bytes).map_err(Trouble::Read)?;
     if bytes.len() > limit { Err(Trouble::TooLong { limit }) } else { Ok(bytes) }
 }
 
-/// The text, in the encoding that the user names or in the one that it has.
-fn decoded(bytes: &[u8], job: &Job<'_>) -> Result<String, TableError> {
-    match job.hints.encoding {
-        Some(Encoding::Other(encoding)) => {
-            let (text, _, is_faulty) = encoding.decode(bytes);
-            let trouble = Trouble::BadEncoding { encoding: encoding.name(), offset: 0 };
-            if is_faulty { Err(TableError::new(trouble)) } else { Ok(text.into_owned()) }
-        }
-        _ => text_of(bytes),
-    }
+/// Gives a finding the kind that the format defines.
+pub(super) fn with_kind(mut finding: ColumnFinding, kind: Kind) -> ColumnFinding {
+    (finding.kind, finding.confidence) = (Some(kind), 100);
+    finding.alternatives.clear();
+    // The name of the column is ours, and tells nothing of the values.
+    finding.evidence.clear();
+    finding
 }
 
 /// Scans a text, and gives the finding of a single column. Its lines take the place of cells.
-fn scan(
-    input: File,
-    options: detect::Options,
-    job: &Job<'_>,
-) -> Result<(String, Vec<ColumnFinding>), TableError> {
+fn scan(text: &str, options: detect::Options) -> Vec<ColumnFinding> {
     /// The most that is looked at, unless all is asked for. It is enough to see what a text holds.
     const SAMPLE: usize = 1 << 20;
-    let bytes = read(input, job).map_err(TableError::new)?;
-    let text = decoded(&bytes, job)?;
     let seen = match options.thoroughness {
         Thoroughness::Sample => &text[..text.floor_char_boundary(SAMPLE)],
-        Thoroughness::Full => &text,
+        Thoroughness::Full => text,
     };
     let mut scanner = TableScanner::new(&[COLUMN], options);
     text.lines().for_each(|line| scanner.row(&[line]));
@@ -261,26 +329,20 @@ fn scan(
         lines.entry(found.kind).or_default().insert(line);
     }
     for finding in &mut findings {
-        (finding.kind, finding.confidence) = (Some(Kind::FreeText), 100);
         let share =
             |lines: &BTreeSet<usize>| lines.len() as f64 / seen.lines().count().max(1) as f64;
         finding.also_contains = lines.iter().map(|(kind, at)| (*kind, share(at))).collect();
-        finding.alternatives.clear();
-        // The name of the column is ours, and tells nothing of the text.
-        finding.evidence.clear();
     }
-    (job.progress)(bytes.len() as u64);
-    Ok((FORMAT.to_owned(), findings))
+    findings.into_iter().map(|finding| with_kind(finding, Kind::FreeText)).collect()
 }
 
 /// Records, bytes and root of a text. An empty one has no record.
-fn hash(input: File, leaves: &Prf, suite: Suite, job: &Job<'_>) -> Result<Side, TableError> {
-    let bytes = read(input, job).map_err(TableError::new)?;
+fn hash(bytes: &[u8], leaves: &Prf, suite: Suite) -> Side {
     let mut tree = Builder::new(suite);
     if !bytes.is_empty() {
-        tree.push(merkle::leaf(leaves, &bytes));
+        tree.push(merkle::leaf(leaves, bytes));
     }
-    Ok(Side::new(&tree, tree.count(), bytes.len() as u64))
+    Side::new(&tree, tree.count(), bytes.len() as u64)
 }
 
 /// Whether a file is named as a text and holds sentences.

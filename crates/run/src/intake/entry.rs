@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_dicom::Image;
+use medveil_documents::{Container, json_lines};
 use medveil_table::csv::Unquoted;
 
 use super::Scope;
 use super::archive::MemberFault;
 use crate::formats::recognise::{Unknown, ends_in};
-use crate::formats::{Format, images, sheets, statistical};
+use crate::formats::{Format, documents, images, sheets, statistical};
 use crate::packing::Packing;
 use crate::source::{Source, SourceError, Sources, bare, invalid, read_error};
 use crate::spool::Spool;
@@ -90,7 +91,19 @@ impl Entry {
             head = inner.head()?;
         }
         let (name, open) = (bare(&self.name), || inner.open());
-        if sheets::is_workbook(&head) {
+        let may_be = |format| scope >= Scope::ByName && declared.is_none_or(|own| own == format);
+        if may_be(Format::Csv)
+            && json_lines::detect(name, &head)
+            && (declared.is_some() || json_lines::has_notes(&head))
+        {
+            sources
+                .files
+                .push(open().and_then(|file| documents::table(path, name, file)).map_err(fail)?);
+            return Ok(());
+        }
+        let container = may_be(Format::Text).then(|| Container::detect(name, &head)).flatten();
+        let declared = container.map(|_| Format::Text).or(declared);
+        if container.is_none() && sheets::is_workbook(&head) {
             if scope == Scope::Registered {
                 return Err(SourceError::NotPlain { path: shown() });
             }
@@ -104,12 +117,13 @@ impl Entry {
         }
         let unknown = Unknown { path, name: Path::new(name), head: &head };
         let format = declared.map_or_else(|| unknown.format(scope == Scope::Registered), Ok)?;
-        let name = match format.facts().endings.first().filter(|_| self.is_piped) {
-            Some(extension) => format!("{}.{extension}", self.name),
-            None => self.name.clone(),
-        };
+        let name =
+            match format.facts().endings.first().filter(|_| self.is_piped && container.is_none()) {
+                Some(extension) => format!("{}.{extension}", self.name),
+                None => self.name.clone(),
+            };
         let mut source = Source::new(self.path.clone(), name, format, inner.size().map_err(fail)?);
-        source.text = inner.content;
+        (source.text, source.container) = (inner.content, container);
         if compression != Packing::Plain {
             source.packing = Packing::of_name(Path::new(&source.name));
         }
@@ -138,7 +152,7 @@ impl Entry {
 }
 
 /// The first bytes, which reveal the format.
-pub(super) fn head(content: impl Read) -> io::Result<Vec<u8>> {
+pub(crate) fn head(content: impl Read) -> io::Result<Vec<u8>> {
     let mut head = Vec::with_capacity(HEAD);
     content.take(HEAD as u64).read_to_end(&mut head)?;
     Ok(head)

@@ -16,7 +16,8 @@ use std::path::{Path, PathBuf};
 use medveil_words::Words;
 
 use self::declared::Declaration;
-use self::entry::{Entry, head};
+use self::entry::Entry;
+pub(super) use self::entry::head;
 use crate::formats::{images, sheets};
 use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;
@@ -201,7 +202,11 @@ impl Intake<'_> {
         let is_data = match declared {
             Some(Declaration::Format(_)) => true,
             _ if !is_data(&entry.path) && images::is_image(&entry.path, &head) => true,
-            _ if is_named_as_data => self.scope < Scope::ByName || !side_files::by_content(entry),
+            _ if is_named_as_data
+                && (self.scope < Scope::ByName || !side_files::by_content(entry)) =>
+            {
+                true
+            }
             _ if self.scope < Scope::ByName => false,
             _ if by_content && entry.ends_in(&["zip"]) => return self.add_found_archive(entry),
             _ if !entry.ends_in(&["zip"]) && !side_files::shows_data(entry, &head) => false,

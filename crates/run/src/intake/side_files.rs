@@ -2,11 +2,13 @@
 
 use std::path::Path;
 
+use medveil_documents::{Container, json_lines};
 use serde_json::Value;
 
 use super::entry::{Entry, HEAD};
 use crate::formats::recognise::Unknown;
 use crate::formats::{Format, sheets, statistical, texts};
+use crate::source::bare;
 
 /// Folders of archivers and version control.
 const FOLDERS: [&str; 4] = ["__MACOSX", ".git", ".svn", "$RECYCLE.BIN"];
@@ -48,11 +50,30 @@ pub(super) fn by_content(entry: &Entry) -> bool {
     has_values
 }
 
+/// Whether a file is a document, or JSON lines with notes. Our own reports are neither.
+fn has_notes(entry: &Entry) -> bool {
+    let (name, head) = (bare(&entry.name), entry.unpacked_head().unwrap_or_default());
+    let is_report = name.ends_with(".steward.html")
+        || entry.path.ends_with("report.html")
+            && entry.path.with_file_name("receipt.json").exists();
+    !is_report
+        && !head.is_empty()
+        && !entry.ends_in(&["bak", "old", "orig", "tmp"])
+        && Container::detect(name, &head).is_some()
+        || entry.ends_in(&["jsonl", "ndjson"]) && json_lines::has_notes(&head)
+}
+
 /// Whether a file without a data extension shows data. Prose does not count, since a note cannot be
 /// told from a licence or a manual.
 pub(super) fn shows_data(entry: &Entry, head: &[u8]) -> bool {
     let is_hidden = entry.name.split('/').any(|part| part.starts_with(['.', '_']));
-    if is_hidden || entry.name.ends_with('~') || entry.ends_in(NO_DATA) {
+    if is_hidden || entry.name.ends_with('~') {
+        return false;
+    }
+    if has_notes(entry) {
+        return true;
+    }
+    if entry.ends_in(NO_DATA) {
         return false;
     }
     if medveil_dicom::is_image(head) || head.starts_with(b"PK") && sheets::is_workbook(head) {

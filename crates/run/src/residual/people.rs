@@ -1,5 +1,5 @@
-//! Collects the patients' identifiers from FHIR, HL7 v2 and DICOM. Malformed records are left to
-//! the release, which reports them.
+//! Collects the patients' identifiers from FHIR, HL7 v2, CDA and DICOM. Malformed records are left
+//! to the release, which reports them.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
@@ -11,7 +11,7 @@ use medveil_schema::Identifiers;
 use memchr::memmem;
 
 use crate::error::DatasetError;
-use crate::formats::Format;
+use crate::formats::{Format, cda};
 use crate::source::Source;
 
 pub(crate) fn collect(
@@ -33,7 +33,13 @@ pub(crate) fn collect(
             Format::FhirJson | Format::FhirNdjson => resources(source, job, &mut add),
             Format::Hl7 => source.open().map(|file| medveil_hl7::people(file, job, &mut add)),
             Format::Dicom => images(source, job, &mut add),
-            Format::Csv | Format::Parquet | Format::Text => Ok(()),
+            Format::Text => {
+                if let Some(people) = cda::people(source, job) {
+                    add(people.numbers.first().map_or("", |(_, number)| number), &people.patient);
+                }
+                Ok(())
+            }
+            Format::Csv | Format::Parquet => Ok(()),
         };
         read.map_err(|error| DatasetError::File {
             file: source.path.display().to_string(),

@@ -1,0 +1,168 @@
+//! `medveil clean-text`.
+
+mod inputs;
+mod note;
+mod tally;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufWriter, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+
+use medveil_clinical::dataset::Stage;
+use medveil_deid::known_list::KnownList;
+use medveil_documents::DocumentError;
+use medveil_notes::{Cleaner, Decision, EnglishModel, LanguageModel, Model};
+use serde_json::json;
+
+use self::inputs::{Inputs, Note};
+use self::note::NoteCleaner;
+use self::tally::Tally;
+use super::explanation::Explanation;
+use crate::args::CleanTextArgs;
+use crate::console::Console;
+use crate::failure::Failure;
+
+/// What a run did.
+#[derive(Default)]
+struct Summary {
+    files: usize,
+    skipped: Vec<String>,
+    /// Unreadable documents, with the reason.
+    withheld: BTreeMap<String, String>,
+    /// Documents that lost images or other parts.
+    incomplete: Vec<String>,
+    tally: Tally,
+}
+
+/// Cleans notes.
+pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
+    let Inputs { notes, skipped } = Inputs::list(&args.inputs)?;
+    let list = args.known.as_deref().map(|it| super::known::read(it, console)).transpose()?;
+    let list = list.as_ref().map(KnownList::known);
+    let cleaner = cleaner(args.caution, args.language_model)?
+        .with_english_model(english_model(args.english_model.as_deref())?);
+    let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
+    let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
+    let mut explanation = args.explain.as_deref().map(begin).transpose()?;
+    let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
+    let mut summary = Summary { skipped, ..Summary::default() };
+    for note in &notes {
+        let (path, mut explained) = (note.path.display().to_string(), Ok(()));
+        let tell = &mut |decision: &Decision<'_>| {
+            summary.tally.add(decision);
+            if let Some(explanation) = explanation.as_mut().filter(|_| explained.is_ok()) {
+                explained = explanation.add(&note.name, decision);
+            }
+        };
+        let cleaner = NoteCleaner { cleaner, list, encoding: args.encoding, tell };
+        let written = write(cleaner, note, &stage.path().join(&note.name));
+        let is_unreadable = |e: &io::Error| e.get_ref().is_some_and(|e| e.is::<DocumentError>());
+        match explained.and(written) {
+            Ok(omitted) => {
+                summary.files += 1;
+                summary.incomplete.extend((omitted > 0).then_some(path));
+            }
+            Err(error) if note.in_folder && is_unreadable(&error) => {
+                console.note(format_args!(
+                    "{path}: {}{error}",
+                    console.text("withheld: ", "未发布：")
+                ));
+                summary.withheld.insert(path, error.to_string());
+            }
+            Err(error) => return Err(Failure::unusable(format!("`{path}`: {error}"))),
+        }
+    }
+    if summary.files == 0 {
+        return Err(Failure::unusable(console.text("no note can be read", "没有可读取的文书")));
+    }
+    explanation.map(Explanation::finish).transpose()?;
+    stage.publish().map_err(Failure::unusable)?;
+    print(&summary, args, console)
+}
+
+/// Writes a cleaned note, or nothing.
+fn write(mut cleaner: NoteCleaner<'_>, note: &Note, target: &Path) -> io::Result<usize> {
+    target.parent().map(std::fs::create_dir_all).transpose()?;
+    let mut output = BufWriter::new(File::create(target)?);
+    match cleaner.clean(note, &mut output) {
+        Ok(omitted) => output.flush().map(|()| omitted),
+        Err(error) => std::fs::remove_file(target).and(Err(error)),
+    }
+}
+
+fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
+    let Tally { kinds, layers, .. } = &summary.tally;
+    if args.json {
+        let kinds: BTreeMap<&str, u64> =
+            kinds.iter().map(|(kind, count)| (kind.name(), *count)).collect();
+        let layers: BTreeMap<&str, u64> =
+            layers.iter().map(|(layer, count)| (layer.name(), *count)).collect();
+        return console.json(&json!({
+            "out": args.out,
+            "files": summary.files,
+            "skipped": summary.skipped,
+            "withheld": summary.withheld,
+            "incomplete": summary.incomplete,
+            "removed": kinds,
+            "layers": layers,
+        }));
+    }
+    let reason = console.text("not a note, skipped", "不是文书，已跳过");
+    super::left_out::print_skipped(&summary.skipped, reason, console);
+    let reason = console.text(
+        "images, attachments, form fields or unknown elements were left out",
+        "图像、附件、表单域或未知元素未予保留",
+    );
+    super::left_out::print_skipped(&summary.incomplete, reason, console);
+    let counts: Vec<String> =
+        kinds.iter().map(|(kind, count)| format!("{} {count}", kind.name())).collect();
+    console.note(format_args!("{} {}", console.text("removed:", "已移除："), counts.join(", ")));
+    let counts: Vec<String> =
+        layers.iter().map(|(layer, count)| format!("{} {count}", layer.name())).collect();
+    console.note(format_args!("{} {}", console.text("found by:", "识别方式："), counts.join(", ")));
+    print_frequent(&summary.tally.frequent(), console);
+    console.note(console.text(
+        "file names are kept: if they name patients, rename the inputs and run again",
+        "文件名保持不变：若其中含患者姓名或标识，请先重命名输入文件再运行",
+    ));
+    console.note(format_args!(
+        "{} {}",
+        console.text(
+            "what identifies people is found by heuristics; read a sample before you hand it on:",
+            "识别信息由启发式方法找出，交付前请抽样复核："
+        ),
+        args.out.display()
+    ));
+    Ok(())
+}
+
+/// These are words of the notes, so they must not reach a log.
+fn print_frequent(lines: &[String], console: &Console) {
+    if lines.is_empty() {
+        return;
+    }
+    if !io::stderr().is_terminal() {
+        return console.note(console.text(
+            "the most frequent removals are listed only on a terminal; see also --explain --quote",
+            "最常被移除的词语仅在终端中列出；另见 --explain --quote",
+        ));
+    }
+    console.note(console.text(
+        "most frequent removals; to keep one, add `keep: WORD` to the file of --known:",
+        "最常被移除的词语；如需保留，请在 --known 的文件中加入 `保留：词语`：",
+    ));
+    lines.iter().for_each(|line| console.note(line));
+}
+
+/// The model that `--english-model` names.
+pub fn english_model(source: Option<&str>) -> Result<Option<&'static EnglishModel>, Failure> {
+    source.map(EnglishModel::load).transpose().map_err(Failure::unusable)
+}
+
+/// The cleaner that `--caution` and `--language-model` ask for.
+pub fn cleaner(caution: u8, language_model: bool) -> Result<Cleaner<'static>, Failure> {
+    let language = language_model.then(LanguageModel::installed).transpose();
+    let language = language.map_err(Failure::unusable)?;
+    Ok(Cleaner::new(Model::built_in(), caution).with_language_model(language))
+}

@@ -1,0 +1,38 @@
+//! CDA.
+
+use medveil_documents::DocumentError;
+use medveil_documents::cda::Cda;
+use medveil_identifiers::kind::Kind;
+
+const SUMMARY: &str = include_str!("summary.xml");
+
+#[test]
+fn a_name_split_by_markup_is_one_value_and_references_still_resolve() {
+    let document = Cda::parse(SUMMARY).unwrap();
+    assert_eq!(document.people().numbers[0], (Kind::PatientId, "K4471902".into()));
+    let xml = document.rewrite(&mut |field| Some(field.value.replace("Brandvold", "X"))).text;
+    assert!(xml.contains("X has"), "{xml}");
+    assert!(xml.contains(r#"ID="n1">asthma<"#) && xml.contains("\"#n1\""), "{xml}");
+    assert!(!xml.contains("vold") && !xml.contains("lakeside.example"));
+}
+
+#[test]
+fn nothing_is_copied_from_unknown_parts_and_attachments_become_text() {
+    let xml = "<ClinicalDocument xmlns:v='urn:secret' by='secret'><v:id root='secret'/><secret/>\
+        <value mediaType='image/png' representation='B64'>secret==</value>\
+        <text mediaType='text/rtf' representation='B64'>e1xydGYxIGNvdWdofQ==</text>\
+        </ClinicalDocument>";
+    let written = Cda::parse(xml).unwrap().rewrite(&mut |field| Some(field.value.into()));
+    assert!(written.text.contains("\"text/plain\">cough<") && !written.text.contains("secret"));
+    assert_eq!(written.omitted, 3);
+}
+
+#[test]
+fn entities_deep_nesting_and_truncation_are_refused() {
+    let entity = "<!DOCTYPE a [<!ENTITY e 'x'>]><ClinicalDocument>&e;</ClinicalDocument>";
+    assert!(matches!(Cda::parse(entity), Err(DocumentError::Unsupported(_))));
+    assert!(Cda::parse(&SUMMARY[..SUMMARY.len() - 19]).is_err());
+    let nested = |depth| "<ClinicalDocument>".repeat(depth) + &"</ClinicalDocument>".repeat(depth);
+    assert!(Cda::parse(&nested(128)).unwrap().people().everybody.is_empty());
+    assert!(matches!(Cda::parse(&nested(129)), Err(DocumentError::TooMany(..))));
+}

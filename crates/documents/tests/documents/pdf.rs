@@ -1,0 +1,59 @@
+//! PDF.
+
+use std::io::Write;
+
+use medveil_documents::{DocumentError, MAX_SIZE};
+
+use super::read;
+
+/// One page. `more` stands before the trailer.
+fn pdf(content: &str, more: &[u8]) -> Vec<u8> {
+    let stream = |keys: &str, data: &str| {
+        format!("<<{keys}/Length {}>>stream\n{data}\nendstream", data.len())
+    };
+    let objects = [
+        "<</Type/Catalog/Pages 2 0 R>>",
+        "<</Type/Pages/Kids[3 0 R]/Count 1>>",
+        "<</Type/Page/Parent 2 0 R/MediaBox[0 0 600 800]/Contents 4 0 R/Resources<<\
+         /XObject<</Scan 5 0 R/Loop 6 0 R>>/Font<</A<</BaseFont/Courier/Encoding/WinAnsiEncoding>>\
+         /C<</Encoding/GBK-EUC-H/DescendantFonts[<<>>]>>\
+         /I<</Encoding/Identity-H/DescendantFonts[<<>>]>>>>>>>>",
+        &stream("", content),
+        &stream("/Subtype/Image", "x"),
+        &stream("/Subtype/Form", "/Loop Do"),
+    ];
+    let body: String =
+        (1..).zip(objects).map(|(n, o)| format!("{n} 0 obj\n{o}\nendobj\n")).collect();
+    [b"%PDF-1.4\n", body.as_bytes(), more, b"\ntrailer<</Root 1 0 R>>\n%%EOF"].concat()
+}
+
+#[test]
+fn text_is_read_by_position_and_not_in_drawing_order() {
+    let content = "BT /A 10 Tf 50 700 Td (MRN:) Tj 0 -20 Td [(M\\374l) 20 (ler) -400 (Ann)] TJ \
+        90 20 Td (17) Tj /C 10 Tf -90 -40 Td <d5c5> Tj 12 0 Td <ceb0> Tj ET";
+    assert_eq!(read("a", pdf(content, b"")).unwrap(), "MRN:\t17\nMüller Ann\n张伟\n");
+}
+
+#[test]
+fn unreadable_files_are_refused_with_their_reason() {
+    for (file, error) in [
+        (
+            pdf("BT /A 9 Tf (Fax 1/1) Tj ET 600 0 0 800 0 0 cm /Scan Do", b""),
+            DocumentError::Scanned,
+        ),
+        (pdf("BT /I 9 Tf <00410042> Tj ET", b""), DocumentError::Glyphs),
+        (pdf("/Loop Do", b""), DocumentError::TooMany(16, "nested forms")),
+        (pdf("", b"trailer<</Encrypt 9 0 R>>"), DocumentError::Encrypted),
+        (pdf("", b"")[..300].to_vec(), DocumentError::Damaged("PDF")),
+    ] {
+        assert_eq!(read("a.pdf", file), Err(error));
+    }
+}
+
+#[test]
+fn object_streams_are_measured_before_they_are_unpacked() {
+    let head = b"7 0 obj<</Type/ObjStm/First 4/N 1/Filter/FlateDecode>>stream\n".to_vec();
+    let mut packed = flate2::write::ZlibEncoder::new(head, flate2::Compression::fast());
+    packed.write_all(&vec![0; MAX_SIZE + 1]).unwrap();
+    assert_eq!(read("a.pdf", pdf("", &packed.finish().unwrap())), Err(DocumentError::TooLarge));
+}

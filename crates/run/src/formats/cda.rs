@@ -1,0 +1,191 @@
+//! CDA documents in a run. Each file is one record, and the rules for kinds apply to its values.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use medveil_deid_core::assess::{Assessment, Assessor, ColumnSpec, Part, Spec, Whose};
+use medveil_deid_core::detect::{self, ColumnFinding, TableScanner};
+use medveil_deid_core::error::Trouble;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::merkle;
+use medveil_documents::Container;
+use medveil_documents::cda::{ATTRIBUTES, Cda, People, number_rank};
+use medveil_fhir::recode::Recoder;
+
+use super::cda_rules::{Outcome, Rules};
+use super::{documents, text_names, texts};
+use crate::deidentify::Request;
+use crate::error::DatasetError;
+use crate::recoding::Recodable;
+use crate::records::{Changes, Patients, Task};
+use crate::source::Source;
+
+/// The format, for receipts and reports.
+pub(super) const FORMAT: &str = "cda r2";
+
+type Number = (Kind, String);
+
+/// The CDA documents of a run.
+pub(super) struct CdaDocuments {
+    rules: Rules,
+    recoder: Option<Recoder>,
+    /// For a number, the better one that some document has beside it. In WS/T 500 only the front
+    /// page has the record number, and all documents of a stay must shift by the same offset.
+    better: BTreeMap<Number, Number>,
+    patients: Assessor,
+    identified: Vec<String>,
+    count: u64,
+}
+
+impl CdaDocuments {
+    /// Binds the plan; `None` if no source is CDA.
+    pub(super) fn new(
+        request: &Request<'_>,
+        sources: &[&Source],
+        job: &Job<'_>,
+    ) -> Result<Option<Self>, DatasetError> {
+        if !sources.iter().copied().any(is_cda) {
+            return Ok(None);
+        }
+        let mut better: BTreeMap<Number, Number> = BTreeMap::new();
+        let sources = sources.iter().take_while(|_| job.check().is_ok());
+        for people in sources.filter_map(|source| people(source, job)) {
+            let Some((best, others)) = people.numbers.split_first() else { continue };
+            for number in others.iter().filter(|other| other.0 != best.0 && is_link(other)) {
+                let known = better.entry(number.clone()).or_insert_with(|| best.clone());
+                if (number_rank(best.0), &best.1) < (number_rank(known.0), &known.1) {
+                    known.clone_from(best);
+                }
+            }
+        }
+        let (rules, patients) = (Rules::new(request)?, Assessor::new(spec()));
+        Ok(Some(Self { rules, recoder: None, better, patients, identified: Vec::new(), count: 0 }))
+    }
+
+    pub(super) fn release(
+        &mut self,
+        task: &Task<'_>,
+        job: &Job<'_>,
+    ) -> Result<Changes, DatasetError> {
+        let (bytes, outcome) = self.apply(task.request, task.source, task.keys, job)?;
+        let mut part = Part::new(&spec());
+        let released = (!outcome.xml.is_empty()).then_some(|at: usize| outcome.after[at].as_str());
+        part.row_of(&outcome.patient, self.count, |at| outcome.before[at].as_str(), released);
+        self.patients.absorb(part);
+        self.count += 1;
+        self.identified.extend(outcome.identified);
+        self.identified.sort();
+        self.identified.dedup();
+        Ok(Changes {
+            rules: outcome.counts.into_iter().collect(),
+            loss: outcome.loss,
+            warnings: documents::omission(outcome.omitted).into_iter().collect(),
+            ..texts::write(task, FORMAT, &bytes, outcome.xml.as_bytes(), job)?
+        })
+    }
+
+    pub(super) fn finish(self, met: Vec<bool>) -> Patients {
+        let assessment = Assessment { identified: self.identified, ..self.patients.finish() };
+        Patients { name: "cda patients", path: PATIENT, format: FORMAT, assessment, met }
+    }
+
+    fn apply(
+        &self,
+        request: &Request<'_>,
+        source: &Source,
+        keys: &FileKeys,
+        job: &Job<'_>,
+    ) -> Result<(Vec<u8>, Outcome), DatasetError> {
+        let unreadable =
+            |error| DatasetError::File { file: source.path.display().to_string(), error };
+        let opened = documents::open(source, Container::Cda, job).map_err(unreadable)?;
+        let document = Cda::parse(&opened.text).map_err(|error| unreadable(error.into()))?;
+        let (people, leaf) = (document.people(), merkle::leaf(&keys.input_leaves, &opened.bytes));
+        // INVARIANT: each step leads to a better kind, so the chain ends.
+        let number = std::iter::successors(people.numbers.first(), |n| self.better.get(n)).last();
+        let by_path = request.plan.notes.map(|n| (n.kind, text_names::patient(n, source)));
+        // A document without a number counts as a patient of its own.
+        let patient = by_path.as_ref().or(number).map_or(&source.name, |(_, number)| number);
+        let record = keys.noise.record(0, leaf);
+        record.tell(|| people.everybody.iter().chain(&by_path).cloned().collect());
+        let outcome = self.rules.apply(&document, &people, patient, &record, self.recoder.as_ref());
+        let outcome =
+            outcome.map_err(|refusal| texts::fault(source, Trouble::Undecided(refusal)))?;
+        Ok((opened.bytes, outcome))
+    }
+}
+
+impl Recodable for CdaDocuments {
+    fn attributes(&self) -> Vec<(&'static str, Kind)> {
+        ATTRIBUTES.into()
+    }
+
+    fn set_recoder(&mut self, recoder: Option<Recoder>) {
+        self.recoder = recoder;
+    }
+
+    fn dry_run(
+        &self,
+        request: &Request<'_>,
+        source: &Source,
+        keys: &FileKeys,
+        job: &Job<'_>,
+    ) -> Result<(), DatasetError> {
+        if is_cda(source) { self.apply(request, source, keys, job).map(drop) } else { Ok(()) }
+    }
+}
+
+pub(super) fn is_cda(source: &Source) -> bool {
+    source.container == Some(Container::Cda)
+}
+
+/// Whether a number ties documents together. Placeholders such as `000000` would tie strangers.
+fn is_link((_, number): &Number) -> bool {
+    let mut digits = number.bytes().filter(u8::is_ascii_digit);
+    number.len() >= 4 && digits.next().is_some_and(|first| digits.any(|digit| digit != first))
+}
+
+/// The people of a CDA source. Faults are left to the release, which reports them.
+pub(crate) fn people(source: &Source, job: &Job<'_>) -> Option<People> {
+    let opened = is_cda(source).then(|| documents::open(source, Container::Cda, job))?.ok()?;
+    Some(Cda::parse(&opened.text).ok()?.people())
+}
+
+/// The places of a document, as if they were columns.
+pub(super) fn scan(xml: &str, options: detect::Options) -> io::Result<Vec<ColumnFinding>> {
+    let mut places = BTreeMap::new();
+    Cda::parse(xml)?.visit(&mut |field| {
+        if let Some(kind) = field.kind {
+            let entry = places.entry((field.place.join("/"), kind));
+            entry.or_insert_with(Vec::new).push(field.value.to_owned());
+        }
+    });
+    let mut findings = Vec::new();
+    for ((place, kind), values) in places {
+        let mut scanner = TableScanner::new(&[place.as_str()], options);
+        values.iter().for_each(|value| scanner.row(&[value.as_str()]));
+        findings
+            .extend(scanner.finish().into_iter().map(|finding| texts::with_kind(finding, kind)));
+    }
+    Ok(findings)
+}
+
+/// The patients' attributes as a table, to measure risk.
+fn spec() -> Spec {
+    let column = |(name, kind): (&str, Kind)| ColumnSpec {
+        name: name.to_owned(),
+        kind: Some(kind),
+        action: "cda".to_owned(),
+        released: true,
+    };
+    Spec {
+        columns: ATTRIBUTES.map(column).into(),
+        quasi_identifiers: (0..ATTRIBUTES.len()).collect(),
+        whose: Whose::Given(PATIENT),
+        ..medveil_hl7::spec()
+    }
+}
+
+const PATIENT: &str = "recordTarget";

@@ -1,0 +1,83 @@
+//! Notes in containers. DOCX, RTF, HTML and PDF are released as text, CDA as CDA, and JSON lines as
+//! a table.
+
+use std::io::{self, BufReader, BufWriter, Read};
+use std::path::Path;
+
+use medveil_deid_core::csv::encoding::{Encoding, note_text};
+use medveil_deid_core::job::Job;
+use medveil_documents::{Container, DocumentError, MAX_SIZE, decode_markup, json_lines};
+use medveil_report::Warning;
+use medveil_words::Words;
+
+use super::recognise::ends_in;
+use super::{Format, sheets};
+use crate::source::{Source, SourceError, Sources, bare};
+use crate::spool::Spool;
+
+/// The usual extensions of documents.
+pub(crate) const EXTENSIONS: &[&str] =
+    &["doc", "docm", "docx", "htm", "html", "pdf", "rtf", "xhtml", "xml"];
+
+/// A document that was read.
+pub(super) struct Opened {
+    pub(super) bytes: Vec<u8>,
+    /// Its text; for CDA, its XML.
+    pub(super) text: String,
+    pub(super) omitted: usize,
+}
+
+pub(super) fn open(source: &Source, container: Container, job: &Job<'_>) -> io::Result<Opened> {
+    if source.size > MAX_SIZE as u64 {
+        return Err(DocumentError::TooLarge.into());
+    }
+    let mut bytes = Vec::new();
+    source.open()?.take(MAX_SIZE as u64 + 1).read_to_end(&mut bytes)?;
+    let fallback = |bytes: &[u8]| note_text(bytes, job.hints.encoding).ok();
+    if container == Container::Cda {
+        return Ok(Opened { text: decode_markup(&bytes, &fallback)?, bytes, omitted: 0 });
+    }
+    let extracted = container.extract(&bytes, &fallback)?;
+    Ok(Opened { bytes, text: extracted.text, omitted: extracted.omitted })
+}
+
+/// The extension of a source in the release.
+pub(crate) fn extension(source: &Source) -> &'static str {
+    match source.container {
+        Some(Container::Cda) => "xml",
+        _ => source.format.facts().endings.first().copied().unwrap_or_default(),
+    }
+}
+
+/// Appends that extension to the names of documents: `letter.pdf.txt`.
+pub(crate) fn rename(sources: &mut Sources) -> Result<(), SourceError> {
+    for source in sources.files.iter_mut().filter(|source| source.container.is_some()) {
+        let (name, extension) = (bare(&source.name), extension(source));
+        if !ends_in(Path::new(name), &[extension]) {
+            source.rename(format!("{name}.{extension}{}", source.packing.suffix()));
+        }
+    }
+    sources.sort()
+}
+
+/// JSON lines as a table.
+pub(crate) fn table(path: &Path, name: &str, lines: std::fs::File) -> io::Result<Source> {
+    let text = tempfile::tempfile()?;
+    json_lines::write_csv(BufReader::new(lines), BufWriter::new(&text))?;
+    let (name, size) = (format!("{}.csv", sheets::stem(name)), text.metadata()?.len());
+    Ok(Source {
+        text: Some(Spool::new(text)),
+        encoding: Some(Encoding::Utf8),
+        is_converted: true,
+        ..Source::new(path.to_owned(), name, Format::Csv, size)
+    })
+}
+
+/// The warning that a document had more than its release.
+pub(super) fn omission(count: usize) -> Option<Warning> {
+    let words = Words {
+        en: "images, attachments, form fields or unknown elements were left out".to_owned(),
+        zh: "图像、附件、表单域或未知元素未予发布".to_owned(),
+    };
+    (count > 0).then_some(Warning { code: "content-omitted", words })
+}
