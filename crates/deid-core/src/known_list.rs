@@ -55,7 +55,9 @@ impl KnownList {
         }
         let text = decode(&bytes)?;
         match SiteRules::parse(&text).1.into_iter().next() {
-            Some(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error).into()),
+            Some(error) => {
+                Err(io::Error::new(io::ErrorKind::InvalidData, error.to_message()).into())
+            }
             None => Ok(KnownList::of_text(&text)),
         }
     }

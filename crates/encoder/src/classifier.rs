@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use medveil_errors::message;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -61,7 +62,11 @@ impl Classifier {
             || config.id2label.is_empty()
             || !config.id2label.keys().copied().eq(0..config.id2label.len())
         {
-            return Err(at(&path)(io::Error::other("it is not a BERT token classifier")));
+            return Err(at(&path)(io::Error::other(message!(
+                "model.invalid",
+                "it is not a BERT token classifier",
+                "不是 BERT 词元分类模型"
+            ))));
         }
         let (heads, layers) = (config.num_attention_heads, config.num_hidden_layers);
         let labels: Vec<String> = config.id2label.into_values().collect();

@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-use medveil_errors::Coded;
+use medveil_errors::{Coded, message};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -141,7 +141,11 @@ pub(crate) fn hashed(path: &Path) -> Result<(File, String), EncoderError> {
         }
         hash.update(&part);
     }
-    Err(at(path)(io::Error::other("it is larger than 2 GiB")))
+    Err(at(path)(io::Error::other(message!(
+        "model.invalid",
+        "it is larger than 2 GiB",
+        "文件超过 2 GiB"
+    ))))
 }
 
 pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> EncoderError + '_ {

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use aho_corasick::AhoCorasick;
+use medveil_errors::{Coded, recall, term};
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 use regex::bytes::{Regex, RegexBuilder};
@@ -28,8 +29,9 @@ pub struct SiteRules {
 }
 
 /// An invalid rule.
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error, Coded)]
 #[error("line {line}: {reason}")]
+#[coded("notes.site_rule", "第 {line} 行：{}", recall(reason))]
 pub struct SiteRuleError {
     line: usize,
     reason: &'static str,
@@ -59,21 +61,27 @@ impl SiteRules {
                     words.extend(value.split([',', '，', '、', ';', '；', '\t']).map(str::trim));
                 }
                 Some((Keyword::Pattern, _)) if rules.patterns.len() == 100 => {
-                    fail("a list may have at most 100 patterns");
+                    fail(term("a list may have at most 100 patterns", "清单最多只能有 100 条格式"));
                 }
                 Some((Keyword::Pattern, value)) => {
                     match RegexBuilder::new(value).unicode(false).size_limit(1 << 18).build() {
                         Ok(pattern) if pattern.is_match(b"") => {
-                            fail("the pattern matches empty text")
+                            fail(term("the pattern matches empty text", "该格式会匹配空文本"))
                         }
                         Ok(pattern) => rules.patterns.push(pattern),
-                        Err(_) => fail("invalid or oversized regular expression"),
+                        Err(_) => fail(term(
+                            "invalid or oversized regular expression",
+                            "正则表达式无效或过大",
+                        )),
                     }
                 }
                 Some((Keyword::Misspellings, value)) => match &*value.to_ascii_lowercase() {
                     "yes" | "true" | "是" => rules.finds_misspellings = true,
                     "no" | "false" | "否" => {}
-                    _ => fail("`misspellings` must be `yes` or `no`"),
+                    _ => fail(term(
+                        "`misspellings` must be `yes` or `no`",
+                        "`错别字` 须为 `是` 或 `否`",
+                    )),
                 },
             }
         }

@@ -151,9 +151,7 @@ fn probe(
 fn fault(error: &DatasetError, source: &Source) -> Option<String> {
     let (file, reason): (_, &dyn Coded) = match error {
         DatasetError::Table { file, error } if is_malformed(&error.trouble) => (file, error),
-        DatasetError::File { file, error } if error.get_ref()?.is::<DocumentError>() => {
-            (file, error)
-        }
+        DatasetError::File { file, error } if DocumentError::is_cause_of(error) => (file, error),
         DatasetError::Fhir { file, error } => match error {
             FhirFileError::Read(_) | FhirFileError::Write(_) | FhirFileError::Interrupted => {
                 return None;

@@ -145,7 +145,9 @@ pub(super) const METHOD: Method = Method {
 impl CleanText {
     fn english(&self) -> Result<Option<&'static EnglishModel>, ParameterError> {
         let name = Some(self.english_model.as_str()).filter(|name| !name.is_empty());
-        name.map(EnglishModel::pinned).transpose().map_err(|e| ParameterError(e.to_string()))
+        name.map(EnglishModel::pinned)
+            .transpose()
+            .map_err(|e| ParameterError(e.to_message().into()))
     }
 
     fn language(&self) -> Result<Option<&'static LanguageModel>, ParameterError> {

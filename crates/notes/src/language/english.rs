@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use medveil_encoder::{Classifier, EncoderError, Piece};
+use medveil_errors::Coded;
 use medveil_identifiers::kind::Kind;
 
 use super::findings::least;
@@ -19,7 +20,7 @@ pub struct EnglishModel {
 }
 
 /// Why an English model cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum EnglishModelError {
     /// The model with this name is not installed.
@@ -28,15 +29,22 @@ pub enum EnglishModelError {
          to a folder with these files",
         files = Classifier::FILES.join(" ")
     )]
+    #[coded(
+        "model.missing",
+        "本机没有英文模型；请运行 `hf download {_0} {}`，或将 {FOLDER} 设为含这些文件的文件夹",
+        Classifier::FILES.join(" ")
+    )]
     Absent(String),
     /// Its files cannot be read.
     #[error(transparent)]
     Files(#[from] EncoderError),
     /// It finds no identifiers.
     #[error("the English model has no label for an identifier, such as PER, PATIENT or ID")]
+    #[coded("model.invalid", "英文模型没有标识符类的标签，如 PER、PATIENT 或 ID")]
     NoLabels,
     /// The name has no digest or another one. This is the full name of the installed model.
     #[error("the digest of the English model is missing or differs; the installed one is `{0}`")]
+    #[coded("model.invalid", "英文模型的摘要缺失或不符；已安装的模型为 `{_0}`")]
     Digest(String),
 }
 

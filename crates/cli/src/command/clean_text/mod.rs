@@ -57,7 +57,7 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
         };
         let cleaner = NoteCleaner { cleaner, list, encoding: args.encoding, tell };
         let written = write(cleaner, note, &stage.path().join(&note.name));
-        let is_unreadable = |e: &io::Error| e.get_ref().is_some_and(|e| e.is::<DocumentError>());
+        let is_unreadable = DocumentError::is_cause_of;
         match explained.and(written) {
             Ok(omitted) => {
                 summary.files += 1;
