@@ -18,8 +18,7 @@ use medveil_node::{
     clock,
     index::{EventRow, Place},
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use medveil_protocol::{Alert, AlertDetail, Dismissal, build};
 
 use crate::{
     access::{level::Role, visitor::Reader},
@@ -33,8 +32,7 @@ use crate::{
 /// The greatest size of a body: a reason.
 const MAX_BODY: usize = 8 << 10;
 
-/// The most characters of a reason.
-const MAX_REASON: usize = 500;
+const MAX_REASON: usize = Dismissal::MAX_REASON;
 
 /// The names of all statuses, for problems and the description.
 pub(crate) const STATUSES: [&str; 4] = {
@@ -89,12 +87,6 @@ pub(crate) async fn acknowledge(
     decide(&app, &parts, &id, None).await
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Dismissal {
-    reason: String,
-}
-
 /// Records that somebody found nothing wrong, and why.
 pub(crate) async fn dismiss(
     State(app): State<App>,
@@ -107,7 +99,7 @@ pub(crate) async fn dismiss(
         Problem::of("request.malformed")
             .detail(format!("expected `reason`, a text of 1 to {MAX_REASON} characters"))
     };
-    let Dismissal { reason } = serde_json::from_slice(&body.bytes).map_err(|_| expected())?;
+    let Dismissal { reason, .. } = serde_json::from_slice(&body.bytes).map_err(|_| expected())?;
     let reason = reason.trim();
     let is_plain = |letter: char| !letter.is_control() || letter == '\n' || letter == '\r';
     if reason.is_empty() || reason.chars().count() > MAX_REASON || !reason.chars().all(is_plain) {
@@ -183,32 +175,31 @@ async fn ask<T: Send + 'static>(
 }
 
 /// An alert without its events.
-fn value(alerts: &Alerts, row: &AlertRow) -> Value {
+fn value(alerts: &Alerts, row: &AlertRow) -> Alert {
     let alert = &row.alert;
     let rule = alerts.rules().get(alert.rule.as_str());
-    json!({
-        "id": alert.id,
-        "rule": alert.rule,
-        "title": rule.map_or(alert.rule.as_str(), |rule| &rule.title.en),
-        "title_zh": rule.map_or(alert.rule.as_str(), |rule| &rule.title.zh),
-        "level": rule.map_or("medium", |rule| rule.level.name()),
-        "about": alert.about.to_string(),
-        "raised_ms": alert.raised_ms,
-        "last_ms": alert.last_ms,
-        "found": alert.found,
-        "limit": alert.limit,
-        "within": rule.map(|rule| rule.within.to_string()),
-        "total": alert.total,
-        "status": row.status.name(),
-        "decided_ms": row.decided_ms,
-        "account": row.account,
-        "reason": row.reason,
-        "freeze": row.freeze,
+    build!(Alert {
+        id: alert.id,
+        rule: alert.rule,
+        title: rule.map_or(alert.rule.as_str(), |rule| &rule.title.en).to_owned(),
+        title_zh: rule.map_or(alert.rule.as_str(), |rule| &rule.title.zh).to_owned(),
+        level: rule.map_or("medium", |rule| rule.level.name()).to_owned(),
+        about: alert.about,
+        raised_ms: alert.raised_ms,
+        last_ms: alert.last_ms,
+        found: alert.found,
+        limit: alert.limit,
+        within: rule.map(|rule| rule.within.to_string()),
+        total: alert.total,
+        status: row.status.name().to_owned(),
+        decided_ms: row.decided_ms,
+        account: row.account,
+        reason: row.reason.clone(),
+        freeze: row.freeze.clone()
     })
 }
 
-async fn with_events(app: &App, alerts: &Alerts, row: AlertRow) -> Result<Value, Problem> {
-    let mut value = value(alerts, &row);
+async fn with_events(app: &App, alerts: &Alerts, row: AlertRow) -> Result<AlertDetail, Problem> {
     let places: Vec<Place> =
         row.alert.events.iter().map(|at| Place { height: at.height, index: at.index }).collect();
     // The index may be behind for a moment, or begin later than the alerts.
@@ -220,14 +211,14 @@ async fn with_events(app: &App, alerts: &Alerts, row: AlertRow) -> Result<Value,
         .await?;
     // The accounts that looked up a patient can be frozen, not the patient.
     let rule = alerts.rules().get(row.alert.rule.as_str());
-    let actors: BTreeSet<String> = match rule.is_some_and(|rule| rule.by == By::Patient) {
-        true => {
-            let actors = events.iter().filter_map(|row| row.event.actor);
-            actors.map(|actor| ObjectRef::account(actor).to_string()).collect()
-        }
-        false => [row.alert.about.to_string()].into(),
+    let actors: BTreeSet<ObjectRef> = if rule.is_some_and(|rule| rule.by == By::Patient) {
+        events.iter().filter_map(|row| row.event.actor).map(ObjectRef::account).collect()
+    } else {
+        [row.alert.about].into()
     };
-    value["actors"] = json!(actors);
-    value["events"] = events.iter().map(event_queries::value).collect();
-    Ok(value)
+    Ok(build!(AlertDetail {
+        alert: value(alerts, &row),
+        actors: actors.into_iter().collect(),
+        events: events.iter().map(event_queries::value).collect()
+    }))
 }

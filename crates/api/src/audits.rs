@@ -7,12 +7,12 @@ use axum::{
 };
 use medveil_ledger::{AccountId, ChallengeId, ObjectRef, OrganisationId, state::trail::TrailEntry};
 use medveil_node::index::{EventFilter, EventRow, Place};
-use serde_json::{Value, json};
+use medveil_protocol::{AuditEntry, AuditValue, Facts, Trail, TrailItem, build};
 
 use crate::{
     app::App,
     lookup::{VersionQuery, Versions, answer, below, look_up, versions_of},
-    problem::{Problem, fact_json},
+    problem::Problem,
     proof::{self, Wanted},
     query::{Params, bad_path},
     reply,
@@ -68,7 +68,7 @@ pub(crate) async fn trail(
         .map_err(|_| bad_path("the object", "`KIND/ID`, such as `dataset/HEX`"))?;
     if query != VersionQuery::Latest {
         let found = look_up::<TrailEntry>(&app, &object, query, wanted).await?;
-        return answer(&app, object.to_string(), found, query, wanted, |_, _, _| {}).await;
+        return answer(&app, object.to_string(), found, query, wanted, |_, _| ()).await;
     }
     let page = params.page::<u64>()?;
     // A proof covers all entries, since a partial list would prove nothing about the trail.
@@ -97,34 +97,36 @@ pub(crate) async fn trail(
     for entry in values.into_iter().flatten() {
         let height = entry.height;
         let time_ms = app.block_times().of(&app, height).await?;
-        items.push(json!({
-            "version": entry.version, "height": height, "time_ms": time_ms, "value": entry.value,
+        items.push(build!(TrailItem {
+            version: entry.version,
+            height,
+            time_ms,
+            value: entry.value
         }));
         last = Some(entry.version);
     }
     let next = last.filter(|last| *last > 1 && !wanted.is_wanted()).map(|last| last.to_string());
-    let value =
-        json!({ "id": object.to_string(), "versions": count, "items": items, "next": next });
+    let value = build!(Trail { id: object, versions: count, items, next });
     Ok(proof::answer(value, evidence, wanted))
 }
 
 /// An entry of a trail, from its event.
-fn note(row: &EventRow) -> Value {
+fn note(row: &EventRow) -> AuditEntry {
     let event = &row.event;
-    let fact = |name| event.fact(name).map(fact_json);
-    json!({
-        "object": event.object,
-        "version": fact("entry"),
-        "height": row.place.height,
-        "time_ms": row.time_ms,
-        "event": row.place.to_string(),
-        "value": {
-            "actor": event.actor,
-            "organisation": event.organisation,
-            "step": fact("step"),
-            "reason": fact("reason"),
-            "details": fact("details"),
-            "transaction": event.transaction,
-        },
+    let facts = Facts::from(event.facts.as_slice());
+    build!(AuditEntry {
+        object: event.object,
+        version: facts.number("entry"),
+        height: row.place.height,
+        time_ms: row.time_ms,
+        event: row.place.to_string(),
+        value: build!(AuditValue {
+            actor: event.actor,
+            organisation: event.organisation,
+            step: facts.parse("step"),
+            reason: facts.parse("reason"),
+            details: facts.parse("details"),
+            transaction: event.transaction
+        })
     })
 }

@@ -7,8 +7,9 @@ use axum::{
     response::Response,
 };
 use medveil_chain::EntryKind;
+use medveil_ledger::Digest;
 use medveil_node::index::BlockRow;
-use serde_json::{Value, json};
+use medveil_protocol::{Block, BlockSummary, build};
 
 use crate::{
     access::visitor::Reader,
@@ -51,24 +52,29 @@ pub(crate) async fn get(
         .await?
         .ok_or_else(|| Problem::of("block.not_found"))?;
     let block = app.node().engine().block(height).await;
-    let mut value = brief(&row);
-    let ids = app.index(move |index| index.transaction_ids(height)).await?;
-    value["transactions"] = json!(ids);
+    let transactions = app.index(move |index| index.transaction_ids(height)).await?;
+    let header = block.as_ref().map(|block| block.header());
+    let value = build!(Block {
+        height: row.height,
+        time_ms: row.time_ms,
+        digest: row.digest,
+        transactions,
+        events: row.events,
+        epoch: header.map(|header| header.epoch),
+        view: header.map(|header| header.view),
+        leader: header.map(|header| hex::encode(header.leader.as_ref())),
+        parent: header.map(|header| Digest(header.parent.0)),
+        state_root: header.map(|header| Digest(header.state_root.0)),
+        transaction_root: header.map(|header| Digest(header.transaction_root.0)),
+        receipt_root: header.map(|header| Digest(header.receipt_root.0)),
+        event_root: header.map(|header| Digest(header.event_root.0)),
+    });
     let Some(block) = block else {
         if wanted.is_wanted() {
             return Err(Problem::of(if height == 0 { "proof.nothing" } else { "block.not_kept" }));
         }
         return Ok(reply::json(&value));
     };
-    let header = block.header();
-    value["epoch"] = json!(header.epoch);
-    value["view"] = json!(header.view);
-    value["leader"] = json!(hex::encode(header.leader.as_ref()));
-    value["parent"] = json!(header.parent.to_string());
-    value["state_root"] = json!(header.state_root.to_string());
-    value["transaction_root"] = json!(header.transaction_root.to_string());
-    value["receipt_root"] = json!(header.receipt_root.to_string());
-    value["event_root"] = json!(header.event_root.to_string());
     let evidence = if wanted.is_wanted() {
         // A header alone proves nothing, so the proof is about the entries of the block.
         let body = block.body();
@@ -85,12 +91,7 @@ pub(crate) async fn get(
     Ok(proof::answer(value, evidence, wanted))
 }
 
-fn brief(row: &BlockRow) -> Value {
-    json!({
-        "height": row.height,
-        "time_ms": row.time_ms,
-        "digest": row.digest,
-        "transactions": row.transactions,
-        "events": row.events,
-    })
+fn brief(row: &BlockRow) -> BlockSummary {
+    let BlockRow { height, time_ms, digest, transactions, events } = *row;
+    build!(BlockSummary { height, time_ms, digest, transactions, events })
 }

@@ -10,11 +10,10 @@ use medveil_ledger::{
     state::{Record as _, budget::Budget},
 };
 use medveil_node::index::{ObjectFilter, ObjectRow};
-use serde_json::json;
 
 use crate::{
     app::App,
-    lookup::{self, decode, item, key_of, read},
+    lookup::{self, decode, head_item, key_of, read},
     problem::Problem,
     proof::Wanted,
     query::{Params, bad_path},
@@ -49,8 +48,8 @@ pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, P
     let mut items = Vec::with_capacity(values.len());
     for (row, value) in rows.into_iter().zip(values) {
         let Some(head) = decode::<Budget>(value)? else { continue };
-        let mut value = item(&app, row.object.to_string(), &head, head.version).await?;
-        value["organisation"] = json!(row.organisation);
+        let mut value = head_item(&app, row.object.to_string(), head).await?;
+        value.organisation = Some(row.organisation);
         items.push(value);
     }
     Ok(reply::part(items, last))
@@ -67,5 +66,5 @@ pub(crate) async fn get(
     let object = object
         .filter(|object| KINDS.contains(&object.kind))
         .ok_or_else(|| bad_path("the object", "contract/HEX, dataset/HEX or organisation/NAME"))?;
-    lookup::get::<Budget>(&app, object, object.to_string(), &uri, &headers, |_, _, _| {}).await
+    lookup::get::<Budget>(&app, object, object.to_string(), &uri, &headers).await
 }

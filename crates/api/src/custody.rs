@@ -27,9 +27,9 @@ use medveil_node::{
         subject,
     },
 };
+use medveil_protocol::{Committee, Empty, build};
 use medveil_vault::{envelope::Subject, shards::SourceError, store::StoreError};
 use serde::Serialize;
-use serde_json::json;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_stream::StreamExt as _;
 
@@ -88,7 +88,7 @@ impl UnsignedAnswer {
     }
 
     fn done() -> Self {
-        Self("application/json", b"{}".to_vec())
+        Self::json(&Empty::default())
     }
 }
 
@@ -390,18 +390,18 @@ pub(crate) async fn committee(State(app): State<App>) -> Result<Response, Proble
     let Roster { session, height, committee, members, seats } = &*roster;
     let revealed: Vec<_> =
         committee.revealed().iter().filter_map(|member| roster.organisation(member)).collect();
-    let members: std::collections::BTreeMap<_, _> =
-        members.iter().map(|(organisation, member)| (organisation, member.to_string())).collect();
-    Ok(reply::json(&json!({
-        "session": session,
-        "height": height,
-        "public_key": hex::encode(committee.public_key()),
-        "quorum": committee.quorum(),
-        "members": members,
-        "seats": seats,
-        "revealed": revealed,
-        "has_share": custody.has_share(),
-        "roster": hex::encode(medveil_vault::Canonical::encode(&*roster)),
+    let members =
+        members.iter().map(|(organisation, member)| (*organisation, member.to_string())).collect();
+    Ok(reply::json(&build!(Committee {
+        session: *session,
+        height: *height,
+        public_key: hex::encode(committee.public_key()),
+        quorum: committee.quorum(),
+        members,
+        seats: seats.clone(),
+        revealed,
+        has_share: custody.has_share(),
+        roster: hex::encode(medveil_vault::Canonical::encode(&*roster))
     })))
 }
 

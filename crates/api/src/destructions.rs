@@ -27,5 +27,5 @@ pub(crate) async fn get(
     let object: ObjectRef = format!("{kind}/{id}")
         .parse()
         .map_err(|_| bad_path("the object", "`KIND/ID`, such as `release/HEX`"))?;
-    lookup::get::<Destruction>(&app, object, object.to_string(), &uri, &headers, |_, _, _| {}).await
+    lookup::get::<Destruction>(&app, object, object.to_string(), &uri, &headers).await
 }

@@ -2,7 +2,7 @@
 
 use medveil_ledger::{AccountId, Event, ObjectRef, OrganisationId};
 use medveil_node::index::{EventFilter, EventRow, Page, Place};
-use serde_json::{Value, json};
+use medveil_protocol::{Event as EventBody, build};
 
 use crate::{
     node_reads::NodeReads,
@@ -56,15 +56,22 @@ pub(crate) fn filter(params: &Params) -> Result<EventFilter, Problem> {
 }
 
 /// An event of the index in JSON.
-pub(crate) fn value(row: &EventRow) -> Value {
+pub(crate) fn value(row: &EventRow) -> EventBody {
     event_value(&row.event, row.place, row.time_ms)
 }
 
 /// An event in JSON.
-pub(crate) fn event_value(event: &Event, place: Place, time_ms: u64) -> Value {
-    let mut value = json!(event);
-    value["id"] = json!(place.to_string());
-    value["index"] = json!(place.index);
-    value["time_ms"] = json!(time_ms);
-    value
+pub(crate) fn event_value(event: &Event, place: Place, time_ms: u64) -> EventBody {
+    build!(EventBody {
+        kind: event.kind.to_string(),
+        height: event.height,
+        transaction: event.transaction,
+        actor: event.actor,
+        organisation: event.organisation,
+        object: event.object,
+        facts: event.facts.as_slice().into(),
+        id: place.to_string(),
+        index: place.index,
+        time_ms
+    })
 }

@@ -9,7 +9,7 @@ use medveil_ledger::{
     Event, FactValue, OrganisationId,
     state::export::{Filing, Outflow, Regime},
 };
-use serde_json::json;
+use medveil_protocol::{WithThisYear, build};
 
 use crate::{app::App, lookup, payments::named, problem::Problem, query::bad_path};
 
@@ -19,7 +19,7 @@ pub(crate) async fn rule(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    lookup::get::<Regime>(&app, (), "current".to_owned(), &uri, &headers, |_, _, _| {}).await
+    lookup::get::<Regime>(&app, (), "current".to_owned(), &uri, &headers).await
 }
 
 /// Lists the papers of each exporter and recipient, in the order in which they were first filed.
@@ -40,8 +40,8 @@ pub(crate) async fn outflow(
     let member =
         OrganisationId::new(&id).map_err(|_| bad_path("the id", "an organisation's name"))?;
     let (tip, _) = app.node().engine().get(Vec::new()).await?;
-    lookup::get::<Outflow>(&app, member, id, &uri, &headers, |value, count, _| {
-        value["this_year"] = json!(count.at(tip.time));
+    lookup::get_with::<Outflow, _>(&app, member, id, &uri, &headers, |count, _| {
+        build!(WithThisYear { this_year: count.value.at(tip.time) })
     })
     .await
 }

@@ -10,15 +10,10 @@ use axum::{
     response::Response,
 };
 use medveil_ledger::{
-    AccountId,
     action::RequestSubmit,
-    state::{
-        contract::Contract,
-        request::{Ask, Subject},
-    },
+    state::{contract::Contract, request::Subject},
 };
-use serde::Deserialize;
-use serde_json::json;
+use medveil_protocol::{Forecast, ForecastRequest, Outcome, Refused, build};
 
 use crate::{
     access::{self, visitor::Visitor},
@@ -34,21 +29,12 @@ use crate::{
 /// The greatest size of a body.
 const MAX_BODY: usize = 16 << 10;
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Question {
-    ask: Ask,
-    /// The account that would make the request, if nobody has signed in.
-    #[serde(default)]
-    account: Option<AccountId>,
-}
-
 /// Returns the ledger's answer. If a committee decides, it is assumed to approve.
 pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Response, Problem> {
     Params::read(request.uri(), &[])?;
     let (parts, body) = request.into_parts();
     let body = body::read(&app, false, &parts.headers, body, MAX_BODY).await?;
-    let question: Question = serde_json::from_slice(&body.bytes).map_err(|error| {
+    let question: ForecastRequest = serde_json::from_slice(&body.bytes).map_err(|error| {
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         Problem::of("request.malformed").detail(format!(
@@ -77,11 +63,10 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
     let action = RequestSubmit { ask: question.ask }.into();
     let (outcome, height) = rehearsal.act(&app, account, action).await?;
     let mut outcome = outcome_value(&outcome);
-    let facts = outcome.pointer_mut("/refused/facts").and_then(|facts| facts.as_object_mut());
-    if let Some(facts) = facts {
+    if let Outcome::Refused(Refused { facts: Some(facts), .. }) = &mut outcome {
         facts.remove(CONSENTS);
     }
-    Ok(reply::json(&json!({ "height": height, "approvals": approvals, "outcome": outcome })))
+    Ok(reply::json(&build!(Forecast { height, approvals, outcome })))
 }
 
 /// The fact of `decision.coverage` that says how many patients have agreed.

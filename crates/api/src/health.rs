@@ -7,13 +7,13 @@ use axum::{
 };
 use medveil_ledger::Text;
 use medveil_node::{Unready, Warning};
-use serde_json::{Value, json};
+use medveil_protocol::{Liveness, Notice, Readiness, build};
 
 use crate::{app::App, problem::Problem, reply};
 
 /// Answers as long as the process runs.
 pub(crate) async fn live() -> Response {
-    reply::json(&json!({ "status": "alive" }))
+    reply::json(&build!(Liveness { status: "alive".to_owned() }))
 }
 
 /// Tells whether the node follows the chain. If it does, the answer lists problems that will stop
@@ -23,41 +23,26 @@ pub(crate) async fn ready(State(app): State<App>) -> Response {
     if reasons.is_empty() {
         let degraded = app.node().degraded();
         let status = if degraded.is_empty() { "ready" } else { "degraded" };
-        let mut ready = json!({ "status": status });
         let mut warnings: Vec<_> = app.node().warnings().await.iter().map(warning).collect();
         warnings.extend(degraded.iter().map(|loss| described(loss.name(), loss.words())));
-        warnings.extend(backlog(&app));
-        if !warnings.is_empty() {
-            ready["warnings"] = warnings.into();
-        }
-        return reply::json(&ready);
+        warnings.extend(app.node().backlog_warning().map(|(code, text)| described(code, text)));
+        return reply::json(&build!(Readiness { status: status.to_owned(), warnings }));
     }
     let details: Vec<String> = reasons.iter().map(|reason| reason.words().en).collect();
     let reasons: Vec<_> =
         reasons.iter().map(|reason| described(reason.name(), reason.words())).collect();
     let mut problem = Problem::of("node.not_ready").detail(details.join("; ")).retry_after(1);
     problem.status = StatusCode::SERVICE_UNAVAILABLE;
-    problem.with("reasons", json!(reasons)).into_response()
+    problem.reasons(reasons).into_response()
 }
 
 /// A problem on which somebody should act within days.
-fn warning(warning: &Warning) -> Value {
+fn warning(warning: &Warning) -> Notice {
     described(warning.name(), warning.words())
 }
 
-/// The warning about granted releases that were not made.
-fn backlog(app: &App) -> Option<Value> {
-    let backlog = app.node().backlog();
-    let (waiting, failed) = (backlog.waiting, backlog.failed);
-    let words = Text {
-        en: format!("releases: {waiting} waiting, {failed} failed; see `medveil request list`"),
-        zh: format!("{waiting} 项发布等待中，{failed} 项失败：详见 `medveil request list`"),
-    };
-    (waiting + failed > 0).then(|| described("custodian.releases", words))
-}
-
-fn described(name: &str, words: Text<String>) -> Value {
-    json!({ "reason": name, "detail": words.en, "detail_zh": words.zh })
+fn described(name: &str, words: Text<String>) -> Notice {
+    build!(Notice { reason: name.to_owned(), detail: words.en, detail_zh: words.zh })
 }
 
 /// The reasons why the node is not ready; empty if it is.

@@ -13,11 +13,11 @@ use medveil_ledger::{
         custody::{KeyRequest, Partial, partial_id},
     },
 };
-use serde_json::json;
+use medveil_protocol::{Partials, build};
 
 use crate::{
     app::App,
-    lookup::{self, decode, item, key_of, read},
+    lookup::{self, decode, head_item, key_of, read},
     problem::Problem,
     proof::{self, Wanted},
     query::{Params, hex_id},
@@ -61,11 +61,11 @@ pub(crate) async fn partials(
         match decode::<Partial>(value)? {
             Some(partial) => {
                 let id = partial_id(request, organisation).to_string();
-                items.push(item(&app, id, &partial, partial.version).await?);
+                items.push(head_item(&app, id, partial).await?);
             }
             None => missing.push(organisation),
         }
     }
-    let value = json!({ "request": request, "items": items, "missing": missing });
+    let value = build!(Partials { request, items, missing });
     Ok(proof::answer(value, evidence, wanted))
 }

@@ -4,7 +4,8 @@
 //! Lists and searches come from the read model ([`medveil_node::Index`]), and current values from
 //! the state. With `?proof=1`, every answer from the ledger contains
 //! [evidence](medveil_chain::Evidence), which needs only the genesis to be checked. The answer's
-//! value is then read from the evidence itself. `docs/api.md` lists the endpoints.
+//! value is then read from the evidence itself. `docs/api.md` lists the endpoints, and
+//! [`medveil_protocol`] has the types of their requests and responses.
 //!
 //! ```text
 //!  POST /transactions --> mempool (engine)   GET lists --> index   GET objects --> state (engine)
@@ -110,9 +111,9 @@ use connections::CONNECTIONS;
 pub use access::{
     level::{Level, Role},
     operator::OperatorAccess,
-    sign_in::session_digest,
 };
 pub use endpoints::{ENDPOINTS, Endpoint};
+pub use medveil_protocol::session_digest;
 pub use tls::{Tls, TlsError};
 
 /// The time limit for requests that are in progress at shutdown.

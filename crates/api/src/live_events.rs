@@ -58,6 +58,7 @@ impl LiveBlock {
 
 /// An event as a message (HTML Living Standard 9.2.5). JSON has no line breaks.
 pub(crate) fn message(event: &Event, place: Place, time_ms: u64) -> Bytes {
-    let data = event_value(event, place, time_ms);
+    let data = serde_json::to_string(&event_value(event, place, time_ms))
+        .expect("an event has only string keys");
     format!("id: {place}\nevent: {}\ndata: {data}\n\n", event.kind).into()
 }

@@ -23,15 +23,15 @@ use medveil_ledger::{
     Canonical as _, Event, ObjectKind, ObjectRef, OrganisationId, Versioned, state::Record,
 };
 use medveil_node::index::{EventFilter, ObjectFilter, ObjectRow, Place};
+use medveil_protocol::{Created, InForce, Record as Item, build};
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::{
     app::App,
     event_queries,
     problem::Problem,
     proof::{self, Wanted},
-    query::{Cursor as _, Params, bad, hex_id},
+    query::{Params, bad, hex_id},
     reply,
 };
 
@@ -218,14 +218,15 @@ async fn in_force_at<R: Record>(
     Ok(low)
 }
 
-/// Makes the answer from the record that was found. `extra` adds members to it.
-pub(crate) async fn answer<R: Record + Serialize>(
+/// Makes the answer from the record that was found. `extra` returns further members, given the
+/// record and the height of the tip.
+pub(crate) async fn answer<R: Record + Serialize, X: Serialize>(
     app: &App,
     id: String,
     found: FoundVersion<R>,
     query: VersionQuery,
     wanted: Wanted,
-    extra: impl FnOnce(&mut Value, &R, u64),
+    extra: impl FnOnce(&Item<R>, u64) -> X,
 ) -> Result<Response, Problem> {
     let Some(version) = found.version else {
         let problem = match query {
@@ -238,29 +239,31 @@ pub(crate) async fn answer<R: Record + Serialize>(
         };
         return Ok(proof::absent(problem, found.evidence, wanted));
     };
-    let mut value = item(app, id, &version, found.versions).await?;
-    value["in_force"] = json!({ "from": version.height, "until": found.next });
-    extra(&mut value, &version.value, found.tip);
-    Ok(proof::answer(value, found.evidence, wanted))
+    let mut item = item(app, id, version, found.versions).await?;
+    item.in_force = Some(build!(InForce { from: item.height, until: found.next }));
+    let extra = extra(&item, found.tip);
+    Ok(proof::answer(item.with(extra), found.evidence, wanted))
 }
 
-/// A version in JSON.
-pub(crate) async fn item<R: Serialize>(
+/// A version with the time of its block.
+async fn item<R>(
     app: &App,
     id: String,
-    version: &Versioned<R>,
+    version: Versioned<R>,
     versions: u64,
-) -> Result<Value, Problem> {
-    let height = version.height;
-    let time_ms = app.block_times().of(app, height).await?;
-    Ok(json!({
-        "id": id,
-        "version": version.version,
-        "height": version.height,
-        "time_ms": time_ms,
-        "value": version.value,
-        "versions": versions,
-    }))
+) -> Result<Item<R>, Problem> {
+    let time_ms = app.block_times().of(app, version.height).await?;
+    Ok(Item::new(id, version, time_ms, versions))
+}
+
+/// The latest version with the time of its block.
+pub(crate) async fn head_item<R>(
+    app: &App,
+    id: String,
+    head: Versioned<R>,
+) -> Result<Item<R>, Problem> {
+    let versions = head.version;
+    item(app, id, head, versions).await
 }
 
 /// Answers with one record, by its id.
@@ -270,7 +273,18 @@ pub(crate) async fn get<R: Record + Serialize>(
     text: String,
     uri: &Uri,
     headers: &HeaderMap,
-    extra: impl FnOnce(&mut Value, &R, u64),
+) -> Result<Response, Problem> {
+    get_with::<R, _>(app, id, text, uri, headers, |_, _| ()).await
+}
+
+/// Like [`get`], with extra members as in [`answer`].
+pub(crate) async fn get_with<R: Record + Serialize, X: Serialize>(
+    app: &App,
+    id: R::Id,
+    text: String,
+    uri: &Uri,
+    headers: &HeaderMap,
+    extra: impl FnOnce(&Item<R>, u64) -> X,
 ) -> Result<Response, Problem> {
     let params = Params::read(uri, &["version", "at", "proof"])?;
     let (query, wanted) = (VersionQuery::read(&params)?, Wanted::read(&params, headers)?);
@@ -290,7 +304,7 @@ where
 {
     let id: R::Id = hex_id(&id)?;
     let text = id.to_string();
-    get::<R>(&app, id, text, &uri, &headers, |_, _, _| {}).await
+    get::<R>(&app, id, text, &uri, &headers).await
 }
 
 /// Lists the records of one kind in the read model, newest first.
@@ -310,7 +324,7 @@ pub(crate) async fn listed<R: Record + Serialize>(
     uri: &Uri,
     kind: ObjectKind,
     id: impl Fn(&ObjectRef) -> Option<R::Id>,
-) -> Result<(Vec<Value>, Option<i64>), Problem> {
+) -> Result<(Vec<Item<R>>, Option<i64>), Problem> {
     let params = Params::read(uri, &["organisation", "from", "to", "limit", "cursor"])?;
     let organisation = params.parse::<OrganisationId>("organisation", "an organisation's name")?;
     let filter = ObjectFilter { kind, organisation, times: params.times()? };
@@ -332,9 +346,9 @@ pub(crate) async fn listed<R: Record + Serialize>(
         // The read model knows the administrators of a proposed organisation, but their accounts
         // exist only after it is admitted.
         let Some(head) = decode::<R>(value)? else { continue };
-        let mut value = item(app, id_text(&row.object), &head, head.version).await?;
-        value["organisation"] = json!(row.organisation);
-        value["created"] = json!({ "height": row.height, "time_ms": row.time_ms });
+        let mut value = head_item(app, id_text(&row.object), head).await?;
+        value.organisation = Some(row.organisation);
+        value.created = Some(build!(Created { height: row.height, time_ms: row.time_ms }));
         items.push(value);
     }
     Ok((items, last))
@@ -364,7 +378,7 @@ pub(crate) async fn list_by_events_of<R: Record + Serialize>(
     let page = params.page::<Place>()?;
     let rows = event_queries::of_kinds(app, filter, kinds, page).await?;
     let last = rows.last().map(|row| row.place);
-    let next = last.filter(|_| rows.len() >= page.limit as usize).map(|last| last.text());
+    let next = last.filter(|_| rows.len() >= page.limit as usize);
     let found: Vec<_> =
         rows.iter().filter_map(|row| id(&row.event).map(|found| (row, found))).collect();
     let keys: Vec<Key> = found.iter().map(|(_, (id, _))| key_of(R::head_key(id))).collect();
@@ -373,12 +387,12 @@ pub(crate) async fn list_by_events_of<R: Record + Serialize>(
     let mut items = Vec::with_capacity(values.len());
     for ((row, (_, text)), value) in found.into_iter().zip(values) {
         let Some(head) = decode::<R>(value)? else { continue };
-        let mut value = item(app, text, &head, head.version).await?;
-        value["organisation"] = json!(row.event.organisation);
-        value["created"] = json!({ "height": row.place.height, "time_ms": row.time_ms });
+        let mut value = head_item(app, text, head).await?;
+        value.organisation = Some(row.event.organisation);
+        value.created = Some(build!(Created { height: row.place.height, time_ms: row.time_ms }));
         items.push(value);
     }
-    Ok(reply::json(&json!({ "items": items, "next": next })))
+    Ok(reply::part(items, next))
 }
 
 /// The numbers of the versions before that of the cursor, newest first.
@@ -400,8 +414,8 @@ pub(crate) async fn versions<R: Record<Id = ()> + Serialize>(
     let mut items = Vec::with_capacity(values.len());
     let mut last = None;
     for version in values.into_iter().flatten() {
-        items.push(item(app, text(&version), &version, latest).await?);
         last = Some(version.version);
+        items.push(item(app, text(&version), version, latest).await?);
     }
     Ok(reply::page(items, page.limit, last.filter(|number| *number > 1)))
 }

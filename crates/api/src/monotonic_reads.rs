@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use axum::http::{HeaderMap, Uri};
-use serde_json::json;
 use tokio::time::{sleep, timeout};
 
 use crate::{
@@ -57,8 +56,7 @@ pub(crate) async fn wait_for_height(
     let height = height();
     Err(Problem::of("node.behind")
         .detail(format!("the node is at height {height}, `after` is {wanted}"))
-        .with("after", json!(wanted))
-        .with("height", json!(height))
+        .heights(wanted, height)
         .retry_after(1))
 }
 

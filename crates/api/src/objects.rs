@@ -21,12 +21,12 @@ use medveil_ledger::{
     },
 };
 use medveil_node::read::ReadError;
-use serde_json::{Value, json};
+use medveil_protocol::{Delivery, WithDelivery, WithNonce, WithStatus, build};
 
 use crate::{
     access::visitor::Reader,
     app::App,
-    lookup::{VersionQuery, answer, get, key_of, list, listed, look_up, read, versions},
+    lookup::{VersionQuery, answer, get, get_with, key_of, list, listed, look_up, read, versions},
     problem::Problem,
     proof::Wanted,
     query::{Params, bad_path, hex_id},
@@ -45,7 +45,7 @@ pub(crate) async fn member(
 ) -> Result<Response, Problem> {
     let organisation =
         OrganisationId::new(&id).map_err(|_| bad_path("the id", "an organisation's name"))?;
-    get::<Organisation>(&app, organisation, id, &uri, &headers, |_, _, _| {}).await
+    get::<Organisation>(&app, organisation, id, &uri, &headers).await
 }
 
 pub(crate) async fn accounts(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
@@ -63,8 +63,8 @@ pub(crate) async fn account(
     let (_, values, _) = read(&app, vec![key_of(key::nonce(&account))], Wanted::Nothing).await?;
     let nonce = values.into_iter().next().flatten().map_or(Ok(0), |bytes| u64::decode(&bytes));
     let nonce = nonce.map_err(|_| Problem::of("state.unreadable"))?;
-    get::<Account>(&app, account, account.to_string(), &uri, &headers, |value, _, _| {
-        value["nonce"] = json!(nonce);
+    get_with::<Account, _>(&app, account, account.to_string(), &uri, &headers, |_, _| {
+        build!(WithNonce { nonce })
     })
     .await
 }
@@ -97,18 +97,21 @@ pub(crate) async fn requests(
 ) -> Result<Response, Problem> {
     let id = |object: &ObjectRef| Some(RequestId(object.id));
     let (items, next) = listed::<Request>(&app, &uri, ObjectKind::Request, id).await?;
-    let mut items = seen(&app, reader, items, "/id").await?;
-    for item in &mut items {
-        let id = hex_id(item["id"].as_str().unwrap_or_default())?;
-        item["delivery"] = delivery(&app, id).await?;
+    let mut visible = Vec::with_capacity(items.len());
+    for item in items {
+        let id = hex_id(&item.id)?;
+        if is_visible(&app, reader.as_deref(), id).await? {
+            let delivery = Some(delivery(&app, id).await?);
+            visible.push(item.with(build!(WithDelivery { delivery })));
+        }
     }
-    Ok(reply::part(items, next))
+    Ok(reply::part(visible, next))
 }
 
 /// The present progress of a request's releases. No proof covers it.
-async fn delivery(app: &App, id: RequestId) -> Result<Value, Problem> {
+async fn delivery(app: &App, id: RequestId) -> Result<Option<Delivery>, Problem> {
     match app.node().delivery(id).await {
-        Ok(delivery) => Ok(json!(delivery)),
+        Ok(delivery) => Ok(delivery),
         Err(ReadError::Engine(error)) => Err(error.into()),
         Err(ReadError::Unreadable(_)) => Err(Problem::of("state.unreadable")),
     }
@@ -123,37 +126,20 @@ pub(crate) async fn request(
 ) -> Result<Response, Problem> {
     let digest: Digest = hex_id(&id)?;
     let id = RequestId(digest.0);
-    if let Some(Extension(reader)) = reader
-        && !reader.sees(&app, id).await?
-    {
+    if !is_visible(&app, reader.as_deref(), id).await? {
         return Err(Problem::of("access.role").detail("this request is about one patient"));
     }
     let delivery = delivery(&app, id).await?;
-    get::<Request>(&app, id, digest.to_string(), &uri, &headers, |value, _, _| {
-        if value["version"] == value["versions"] {
-            value["delivery"] = delivery;
-        }
+    get_with::<Request, _>(&app, id, digest.to_string(), &uri, &headers, |item, _| {
+        build!(WithDelivery { delivery: (item.version == item.versions).then_some(delivery) })
     })
     .await
 }
 
-/// The items whose request the reader may see. `pointer` says where an item has its id.
-async fn seen(
-    app: &App,
-    reader: Option<Extension<Reader>>,
-    items: Vec<Value>,
-    pointer: &str,
-) -> Result<Vec<Value>, Problem> {
-    let Some(Extension(reader)) = reader else { return Ok(items) };
-    let mut seen = Vec::with_capacity(items.len());
-    for item in items {
-        let request = item.pointer(pointer).and_then(|id| id.as_str()?.parse().ok());
-        let Digest(request) = request.ok_or_else(|| Problem::of("state.unreadable"))?;
-        if reader.sees(app, RequestId(request)).await? {
-            seen.push(item);
-        }
-    }
-    Ok(seen)
+/// Whether the reader may see a request and its releases.
+async fn is_visible(app: &App, reader: Option<&Reader>, id: RequestId) -> Result<bool, Problem> {
+    let Some(reader) = reader else { return Ok(true) };
+    reader.sees(app, id).await
 }
 
 pub(crate) async fn releases(
@@ -163,7 +149,13 @@ pub(crate) async fn releases(
 ) -> Result<Response, Problem> {
     let id = |object: &ObjectRef| Some(ReleaseId(object.id));
     let (items, next) = listed::<Release>(&app, &uri, ObjectKind::Release, id).await?;
-    Ok(reply::part(seen(&app, reader, items, "/value/request").await?, next))
+    let mut visible = Vec::with_capacity(items.len());
+    for item in items {
+        if is_visible(&app, reader.as_deref(), item.value.request).await? {
+            visible.push(item);
+        }
+    }
+    Ok(reply::part(visible, next))
 }
 
 pub(crate) async fn proposals(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
@@ -177,8 +169,8 @@ pub(crate) async fn proposal(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let number: u64 = id.parse().map_err(|_| bad_path("the id", "a number"))?;
-    get::<Proposal>(&app, number, number.to_string(), &uri, &headers, |value, proposal, tip| {
-        value["status"] = json!(proposal.status(tip));
+    get_with::<Proposal, _>(&app, number, number.to_string(), &uri, &headers, |item, tip| {
+        build!(WithStatus { status: item.value.status(tip).to_owned() })
     })
     .await
 }
@@ -194,9 +186,8 @@ pub(crate) async fn validator_set(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let epoch = |_: &mut Value, _: &ValidatorSet, _: u64| {};
     if id == "current" {
-        return get::<ValidatorSet>(&app, (), id, &uri, &headers, epoch).await;
+        return get::<ValidatorSet>(&app, (), id, &uri, &headers).await;
     }
     let number: u64 = id.parse().map_err(|_| bad_path("the epoch", "a number or `current`"))?;
     let params = Params::read(&uri, &["proof"])?;
@@ -204,7 +195,7 @@ pub(crate) async fn validator_set(
     // Version n is the set of epoch n - 1.
     let query = VersionQuery::Version(number.saturating_add(1));
     let found = look_up::<ValidatorSet>(&app, &(), query, wanted).await?;
-    answer(&app, id, found, query, wanted, epoch).await
+    answer(&app, id, found, query, wanted, |_, _| ()).await
 }
 
 pub(crate) async fn parameters(State(app): State<App>, uri: Uri) -> Result<Response, Problem> {
@@ -217,5 +208,5 @@ pub(crate) async fn current_parameters(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    get::<Parameters>(&app, (), "current".to_owned(), &uri, &headers, |_, _, _| {}).await
+    get::<Parameters>(&app, (), "current".to_owned(), &uri, &headers).await
 }

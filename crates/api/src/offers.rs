@@ -30,5 +30,5 @@ pub(crate) async fn credential_key(
 ) -> Result<Response, Problem> {
     let hospital =
         OrganisationId::new(&id).map_err(|_| bad_path("the id", "an organisation's name"))?;
-    lookup::get::<CredentialKey>(&app, hospital, id, &uri, &headers, |_, _, _| {}).await
+    lookup::get::<CredentialKey>(&app, hospital, id, &uri, &headers).await
 }

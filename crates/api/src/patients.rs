@@ -9,11 +9,11 @@ use medveil_ledger::{
     AccountId, ConsentId, ObjectKind,
     state::{Record as _, consent::Consent, patient::Patient},
 };
-use serde_json::{Value, json};
+use medveil_protocol::{PatientConsents, build};
 
 use crate::{
     app::App,
-    lookup::{self, decode, item, key_of, read},
+    lookup::{self, decode, head_item, key_of, read},
     problem::Problem,
     proof::{self, Wanted},
     query::{Params, hex_id},
@@ -66,16 +66,15 @@ pub(crate) async fn consents(
     let Some(head) = head else {
         return Ok(proof::absent(Problem::of("object.not_found"), evidence, wanted));
     };
-    let mut items: Vec<Value> = Vec::with_capacity(values.len());
+    let mut items = Vec::with_capacity(values.len());
     for (number, value) in (1..).zip(values) {
         if let Some(consent) = decode::<Consent>(value)? {
             let id = ConsentId::derive(chain, patient, number).to_string();
-            items.push(item(&app, id, &consent, consent.version).await?);
+            items.push(head_item(&app, id, consent).await?);
         }
     }
     items.reverse();
-    let value =
-        json!({ "patient": patient, "given": head.value.consents, "items": items, "next": null });
+    let value = build!(PatientConsents { patient, given: head.value.consents, items, next: None });
     Ok(proof::answer(value, evidence, wanted))
 }
 

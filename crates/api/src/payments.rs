@@ -10,7 +10,7 @@ use medveil_ledger::{
     AccountId, Canonical as _, ContractId, Digest, Event, FactValue,
     state::{book::Book, patient::Patient, settlement::Settlement, tariff::Tariff},
 };
-use serde_json::json;
+use medveil_protocol::{BookBalance, Earning, Earnings, WithBook, build};
 
 use crate::{
     access::visitor::Reader,
@@ -38,9 +38,8 @@ pub(crate) async fn tariff(
     let (_, values, _) = read(&app, vec![key_of(Book::key(&contract))], Wanted::Nothing).await?;
     let book = values.into_iter().next().flatten().map(|bytes| Book::decode(&bytes)).transpose();
     let book = book.map_err(|_| Problem::of("state.unreadable"))?.unwrap_or_default();
-    lookup::get::<Tariff>(&app, contract, contract.to_string(), &uri, &headers, |value, _, _| {
-        value["book"] = json!(book);
-        value["book"]["payable"] = json!(book.payable());
+    lookup::get_with::<Tariff, _>(&app, contract, contract.to_string(), &uri, &headers, |_, _| {
+        build!(WithBook { book: build!(BookBalance { payable: book.payable(), book }) })
     })
     .await
 }
@@ -76,15 +75,20 @@ pub(crate) async fn earnings(
     for ((id, earning), settlement) in found.iter().zip(settlements) {
         // A node that was restored may be behind its custodian's file.
         let Some(settlement) = settlement.map(|found| found.value) else { continue };
-        items.push(json!({
-            "settlement": id, "contract": settlement.contract, "period": settlement.period,
-            "until_ms": settlement.until_ms, "reward": settlement.reward,
-            "paid": settlement.paid.is_some(), "fen": earning.fen, "reference": earning.code(),
+        items.push(build!(Earning {
+            settlement: *id,
+            contract: settlement.contract,
+            period: settlement.period,
+            until_ms: settlement.until_ms,
+            reward: settlement.reward,
+            paid: settlement.paid.is_some(),
+            fen: earning.fen,
+            reference: earning.code()
         }));
     }
-    items.sort_by_key(|item| std::cmp::Reverse(item["until_ms"].as_u64()));
-    let fen: u64 = items.iter().filter_map(|item| item["fen"].as_u64()).sum();
-    Ok(reply::json(&json!({ "known": known, "fen": fen, "items": items, "next": null })))
+    items.sort_by_key(|item| std::cmp::Reverse(item.until_ms));
+    let fen: u64 = items.iter().map(|item| item.fen).sum();
+    Ok(reply::json(&build!(Earnings { known, fen, items, next: None })))
 }
 
 fn not_ready<E>(_: E) -> Problem {

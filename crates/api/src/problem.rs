@@ -11,11 +11,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use medveil_engine::{NotQueued, ProveError, SubmitError};
-use medveil_ledger::{
-    Named, Text, Transaction,
-    refusal::{CATALOGUE, Fact, FactValue},
-};
-use serde_json::{Map, Value, json};
+use medveil_ledger::{Digest, Facts, Named, Text, Transaction, refusal::CATALOGUE};
+use medveil_protocol::{Notice, Problem as ProblemBody, Proof, build};
+use serde_json::Value;
 
 /// The answer to a request that failed.
 #[derive(Clone, Debug)]
@@ -24,9 +22,19 @@ pub(crate) struct Problem {
     pub(crate) code: Cow<'static, str>,
     pub(crate) title: Text,
     pub(crate) detail: String,
-    facts: Box<[Fact]>,
-    members: Box<Map<String, Value>>,
+    extensions: Box<Extensions>,
     retry_after: Option<u32>,
+}
+
+/// The members that only some problems have.
+#[derive(Clone, Debug, Default)]
+struct Extensions {
+    facts: Option<Facts>,
+    proof: Option<Proof>,
+    reasons: Option<Vec<Notice>>,
+    id: Option<Digest>,
+    after: Option<u64>,
+    height: Option<u64>,
 }
 
 /// A reason that belongs to the API and not to the ledger.
@@ -334,14 +342,12 @@ impl Problem {
     }
 
     fn new(status: StatusCode, code: impl Into<Cow<'static, str>>, title: Text) -> Self {
-        let (facts, members) = (Box::default(), Box::default());
         Self {
             status,
             code: code.into(),
             title,
             detail: title.en.to_owned(),
-            facts,
-            members,
+            extensions: Box::default(),
             retry_after: None,
         }
     }
@@ -352,9 +358,27 @@ impl Problem {
         self
     }
 
-    /// Adds a member to the answer.
-    pub(crate) fn with(mut self, name: &str, value: Value) -> Self {
-        self.members.insert(name.to_owned(), value);
+    /// Adds evidence that the object does not exist.
+    pub(crate) fn proof(mut self, proof: Proof) -> Self {
+        self.extensions.proof = Some(proof);
+        self
+    }
+
+    /// Adds the reasons why the node is not ready.
+    pub(crate) fn reasons(mut self, reasons: Vec<Notice>) -> Self {
+        self.extensions.reasons = Some(reasons);
+        self
+    }
+
+    /// Names the transaction that the problem is about.
+    pub(crate) fn transaction(mut self, id: Digest) -> Self {
+        self.extensions.id = Some(id);
+        self
+    }
+
+    /// Adds the requested height and the node's own.
+    pub(crate) fn heights(mut self, after: u64, height: u64) -> Self {
+        (self.extensions.after, self.extensions.height) = (Some(after), Some(height));
         self
     }
 
@@ -389,7 +413,8 @@ impl Problem {
                     let title = Text { en: UNREADABLE, zh: fault.chinese() };
                     let mut problem = Self::new(status_of(fault.name()), fault.name(), title)
                         .detail(fault.to_string());
-                    problem.facts = fault.facts().into();
+                    let facts = fault.facts();
+                    problem.extensions.facts = (!facts.is_empty()).then(|| facts.as_slice().into());
                     problem
                 }
                 Ok(_) => Self::ledger(&refusal.code, refusal.message.clone()),
@@ -414,25 +439,22 @@ impl Problem {
 
     /// The body of the answer.
     pub(crate) fn to_json(&self) -> Value {
-        let mut object = json!({
-            "type": format!("urn:medveil:{}", self.code),
-            "title": capitalised(self.title.en),
-            "title_zh": self.title.zh,
-            "status": self.status.as_u16(),
-            "detail": self.detail,
-            "code": self.code,
+        let Extensions { facts, proof, reasons, id, after, height } = (*self.extensions).clone();
+        let body = build!(ProblemBody {
+            kind: format!("urn:medveil:{}", self.code),
+            title: capitalised(self.title.en),
+            title_zh: self.title.zh.to_owned(),
+            status: self.status.as_u16(),
+            detail: self.detail.clone(),
+            code: self.code.to_string(),
+            facts,
+            proof,
+            reasons,
+            id,
+            after,
+            height
         });
-        if !self.facts.is_empty() {
-            object["facts"] = self
-                .facts
-                .iter()
-                .map(|fact| (fact.name.to_string(), fact_json(&fact.value)))
-                .collect();
-        }
-        for (name, value) in self.members.iter() {
-            object[name.as_str()] = value.clone();
-        }
-        object
+        serde_json::to_value(body).expect("a problem has only string keys")
     }
 }
 
@@ -460,14 +482,6 @@ impl IntoResponse for Problem {
             response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(seconds));
         }
         response
-    }
-}
-
-/// The value of a fact in JSON.
-pub(crate) fn fact_json(value: &FactValue) -> Value {
-    match value {
-        FactValue::Number(number) => json!(number),
-        text => json!(text.to_string()),
     }
 }
 

@@ -7,7 +7,8 @@ use axum::{
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use medveil_chain::{Block, Bytes, Claim, EntryKind, Evidence, StateProof};
 use medveil_engine::{Key, ProveError};
-use serde_json::{Value, json};
+use medveil_protocol::{Proof, WithProof, build};
+use serde::Serialize;
 
 use crate::{
     app::App,
@@ -41,6 +42,9 @@ impl Wanted {
         self != Self::Nothing
     }
 }
+
+// Clients refuse larger responses.
+const _: () = assert!(medveil_chain::MAX_EVIDENCE_BYTES <= medveil_protocol::MAX_EVIDENCE_BYTES);
 
 /// The number of attempts if the state changes while it is read.
 const ATTEMPTS: usize = 5;
@@ -96,13 +100,14 @@ pub(crate) async fn entries(
 }
 
 /// The answer `value`, with its evidence in the requested form.
-pub(crate) fn answer(mut value: Value, evidence: Option<Evidence>, wanted: Wanted) -> Response {
+pub(crate) fn answer(
+    value: impl Serialize,
+    evidence: Option<Evidence>,
+    wanted: Wanted,
+) -> Response {
     match (evidence, wanted) {
         (Some(evidence), Wanted::File) => reply::evidence(StatusCode::OK, evidence.to_bytes()),
-        (Some(evidence), _) => {
-            value["proof"] = member(&evidence);
-            reply::json(&value)
-        }
+        (Some(evidence), _) => reply::json(&WithProof::new(value, Some(member(&evidence)))),
         (None, _) => reply::json(&value),
     }
 }
@@ -111,11 +116,11 @@ pub(crate) fn answer(mut value: Value, evidence: Option<Evidence>, wanted: Wante
 pub(crate) fn absent(problem: Problem, evidence: Option<Evidence>, wanted: Wanted) -> Response {
     match (evidence, wanted) {
         (Some(evidence), Wanted::File) => reply::evidence(problem.status, evidence.to_bytes()),
-        (Some(evidence), _) => problem.with("proof", member(&evidence)).into_response(),
+        (Some(evidence), _) => problem.proof(member(&evidence)).into_response(),
         (None, _) => problem.into_response(),
     }
 }
 
-fn member(evidence: &Evidence) -> Value {
-    json!({ "height": evidence.header.height, "evidence": STANDARD.encode(evidence.to_bytes()) })
+fn member(evidence: &Evidence) -> Proof {
+    build!(Proof { height: evidence.header.height, evidence: STANDARD.encode(evidence.to_bytes()) })
 }

@@ -9,7 +9,7 @@ use medveil_ledger::{
     ContractId, ObjectRef,
     state::{budget::Budget, sandbox::Supervision},
 };
-use serde_json::json;
+use medveil_protocol::{WithRecords, build};
 
 use crate::{
     app::App,
@@ -37,8 +37,8 @@ pub(crate) async fn get(
     let budget = look_up::<Budget>(&app, &object, VersionQuery::Latest, Wanted::Nothing).await?;
     let records = budget.version.map_or(0, |budget| budget.value.records);
     let id = contract.to_string();
-    lookup::get::<Supervision>(&app, contract, id, &uri, &headers, |value, _, _| {
-        value["records"] = json!(records);
+    lookup::get_with::<Supervision, _>(&app, contract, id, &uri, &headers, |_, _| {
+        build!(WithRecords { records })
     })
     .await
 }

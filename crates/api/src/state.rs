@@ -7,7 +7,7 @@ use axum::{
     response::Response,
 };
 use medveil_ledger::Key;
-use serde_json::json;
+use medveil_protocol::{StateValue, build};
 
 use crate::{
     app::App,
@@ -30,5 +30,5 @@ pub(crate) async fn get(
     let bytes = bytes.ok_or_else(|| bad_path("the key", "1 to 47 bytes in hexadecimal digits"))?;
     let (height, values, evidence) = read(&app, vec![bytes], wanted).await?;
     let value = values.into_iter().next().flatten().map(hex::encode);
-    Ok(proof::answer(json!({ "key": key, "height": height, "value": value }), evidence, wanted))
+    Ok(proof::answer(build!(StateValue { key, height, value }), evidence, wanted))
 }

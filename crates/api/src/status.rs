@@ -5,7 +5,7 @@ use axum::{
     http::{Uri, header},
     response::{IntoResponse as _, Response},
 };
-use serde_json::json;
+use medveil_protocol::{NodeStatus, build};
 
 use crate::{app::App, problem::Problem, query::Params, reply};
 
@@ -18,11 +18,12 @@ pub(crate) async fn get(State(app): State<App>, uri: Uri) -> Result<Response, Pr
     if let Some(tip) = &report.tip {
         app.note_read(tip.height);
     }
-    let mut value = json!(report);
-    value["genesis_digest"] = json!(app.node().chain_genesis().digest().to_string());
-    value["indexed"] = json!(progress.height);
-    value["indexed_since"] = json!(progress.since);
-    Ok(reply::json(&value))
+    Ok(reply::json(&build!(NodeStatus {
+        report,
+        genesis_digest: app.node().chain_genesis().digest().to_string(),
+        indexed: progress.height,
+        indexed_since: progress.since
+    })))
 }
 
 /// Returns the genesis file.

@@ -3,8 +3,6 @@
 //! Requests for evaluations are signed like those of [custody](crate::custody). A client asks one
 //! node for the answer of each member, and checks each against the member's public share.
 
-use std::collections::BTreeMap;
-
 use axum::{
     extract::{Path, Request, State},
     http::Uri,
@@ -19,8 +17,8 @@ use medveil_ledger::{
     },
 };
 use medveil_node::{custody::EvaluationError, read::ReadError};
+use medveil_protocol::{List, Study as StudyBody, StudyCeremony, StudyKey, build};
 use medveil_quorum::{Member, ceremony::Phase};
-use serde_json::{Value, json};
 
 use crate::{
     app::App,
@@ -40,7 +38,7 @@ pub(crate) async fn list(State(app): State<App>, uri: Uri) -> Result<Response, P
     for id in agenda.open {
         items.push(describe(&app, id).await?);
     }
-    Ok(reply::json(&json!({ "items": items, "next": null })))
+    Ok(reply::json(&List::new(items, None)))
 }
 
 /// Returns a study.
@@ -53,7 +51,7 @@ pub(crate) async fn get(
     Ok(reply::json(&describe(&app, hex_id::<Digest>(&id)?).await?))
 }
 
-async fn describe(app: &App, id: Digest) -> Result<Value, Problem> {
+async fn describe(app: &App, id: Digest) -> Result<StudyBody, Problem> {
     let found = app.node().latest::<Study>(&id).await.map_err(unread)?;
     let study = found.ok_or_else(|| Problem::of("object.not_found"))?.value;
     let last = app.node().study_ceremony(&ceremony_id(id, study.ceremonies)).await;
@@ -65,39 +63,38 @@ async fn describe(app: &App, id: Digest) -> Result<Value, Problem> {
             Phase::Done => "done",
             Phase::Failed => "failed",
         };
-        json!({
-            "number": study.ceremonies,
-            "phase": phase,
-            "awaited": names(&last.ceremony.awaited()),
-            "guilty": names(last.ceremony.guilty()),
+        build!(StudyCeremony {
+            number: study.ceremonies,
+            phase: phase.to_owned(),
+            awaited: names(&last.ceremony.awaited()),
+            guilty: names(last.ceremony.guilty())
         })
     });
     let key = study.key.as_ref().map(|(ceremony, key)| {
-        json!({
-            "ceremony": ceremony,
-            "public_key": hex::encode(key.public),
-            "threshold": key.threshold,
-            "holders": names(key.holders.keys()),
+        build!(StudyKey {
+            ceremony: *ceremony,
+            public_key: hex::encode(key.public),
+            threshold: key.threshold,
+            holders: names(key.holders.keys())
         })
     });
-    let proposed = study.proposed.as_ref();
-    let spent: BTreeMap<String, u64> =
-        study.spent.iter().map(|(name, count)| (name.to_string(), *count)).collect();
-    Ok(json!({
-        "id": id,
-        "sponsor": study.sponsor,
-        "label": study.label,
-        "revision": study.revision,
-        "granted": study.granted,
-        "proposed": proposed.map(|(terms, _)| terms),
-        "awaiting": proposed.iter().flat_map(|(_, awaiting)| awaiting).collect::<Vec<_>>(),
-        "spent": spent,
-        "ceremony": ceremony,
-        "key": key,
-        "contributions": study.contributions,
-        "finalised": study.finalised,
-        "closed": study.closed,
-        "record": hex::encode(study.encode()),
+    let record = hex::encode(study.encode());
+    let (proposed, awaiting) = study.proposed.unzip();
+    Ok(build!(StudyBody {
+        id,
+        sponsor: study.sponsor,
+        label: study.label,
+        revision: study.revision,
+        granted: study.granted,
+        proposed,
+        awaiting: awaiting.into_iter().flatten().collect(),
+        spent: study.spent,
+        ceremony,
+        key,
+        contributions: study.contributions,
+        finalised: study.finalised,
+        closed: study.closed,
+        record
     }))
 }
 

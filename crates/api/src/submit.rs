@@ -10,8 +10,9 @@ use axum::{
 };
 use medveil_engine::{NotQueued, SubmitError};
 use medveil_ledger::{Digest, Transaction};
-use serde::Deserialize;
-use serde_json::{Value, json};
+use medveil_protocol::{
+    BatchError, BatchResult, BatchResults, Included, Submission, Waiting, build,
+};
 
 use crate::{
     app::App,
@@ -66,53 +67,28 @@ async fn batch(app: &App, body: RequestBody) -> Result<Response, Problem> {
     drop(turn);
     drop(body);
     app.counters().submitted(&answers);
-    let mut full = false;
-    // Each result has 64 digits and the text around them: `{"id":"..","status":"waiting"},`.
-    let mut json = String::with_capacity(16 + answers.len() * 100);
-    json.push_str("{\"results\":[");
-    for (index, (answer, bytes)) in answers.iter().zip(&transactions).enumerate() {
-        if index > 0 {
-            json.push(',');
+    let full = answers.iter().any(|answer| {
+        matches!(answer, Err(SubmitError::NotQueued(NotQueued::Full | NotQueued::AccountFull)))
+    });
+    let results = answers.iter().zip(&transactions).map(|(answer, bytes)| match answer {
+        Ok(id) => BatchResult::Waiting(Waiting::new(Digest(id.0))),
+        Err(error) => {
+            let Problem { code, detail, title, .. } = Problem::not_taken(error, bytes);
+            let error = build!(BatchError { code: code.into(), detail, title_zh: title.zh.into() });
+            BatchResult::Rejected { error }
         }
-        match answer {
-            Ok(id) => {
-                let mut digits = [0; 64];
-                hex::encode_to_slice(id.as_ref(), &mut digits).expect("a digest has 32 bytes");
-                json.push_str("{\"id\":\"");
-                json.push_str(std::str::from_utf8(&digits).expect("digits are ASCII"));
-                json.push_str("\",\"status\":\"waiting\"}");
-            }
-            Err(error) => {
-                full |= matches!(
-                    error,
-                    SubmitError::NotQueued(NotQueued::Full | NotQueued::AccountFull)
-                );
-                let problem = Problem::not_taken(error, bytes);
-                let error = json!(
-                    { "code": problem.code, "detail": problem.detail, "title_zh": problem.title.zh }
-                );
-                json.push_str(&json!({ "error": error }).to_string());
-            }
-        }
-    }
-    json.push_str("]}");
-    let mut response = reply::json_bytes(StatusCode::OK, json.into_bytes());
+    });
+    let mut response = reply::json(&build!(BatchResults { results: results.collect() }));
     if full {
         response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(1));
     }
     Ok(response)
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Single<'a> {
-    transaction: &'a str,
-}
-
 /// Submits one transaction in JSON.
 async fn single(app: &App, body: RequestBody, wait: Option<Duration>) -> Result<Response, Problem> {
     let malformed = |detail: String| Problem::of("request.malformed").detail(detail);
-    let Single { transaction } = serde_json::from_slice(&body.bytes).map_err(|error| {
+    let Submission { transaction, .. } = serde_json::from_slice(&body.bytes).map_err(|error| {
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         malformed(format!(
@@ -135,28 +111,28 @@ async fn single(app: &App, body: RequestBody, wait: Option<Duration>) -> Result<
         Err(error) => return Err(Problem::not_taken(&error, &bytes)),
     };
     let Some(wait) = wait else {
-        return Ok(reply::json_with(
-            StatusCode::ACCEPTED,
-            &json!({ "id": id, "status": "waiting" }),
-        ));
+        return Ok(reply::json_with(StatusCode::ACCEPTED, &Waiting::new(id)));
     };
     let expires = Transaction::decode(&bytes).ok().map(|transaction| transaction.body().expires);
     match until_final(app, id, wait, expires).await? {
         TransactionState::Final(row) => {
-            let outcome: Value = transactions::outcome(app, &row).await?;
-            Ok(reply::json(&json!({
-                "id": id, "height": row.place.height, "index": row.place.index,
-                "time_ms": row.time_ms, "outcome": outcome,
+            let outcome = transactions::outcome(app, &row).await?;
+            Ok(reply::json(&build!(Included {
+                id,
+                height: row.place.height,
+                index: row.place.index,
+                time_ms: row.time_ms,
+                outcome
             })))
         }
         TransactionState::Waiting
             if expires.is_some_and(|expires| app.node().index().height() < expires) =>
         {
-            Ok(reply::json_with(StatusCode::ACCEPTED, &json!({ "id": id, "status": "waiting" })))
+            Ok(reply::json_with(StatusCode::ACCEPTED, &Waiting::new(id)))
         }
         TransactionState::Waiting | TransactionState::Unknown => {
             Err(Problem::of("mempool.expired")
-                .with("id", json!(id))
+                .transaction(id)
                 .detail("no block included the transaction in time"))
         }
     }

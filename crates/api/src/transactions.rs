@@ -11,18 +11,19 @@ use axum::{
     response::Response,
 };
 use medveil_chain::{Block, EntryKind};
-use medveil_ledger::{
-    AccountId, Canonical as _, Digest, OrganisationId, Outcome, Receipt, Transaction,
-};
+use medveil_ledger::{AccountId, Canonical as _, Digest, OrganisationId, Receipt, Transaction};
 use medveil_node::index::{Place, TransactionFilter, TransactionRow};
-use serde_json::{Value, json};
+use medveil_protocol::{
+    ActionFields, Facts, Outcome, Refused, Transaction as TransactionBody, Waiting, build,
+};
+use serde_json::{Map, Value};
 
 use crate::{
     access::visitor::Reader,
     app::App,
     event_queries,
     finality::{TransactionState, find, until_final},
-    problem::{Problem, chinese, fact_json},
+    problem::{Problem, chinese},
     proof::{self, Wanted},
     query::{Params, bad, hex_id},
     reply,
@@ -78,14 +79,15 @@ pub(crate) async fn get(
     let row = match found {
         TransactionState::Final(row) => *row,
         TransactionState::Waiting => {
-            return Ok(reply::json(&json!({ "id": id, "status": "waiting" })));
+            return Ok(reply::json(&Waiting::new(id)));
         }
         TransactionState::Unknown => return Err(Problem::of("transaction.not_found")),
     };
     let block = app.node().engine().block(row.place.height).await;
     if let Some(Extension(reader)) = reader.filter(|reader| !reader.supervises()) {
         let action = block.as_ref().and_then(|block| transaction(block, row.place));
-        let patients = action.map(|found| patients(&json!(found.body().action)));
+        let patients =
+            action.map(|found| patients(&ActionFields::from(&found.body().action).fields));
         let patients = patients.unwrap_or_default();
         if !reader.owns(&app, row.account, row.organisation, &patients).await? {
             if wanted.is_wanted() {
@@ -93,7 +95,7 @@ pub(crate) async fn get(
                     .detail("the evidence would contain what another account has signed"));
             }
             let mut value = brief(&row);
-            value["account"] = Value::Null;
+            value.account = None;
             return Ok(reply::json(&value));
         }
     }
@@ -112,45 +114,50 @@ pub(crate) async fn get(
     if let Some(block) = block {
         fill(&mut value, &block, row.place);
     }
-    value["events"] = caused.iter().map(event_queries::value).collect();
+    value.events = Some(caused.iter().map(event_queries::value).collect());
     Ok(proof::answer(value, evidence, wanted))
 }
 
-/// The outcome of a transaction: `"applied"`, or `{"refused": {name, facts, title_zh}}`.
-pub(crate) async fn outcome(app: &App, row: &TransactionRow) -> Result<Value, Problem> {
-    let Some(name) = &row.refusal else { return Ok(json!("applied")) };
+/// The outcome of a transaction, with the facts of a refusal if its block is still kept.
+pub(crate) async fn outcome(app: &App, row: &TransactionRow) -> Result<Outcome, Problem> {
+    let Some(name) = &row.refusal else { return Ok(Outcome::Applied) };
     let block = app.node().engine().block(row.place.height).await;
     let receipt = block.as_ref().and_then(|block| receipt(block, row.place));
     Ok(receipt.map_or_else(|| refused(name, None), |receipt| outcome_value(&receipt.outcome)))
 }
 
 /// The fields that the index contains.
-fn brief(row: &TransactionRow) -> Value {
-    json!({
-        "id": row.id,
-        "height": row.place.height,
-        "index": row.place.index,
-        "time_ms": row.time_ms,
-        "account": row.account,
-        "organisation": row.organisation,
-        "action": { "type": row.action },
-        "outcome": row.refusal.as_deref().map_or(json!("applied"), |name| refused(name, None)),
+fn brief(row: &TransactionRow) -> TransactionBody {
+    build!(TransactionBody {
+        id: row.id,
+        height: row.place.height,
+        index: row.place.index,
+        time_ms: row.time_ms,
+        account: Some(row.account),
+        organisation: row.organisation,
+        action: build!(ActionFields { name: row.action.clone(), fields: Map::new() }),
+        outcome: row.refusal.as_deref().map_or(Outcome::Applied, |name| refused(name, None)),
+        signer: None,
+        nonce: None,
+        expires: None,
+        bytes: None,
+        events: None
     })
 }
 
 /// Adds the fields that only the block contains: the action's fields, the signer, and the facts of
 /// a refusal.
-fn fill(value: &mut Value, block: &Block, place: Place) {
+fn fill(value: &mut TransactionBody, block: &Block, place: Place) {
     if let Some(transaction) = transaction(block, place) {
         let body = transaction.body();
-        value["action"] = json!(body.action);
-        value["signer"] = json!(body.signer);
-        value["nonce"] = json!(body.nonce);
-        value["expires"] = json!(body.expires);
-        value["bytes"] = json!(transaction.encoded_len());
+        value.action = (&body.action).into();
+        value.signer = Some(body.signer);
+        value.nonce = Some(body.nonce);
+        value.expires = Some(body.expires);
+        value.bytes = Some(transaction.encoded_len());
     }
     if let Some(receipt) = receipt(block, place) {
-        value["outcome"] = outcome_value(&receipt.outcome);
+        value.outcome = outcome_value(&receipt.outcome);
     }
 }
 
@@ -159,11 +166,11 @@ fn transaction(block: &Block, place: Place) -> Option<Transaction> {
 }
 
 /// The patients that an action names.
-fn patients(action: &Value) -> Vec<AccountId> {
-    let Some(members) = action.as_object() else { return Vec::new() };
-    let named = members.iter().flat_map(|(name, value)| match value.as_str() {
-        Some(id) if name == "patient" => id.parse().ok().into_iter().collect(),
-        _ => patients(value),
+fn patients(fields: &Map<String, Value>) -> Vec<AccountId> {
+    let named = fields.iter().flat_map(|(name, value)| match value {
+        Value::String(id) if name == "patient" => id.parse().into_iter().collect(),
+        Value::Object(fields) => patients(fields),
+        _ => Vec::new(),
     });
     named.collect()
 }
@@ -173,21 +180,16 @@ fn receipt(block: &Block, place: Place) -> Option<Receipt> {
 }
 
 /// An outcome, with the facts of a refusal.
-pub(crate) fn outcome_value(outcome: &Outcome) -> Value {
+pub(crate) fn outcome_value(outcome: &medveil_ledger::Outcome) -> Outcome {
     match outcome {
-        Outcome::Applied => json!("applied"),
-        Outcome::Refused(refusal) => {
-            let facts =
-                refusal.facts.iter().map(|fact| (fact.name.to_string(), fact_json(&fact.value)));
-            refused(&refusal.name, Some(facts.collect()))
+        medveil_ledger::Outcome::Applied => Outcome::Applied,
+        medveil_ledger::Outcome::Refused(refusal) => {
+            refused(&refusal.name, Some(refusal.facts.as_slice().into()))
         }
     }
 }
 
-fn refused(name: &str, facts: Option<Value>) -> Value {
-    let mut refused = json!({ "name": name, "title_zh": chinese(name) });
-    if let Some(facts) = facts {
-        refused["facts"] = facts;
-    }
-    json!({ "refused": refused })
+fn refused(name: &str, facts: Option<Facts>) -> Outcome {
+    let title_zh = chinese(name).map(str::to_owned);
+    Outcome::Refused(build!(Refused { name: name.to_owned(), title_zh, facts }))
 }

@@ -15,20 +15,22 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use medveil_ledger::{AccountId, ChainId, OrganisationId};
-use medveil_node::OperatorToken;
+use medveil_protocol::{
+    AccountRecord, BatchResult, BatchResults, NodeStatus, OperatorToken, Submission,
+};
 use serde_json::Value;
 use ureq::http::Response;
 use ureq::{Agent, Body, RequestBuilder};
 
 use crate::error::{
-    AddressError, ClientError, Problem, asks_who_reads, code, incomplete_answer, is_for_later,
-    successful_answer,
+    AddressError, ClientError, Problem, asks_who_reads, code, decode, encode, incomplete_answer,
+    is_for_later, successful_answer,
 };
 use crate::operator::Operator;
 use crate::session::{Identity, Session};
 
 /// The largest answer that is read, in bytes: the size of an evidence file.
-const MAX_ANSWER: u64 = medveil_chain::MAX_EVIDENCE_BYTES as u64;
+const MAX_ANSWER: u64 = medveil_protocol::MAX_EVIDENCE_BYTES as u64;
 
 /// The time limit for an answer, in addition to the time that the node is asked to wait.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -289,7 +291,7 @@ impl Client {
             }
             std::thread::sleep(RETRY_INTERVAL);
         };
-        if bytes.starts_with(medveil_evidence::MAGIC) {
+        if bytes.starts_with(medveil_protocol::EVIDENCE_MAGIC) {
             return Ok(bytes);
         }
         successful_answer((status, bytes))?;
@@ -343,7 +345,7 @@ impl Client {
     pub fn submit(&self, transaction: &[u8], wait: Duration) -> Result<Value, ClientError> {
         let query =
             if wait.is_zero() { String::new() } else { format!("?wait={}", wait.as_secs().max(1)) };
-        let body = format!("{{\"transaction\":\"{}\"}}", hex::encode(transaction));
+        let body = encode(&Submission::new(transaction))?.to_string();
         self.json(self.post(&query, "application/json", body.as_bytes(), TIMEOUT + wait)?)
     }
 
@@ -385,21 +387,20 @@ impl Client {
             body.extend_from_slice(bytes);
         }
         let answer = self.json(self.post("", "application/octet-stream", &body, TIMEOUT)?)?;
-        let results = answer["results"].as_array().ok_or_else(|| incomplete_answer("results"))?;
+        let BatchResults { results, .. } = decode(answer)?;
         if results.len() != transactions.len() {
             return Err(incomplete_answer("a result for each transaction"));
         }
-        let said = |result: &Value| {
-            let error = &result["error"];
-            let text = |field: &str| error[field].as_str().map(str::to_owned);
-            (!error.is_null()).then(|| Problem {
+        let problem = |result| {
+            let BatchResult::Rejected { error } = result else { return None };
+            Some(Problem {
                 status: 422,
-                code: text("code").unwrap_or_default(),
-                detail: text("detail").unwrap_or_default(),
-                chinese: text("title_zh"),
+                code: error.code,
+                detail: error.detail,
+                chinese: Some(error.title_zh),
             })
         };
-        Ok(results.iter().map(said).collect())
+        Ok(results.into_iter().map(problem).collect())
     }
 
     /// The outcome of a transaction, after waiting at most `wait` for it.
@@ -416,14 +417,14 @@ impl Client {
     /// # Errors
     /// [`ClientError`]: unreachable, or an incomplete answer.
     pub fn status(&self) -> Result<Status, ClientError> {
-        let status = self.get("/api/v1/status")?;
-        let chain = status["chain_id"].as_str().and_then(|id| id.parse().ok());
+        let NodeStatus { report, indexed, .. } = self.node_status()?;
+        let (height, time_ms) = report.tip.map_or((0, 0), |tip| (tip.height, tip.time_ms));
         Ok(Status {
-            chain: chain.ok_or_else(|| incomplete_answer("chain_id"))?,
-            height: status["tip"]["height"].as_u64().unwrap_or(0),
-            time_ms: status["tip"]["time_ms"].as_u64().unwrap_or(0),
-            indexed: status["indexed"].as_u64().unwrap_or(0),
-            organisation: status["organisation"].as_str().and_then(|name| name.parse().ok()),
+            chain: report.chain_id.parse().map_err(|_| incomplete_answer("chain_id"))?,
+            height,
+            time_ms,
+            indexed,
+            organisation: report.organisation.and_then(|name| name.parse().ok()),
         })
     }
 
@@ -432,13 +433,8 @@ impl Client {
     /// # Errors
     /// [`ClientError`]: unreachable, unknown, or an incomplete answer.
     pub fn account(&self, id: AccountId) -> Result<AccountState, ClientError> {
-        let account = self.get(&format!("/api/v1/accounts/{id}"))?;
-        let organisation =
-            account["value"]["organisation"].as_str().and_then(|name| name.parse().ok());
-        Ok(AccountState {
-            organisation: organisation.ok_or_else(|| incomplete_answer("organisation"))?,
-            nonce: account["nonce"].as_u64().ok_or_else(|| incomplete_answer("nonce"))?,
-        })
+        let account: AccountRecord = self.get_as(&format!("/api/v1/accounts/{id}"))?;
+        Ok(AccountState { organisation: account.value.organisation, nonce: account.extra.nonce })
     }
 
     /// The JSON of a successful answer.
@@ -562,19 +558,19 @@ mod tests {
 
     const SIGN_IN: &str = r#"{"status":401,"code":"access.sign_in","detail":"sign in"}"#;
     const OVER: &str = r#"{"status":401,"code":"access.session_over","detail":"it is over"}"#;
-    const CHALLENGE: &str = r#"{"challenge":"0101010101010101010101010101010101010101010101010101010101010101","chain":"0202020202020202020202020202020202020202020202020202020202020202"}"#;
+    const CHALLENGE: &str = r#"{"until_ms":1,"digest":"0303030303030303030303030303030303030303030303030303030303030303","challenge":"0101010101010101010101010101010101010101010101010101010101010101","chain":"0202020202020202020202020202020202020202020202020202020202020202"}"#;
 
     #[test]
     fn a_client_signs_in_when_it_is_asked_to_and_again_when_the_session_is_over() {
         let (url, asked) = answers(&[
             ("401 Unauthorized", "", SIGN_IN),
             ("200 OK", "", CHALLENGE),
-            ("200 OK", "", r#"{"token":"one"}"#),
+            ("200 OK", "", r#"{"roles":[],"trusted":false,"until_ms":1,"token":"one"}"#),
             ("200 OK", "", "{}"),
             ("200 OK", "", "{}"),
             ("401 Unauthorized", "", OVER),
             ("200 OK", "", CHALLENGE),
-            ("200 OK", "", r#"{"token":"two"}"#),
+            ("200 OK", "", r#"{"roles":[],"trusted":false,"until_ms":1,"token":"two"}"#),
             ("200 OK", "", "{}"),
             ("401 Unauthorized", "", SIGN_IN),
         ]);
@@ -620,7 +616,10 @@ mod tests {
     fn what_is_no_answer_is_told_as_that() {
         let (client, _) = node("200 OK", "<html>");
         assert!(matches!(client.get("/x"), Err(ClientError::Answer(_))));
-        let (client, _) = node("200 OK", "{\"chain_id\": \"zz\"}");
+        let (client, _) = node(
+            "200 OK",
+            r#"{"chain":"c","chain_id":"zz","key":"","validator":true,"tip":null,"validators":[],"peers":[],"mempool":{"transactions":0,"bytes":0,"accounts":0},"version":"","genesis_digest":"","indexed":0,"indexed_since":0}"#,
+        );
         assert!(
             matches!(client.status(), Err(ClientError::Answer(what)) if what.contains("chain_id"))
         );

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::{Action, ChainId, CustodyId, Digest, OrganisationId, Slug, Versioned};
-use medveil_node::clock;
-use medveil_node::custody::auth::{Line, REQUEST_HEADER};
-use medveil_node::custody::{CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster};
+use medveil_protocol::custody::{CheckResults, Line, REQUEST_HEADER};
+use medveil_protocol::custody::{CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster};
+use medveil_protocol::{Committee, Partials, Record, internal::now_ms};
 use medveil_vault::Canonical as _;
 use medveil_vault::envelope::Subject;
 use medveil_vault::shards::SourceError;
@@ -103,6 +103,14 @@ impl<S: Submitter> HttpCustodyClient<S> {
         serde_json::from_slice(&answer).map_err(unreadable)
     }
 
+    /// Like [`HttpCustodyClient::check`], with a typed result.
+    ///
+    /// # Errors
+    /// [`CustodyClientError`].
+    pub fn repair(&self, subject: &Subject) -> Result<CheckResults, CustodyClientError> {
+        serde_json::from_value(self.check(subject)?).map_err(unreadable)
+    }
+
     /// Sends a signed request to the node.
     fn ask(
         &self,
@@ -123,7 +131,7 @@ impl<S: Submitter> HttpCustodyClient<S> {
         let mut nonce = [0; 16];
         getrandom::fill(&mut nonce).map_err(|error| ClientError::Unreachable(error.to_string()))?;
         let signer = self.signer();
-        let signed = line.sign(signer.account(), clock::now_ms(), nonce, |digest| {
+        let signed = line.sign(signer.account(), now_ms(), nonce, |digest| {
             signer.sign_digest(digest).map(|signature| (signer.public_key(), signature))
         });
         let (header, _) =
@@ -149,28 +157,6 @@ fn unreadable(error: impl std::fmt::Display) -> CustodyClientError {
     CustodyClientError::Unreachable(format!("the node's answer cannot be read: {error}"))
 }
 
-/// Reads a record from the API's answer.
-fn record(answer: &Value) -> Result<Versioned<Custody>, CustodyClientError> {
-    let value = &answer["value"];
-    let text =
-        |name: &str| value[name].as_str().ok_or_else(|| unreadable(format!("it lacks `{name}`")));
-    let digest = |name| text(name)?.parse::<Digest>().map_err(unreadable);
-    let number =
-        |name: &str| answer[name].as_u64().ok_or_else(|| unreadable(format!("it lacks `{name}`")));
-    let wrapped = hex::decode(text("wrapped_key")?).map_err(unreadable)?;
-    Ok(Versioned {
-        version: number("version")?,
-        height: number("height")?,
-        value: Custody {
-            organisation: text("organisation")?.parse().map_err(unreadable)?,
-            label: text("label")?.parse().map_err(unreadable)?,
-            manifest: digest("manifest")?,
-            wrapped_key: medveil_ledger::bounded::OpaqueBytes::new(wrapped).map_err(unreadable)?,
-            policy: digest("policy")?,
-        },
-    })
-}
-
 impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {
     fn chain(&self) -> ChainId {
         self.signer().chain()
@@ -181,10 +167,9 @@ impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {
     }
 
     fn roster(&self) -> Result<Option<Roster>, CustodyClientError> {
-        match self.signer().client().get("/api/v1/committee") {
+        match self.signer().client().get_as::<Committee>("/api/v1/committee") {
             Ok(answer) => {
-                let bytes = hex::decode(answer["roster"].as_str().unwrap_or_default())
-                    .map_err(unreadable)?;
+                let bytes = hex::decode(answer.roster).map_err(unreadable)?;
                 Roster::decode(&bytes).map(Some).map_err(unreadable)
             }
             Err(error) if error.code() == Some("custody.no_committee") => Ok(None),
@@ -198,8 +183,9 @@ impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {
         version: Option<u64>,
     ) -> Result<Option<Versioned<Custody>>, CustodyClientError> {
         let version = version.map(|version| format!("?version={version}")).unwrap_or_default();
-        match self.signer().client().get(&format!("/api/v1/custody/{object}{version}")) {
-            Ok(answer) => record(&answer).map(Some),
+        let path = format!("/api/v1/custody/{object}{version}");
+        match self.signer().client().get_as::<Record<Custody>>(&path) {
+            Ok(record) => Ok(Some(record.into())),
             Err(error) if error.is_not_found() => Ok(None),
             Err(error) => Err(client_error(error)),
         }
@@ -217,14 +203,9 @@ impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {
     ) -> Result<BTreeMap<OrganisationId, Vec<u8>>, CustodyClientError> {
         *self.request.lock().unwrap_or_else(PoisonError::into_inner) = Some(request);
         let path = format!("/api/v1/key-requests/{request}/partials");
-        let answer = self.signer().client().get(&path).map_err(client_error)?;
-        let posted = answer["items"].as_array().ok_or_else(|| unreadable("it lacks `items`"))?;
-        let read = |partial: &Value| {
-            let text = |name: &str| partial["value"][name].as_str().unwrap_or_default();
-            let sealed = hex::decode(text("sealed")).map_err(unreadable)?;
-            Ok((text("organisation").parse().map_err(unreadable)?, sealed))
-        };
-        posted.iter().map(read).collect()
+        let partials: Partials = self.signer().client().get_as(&path).map_err(client_error)?;
+        let posted = partials.items.into_iter().map(|record| record.value);
+        Ok(posted.map(|partial| (partial.organisation, partial.sealed.as_ref().to_vec())).collect())
     }
 
     fn offer(

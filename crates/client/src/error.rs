@@ -1,6 +1,7 @@
 //! The reasons why a request to a node fails.
 
-use medveil_node::Refusal;
+use medveil_protocol::Refusal;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 /// A text that is not the address of a node.
@@ -99,6 +100,17 @@ pub(crate) fn is_for_later(answer: &(u16, Vec<u8>)) -> bool {
 /// Whether the node answers only to accounts that have signed in.
 pub(crate) fn asks_who_reads(answer: &(u16, Vec<u8>)) -> bool {
     matches!(code(answer).as_deref(), Some("access.sign_in" | "access.session_over"))
+}
+
+/// Converts a request body to JSON.
+pub(crate) fn encode(body: &impl serde::Serialize) -> Result<Value, ClientError> {
+    serde_json::to_value(body)
+        .map_err(|error| ClientError::Unreachable(format!("invalid request body: {error}")))
+}
+
+/// Converts a response to its type.
+pub(crate) fn decode<T: DeserializeOwned>(response: Value) -> Result<T, ClientError> {
+    serde_json::from_value(response).map_err(|error| ClientError::Answer(error.to_string()))
 }
 
 pub(crate) fn incomplete_answer(field: &str) -> ClientError {

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use medveil_custodian::{LedgerError, Reader, Tip};
 use medveil_ledger::{ChainId, Key};
+use medveil_protocol::reader::{LedgerError, Reader, Tip};
+use medveil_protocol::{Block, StateValue};
 
 use crate::client::Client;
 use crate::error::ClientError;
@@ -54,28 +55,21 @@ impl Reader for HttpLedger {
         }
         // The state may be slightly ahead of the list of blocks.
         self.client.saw(height);
-        let block = self.client.get(&format!("/api/v1/blocks/{height}")).map_err(fault)?;
-        let time_ms = block["time_ms"].as_u64();
-        let time_ms =
-            time_ms.ok_or_else(|| LedgerError(format!("the block {height} has no time")))?;
+        let Block { time_ms, .. } =
+            self.client.get_as(&format!("/api/v1/blocks/{height}")).map_err(fault)?;
         self.times.lock().unwrap_or_else(PoisonError::into_inner).insert(height, time_ms);
         Ok(time_ms)
     }
 
     fn get(&self, key: &Key) -> Result<Option<Vec<u8>>, LedgerError> {
         let key = hex::encode(key.as_ref());
-        let answer = self.client.get(&format!("/api/v1/state/{key}")).map_err(fault)?;
+        let answer: StateValue =
+            self.client.get_as(&format!("/api/v1/state/{key}")).map_err(fault)?;
         let unreadable = || LedgerError("the node's answer about a key cannot be read".to_owned());
-        if answer["key"].as_str() != Some(key.as_str()) {
+        if answer.key != key {
             return Err(unreadable());
         }
-        match &answer["value"] {
-            serde_json::Value::Null => Ok(None),
-            value => {
-                let bytes = value.as_str().and_then(|value| hex::decode(value).ok());
-                bytes.map(Some).ok_or_else(unreadable)
-            }
-        }
+        answer.value.map(hex::decode).transpose().map_err(|_| unreadable())
     }
 
     fn get_all(&self, keys: &[Key]) -> Result<Vec<Option<Vec<u8>>>, LedgerError> {

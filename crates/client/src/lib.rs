@@ -2,17 +2,19 @@
 //!
 //! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
 //! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns
-//! proofs that need no such trust. `docs/api.md` lists the paths, and `docs/api-requests.md` their
-//! answers.
+//! proofs that need no such trust. `docs/api.md` lists the paths, and [`protocol`] has the types of
+//! their responses.
 //!
 //! # Example
 //! ```no_run
-//! use medveil_client::{AccountKey, Client, Signer};
+//! use medveil_client::{AccountKey, Client, Signer, protocol::Record};
+//! use medveil_ledger::state::dataset::Dataset;
 //!
 //! let key = AccountKey::open("administrator.key".as_ref())?;
 //! let signer = Signer::connect(Client::new("http://127.0.0.1:8080")?, key)?;
-//! let datasets = signer.client().get("/api/v1/datasets")?;
-//! println!("{:#}", datasets["items"]);
+//! for dataset in signer.client().list_all::<Record<Dataset>>("/api/v1/datasets")? {
+//!     println!("{}: {} records", dataset.value.label, dataset.value.fingerprint.count);
+//! }
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
@@ -22,6 +24,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `client` | [`Client`]: HTTP requests, TLS, retries, and reads that never go back in time |
+//! | `typed` | its methods that return the types of [`protocol`] |
 //! | `session` | [`Identity`]: signing in when a node asks for it |
 //! | `signer` | [`Signer`]: nonces, signatures, and waiting until a transaction is final |
 //! | `ledger` | [`HttpLedger`]: the state by its keys, for auditors and custodians |
@@ -37,11 +40,12 @@ mod session;
 mod signer;
 #[cfg(test)]
 mod test_node;
+mod typed;
 
 pub use client::{AccountState, Client, Seen, Status};
 pub use custody::{HttpCustodyClient, Submitter};
 pub use error::{AddressError, ClientError, Problem};
 pub use ledger::HttpLedger;
-pub use medveil_node::AccountKey;
-pub use session::{Identity, Key, session_digest};
+pub use medveil_protocol::{self as protocol, AccountKey, session_digest};
+pub use session::{Identity, Key};
 pub use signer::{Delay, RuleRefusal, Signer, SignerError};

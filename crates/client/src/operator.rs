@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use medveil_node::OperatorToken;
+use medveil_protocol::OperatorToken;
 use ureq::http::Uri;
 
 /// An operator token, and the only URL to which it may be sent.

@@ -11,11 +11,11 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use medveil_ledger::{AccountId, Canonical as _, ChainId, Digest};
-use medveil_node::AccountKey;
-use serde_json::{Value, json};
+use medveil_ledger::AccountId;
+use medveil_protocol::{AccountKey, Empty, SessionChallenge, SignIn, session_digest};
+use serde_json::Value;
 
-use crate::error::ClientError;
+use crate::error::{ClientError, decode, encode};
 
 /// The account that signs in.
 #[derive(Clone, Debug)]
@@ -78,31 +78,13 @@ impl Session {
             Key::File(path) => AccountKey::open(path).map_err(unusable)?,
             Key::Open(key) => key.clone(),
         };
-        let asked = post("/api/v1/sessions/challenges", &json!({}))?;
-        let text = |answer: &Value, field: &str| match answer[field].as_str() {
-            Some(text) => Ok(text.to_owned()),
-            None => Err(ClientError::Answer(format!("it lacks `{field}`"))),
-        };
-        let unreadable = |what: &str| ClientError::Answer(format!("`{what}` cannot be read"));
-        let chain: ChainId = text(&asked, "chain")?.parse().map_err(|_| unreadable("chain"))?;
-        let challenge: Digest =
-            text(&asked, "challenge")?.parse().map_err(|_| unreadable("challenge"))?;
+        let SessionChallenge { chain, challenge, .. } =
+            decode(post("/api/v1/sessions/challenges", &encode(&Empty::default())?)?)?;
         let signature = key.sign_digest(session_digest(chain, challenge)).map_err(unusable)?;
-        let answer = post(
-            "/api/v1/sessions",
-            &json!({
-                "challenge": challenge,
-                "account": identity.account.unwrap_or_else(|| key.account(chain)),
-                "key": key.public(),
-                "signature": hex::encode(signature.encode()),
-            }),
-        )?;
-        *token = Some(text(&answer, "token")?.into());
+        let account = identity.account.unwrap_or_else(|| key.account(chain));
+        let request = encode(&SignIn::new(challenge, account, key.public(), &signature))?;
+        let session: medveil_protocol::Session = decode(post("/api/v1/sessions", &request)?)?;
+        *token = Some(session.token.expose_secret().into());
         Ok(())
     }
-}
-
-/// The digest that an account signs to begin a session.
-pub fn session_digest(chain: ChainId, challenge: Digest) -> Digest {
-    Digest::of("medveil/session/1", &[&chain.0, &challenge.0])
 }

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, PublicKey, Signature};
-use medveil_node::{AccountKey, Refusal};
+use medveil_protocol::{AccountKey, Included, Refusal};
 use serde_json::Value;
 
 use crate::client::{AccountState, Client};
-use crate::error::ClientError;
+use crate::error::{ClientError, decode};
 use crate::session::{Identity, Key};
 
 /// The number of heights after which a transaction expires.
@@ -161,6 +161,14 @@ impl Signer {
         }
     }
 
+    /// Like [`Signer::execute`], with a typed result.
+    ///
+    /// # Errors
+    /// As [`Signer::execute`].
+    pub fn apply(&self, action: impl Into<Action>) -> Result<Included, SignerError> {
+        Ok(decode(self.execute(action)?)?)
+    }
+
     /// Signs and submits an action. Returns the transaction's id when the node has accepted it.
     ///
     /// # Errors
@@ -277,9 +285,9 @@ mod tests {
     use crate::test_node::answers;
 
     const OK: &str = "200 OK";
-    const ACCOUNT: &str = r#"{"nonce":3,"value":{"organisation":"hospital-1"}}"#;
-    const STATUS: &str = r#"{"chain_id":"0202020202020202020202020202020202020202020202020202020202020202","tip":{"height":7},"indexed":7}"#;
-    const LATER: &str = r#"{"chain_id":"0202020202020202020202020202020202020202020202020202020202020202","indexed":108}"#;
+    const ACCOUNT: &str = r#"{"id":"","version":1,"versions":1,"height":0,"nonce":3,"value":{"organisation":"hospital-1","capacity":"staff","keys":{"ed25519:ea4a6c63e29c520abef5507b132ec5f9954776aebebe7b92421eea691446d22c":"master"}}}"#;
+    const STATUS: &str = r#"{"chain":"c","chain_id":"0202020202020202020202020202020202020202020202020202020202020202","key":"","validator":true,"tip":{"height":7,"time_ms":1,"epoch":0,"digest":""},"validators":[],"peers":[],"mempool":{"transactions":0,"bytes":0,"accounts":0},"version":"","genesis_digest":"","indexed":7,"indexed_since":0}"#;
+    const LATER: &str = r#"{"chain":"c","chain_id":"0202020202020202020202020202020202020202020202020202020202020202","key":"","validator":true,"tip":null,"validators":[],"peers":[],"mempool":{"transactions":0,"bytes":0,"accounts":0},"version":"","genesis_digest":"","indexed":108,"indexed_since":0}"#;
 
     fn execute(url: &str) -> Result<Value, SignerError> {
         let (key, account) = (SigningKey::ed25519([7; 32]), AccountId([1; 32]));

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::encoding::Canonical as _;
 use crate::id::Digest;
@@ -14,7 +14,10 @@ use crate::role::vocabulary;
 use crate::terms::{ReleaseModel, Terms};
 
 /// The rules for the answers of jobs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct AnswerRules {
     /// The rules of disclosure.
     pub preset: Preset,

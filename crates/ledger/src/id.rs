@@ -24,7 +24,9 @@ macro_rules! bytes32 {
         impl std::fmt::Display for $name {
             /// 64 hexadecimal digits.
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                f.write_str(&hex::encode(self.0))
+                let mut digits = [0; 64];
+                hex::encode_to_slice(self.0, &mut digits).map_err(|_| std::fmt::Error)?;
+                f.write_str(std::str::from_utf8(&digits).map_err(|_| std::fmt::Error)?)
             }
         }
 
@@ -57,6 +59,8 @@ macro_rules! bytes32 {
         }
 
         $crate::id::text_serde!($name);
+        #[cfg(feature = "schema")]
+        $crate::json_schema::string_schema!($name, "Digest", "pattern": "^[0-9a-f]{64}$");
     };
 }
 
@@ -451,6 +455,7 @@ impl<'de, const MAX: usize> Deserialize<'de> for BoundedText<MAX> {
     Serialize,
     Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 #[borsh(use_discriminant = true)]
 #[repr(u8)]

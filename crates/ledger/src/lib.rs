@@ -103,10 +103,13 @@ pub mod decision;
 pub mod encoding;
 pub mod event;
 pub mod execute;
+mod facts;
 pub mod fen;
 pub mod genesis;
 pub mod governance;
 pub mod id;
+#[cfg(feature = "schema")]
+mod json_schema;
 pub mod measure;
 pub mod passkeys;
 pub mod policy;
@@ -129,6 +132,7 @@ pub use execute::{
     AdmissionError, BlockContext, BlockOutcome, ExecuteError, Inadmissible, Outcome, Receipt,
     admissible, block_reads, execute_block, propose_block, reads,
 };
+pub use facts::Facts;
 pub use genesis::Genesis;
 pub use id::{
     AccessId, AccountId, CertificateId, ChainId, ChallengeId, ConsentId, ContractId, CustodyId,

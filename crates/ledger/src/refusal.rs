@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::{Serialize, Serializer, ser::SerializeMap};
+use serde::{Deserialize, Serialize, Serializer, ser::SerializeMap};
 
 use crate::id::{OrganisationId, Slug};
 
@@ -78,12 +78,14 @@ pub const CATALOGUE: &[&[Reason]] = &[
 ];
 
 /// The refusal of an action, as recorded in receipts.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Refusal {
     /// The name for programs: `governance.already_voted`.
     pub name: Cow<'static, str>,
     /// The compared values.
-    #[serde(serialize_with = "as_map")]
+    #[serde(serialize_with = "as_map", deserialize_with = "crate::facts::from_map")]
+    #[cfg_attr(feature = "schema", schemars(with = "crate::Facts"))]
     pub facts: Vec<Fact>,
 }
 

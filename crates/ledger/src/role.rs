@@ -11,6 +11,7 @@ macro_rules! vocabulary {
             )*
         }
     ) => {
+        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
         $(#[$meta])*
         #[derive(
             Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord,

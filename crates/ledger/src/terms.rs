@@ -20,6 +20,7 @@ use crate::vocabulary::{
 
 /// The terms of a contract: the permitted uses of data, the recipients and the conditions.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Terms {
     /// The template of the contract.
@@ -69,6 +70,7 @@ pub struct Terms {
 
 /// The legal basis for the use of patients' data.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub enum ConsentMode {
     /// Only patients whose consents cover the use.
@@ -111,6 +113,7 @@ vocabulary! {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Epsilon {
     /// The limit for a request.
@@ -123,6 +126,7 @@ pub struct Epsilon {
 
 /// The price of a grant in fen, and its distribution.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Price {
     /// The price in fen.
@@ -144,6 +148,7 @@ impl Price {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct RateLimit {
     /// The limit for an account.
@@ -158,6 +163,7 @@ pub struct RateLimit {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Term {
     /// The time from which requests are accepted.
@@ -173,6 +179,7 @@ pub struct Term {
 /// A data access committee. `needed` of its organisations must approve a request. If it is 0, the
 /// rules alone decide.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Approvals {
     /// The organisations that vote.
@@ -185,6 +192,8 @@ pub struct Approvals {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "SandboxBounds"))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Sandbox {
     /// The most organisations that may take part.
@@ -198,6 +207,7 @@ pub struct Sandbox {
 vocabulary! {
     /// Whether data may leave the country (Data Security Law, Art. 31 and 36; Measures for Security
     /// Assessment of Data Export, 2022).
+    #[cfg_attr(feature = "schema", schemars(rename = "ExportPermission"))]
     ExportRule {
         /// Data must stay in the country.
         Forbidden = 0, "forbidden", "不得出境";

@@ -4,13 +4,10 @@
 //! clock, the clock is wrong, unless the node is still catching up on old blocks. A validator with
 //! a wrong clock does not vote, and its own blocks get no votes.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
-/// This machine's clock, in milliseconds since 1970 (UTC).
-pub fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
-}
+#[doc(inline)]
+pub use medveil_protocol::internal::now_ms;
 
 /// Follows the tip and checks the clock.
 #[derive(Clone, Debug)]

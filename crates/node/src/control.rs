@@ -131,7 +131,8 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
                 let warnings = warnings.iter().map(|it| Reason::new(it.name(), it.words()));
                 let degraded = node.degraded();
                 let warnings = warnings
-                    .chain(degraded.iter().map(|loss| Reason::new(loss.name(), loss.words())));
+                    .chain(degraded.iter().map(|loss| Reason::new(loss.name(), loss.words())))
+                    .chain(node.backlog_warning().map(|(code, text)| Reason::new(code, text)));
                 Response::Status {
                     report: report.into(),
                     unready: unready.collect(),

@@ -3,41 +3,25 @@
 use medveil_custodian::delivery::{Backlog, Obstacle};
 use medveil_ledger::state::request::{Request, RequestStatus};
 use medveil_ledger::state::{dataset::Dataset, job::Job, release::Release, trail::TrailEntry};
-use medveil_ledger::{DatasetId, ObjectRef, ReleaseId, RequestId};
-use serde::Serialize;
+use medveil_ledger::{ObjectRef, ReleaseId, RequestId, Text};
+use medveil_protocol::{DatasetDelivery, Delivery, DeliveryStatus as Status, build};
 
 use crate::{Node, read::ReadError};
-
-/// The progress of a request.
-#[derive(Clone, Debug, Serialize)]
-pub struct Delivery {
-    /// The worst status of its datasets.
-    status: Status,
-    datasets: Vec<Part>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Part {
-    dataset: DatasetId,
-    status: Status,
-    reason: Option<&'static str>,
-    detail: Option<&'static str>,
-    detail_zh: Option<&'static str>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "kebab-case")]
-enum Status {
-    Released,
-    Preparing,
-    Waiting,
-    Failed,
-}
 
 impl Node {
     /// The releases that this node's custodian owes, as of its last turn.
     pub fn backlog(&self) -> Backlog {
         self.monitor().backlog()
+    }
+
+    /// The code and text of the warning about granted releases that were not made.
+    pub fn backlog_warning(&self) -> Option<(&'static str, Text<String>)> {
+        let Backlog { waiting, failed, .. } = self.backlog();
+        let text = Text {
+            en: format!("releases: {waiting} waiting, {failed} failed; see `medveil request list`"),
+            zh: format!("{waiting} 项发布等待中，{failed} 项失败：详见 `medveil request list`"),
+        };
+        (waiting + failed > 0).then_some(("custodian.releases", text))
     }
 
     /// The progress of a request; `None` if it is not granted, or is a job.
@@ -68,7 +52,7 @@ impl Node {
                 .iter()
                 .filter(|entry| Some(entry.value.organisation) == owner)
                 .find_map(|entry| Obstacle::decode(entry.value.details, release, posted + 1));
-            datasets.push(Part {
+            datasets.push(build!(DatasetDelivery {
                 dataset,
                 status: match obstacle {
                     Some(obstacle) if obstacle.is_final => Status::Failed,
@@ -76,13 +60,13 @@ impl Node {
                     None if posted > 0 => Status::Released,
                     None => Status::Preparing,
                 },
-                reason: obstacle.map(|obstacle| obstacle.name),
-                detail: obstacle.map(|obstacle| obstacle.text.en),
-                detail_zh: obstacle.map(|obstacle| obstacle.text.zh),
-            });
+                reason: obstacle.map(|obstacle| obstacle.name.to_owned()),
+                detail: obstacle.map(|obstacle| obstacle.text.en.to_owned()),
+                detail_zh: obstacle.map(|obstacle| obstacle.text.zh.to_owned()),
+            }));
         }
         let status = datasets.iter().map(|part| part.status).max();
-        Ok(status.map(|status| Delivery { status, datasets }))
+        Ok(status.map(|status| build!(Delivery { status, datasets })))
     }
 }
 

@@ -1,6 +1,8 @@
 //! Writes private folders and files so that a crash leaves them complete.
 
-use std::{fs::File, io::Write as _, path::Path};
+use std::{fs::File, path::Path};
+
+pub(crate) use medveil_protocol::internal::replace;
 
 use crate::{disk_check, refusal::Refusal};
 
@@ -19,22 +21,4 @@ pub(crate) fn sync_folder(path: &Path) -> Result<(), Refusal> {
     File::open(folder)
         .and_then(|folder| folder.sync_all())
         .map_err(|error| Refusal::file(folder, error))
-}
-
-/// Replaces a file completely or not at all.
-pub(crate) fn replace(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
-    let partial = path.with_extension("partial");
-    let mut options = File::options();
-    options.write(true).create(true).truncate(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(&partial)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    std::fs::rename(&partial, path)?;
-    match path.parent() {
-        Some(folder) if folder.as_os_str().is_empty() => File::open(".")?.sync_all(),
-        Some(folder) => File::open(folder)?.sync_all(),
-        None => Ok(()),
-    }
 }

@@ -10,84 +10,9 @@ use medveil_ledger::{
         validators::{ValidatorKey, ValidatorSet},
     },
 };
-use serde::{Deserialize, Serialize};
+pub use medveil_protocol::status::{Member, Mempool, Peer, Report, Tip};
 
 use crate::Node;
-
-/// The state of a node, as `GET /api/v1/status` and `medveil node status` show it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Report {
-    /// The name of the chain.
-    pub chain: String,
-    /// Its id: the digest of the genesis.
-    pub chain_id: String,
-    /// The organisation to which the key belongs; missing if it has no seat on the ledger.
-    pub organisation: Option<String>,
-    /// The node's key.
-    pub key: String,
-    /// Whether it votes in the tip's epoch.
-    pub validator: bool,
-    /// The last final block whose state is applied.
-    pub tip: Option<Tip>,
-    /// The validators of the tip's epoch.
-    pub validators: Vec<Member>,
-    /// The peers that may connect, with their last messages.
-    pub peers: Vec<Peer>,
-    /// The transactions that wait for a block.
-    pub mempool: Mempool,
-    /// The version of the program.
-    pub version: String,
-}
-
-/// A final block.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tip {
-    /// Its height.
-    pub height: u64,
-    /// Its time, milliseconds since 1970.
-    pub time_ms: u64,
-    /// Its epoch.
-    pub epoch: u64,
-    /// Its digest.
-    pub digest: String,
-}
-
-/// A validator.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Member {
-    /// The organisation, if it is on the ledger.
-    pub organisation: Option<String>,
-    /// Its key.
-    pub key: String,
-    /// The address of the validator.
-    pub address: Option<String>,
-}
-
-/// A peer that may connect.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Peer {
-    /// The organisation, if it has a seat.
-    pub organisation: Option<String>,
-    /// Its key.
-    pub key: String,
-    /// The address of the peer.
-    pub address: String,
-    /// The height in its last message.
-    pub height: Option<u64>,
-    /// The milliseconds since its last message.
-    pub silent_ms: Option<u64>,
-}
-
-/// The transactions that wait for a block.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mempool {
-    /// The number of transactions.
-    pub transactions: usize,
-    /// The number of bytes.
-    pub bytes: usize,
-    /// The number of accounts with waiting transactions.
-    pub accounts: usize,
-}
 
 impl Node {
     /// The node's status; `None` if it has stopped.

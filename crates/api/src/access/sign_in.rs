@@ -15,15 +15,18 @@ use axum::{
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use medveil_ledger::{
-    AccountId, Canonical as _, ChainId, Digest, PublicKey, RelyingParty, Signature,
+    AccountId, Canonical as _, Digest, PublicKey, RelyingParty, Signature,
     signature::{Assertion, ed25519, sm2, webauthn},
     state::account::Account,
 };
 use medveil_node::clock;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use medveil_protocol::{
+    Empty, Passkey, Session as NewSession, SessionChallenge, SignIn, Visitor as Identity, build,
+    session_digest,
+};
 
 use super::{
+    level::Role,
     origin::appears_local,
     sessions::{CHALLENGE_LASTS, COOKIE, LASTS, Session, token},
     visitor::Visitor,
@@ -37,57 +40,21 @@ const MAX_BODY: usize = 8 << 10;
 pub(crate) async fn challenge(State(app): State<App>) -> Result<Response, Problem> {
     let challenge = app.sessions().challenge()?;
     let lasts = CHALLENGE_LASTS.as_millis() as u64;
-    Ok(reply::json(&json!({
-        "challenge": challenge,
-        "digest": session_digest(app.node().rules().chain(), challenge),
-        "chain": app.node().rules().chain(),
-        "until_ms": clock::now_ms() + lasts,
+    Ok(reply::json(&build!(SessionChallenge {
+        challenge,
+        digest: session_digest(app.node().rules().chain(), challenge),
+        chain: app.node().rules().chain(),
+        until_ms: clock::now_ms() + lasts
     })))
 }
 
-/// The digest that an account signs to begin a session.
-pub fn session_digest(chain: ChainId, challenge: Digest) -> Digest {
-    Digest::of("medveil/session/1", &[&chain.0, &challenge.0])
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct SignIn {
-    challenge: Digest,
-    /// The key that signs. A device does not tell the public key of its passkey, so without this
-    /// the keys of `account` are tried.
-    #[serde(default)]
-    key: Option<PublicKey>,
-    /// The account, if the key is not its first one.
-    #[serde(default)]
-    account: Option<AccountId>,
-    /// The canonical bytes of a signature, in hexadecimal digits.
-    #[serde(default)]
-    signature: Option<String>,
-    /// The browser's response for a passkey, instead of `signature`.
-    #[serde(default)]
-    passkey: Option<Passkey>,
-}
-
-/// An assertion, with its parts in base64url.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Passkey {
-    authenticator_data: String,
-    client_data: String,
-    /// In DER, as authenticators write it.
-    signature: String,
-}
-
-impl Passkey {
-    fn read(&self) -> Option<Signature> {
-        let bytes = |text: &str| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok();
-        Some(Signature::WebAuthn(Box::new(Assertion {
-            authenticator_data: bytes(&self.authenticator_data)?,
-            client_data_json: bytes(&self.client_data)?,
-            signature: webauthn::from_der(&bytes(&self.signature)?)?,
-        })))
-    }
+fn assertion(passkey: &Passkey) -> Option<Signature> {
+    let bytes = |text: &str| URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).ok();
+    Some(Signature::WebAuthn(Box::new(Assertion {
+        authenticator_data: bytes(&passkey.authenticator_data)?,
+        client_data_json: bytes(&passkey.client_data)?,
+        signature: webauthn::from_der(&bytes(&passkey.signature)?)?,
+    })))
 }
 
 /// Begins a session.
@@ -110,7 +77,7 @@ pub(crate) async fn begin(State(app): State<App>, request: Request) -> Result<Re
         (Some(text), None) => {
             hex::decode(text).ok().and_then(|bytes| Signature::decode(&bytes).ok())
         }
-        (None, Some(passkey)) => passkey.read(),
+        (None, Some(passkey)) => assertion(passkey),
         _ => None,
     };
     let refused = || Problem::of("access.signature");
@@ -135,9 +102,11 @@ pub(crate) async fn begin(State(app): State<App>, request: Request) -> Result<Re
     let key = key.ok_or_else(refused)?;
     let account = asked.account.unwrap_or_else(|| AccountId::derive(chain, &key));
     let (token, session) = app.sessions().begin(&app, account, key).await?;
-    let mut answer = describe(&session);
-    answer["token"] = json!(token);
-    answer["until_ms"] = json!(clock::now_ms() + LASTS.as_millis() as u64);
+    let answer = build!(NewSession {
+        visitor: describe(&session),
+        token: token.clone().into(),
+        until_ms: clock::now_ms() + LASTS.as_millis() as u64
+    });
     // A browser sends a secure cookie over TLS only, so a local page without TLS gets a plain one.
     // `Origin` reveals TLS in front of a proxy that adds no headers.
     let origin = parts.headers.get(header::ORIGIN);
@@ -178,20 +147,22 @@ pub(crate) async fn current(State(app): State<App>, request: Request) -> Result<
     let found = super::recognise(&app, &request).await?;
     Ok(reply::json(&match found {
         Visitor::Account(session) => describe(&session),
-        Visitor::Trusted => json!({ "account": null, "roles": ["operator"], "trusted": true }),
-        Visitor::Public | Visitor::Expired => {
-            json!({ "account": null, "roles": [], "trusted": false })
-        }
+        Visitor::Trusted => build!(Identity {
+            account: None,
+            organisation: None,
+            roles: vec![Role::Operator.name().to_owned()],
+            trusted: true
+        }),
+        Visitor::Public | Visitor::Expired => Identity::default(),
     }))
 }
 
-fn describe(session: &Session) -> Value {
-    let roles: Vec<&str> = session.roles.iter().map(|role| role.name()).collect();
-    json!({
-        "account": session.account,
-        "organisation": session.organisation,
-        "roles": roles,
-        "trusted": false,
+fn describe(session: &Session) -> Identity {
+    build!(Identity {
+        account: Some(session.account),
+        organisation: Some(session.organisation),
+        roles: session.roles.iter().map(|role| role.name().to_owned()).collect(),
+        trusted: false
     })
 }
 
@@ -200,7 +171,7 @@ pub(crate) async fn end(State(app): State<App>, request: Request) -> Response {
     if let Some(token) = token(request.headers()) {
         app.sessions().end(token);
     }
-    let mut response = reply::json(&json!({}));
+    let mut response = reply::json(&Empty::default());
     let cookie = format!("{COOKIE}=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict");
     if let Ok(cookie) = HeaderValue::from_str(&cookie) {
         response.headers_mut().insert(header::SET_COOKIE, cookie);

@@ -2,20 +2,21 @@
 //! for people.
 //!
 //! The document is built from the table [`ENDPOINTS`], which also gives the paths to metrics and
-//! documentation. The modules below add what the table does not say:
+//! documentation. Its schemas are derived from the types in [`medveil_protocol`].
 //!
 //! | module | subject |
 //! |---|---|
-//! | `operations` | the parameters, bodies and answers of each endpoint |
+//! | `operations`, `operation` | the parameters, bodies and answers of each endpoint |
 //! | `parameters` | the parameters of queries and paths, with the limits of `query` |
-//! | `records`, `schema` | the forms of answers, and the words to describe them |
+//! | `standards`, `schema` | the envelopes of FHIR and Beacon; small schemas for parameters |
 //! | `page` | the document as a page |
 
+mod operation;
 mod operations;
 mod page;
 mod parameters;
-mod records;
 mod schema;
+mod standards;
 
 use std::sync::OnceLock;
 
@@ -25,14 +26,17 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use operations::{Operation, operations};
+use medveil_ledger::{ObjectKind, refusal::CATALOGUE};
+use operation::Operation;
+use operations::operations;
+use schemars::{SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Map, Value, json};
 
 use crate::{
     access::level::Level,
     app::App,
     endpoints::{ENDPOINTS, Endpoint},
-    problem::{Problem, capitalised},
+    problem::{Problem, REASONS, capitalised},
     query::Params,
     reply,
 };
@@ -68,13 +72,19 @@ fn document() -> &'static Value {
     static DOCUMENT: OnceLock<Value> = OnceLock::new();
     DOCUMENT.get_or_init(|| {
         let operations = operations();
+        let mut schemas = Schemas::new();
         let mut paths = Map::new();
         for endpoint in ENDPOINTS {
             let key = format!("{} {}", endpoint.method, endpoint.path);
             let described = operations.iter().find(|(name, _)| **name == key);
             let Some((_, operation)) = described else { continue };
             let path = paths.entry(endpoint.path).or_insert_with(|| json!({}));
-            path[endpoint.method.to_ascii_lowercase()] = operation_json(endpoint, operation);
+            path[endpoint.method.to_ascii_lowercase()] =
+                operation_json(endpoint, operation, &mut schemas);
+            if operation.query.contains(&"fhir-id") {
+                let post = posted_search(&path["get"], operation);
+                paths.insert(format!("{}/_search", endpoint.path), json!({ "post": post }));
+            }
         }
         json!({
             "openapi": "3.1.0",
@@ -94,7 +104,7 @@ fn document() -> &'static Value {
             })).collect::<Vec<_>>(),
             "paths": paths,
             "components": {
-                "schemas": records::schemas(),
+                "schemas": schemas.into_components(),
                 "parameters": parameters::components(),
                 "securitySchemes": {
                     "bearer": {
@@ -113,6 +123,38 @@ fn document() -> &'static Value {
             },
         })
     })
+}
+
+/// Collects the schemas that operations use. A nullable member is required in a response but
+/// optional in a request, so each direction has its own generator.
+struct Schemas {
+    requests: SchemaGenerator,
+    responses: SchemaGenerator,
+}
+
+impl Schemas {
+    fn new() -> Self {
+        let settings = SchemaSettings::draft2020_12()
+            .with(|settings| settings.definitions_path = "/components/schemas".into());
+        Self {
+            requests: settings.clone().for_deserialize().into_generator(),
+            responses: settings.for_serialize().into_generator(),
+        }
+    }
+
+    fn into_components(mut self) -> Map<String, Value> {
+        // Only path parameters refer to this one.
+        self.requests.subschema_for::<ObjectKind>();
+        // A type that occurs in both directions gets the stricter schema, that of the response.
+        let mut all = self.requests.take_definitions(true);
+        all.extend(self.responses.take_definitions(true));
+        all.extend(standards::schemas().into_iter().map(|(name, schema)| (name.into(), schema)));
+        let ledger = CATALOGUE.iter().copied().flatten().map(|reason| reason.name);
+        let codes = REASONS.iter().map(|reason| reason.code).chain(ledger);
+        all["Problem"]["properties"]["code"]["examples"] = codes.collect();
+        all.sort_keys();
+        all
+    }
 }
 
 const DESCRIPTION: (&str, &str) = (
@@ -152,7 +194,7 @@ fn is_signed(path: &str) -> bool {
     path.starts_with("/internal/") || path.starts_with("/api/v1/custody/{id}/{version}")
 }
 
-fn operation_json(endpoint: &Endpoint, operation: &Operation) -> Value {
+fn operation_json(endpoint: &Endpoint, operation: &Operation, schemas: &mut Schemas) -> Value {
     let mut parameters = parameters::of_path(endpoint.path, operation.id);
     parameters.extend(operation.query.iter().map(|name| parameters::reference(name)));
     // The health of the node is answered without any parameter.
@@ -166,13 +208,24 @@ fn operation_json(endpoint: &Endpoint, operation: &Operation) -> Value {
         "summary": capitalised(endpoint.doc.en),
         "x-description-zh": endpoint.doc.zh,
         "parameters": parameters,
-        "responses": operation.responses(),
+        "responses": operation.responses(&mut schemas.responses),
         "security": security(endpoint),
     });
-    if let Some(body) = operation.body() {
+    if let Some(body) = operation.body(&mut schemas.requests) {
         value["requestBody"] = body;
     }
     value
+}
+
+/// `POST /fhir/TYPE/_search`, which takes the parameters of the `GET` in a form.
+fn posted_search(get: &Value, operation: &Operation) -> Value {
+    let mut post = get.clone();
+    let id = get["operationId"].as_str().unwrap_or_default();
+    post["operationId"] = id.replacen("get", "search", 1).into();
+    post["parameters"] = json!([]);
+    post["requestBody"]["content"]["application/x-www-form-urlencoded"]["schema"] =
+        parameters::form(&operation.query);
+    post
 }
 
 /// An endpoint's security schemes. An empty entry means that it also answers without a session.
@@ -217,6 +270,14 @@ mod tests {
         let mut names: Vec<_> = ENDPOINTS.iter().map(operation_id).collect();
         names.sort_unstable();
         assert!(names.windows(2).all(|pair| pair[0] != pair[1]), "{names:?}");
+    }
+
+    /// The generator numbers types of the same name in the order in which it meets them.
+    #[test]
+    fn no_two_types_share_a_schema_name() {
+        for name in document()["components"]["schemas"].as_object().unwrap().keys() {
+            assert!(name.ends_with(char::is_alphabetic), "rename `{name}`");
+        }
     }
 
     /// Every `$ref` of the document leads somewhere.

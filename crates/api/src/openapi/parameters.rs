@@ -3,7 +3,7 @@
 use medveil_ledger::{Text, action, event::KINDS};
 use serde_json::{Map, Value, json};
 
-use super::schema::{count, digest, either, matching, name, named, one_of};
+use super::schema::{count, digest, either, matching, name, named, one_of, time};
 
 /// A parameter of queries. Several may share a name in requests, such as cursors of different
 /// lists.
@@ -51,17 +51,11 @@ fn all() -> Vec<Parameter> {
             "The `next` of the page before",
             "上一页的 `next`",
         ),
-        parameter(
-            "from",
-            "from",
-            named("Time"),
-            "The earliest time of the block",
-            "区块时间下限（含）",
-        ),
+        parameter("from", "from", time(), "The earliest time of the block", "区块时间下限（含）"),
         parameter(
             "to",
             "to",
-            named("Time"),
+            time(),
             "The time before which the block was made",
             "区块时间上限（不含）",
         ),
@@ -140,11 +134,32 @@ fn all() -> Vec<Parameter> {
             "格式，仅支持 JSON",
         ),
         parameter(
+            "fhir-pretty",
+            "_pretty",
+            one_of(&["true", "false"]),
+            "Accepted and ignored",
+            "可传入，但不影响结果",
+        ),
+        parameter(
+            "fhir-mode",
+            "mode",
+            one_of(&["full", "normative", "terminology"]),
+            "Accepted; the full statement is always returned",
+            "可传入，但始终返回完整的能力声明",
+        ),
+        parameter(
+            "fhir-id",
+            "_id",
+            matching("^[A-Za-z0-9.-]{1,64}$"),
+            "The id of one resource; cannot be combined with other filters",
+            "单个资源的 ID；不可与其他筛选条件同用",
+        ),
+        parameter(
             "fhir-count",
             "_count",
             json!({ "type": "integer", "minimum": 0, "maximum": u32::MAX, "default": 50 }),
-            "The number of resources in a page, at most 500",
-            "每页资源数，至多 500",
+            "The number of resources in a page, at most 500; 0 returns only the total",
+            "每页资源数，至多 500；为 0 时只返回总数",
         ),
         parameter(
             "fhir-cursor",
@@ -232,6 +247,13 @@ pub(super) fn components() -> Map<String, Value> {
         (String::from(key), value)
     };
     all().into_iter().map(component).collect()
+}
+
+/// The schema of a form with these parameters.
+pub(super) fn form(keys: &[&str]) -> Value {
+    let fields = all().into_iter().filter(|field| keys.contains(&field.key));
+    let properties: Value = fields.map(|field| (field.name, field.schema)).collect();
+    json!({ "type": "object", "properties": properties })
 }
 
 /// A reference to a parameter.

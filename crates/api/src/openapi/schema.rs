@@ -1,20 +1,6 @@
-//! Words for the forms of values, which give schemas (JSON Schema 2020-12).
+//! Builds the JSON Schemas of URL parameters and of messages that other standards define.
 
 use serde_json::{Map, Value, json};
-
-/// Schemas with their names.
-pub(super) type Named = Vec<(&'static str, Value)>;
-
-/// One of the words of a vocabulary of the ledger.
-macro_rules! names {
-    ($vocabulary:ty) => {
-        $crate::openapi::schema::one_of(
-            &<$vocabulary>::ALL.iter().map(|word| word.name()).collect::<Vec<_>>(),
-        )
-    };
-}
-
-pub(super) use names;
 
 /// A reference to a named schema.
 pub(super) fn named(name: &str) -> Value {
@@ -44,13 +30,10 @@ pub(super) fn count() -> Value {
     json!({ "type": "integer", "minimum": 0 })
 }
 
-/// A time in milliseconds since 1970.
-pub(super) fn time_ms() -> Value {
-    named("TimeMs")
-}
-
-pub(super) fn flag() -> Value {
-    json!({ "type": "boolean" })
+/// Milliseconds since 1970, or an RFC 3339 time.
+pub(super) fn time() -> Value {
+    let date = json!({ "type": "string", "format": "date-time", "pattern": "^(19[7-9]|[2-9])" });
+    either([matching("^[0-9]{1,15}$"), date])
 }
 
 /// A value of any form, for parts that belong to other documents.
@@ -62,21 +45,12 @@ pub(super) fn one_of(names: &[&str]) -> Value {
     json!({ "type": "string", "enum": names })
 }
 
-pub(super) fn nullable(schema: Value) -> Value {
-    json!({ "anyOf": [schema, { "type": "null" }] })
-}
-
 pub(super) fn either(schemas: impl IntoIterator<Item = Value>) -> Value {
     json!({ "anyOf": schemas.into_iter().collect::<Vec<_>>() })
 }
 
 pub(super) fn list(items: Value) -> Value {
     json!({ "type": "array", "items": items })
-}
-
-/// An object with arbitrary names.
-pub(super) fn map(values: Value) -> Value {
-    json!({ "type": "object", "additionalProperties": values })
 }
 
 /// An object. A name that ends with `?` may be missing.

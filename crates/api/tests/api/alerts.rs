@@ -69,6 +69,9 @@ fn an_alert_names_its_events_and_is_acknowledged_and_settled_by_a_freeze() {
     assert_eq!(alert["about"], about.to_string());
     let path = format!("/api/v1/alerts/{}", alert["id"].as_str().unwrap());
     server.until("it has the last event", || server.ok(&path)["total"] == 4);
+    let description = crate::description::Description::fetch(&server);
+    description.check("get", "/api/v1/alerts", &server.get("/api/v1/alerts"));
+    description.check("get", "/api/v1/alerts/{id}", &server.get(&path));
     let whole = server.ok(&path);
     assert_eq!(whole["events"].as_array().unwrap().len(), 4);
     assert_eq!(whole["events"][0]["kind"], "transaction.refused");

@@ -24,6 +24,7 @@ use crate::x509::{CertificateDer, X509};
 ///
 /// See `docs/spec/certificates.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AdmitIssuer {
     /// Its certificate.

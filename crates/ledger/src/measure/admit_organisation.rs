@@ -27,6 +27,7 @@ use crate::state::validators::SeatClaim;
 ///
 /// See `docs/spec/organisations.md` and `docs/spec/validators.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct AdmitOrganisation {
     /// The name on the ledger.

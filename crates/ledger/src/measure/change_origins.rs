@@ -26,6 +26,7 @@ use crate::state::charter::Charter;
 ///
 /// See `docs/spec/parameters.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ChangeOrigins {
     /// All additional origins.

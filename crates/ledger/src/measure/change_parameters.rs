@@ -23,6 +23,7 @@ use crate::state::parameters::{Parameter, ParameterRefusal, Parameters};
 ///
 /// See `docs/spec/parameters.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ChangeParameters {
     /// New values by name.

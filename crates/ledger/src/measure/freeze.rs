@@ -27,6 +27,7 @@ use crate::state::organisation::Organisation;
 ///
 /// See `docs/spec/governance.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Freeze {
     /// The object to freeze.

@@ -18,6 +18,7 @@ use crate::state::issuer::Issuer;
 ///
 /// See `docs/spec/certificates.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct RemoveIssuer {
     /// The authority.

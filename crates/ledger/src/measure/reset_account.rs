@@ -21,6 +21,7 @@ use crate::state::account::{Account, KeySet};
 ///
 /// See `docs/spec/accounts.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ResetAccount {
     /// The account.

@@ -18,6 +18,7 @@ use crate::refusal::fact;
 ///
 /// See `docs/spec/certificates.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct RevokeCertificate {
     /// The certificate record of the key.

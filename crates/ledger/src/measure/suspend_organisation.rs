@@ -21,6 +21,7 @@ use crate::state::organisation::Status;
 ///
 /// See `docs/spec/organisations.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SuspendOrganisation {
     /// The organisation.

@@ -17,6 +17,7 @@ use crate::state::freeze::FreezeRefusal;
 ///
 /// See `docs/spec/governance.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Unfreeze {
     /// The object to unfreeze.

@@ -18,6 +18,7 @@ use crate::state::validators::SeatRefusal;
 ///
 /// See `docs/spec/validators.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct UnseatValidator {
     /// The organisation of the validator.

@@ -1,7 +1,7 @@
 //! Accesses to releases.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Record;
 use super::key::Domain;
@@ -9,7 +9,8 @@ use crate::id::{AccessId, AccountId, OrganisationId, ReleaseId};
 use crate::refusal::refusals;
 
 /// A granted access.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Access {
     /// The release.
     pub release: ReleaseId,

@@ -15,7 +15,8 @@ use crate::refusal::refusals;
 use crate::role::{Capacity, KeyUse};
 
 /// An account. Its id comes from its first key and never changes, but its keys can.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Account {
     /// The organisation that it acts for. For a patient, this is the hospital that enrolled them.
     pub organisation: OrganisationId,
@@ -43,6 +44,7 @@ impl Record for Account {
 
 /// The keys of an account: 1 to 8, at least one of them a master key.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct KeySet(BTreeMap<PublicKey, KeyUse>);
 
 // The name in version 0.1, for programs that still use it.

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::{self, Domain, Key};
 use super::{Missing, State};
@@ -18,7 +18,11 @@ use crate::refusal::refusals;
 use crate::role::vocabulary;
 
 /// The book of a contract with a tariff.
-#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(inline))]
 pub struct Book {
     /// The balances of recipients.
     pub balances: BTreeMap<OrganisationId, Balance>,
@@ -33,8 +37,18 @@ pub struct Book {
 
 /// The balance of a recipient under a contract, in fen.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    BorshSerialize,
+    BorshDeserialize,
+    Serialize,
+    Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Balance {
     /// The sum that the clearer has received from the recipient, less refunds.
     pub paid_in: u64,
@@ -43,7 +57,10 @@ pub struct Balance {
 }
 
 /// The earnings from the uses of a period.
-#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Period {
     /// The number, counted from 1.
     pub number: u64,
@@ -63,8 +80,18 @@ pub struct Period {
 
 /// The part of the patients of one hospital.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    BorshSerialize,
+    BorshDeserialize,
+    Serialize,
+    Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct PatientsPart {
     /// The amount in fen: the sum of the pools.
     pub fen: u64,

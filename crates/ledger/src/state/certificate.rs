@@ -4,7 +4,7 @@
 //! look-ups: the certificate of the signing key, and whether its issuer is still admitted.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::issuer::{Issuer, IssuerRefusal};
 use super::key::{self, Domain, Key};
@@ -23,7 +23,8 @@ use crate::x509::{Serial, check_time};
 
 /// The certificate of an account's key that was registered last. Earlier certificates are earlier
 /// versions.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Certificate {
     /// The account that has the key.
     pub account: AccountId,
@@ -46,7 +47,10 @@ pub struct Certificate {
 }
 
 /// The revocation of a certificate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Revocation {
     /// The height of the revocation.
     pub since: u64,

@@ -1,7 +1,7 @@
 //! Challenges: an auditor draws rows of a release, and records the result.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Record, State, Versioned};
@@ -11,7 +11,8 @@ use crate::refusal::refusals;
 use crate::role::vocabulary;
 
 /// A challenge.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Challenge {
     /// The release.
     pub release: ReleaseId,

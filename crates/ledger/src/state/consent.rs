@@ -1,7 +1,7 @@
 //! Consents: the permissions and denials of patients.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Missing, Record, State};
@@ -12,7 +12,8 @@ use crate::vocabulary::provision::cover;
 use crate::vocabulary::{Effect, Provision, Provisions, Use};
 
 /// A consent of a patient.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Consent {
     /// The patient's handle.
     pub patient: AccountId,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use borsh::io::{Read, Result as IoResult, Write};
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Record, State, Versioned};
@@ -15,7 +15,8 @@ use crate::role::vocabulary;
 use crate::terms::{ReleaseModel, Terms};
 
 /// A contract.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Contract {
     /// The publisher.
     pub organisation: OrganisationId,

@@ -22,6 +22,7 @@ pub type RevocationBytes = OpaqueBytes<REVOCATION_BYTES, REVOCATION_BYTES>;
 
 /// A hospital's key for credentials. Each revocation is a version.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub struct CredentialKey {
     /// The key.

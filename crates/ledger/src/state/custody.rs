@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Record, State, Versioned};
@@ -28,7 +28,8 @@ pub type CommitteePayload = OpaqueBytes<1, 12_288>;
 pub type OneTimeKeys = BTreeMap<OrganisationId, Digest>;
 
 /// A version of an object in custody.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Custody {
     /// The owner.
     pub organisation: OrganisationId,
@@ -67,7 +68,8 @@ impl Record for Retirement {
 }
 
 /// A granted request for the key of an object.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct KeyRequest {
     /// The object.
     pub object: CustodyId,
@@ -92,7 +94,8 @@ impl Record for KeyRequest {
 }
 
 /// A member's partial key.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Partial {
     /// The key request.
     pub request: Digest,

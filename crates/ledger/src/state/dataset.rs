@@ -14,7 +14,8 @@ use crate::refusal::FactValue;
 use crate::role::vocabulary;
 
 /// A version of a dataset, as its owner committed to it.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Dataset {
     /// The owner.
     pub organisation: OrganisationId,
@@ -32,6 +33,7 @@ impl Record for Dataset {
 /// The fingerprint of a dataset. Every change, removal or addition in the data leads to another
 /// fingerprint.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Fingerprint {
     /// Root of the Merkle tree over keyed leaves of the records, in source order.

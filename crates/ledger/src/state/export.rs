@@ -15,6 +15,8 @@ use crate::role::vocabulary;
 
 /// The rule of export that regulators have put in force.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "ExportRule"))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Regime {
     /// The numbers of persons from which a route is needed.
@@ -36,6 +38,7 @@ impl Record for Regime {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Thresholds {
     /// Persons from whom on a standard contract or a certification is needed.
@@ -78,7 +81,8 @@ impl Route {
 }
 
 /// The papers with which a hospital may send data to one recipient abroad.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Filing {
     /// The owner of the data.
     pub exporter: OrganisationId,
@@ -124,8 +128,18 @@ impl Filing {
 /// The persons whose data an organisation has sent abroad in a year, to whomever. Earlier versions
 /// have the earlier years.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    BorshSerialize,
+    BorshDeserialize,
+    Serialize,
+    Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Outflow {
     /// The year, in Beijing.
     pub year: u64,

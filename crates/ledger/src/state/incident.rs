@@ -1,7 +1,7 @@
 //! Incidents. The ledger determines which organisation is liable, and for which act.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Record;
 use super::key::Domain;
@@ -10,7 +10,8 @@ use crate::refusal::refusals;
 use crate::role::vocabulary;
 
 /// An incident.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Incident {
     /// The cause.
     pub cause: IncidentCause,

@@ -1,7 +1,7 @@
 //! Issuers: certification authorities that the members accept.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Record;
 use super::certificate::CertificateRefusal;
@@ -14,7 +14,8 @@ use crate::x509::X509;
 
 /// A certification authority. Its id is the SHA-256 fingerprint of its certificate. The certificate
 /// itself is in the genesis or in the proposal.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Issuer {
     /// Its common name, for people.
     pub name: BoundedText<200>,

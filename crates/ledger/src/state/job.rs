@@ -44,7 +44,8 @@ pub const MAX_ROUNDS: u32 = 1200;
 const VOID: Digest = Digest([0; 32]);
 
 /// The question of a job. It never changes, so it is apart from the [`Job`].
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct JobQuestion {
     /// The text. The ledger does not interpret it.
     pub text: String,
@@ -56,7 +57,8 @@ impl Record for JobQuestion {
 }
 
 /// The state of a job.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Job {
     /// The one-time key to which the answer is sealed.
     pub reader: Digest,
@@ -103,6 +105,7 @@ impl Record for Job {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Joined {
     /// The key to which messages for it are sealed.
@@ -119,6 +122,7 @@ pub struct Joined {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Answered {
     /// Of the sealed message for the requester.
@@ -130,7 +134,10 @@ pub struct Answered {
 }
 
 /// The end of a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum JobEnd {
     /// The requester has an answer.

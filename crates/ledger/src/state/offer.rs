@@ -17,6 +17,7 @@ pub const MAX_TERM_MS: u64 = 30 * 86_400_000;
 
 /// The terms of an offer.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct OfferTerms {
     /// The hospital whose credentials count.
@@ -42,6 +43,7 @@ impl OfferTerms {
 
 /// An offer. Its id is that of the transaction that made it.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Offer {
     /// The organisation that asks.
@@ -54,6 +56,7 @@ pub struct Offer {
 
 /// A proof that the nodes have accepted.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Proven {
     /// The transaction that holds it.

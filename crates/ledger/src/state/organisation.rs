@@ -1,7 +1,7 @@
 //! Organisations: the members of the consortium.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Record;
 use super::key::Domain;
@@ -12,7 +12,8 @@ use crate::role::{Role, vocabulary};
 pub type OrganisationName = BoundedText<120>;
 
 /// A member of the consortium.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Organisation {
     /// Its name.
     pub name: OrganisationName,
@@ -40,6 +41,7 @@ impl Record for Organisation {
 
 vocabulary! {
     /// Whether an organisation takes part.
+    #[cfg_attr(feature = "schema", schemars(rename = "OrganisationStatus"))]
     Status {
         /// It does.
         Active = 0, "active", "正常";

@@ -22,6 +22,7 @@ macro_rules! parameters {
     ) => {
         /// The parameters in force. A change takes effect in the block after its decision (PAR-2).
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
         #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
         pub struct Parameters {
             $(#[doc = $doc] pub $field: u64,)*
@@ -38,6 +39,7 @@ macro_rules! parameters {
             Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, BorshSerialize,
             BorshDeserialize, Serialize, Deserialize,
         )]
+        #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
         #[borsh(use_discriminant = true)]
         #[repr(u8)]
         pub enum Parameter {

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::account::{Account, KeySet};
 use super::key::{self, Domain};
@@ -20,7 +20,8 @@ use crate::public_key::PublicKey;
 use crate::refusal::refusals;
 
 /// A patient of a hospital.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Patient {
     /// The hospital that enrolled them.
     pub organisation: OrganisationId,
@@ -42,7 +43,8 @@ pub struct Patient {
 pub type Guardians = BoundedSet<AccountId, 0, 4>;
 
 /// Whether a patient's wallet is bound.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Enrolment {
     /// The enrolment code can be used until this time, in milliseconds since 1970.
@@ -55,7 +57,8 @@ pub enum Enrolment {
 }
 
 /// The requested replacement of a key.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Recovery {
     /// The wallet's new key.
     pub key: PublicKey,

@@ -1,7 +1,7 @@
 //! Proposals, on which members vote.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::{self, Domain};
 use super::{Missing, Record, State};
@@ -10,7 +10,8 @@ use crate::measure::Measure;
 use crate::refusal::Refusal;
 
 /// A measure with the votes on it.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Proposal {
     /// The measure.
     pub measure: Measure,
@@ -35,7 +36,8 @@ impl Record for Proposal {
 }
 
 /// The vote of an organisation.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Ballot {
     /// The organisation that votes.
     pub organisation: OrganisationId,
@@ -48,7 +50,9 @@ pub struct Ballot {
 }
 
 /// The outcome of a proposal.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "ProposalOutcome"))]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
     /// It can be voted on until it expires.

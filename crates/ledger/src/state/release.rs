@@ -13,6 +13,7 @@ use crate::refusal::refusals;
 
 /// The custodian's figures of a release.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Figures {
     /// The version of the dataset that was read.
@@ -51,7 +52,8 @@ pub struct Figures {
 }
 
 /// A release of a dataset for a request.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Release {
     /// The request.
     pub request: RequestId,

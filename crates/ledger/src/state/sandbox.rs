@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Missing, Record, State, Versioned};
@@ -14,7 +14,9 @@ use crate::role::vocabulary;
 use crate::terms::{Sandbox, Terms};
 
 /// A regulator's supervision of a contract in a sandbox.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "Sandbox"))]
 pub struct Supervision {
     /// The regulator that runs it.
     pub regulator: OrganisationId,
@@ -35,8 +37,18 @@ impl Record for Supervision {
 
 /// An organisation in a sandbox, and what it has done there.
 #[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize,
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    BorshSerialize,
+    BorshDeserialize,
+    Serialize,
+    Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Participant {
     /// Whether it is enrolled now.
     pub enrolled: bool,
@@ -49,7 +61,10 @@ pub struct Participant {
 }
 
 /// The end of a sandbox.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct End {
     /// The regulator's finding.
     pub finding: Finding,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::book::PatientsPart;
 use super::key::Domain;
@@ -14,7 +14,8 @@ use crate::id::{ContractId, Digest, OrganisationId};
 use crate::refusal::refusals;
 
 /// A closed period of a contract. Its amounts never change.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Settlement {
     /// The contract.
     pub contract: ContractId,

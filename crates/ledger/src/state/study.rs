@@ -63,6 +63,7 @@ impl Record for Study {
 
 /// The terms that a study's hospitals agree to.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct StudyTerms {
     /// The hospitals, each with the most evaluations that it may ask for in all, or the most
@@ -78,6 +79,7 @@ pub struct StudyTerms {
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Contribution {
     /// The number of people that were counted.

@@ -1,7 +1,7 @@
 //! Tariffs: how the price of a contract is paid.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Record, State, Versioned};
@@ -11,7 +11,8 @@ use crate::refusal::refusals;
 use crate::role::vocabulary;
 
 /// The annex of a contract that makes the ledger charge its uses.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Tariff {
     /// The organisation whose bank account receives and pays the money.
     pub clearer: OrganisationId,

@@ -4,7 +4,7 @@
 //! can be proven that none follows the last.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Record;
 use super::key::Domain;
@@ -12,7 +12,8 @@ use crate::id::{AccountId, Digest, ObjectRef, OrganisationId};
 use crate::role::vocabulary;
 
 /// A note about an object.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TrailEntry {
     /// The account that added the note.
     pub actor: AccountId,

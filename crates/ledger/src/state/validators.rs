@@ -122,6 +122,7 @@ pub struct Seat {
 
 /// A seat that the holder of a key claims.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct SeatClaim {
     /// The key that is to sign votes.
@@ -130,6 +131,7 @@ pub struct SeatClaim {
     pub address: Address,
     /// That key's signature over [`possession_digest`](crate::signature::possession_digest).
     #[serde(with = "hex_signature")]
+    #[cfg_attr(feature = "schema", schemars(with = "String"))]
     pub possession: [u8; 64],
 }
 
@@ -166,7 +168,8 @@ impl Roster {
 }
 
 /// The validators of an epoch. A block needs more than two thirds of them.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ValidatorSet {
     /// The epoch, counted from 0.
     pub epoch: u64,
@@ -188,7 +191,8 @@ impl ValidatorSet {
 }
 
 /// One validator.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Validator {
     /// The organisation that it belongs to.
     pub organisation: OrganisationId,

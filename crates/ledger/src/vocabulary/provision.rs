@@ -58,6 +58,7 @@ impl Commerce {
 
 /// A single permission or denial of a consent.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Provision {
     /// Whether it permits or denies.

@@ -13,6 +13,7 @@ use crate::role::Role;
 /// Organisations by role or by name. An organisation is a recipient if its role or its name is
 /// listed. There is at least one entry, and at most 32 names.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Recipients {
     roles: BTreeSet<Role>,
     organisations: BTreeSet<OrganisationId>,
@@ -66,6 +67,16 @@ impl Recipients {
             return Err(RecipientsError { found, max: Recipients::MAX });
         }
         Ok(Recipients { roles, organisations })
+    }
+
+    /// The roles whose organisations are all included.
+    pub fn roles(&self) -> &BTreeSet<Role> {
+        &self.roles
+    }
+
+    /// The organisations that are included by name.
+    pub fn organisations(&self) -> &BTreeSet<OrganisationId> {
+        &self.organisations
     }
 
     /// Whether an organisation with this role is a recipient.

@@ -27,7 +27,7 @@
 use std::{collections::BTreeSet, sync::Mutex};
 
 use medveil_ledger::{
-    AccountId, Canonical as _, ChainId, Digest, OrganisationId, PublicKey, Signature,
+    AccountId, Canonical as _, Digest, OrganisationId, PublicKey, Signature,
     role::Capacity,
     signature::{ed25519, sm2},
     state::{
@@ -35,12 +35,10 @@ use medveil_ledger::{
         organisation::{Organisation, Status},
     },
 };
+pub use medveil_protocol::custody::{Line, REQUEST_HEADER};
 
 use super::lock;
 use crate::{Node, read::ReadError};
-
-/// The header of a request.
-pub const REQUEST_HEADER: &str = "medveil-request";
 
 /// The header of an answer.
 pub const ANSWER_HEADER: &str = "medveil-answer";
@@ -50,21 +48,6 @@ const WINDOW_MS: u64 = 60_000;
 
 /// The greatest number of requests that are remembered.
 const REMEMBERED: usize = 200_000;
-
-/// The signed parts of a request.
-#[derive(Clone, Copy, Debug)]
-pub struct Line<'a> {
-    /// The chain.
-    pub chain: ChainId,
-    /// The method, such as `GET`.
-    pub method: &'a str,
-    /// The path with its query.
-    pub path: &'a str,
-    /// The organisation to whose node the request goes.
-    pub receiver: OrganisationId,
-    /// The body.
-    pub body: &'a [u8],
-}
 
 /// The header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,39 +123,6 @@ pub enum AuthError {
     /// The state cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-}
-
-impl Line<'_> {
-    /// The digest that is signed.
-    pub fn digest(&self, time_ms: u64, nonce: &[u8; 16]) -> Digest {
-        let hash = |bytes: &[u8]| Digest::of("medveil/http-part/1", &[bytes]).0;
-        let (method, path) = (hash(self.method.as_bytes()), hash(self.path.as_bytes()));
-        let (body, time) = (hash(self.body), time_ms.to_be_bytes());
-        let parts: [&[u8]; 7] =
-            [&self.chain.0, &method, &path, self.receiver.padded(), &time, nonce, &body];
-        Digest::of("medveil/http-request/1", &parts)
-    }
-
-    /// Returns the header of this request and the signed digest. `sign` signs a digest and returns
-    /// its key with the signature.
-    ///
-    /// # Errors
-    /// The errors of `sign`.
-    pub fn sign<E>(
-        &self,
-        account: AccountId,
-        time_ms: u64,
-        nonce: [u8; 16],
-        sign: impl FnOnce(Digest) -> Result<(PublicKey, Signature), E>,
-    ) -> Result<(String, Digest), E> {
-        let digest = self.digest(time_ms, &nonce);
-        let (key, signature) = sign(digest)?;
-        let (signature, nonce) = (hex::encode(signature.encode()), hex::encode(nonce));
-        let text = format!(
-            "account={account}; key={key}; time={time_ms}; nonce={nonce}; signature={signature}"
-        );
-        Ok((text, digest))
-    }
 }
 
 impl RequestHeader {

@@ -2,52 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_ledger::{CustodyId, OrganisationId};
+use medveil_protocol::custody::{CheckResults, ObjectHealth, ShardHealth};
 use medveil_vault::{
     envelope::Subject,
     upkeep::{Damage, Health, Status},
 };
-use serde::{Deserialize, Serialize};
 
 use super::{
     peers::{self, object},
     shard_exchange::blocking,
-    shards::{ShardCheck, ShardError, Shards},
+    shards::{ShardError, Shards},
 };
-
-/// The reports of the members about an object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ObjectHealth {
-    /// The object.
-    pub object: CustodyId,
-    /// Its version.
-    pub version: u64,
-    /// The number of plaintext bytes.
-    pub length: u64,
-    /// The number of shards that restore it.
-    pub needed: u8,
-    /// The condition: `whole`, `degraded`, `critical` or `lost`.
-    pub status: String,
-    /// The number of further shards that can be lost, whichever they are.
-    pub spare: i16,
-    /// The condition of each shard.
-    pub shards: Vec<ShardHealth>,
-}
-
-/// A holder's report about a shard.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShardHealth {
-    /// The shard.
-    pub shard: u8,
-    /// The member that holds it.
-    pub holder: Option<OrganisationId>,
-    /// The number of segments that the holder has.
-    pub good: u64,
-    /// The number of segments in the shard.
-    pub segments: u64,
-    /// The reason if there is no report.
-    pub problem: Option<String>,
-}
 
 impl Shards<'_> {
     /// Asks all holders for the condition of their shards of an object.
@@ -115,10 +80,7 @@ impl Shards<'_> {
     ///
     /// # Errors
     /// [`ShardError`] if the ledger or the manifest cannot be read.
-    pub async fn repair(
-        &self,
-        subject: &Subject,
-    ) -> Result<BTreeMap<OrganisationId, Result<ShardCheck, String>>, ShardError> {
+    pub async fn repair(&self, subject: &Subject) -> Result<CheckResults, ShardError> {
         let custody = self.0;
         let known = custody.ledger_facts(subject).await?;
         let manifest = self.any_manifest(subject).await?;

@@ -19,14 +19,13 @@
 //! |---|---|
 //! | [`auth`] | signatures of requests between members |
 //! | `ceremony`, [`session`] | making the committee's key over the ledger |
-//! | `client`, `local_client` | the interface of owners and readers; its form within a node |
+//! | `local_client` | the [`CustodyClient`] of owners and readers within a node |
 //! | `deposit`, `fetch` | putting objects into custody, and fetching them |
 //! | `progress`, `error` | the state files of both, which survive interruptions; their errors |
 //! | `health` | the number of further losses that an object can bear |
 //! | `job_messages` | the sealed messages of jobs, on their way between members |
 //! | `peers` | requests to other members' nodes |
 //! | `release`, `release_list` | partials for granted requests; the keys that may be released |
-//! | `roster` | the committee, with the organisation of each member |
 //! | `secrets` | this member's key, share and seeds |
 //! | `shards`, `shard_exchange` | the shards of this member; access to those of the others |
 //! | `studies`, `evaluation`, `sums` | making the keys of studies; using this member's shares |
@@ -34,7 +33,6 @@
 
 pub mod auth;
 mod ceremony;
-mod client;
 mod deposit;
 mod error;
 mod evaluation;
@@ -46,7 +44,6 @@ mod peers;
 mod progress;
 mod release;
 mod release_list;
-mod roster;
 mod secrets;
 pub mod session;
 mod shard_exchange;
@@ -84,25 +81,27 @@ use zeroize::Zeroizing;
 
 use crate::{Agent, Refusal, clock, config, files::create_private};
 
-pub use client::{CustodyClient, CustodyClientError, Offered};
 pub use deposit::{Deposit, Deposited, deposit};
 pub use error::CustodyError;
 pub use evaluation::EvaluationError;
 pub use fetch::{Fetch, Fetched, fetch};
-pub use health::ObjectHealth;
 pub use job_messages::MessageError;
 pub use local_client::LocalCustodyClient;
+pub use medveil_protocol::custody::{
+    CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster, ShardCheck,
+};
 pub use peers::PeerError;
-pub use roster::Roster;
-pub use shards::{ShardCheck, ShardError, Shards};
+pub use shards::{ShardError, Shards};
 pub use studies::StudyError;
 
 // The names in version 0.1, for programs written against it.
 pub use {
-    client::{CustodyClient as Desk, CustodyClientError as DeskError},
     deposit::{Deposit as Keep, Deposited as Kept, deposit as keep},
     local_client::LocalCustodyClient as LocalDesk,
-    shards::{ShardCheck as Checked, ShardError as KeepingError, Shards as Shelf},
+    medveil_protocol::custody::{
+        CustodyClient as Desk, CustodyClientError as DeskError, ShardCheck as Checked,
+    },
+    shards::{ShardError as KeepingError, Shards as Shelf},
 };
 
 use auth::{AuthError, Caller, Line, Nonces};

@@ -35,7 +35,7 @@ use medveil_vault::{
     committee::ceremony::{Answers, Ceremony, Closing, Deal, Guilt, Join, Phase},
 };
 
-use super::roster::Roster;
+use super::Roster;
 
 /// The greatest number of heights for announcements.
 pub const ANNOUNCE: u64 = 60;

@@ -17,6 +17,7 @@ use medveil_ledger::{
     CustodyId, ObjectRef, OrganisationId, Slug, Versioned,
     state::{custody::Custody as Registered, destruction::Destruction},
 };
+use medveil_protocol::custody::ShardCheck;
 use medveil_vault::{
     Canonical as _, Digest, ObjectId,
     envelope::Subject,
@@ -108,27 +109,6 @@ pub enum ShardError {
     /// The holder returned an error.
     #[error(transparent)]
     Peer(#[from] PeerError),
-}
-
-/// The result of the last check of an object here.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShardCheck {
-    /// The shard that this member should hold.
-    pub shard: Option<u8>,
-    /// The number of segments in the shard.
-    pub segments: u64,
-    /// The number of segments that are stored here and, if they were read, right.
-    pub good: u64,
-    /// The number of segments that were rebuilt from other members' shards.
-    pub repaired: u64,
-    /// The bytes that were read from other members for this.
-    pub fetched: u64,
-    /// The segments that are still lost or wrong.
-    pub missing: BTreeSet<u64>,
-    /// The time of the check, in milliseconds since 1970.
-    pub time_ms: u64,
-    /// The members whose pieces were wrong, with the faults.
-    pub wrong: BTreeMap<OrganisationId, String>,
 }
 
 /// Objects stored here that are not on the ledger yet.

@@ -15,10 +15,7 @@ use medveil_vault::{
 use tokio::{sync::mpsc, time::Instant};
 
 use super::{
-    Custody, lock,
-    peers::RemoteShards,
-    shard_exchange::blocking,
-    shards::{ShardCheck, ShardError},
+    Custody, ShardCheck, lock, peers::RemoteShards, shard_exchange::blocking, shards::ShardError,
     subject,
 };
 use crate::{

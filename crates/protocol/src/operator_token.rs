@@ -15,7 +15,7 @@ use std::{
 use medveil_ledger::Digest;
 use zeroize::Zeroizing;
 
-use crate::{files, refusal::Refusal};
+use crate::{refusal::Refusal, system};
 
 /// The bearer token of a node's operator: `SECRET@ADDRESS`.
 #[derive(Clone)]
@@ -49,7 +49,7 @@ impl OperatorToken {
         getrandom::fill(secret.as_mut_slice())
             .map_err(|error| fail(io::Error::other(error.to_string())))?;
         let text = Zeroizing::new(format!("{}@{address}", hex::encode(secret.as_slice())));
-        files::replace(&path, text.as_bytes()).map_err(fail)?;
+        system::replace(&path, text.as_bytes()).map_err(fail)?;
         Ok(Self { text, address, path })
     }
 

@@ -33,6 +33,7 @@ pub enum CustodyClientError {
 
 /// The answer of a member that should hold a shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Offered {
     /// The shard.
     pub shard: u8,

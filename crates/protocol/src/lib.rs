@@ -1,0 +1,94 @@
+//! What a Medveil node and its clients share: the requests and responses of the HTTP API, account
+//! keys, and the interfaces to the ledger and to custody.
+//!
+//! The node serialises these types, clients deserialise them, and the OpenAPI description is
+//! derived from them (feature `schema`). A response may gain members in a later version, so
+//! responses are `#[non_exhaustive]` and ignore unknown members.
+//!
+//! ```
+//! use medveil_ledger::state::export::Outflow;
+//! use medveil_protocol::Record;
+//!
+//! let json = r#"{"id": "hospital-1", "version": 2, "height": 40, "time_ms": null, "versions": 2,
+//!                "value": {"year": 2026, "ordinary": 120, "sensitive": 8}}"#;
+//! let outflow: Record<Outflow> = serde_json::from_str(json)?;
+//! assert_eq!(outflow.value.sensitive, 8);
+//! # Ok::<(), serde_json::Error>(())
+//! ```
+//!
+//! # Modules
+//! | module | subject |
+//! |---|---|
+//! | `record`, `list`, `proof`, `problem` | envelopes of responses; errors |
+//! | `block`, `transaction`, `event`, `audit` | the chain and its audit trails |
+//! | `request`, `patient`, `study`, `alert` | data requests, patients, studies, misuse alerts |
+//! | `session`, [`status`] | signing in; the node's own state |
+//! | [`custody`] | the custody interface, its messages and request signatures |
+//! | [`reader`] | reading the ledger's state by key |
+//! | `account_key`, [`keys`], `operator_token`, `refusal` | credentials, and their errors |
+//! | `message`, `system` | how messages are declared; the clock and atomic file writes |
+
+mod account_key;
+mod alert;
+mod audit;
+mod block;
+pub mod custody;
+pub mod enrolment;
+mod event;
+pub mod keys;
+mod list;
+mod message;
+mod operator_token;
+mod patient;
+mod problem;
+mod proof;
+pub mod reader;
+mod record;
+mod refusal;
+mod request;
+mod session;
+pub mod status;
+mod study;
+mod system;
+mod transaction;
+
+pub use account_key::{AccountKey, TokenPlace};
+pub use alert::{Alert, AlertDetail, Dismissal};
+pub use audit::{AuditEntry, AuditValue, Trail, TrailItem};
+pub use block::{Block, BlockSummary};
+pub use custody::{Committee, Partials};
+pub use event::Event;
+pub use list::List;
+pub use medveil_ledger::Facts;
+pub use message::Empty;
+pub use operator_token::OperatorToken;
+pub use patient::{Earning, Earnings, PatientConsents};
+pub use problem::Problem;
+pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
+pub use record::{
+    AccountRecord, BookBalance, Created, InForce, OutflowRecord, ProposalRecord, Record,
+    SandboxRecord, StateValue, TariffRecord, WithBook, WithNonce, WithRecords, WithStatus,
+    WithThisYear,
+};
+pub use refusal::Refusal;
+pub use request::{
+    DatasetDelivery, Delivery, DeliveryStatus, Forecast, ForecastRequest, RequestRecord,
+    WithDelivery,
+};
+pub use session::{
+    Passkey, Session, SessionChallenge, SessionToken, SignIn, Visitor, session_digest,
+};
+pub use status::{Liveness, NodeStatus, Notice, Readiness, Source};
+pub use study::{Study, StudyCeremony, StudyKey};
+pub use transaction::{
+    ActionFields, BatchError, BatchResult, BatchResults, Included, Outcome, Refused, Submission,
+    Transaction, TransactionState, Waiting,
+};
+
+/// Shared with the other crates of this workspace. Not a stable interface.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::message::Message;
+    pub use crate::refusal::line_at;
+    pub use crate::system::{now_ms, replace};
+}
