@@ -34,12 +34,16 @@ impl Submitter for SignerWithConsole<'_> {
     }
 
     fn carry_out(&self, action: Action) -> Result<Value, CustodyClientError> {
-        self.signer.act(action, self.console).map_err(|failure| match failure {
-            Failure::Coded(_, message) => CustodyClientError::Unreachable(message.to_string()),
-            Failure::Refused(detail) | Failure::OtherVersion(detail) | Failure::Final(detail) => {
-                CustodyClientError::Refused { code: "ledger".into(), detail }
+        self.signer.act(action, self.console).map(|receipt| receipt.json).map_err(|failure| {
+            match failure {
+                Failure::Refused(detail)
+                | Failure::OtherVersion(detail)
+                | Failure::Final(detail) => {
+                    CustodyClientError::Refused { code: "ledger".into(), detail }
+                }
+                Failure::Unusable(what) => CustodyClientError::Unreachable(what),
+                Failure::Coded(_, message) => CustodyClientError::Unreachable(message.to_string()),
             }
-            Failure::Unusable(what) => CustodyClientError::Unreachable(what),
         })
     }
 }

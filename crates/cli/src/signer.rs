@@ -5,11 +5,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_client::{AccountState, Client, Delay, RuleRefusal, SignerError};
-use medveil_ledger::{AccountId, Action, ChainId, Genesis};
+use medveil_ledger::{AccountId, Action, ChainId, Digest, Genesis};
 use medveil_node::AccountKey;
+use medveil_protocol::{Included, Refused, TransactionState, Waiting};
 use serde_json::{Value, json};
 
 use crate::command::consortium::evidence::genesis;
+use crate::command::consortium::output::decode;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -111,7 +113,7 @@ impl Signer {
     ///
     /// # Errors
     /// Not accepted, not included in time, or refused by a rule.
-    pub fn act(&self, action: impl Into<Action>, console: &Console) -> Result<Value, Failure> {
+    pub fn act(&self, action: impl Into<Action>, console: &Console) -> Result<Receipt, Failure> {
         let answer = self.ask(action, console)?;
         match refusal(&answer, console) {
             Some(refused) => Err(refused),
@@ -123,7 +125,7 @@ impl Signer {
     ///
     /// # Errors
     /// Not accepted, or not included in time.
-    pub fn ask(&self, action: impl Into<Action>, console: &Console) -> Result<Value, Failure> {
+    pub fn ask(&self, action: impl Into<Action>, console: &Console) -> Result<Receipt, Failure> {
         let tell_delay = |Delay { id, expires, height }: Delay<'_>| {
             console.note(match console.lang() {
                 Lang::En => format!(
@@ -135,9 +137,36 @@ impl Signer {
         };
         let answer = match self.wait {
             true => self.signer.submit_and_wait(action, tell_delay),
-            false => self.signer.submit(action).map(|id| json!({ "id": id, "status": "waiting" })),
+            false => self.signer.submit(action).map(|id| json!(id.parse().map(Waiting::new).ok())),
         };
-        answer.map_err(|error| error.failure(console))
+        Receipt::new(answer.map_err(|error| error.failure(console))?, console)
+    }
+}
+
+/// A node's answer about a submitted transaction.
+pub struct Receipt {
+    pub id: Digest,
+    /// `None` while the transaction waits for a block.
+    pub included: Option<Included>,
+    /// The whole answer, which `--json` prints.
+    pub json: Value,
+}
+
+impl Receipt {
+    pub fn new(json: Value, console: &Console) -> Result<Self, Failure> {
+        let (id, included) = match decode::<TransactionState<Included>>(&json, console)? {
+            TransactionState::Final(included) => (included.id, Some(included)),
+            _ => (decode::<Waiting>(&json, console)?.id, None),
+        };
+        Ok(Self { id, included, json })
+    }
+
+    pub fn height(&self) -> Option<u64> {
+        self.included.as_ref().map(|included| included.height)
+    }
+
+    pub fn refused(&self) -> Option<&Refused> {
+        self.included.as_ref()?.outcome.refused()
     }
 }
 
@@ -151,27 +180,27 @@ impl Deref for Signer {
 
 /// The reason why a rule refused a final transaction, with its name and the compared values; `None`
 /// if it was carried out.
-pub fn refusal(answer: &Value, console: &Console) -> Option<Failure> {
-    RuleRefusal::of(answer).map(|refusal| SignerError::Refused(refusal).failure(console))
+pub fn refusal(answer: &Receipt, console: &Console) -> Option<Failure> {
+    RuleRefusal::of(&answer.json).map(|refusal| SignerError::Refused(refusal).failure(console))
 }
 
 /// Prints the outcome of a transaction. `said` describes the action in the user's language.
 pub fn done(
-    answer: &Value,
+    answer: &Receipt,
     extra: Value,
     said: &str,
     as_json: bool,
     console: &Console,
 ) -> Result<(), Failure> {
     if as_json {
-        let mut all = answer.clone();
+        let mut all = answer.json.clone();
         if let (Some(all), Some(extra)) = (all.as_object_mut(), extra.as_object()) {
             all.extend(extra.clone());
         }
         return console.json(&all);
     }
-    let id = answer["id"].as_str().unwrap_or("?");
-    match answer["height"].as_u64() {
+    let id = answer.id;
+    match answer.height() {
         Some(height) => console.print(match console.lang() {
             Lang::En => format!("{said}; final at height {height}, transaction {id}"),
             Lang::Zh => format!("{said}；已于高度 {height} 最终确认，交易 {id}"),

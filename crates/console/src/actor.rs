@@ -6,18 +6,20 @@
 //! sign-in first, so that people learn before they sign, and not afterwards, that it is for others.
 //! The ledger checks every transaction itself.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
 use medveil_ledger::{
     AccountId, OrganisationId, Text,
     action::action,
     role::{Authority, Capacity, Role},
+    state::{account::Account, organisation::Organisation},
 };
-use serde_json::Value;
+use medveil_protocol::{List, Record, Visitor};
 
 use crate::{
     names::Names,
     node::Problem,
-    parts,
     signing::unreadable,
     visit::{Fault, Look, Visit, parameters, part},
 };
@@ -38,10 +40,10 @@ const PAGES: usize = 10;
 impl Actor {
     /// For whom the visitor acts, if that is known.
     pub(crate) async fn find(visit: &Visit, chosen: &str) -> Result<Option<Self>, Fault> {
-        let session = visit.allowed("sessions/current").await?.unwrap_or_default();
-        if session["account"].is_string() {
-            let is_patient = session["roles"] == serde_json::json!(["patient"]);
-            return Ok(if is_patient { None } else { Some(Self::signed_in(visit, &session)?) });
+        if let Some(session) = visit.session().await? {
+            return (session.roles != ["patient"])
+                .then(|| Self::signed_in(visit, &session))
+                .transpose();
         }
         let Ok(organisation) = chosen.parse() else { return Ok(None) };
         let Some(accounts) = staff(visit, organisation).await? else { return Ok(None) };
@@ -55,16 +57,15 @@ impl Actor {
             en: "Sign in first, with the key that signs this",
             zh: "请先用签署此操作的密钥登录",
         };
-        let session = visit.allowed("sessions/current").await?.unwrap_or_default();
-        let Some(account) = session["account"].as_str() else {
+        let Some(session @ Visitor { account: Some(account), .. }) = visit.session().await? else {
             return Err(visit.fault(Problem::new(401, "access.sign_in", SIGN_IN)));
         };
-        let account = visit.get(format!("accounts/{}", part(account))).await?;
+        let account = visit.get::<Record<Account>>(format!("accounts/{account}")).await?;
         let actor = Self::signed_in(visit, &session)?;
-        let member = visit.get(format!("members/{}", part(actor.organisation.as_str()))).await?;
-        let role = word(&member["value"]["role"], Role::ALL, Role::name);
-        let capacity = word(&account["value"]["capacity"], Capacity::ALL, Capacity::name);
-        let (role, capacity) = role.zip(capacity).ok_or_else(|| unreadable(visit))?;
+        let member = visit
+            .get::<Record<Organisation>>(format!("members/{}", part(actor.organisation.as_str())))
+            .await?;
+        let (role, capacity) = (member.value.role, account.value.capacity);
         match action(name).and_then(|spec| refusal(spec.authority, role, capacity)) {
             Some(title) => Err(refused(visit, "authority.capacity", title)),
             None => Ok(actor),
@@ -72,11 +73,9 @@ impl Actor {
     }
 
     /// The account of a session.
-    fn signed_in(visit: &Visit, session: &Value) -> Result<Self, Fault> {
-        let read = |field: &str| session[field].as_str();
-        let account = read("account").and_then(|account| account.parse().ok());
-        let organisation = read("organisation").and_then(|organisation| organisation.parse().ok());
-        let (account, organisation) = account.zip(organisation).ok_or_else(|| unreadable(visit))?;
+    fn signed_in(visit: &Visit, session: &Visitor) -> Result<Self, Fault> {
+        let (account, organisation) =
+            session.account.zip(session.organisation).ok_or_else(|| unreadable(visit))?;
         Ok(Self { organisation, accounts: vec![account], is_signed_in: true })
     }
 
@@ -99,8 +98,8 @@ impl Actor {
     }
 
     /// Whether this is one of the organisations in a list.
-    pub(crate) fn is_among(&self, organisations: &Value) -> bool {
-        parts::items(organisations).iter().any(|it| *it == self.organisation.as_str())
+    pub(crate) fn is_among(&self, organisations: &BTreeSet<OrganisationId>) -> bool {
+        organisations.contains(&self.organisation)
     }
 }
 
@@ -128,11 +127,6 @@ pub(crate) fn refused(visit: &Visit, code: &str, title: Text<String>) -> Fault {
     visit.fault(Problem { title, ..problem })
 }
 
-/// The word of a vocabulary with this name.
-fn word<T: Copy>(name: &Value, all: &[T], name_of: impl Fn(T) -> &'static str) -> Option<T> {
-    all.iter().copied().find(|word| name == name_of(*word))
-}
-
 /// The accounts of people who act for an organisation; `None` if the visitor may not see them.
 async fn staff(
     visit: &Visit,
@@ -143,15 +137,16 @@ async fn staff(
     for _ in 0..PAGES {
         let path =
             format!("accounts?organisation={}&limit=500{cursor}", part(organisation.as_str()));
-        let Some(list) = visit.allowed(path).await? else { return Ok(None) };
-        let acts = [Capacity::Administrator, Capacity::Staff].map(Capacity::name);
-        let open = parts::items(&list).iter().filter(|account| {
-            let value = &account["value"];
-            value["closed"].is_null() && acts.iter().any(|capacity| value["capacity"] == *capacity)
+        let Some(list) = visit.allowed::<List<Record<Account>>>(path).await? else {
+            return Ok(None);
+        };
+        let acts = [Capacity::Administrator, Capacity::Staff];
+        let open = list.items.iter().filter(|account| {
+            let value = &account.value;
+            value.closed.is_none() && acts.contains(&value.capacity)
         });
-        accounts
-            .extend(open.filter_map(|account| account["id"].as_str()?.parse::<AccountId>().ok()));
-        let Some(next) = list["next"].as_str() else { break };
+        accounts.extend(open.filter_map(|account| account.id.parse::<AccountId>().ok()));
+        let Some(next) = list.next.as_deref() else { break };
         cursor = format!("&cursor={}", part(next));
     }
     Ok(Some(accounts))

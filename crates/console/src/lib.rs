@@ -27,12 +27,10 @@
 //! | `rehearsal` | what the ledger would say to them |
 //! | `reasons` | why it refuses, in plain words |
 //! | `records` | records of the ledger for which the API has no resource |
-//! | `enrolment_code` | codes with which patients bind their wallets |
 //! | `pages` | the pages, one file for each subject |
 //! | [`desk`] | pages for files on this machine, without a node |
 
 mod actor;
-mod enrolment_code;
 mod fields;
 mod form;
 mod names;

@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::{OrganisationId, state::organisation::Organisation};
+use medveil_protocol::Record;
 
-use crate::{
-    parts,
-    visit::{Fault, Language, Look, Visit, part},
-};
+use crate::visit::{Fault, Language, Look, Visit, part};
 
 /// The names of all members by their ids.
 #[derive(Default)]
@@ -17,10 +15,10 @@ pub(crate) struct Names(BTreeMap<String, String>);
 impl Names {
     /// Asks for the members.
     pub(crate) async fn ask(visit: &Visit) -> Result<Self, Fault> {
-        let members = visit.all("members", |_| true).await?;
-        let name = |member: &Value| {
-            let full = parts::text(&member["value"]["name"]);
-            (parts::text(&member["id"]), in_language(visit, &full).to_owned())
+        let members = visit.all::<Record<Organisation>>("members", |_| true).await?;
+        let name = |member: &Record<Organisation>| {
+            let full = member.value.name.to_string();
+            (member.id.clone(), in_language(visit, &full).to_owned())
         };
         Ok(Self(members.iter().map(name).collect()))
     }
@@ -36,9 +34,9 @@ impl Names {
     }
 
     /// A link to an organisation.
-    pub(crate) fn link(&self, id: &Value) -> Markup {
+    pub(crate) fn link(&self, id: impl Into<Option<OrganisationId>>) -> Markup {
         html! {
-            @match id.as_str() {
+            @match id.into().as_ref().map(OrganisationId::as_str) {
                 Some(id) => a href={ "/members/" (part(id)) } { bdi { (self.of(id)) } },
                 None => "–",
             }
@@ -46,9 +44,9 @@ impl Names {
     }
 
     /// Links to several organisations.
-    pub(crate) fn links<'a>(&self, ids: impl IntoIterator<Item = &'a Value>) -> Markup {
+    pub(crate) fn links<'a>(&self, ids: impl IntoIterator<Item = &'a OrganisationId>) -> Markup {
         html! {
-            @for (at, id) in ids.into_iter().enumerate() { @if at > 0 { ", " } (self.link(id)) }
+            @for (at, id) in ids.into_iter().enumerate() { @if at > 0 { ", " } (self.link(*id)) }
         }
     }
 }

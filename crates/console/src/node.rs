@@ -4,6 +4,7 @@ use std::{future::Future, pin::Pin};
 
 use axum::http::request::Parts;
 use medveil_ledger::Text;
+use medveil_protocol::{Notice, build};
 use serde_json::Value;
 
 /// A request of the API for a visitor of a page.
@@ -51,6 +52,17 @@ impl Problem {
             detail: text("detail"),
             answer: Box::new(answer.clone()),
         }
+    }
+
+    /// The reasons why a node is not ready. Like [`Self::read`], this accepts missing fields.
+    pub(crate) fn reasons(&self) -> Vec<Notice> {
+        let notice = |line: &Value| {
+            let text = |field: &str| line[field].as_str().map(str::to_owned);
+            let detail = text("detail").unwrap_or_default();
+            let detail_zh = text("detail_zh").unwrap_or_else(|| detail.clone());
+            build!(Notice { reason: text("reason").unwrap_or_default(), detail, detail_zh })
+        };
+        self.answer["reasons"].as_array().into_iter().flatten().map(notice).collect()
     }
 
     /// A problem of the pages themselves.

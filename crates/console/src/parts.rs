@@ -1,29 +1,36 @@
 //! Parts that pages are made of: tables, times, ids, figures, marks.
 
+use std::fmt::Display;
+
 use chrono::{DateTime, Local, SecondsFormat, Utc};
 use maud::{Markup, html};
+use medveil_ledger::{FactValue, Facts};
+use medveil_protocol::{List, Record};
 pub(crate) use medveil_web::parts::*;
-use serde_json::Value;
 
 use crate::visit::{Look, part};
 
-/// A text of a JSON value: a string without quotes, nothing for `null`.
-pub(crate) fn text(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
+/// The text of a value, or an empty string.
+pub(crate) fn text(value: Option<impl Display>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-/// The items of a list or of an array.
-pub(crate) fn items(value: &Value) -> &[Value] {
-    value["items"].as_array().or_else(|| value.as_array()).map_or(&[], Vec::as_slice)
+/// The time at which a listed record was created.
+pub(crate) fn created<R, X>(record: &Record<R, X>) -> Markup {
+    time(record.created.as_ref().map(|created| created.time_ms))
+}
+
+/// The facts of an event or a refusal.
+pub(crate) fn recorded(recorded: &Facts) -> Markup {
+    facts(recorded.iter().map(|(name, value)| match value {
+        FactValue::Number(number) => (name.to_owned(), html! { (number) }),
+        text => (name.to_owned(), id(&text.to_string())),
+    }))
 }
 
 /// A time in milliseconds since 1970, in the time zone of the node.
-pub(crate) fn time(value: &Value) -> Markup {
-    let at = value.as_i64().and_then(DateTime::<Utc>::from_timestamp_millis);
+pub(crate) fn time(ms: impl Into<Option<u64>>) -> Markup {
+    let at = ms.into().and_then(|ms| DateTime::<Utc>::from_timestamp_millis(ms.try_into().ok()?));
     html! {
         @match at {
             Some(at) => {
@@ -37,8 +44,8 @@ pub(crate) fn time(value: &Value) -> Markup {
 }
 
 /// A day, as [`time`] without the clock.
-pub(crate) fn day(value: &Value) -> Markup {
-    let at = value.as_i64().and_then(DateTime::<Utc>::from_timestamp_millis);
+pub(crate) fn day(ms: impl Into<Option<u64>>) -> Markup {
+    let at = ms.into().and_then(|ms| DateTime::<Utc>::from_timestamp_millis(ms.try_into().ok()?));
     html! {
         @match at {
             Some(at) => {
@@ -52,8 +59,8 @@ pub(crate) fn day(value: &Value) -> Markup {
 }
 
 /// A span of time, in its largest unit that gives a whole number or at least two digits.
-pub(crate) fn span(look: &Look, value: &Value) -> String {
-    let seconds = value.as_u64().unwrap_or(0) / 1000;
+pub(crate) fn span(look: &Look, ms: u64) -> String {
+    let seconds = ms / 1000;
     let units = [
         (86_400, ("day", "days", "天")),
         (3600, ("hour", "hours", "小时")),
@@ -67,9 +74,9 @@ pub(crate) fn span(look: &Look, value: &Value) -> String {
     format!("{count} {}", noun(look, count, one, many, zh))
 }
 
-/// A number of a JSON value.
-pub(crate) fn count(value: &Value) -> String {
-    value.as_u64().map(number).unwrap_or_else(|| "–".to_owned())
+/// A number, or a dash.
+pub(crate) fn optional_number(value: Option<u64>) -> String {
+    value.map_or_else(|| "–".to_owned(), number)
 }
 
 /// An id or digest: its first characters, and the whole as a title.
@@ -115,19 +122,21 @@ pub(crate) fn object(name: &str) -> Markup {
 }
 
 /// A link to an object of a kind.
-pub(crate) fn link(kind: &str, id: &Value) -> Markup {
-    match id.as_str() {
-        Some(id) => object(&format!("{kind}/{id}")),
-        None => html! { "–" },
-    }
+pub(crate) fn link(kind: &str, id: &impl Display) -> Markup {
+    object(&format!("{kind}/{id}"))
+}
+
+/// A [`link`], or a dash.
+pub(crate) fn optional_link(kind: &str, id: Option<impl Display>) -> Markup {
+    id.map_or_else(|| html! { "–" }, |id| link(kind, &id))
 }
 
 /// The link to the next part of a list. `query` has the parameters of this part without the cursor.
-pub(crate) fn next(look: &Look, list: &Value, query: &[(&str, &str)]) -> Markup {
+pub(crate) fn next<T>(look: &Look, list: &List<T>, query: &[(&str, &str)]) -> Markup {
     let before: String =
         query.iter().map(|(name, value)| format!("{name}={}&", part(value))).collect();
     html! {
-        @if let Some(cursor) = list["next"].as_str() {
+        @if let Some(cursor) = list.next.as_deref() {
             nav .pages aria-label=(look.say("Pages", "分页")) {
                 a rel="next" href={ "?" (before) "cursor=" (part(cursor)) } {
                     (look.say("Older", "更早"))
@@ -143,7 +152,7 @@ mod tests {
 
     #[test]
     fn one_day_is_no_days() {
-        let said = |ms: u64| span(&crate::visit::tests::look(), &Value::from(ms));
+        let said = |ms: u64| span(&crate::visit::tests::look(), ms);
         assert_eq!((said(86_400_000), said(172_800_000)), ("1 day".into(), "2 days".into()));
         assert_eq!((said(3_600_000), said(1000)), ("1 hour".into(), "1 second".into()));
     }

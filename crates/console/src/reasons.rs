@@ -2,22 +2,42 @@
 //! can be done about it.
 
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::{Facts, Refusal};
+use medveil_protocol::Refused;
 
 use crate::{names::Names, parts, visit::Look, words};
 
-/// Explains a refusal to whoever has asked for something, and says what they can do.
-pub(crate) fn explain(look: &Look, names: &Names, refusal: &Value) -> Markup {
-    let advice = refusal["name"].as_str().and_then(|name| advice(look, name));
+/// The name of a refusal, and the values that the ledger compared.
+pub(crate) struct Reason<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) facts: Facts,
+}
+
+impl<'a> From<&'a Refused> for Reason<'a> {
+    fn from(refused: &'a Refused) -> Self {
+        Self { name: &refused.name, facts: refused.facts.clone().unwrap_or_default() }
+    }
+}
+
+impl<'a> From<&'a Refusal> for Reason<'a> {
+    fn from(refusal: &'a Refusal) -> Self {
+        Self { name: &refusal.name, facts: refusal.facts.as_slice().into() }
+    }
+}
+
+/// The reason for a refusal, followed by advice.
+pub(crate) fn explain<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Markup {
+    let refusal = refusal.into();
+    let advice = advice(look, refusal.name);
     html! { (why(look, names, refusal)) @if let Some(advice) = advice { " " (advice) } }
 }
 
 /// Explains a refusal, which is `{name, facts}`. An unknown one is told by its rule.
-pub(crate) fn why(look: &Look, names: &Names, refusal: &Value) -> Markup {
-    let (name, facts) = (refusal["name"].as_str().unwrap_or_default(), &refusal["facts"]);
+pub(crate) fn why<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Markup {
+    let Reason { name, facts } = refusal.into();
     // The event of a request that is refused later has no values, only the reason.
-    let has_values = facts.as_object().is_some_and(|it| it.keys().any(|name| name != "reason"));
-    let told = has_values.then(|| told(look, names, name, facts)).flatten();
+    let has_values = facts.iter().any(|(name, _)| name != "reason");
+    let told = has_values.then(|| told(look, names, name, &facts)).flatten();
     html! { @match told { Some(told) => (told), None => (rule(look, name)) } }
 }
 
@@ -30,20 +50,16 @@ fn rule(look: &Look, name: &str) -> String {
 }
 
 /// The sentence with the values.
-fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup> {
-    let who = || {
-        let id = facts["organisation"].as_str().unwrap_or_default();
-        html! { bdi { (names.of(id)) } }
-    };
-    let number = |fact: &str| parts::count(&facts[fact]);
-    let noun = |fact: &str, one, many, zh| parts::noun(look, facts[fact].as_u64(), one, many, zh);
-    let epsilon = |fact: &str| facts[fact].as_u64().unwrap_or(0) as f64 / 1e6;
-    let word = |fact: &str, name: fn(&Look, &str) -> String| {
-        name(look, facts[fact].as_str().unwrap_or_default())
-    };
+fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup> {
+    let text = |fact: &str| parts::text(facts.get(fact));
+    let who = || html! { bdi { (names.of(&text("organisation"))) } };
+    let number = |fact: &str| parts::optional_number(facts.number(fact));
+    let noun = |fact: &str, one, many, zh| parts::noun(look, facts.number(fact), one, many, zh);
+    let epsilon = |fact: &str| facts.number(fact).unwrap_or(0) as f64 / 1e6;
+    let word = |fact: &str, name: fn(&Look, &str) -> String| name(look, &text(fact));
     Some(match name {
         // Forecasts do not say how many have agreed.
-        "decision.coverage" if facts["permits"].is_null() => html! {
+        "decision.coverage" if facts.get("permits").is_none() => html! {
             (look.say("Too few patients of ", "")) (who())
             (look.say(
                 " have agreed to this. The contract needs at least ",
@@ -61,7 +77,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         },
         "decision.budget" => html! {
             (look.say("The privacy budget of ", "隐私预算不足："))
-            (budget(look, names, &facts["of"]))
+            (budget(look, names, &text("of")))
             (look.say(" is not enough: ", "，总 ε ")) (epsilon("total"))
             (look.say(" in all, ", "，已用 ")) (epsilon("spent"))
             (look.say(" spent, ", "，申请 ")) (epsilon("asked")) (look.say(" asked for.", "。"))
@@ -76,10 +92,10 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
                 "Your organisation already has a request for this data under way: ",
                 "贵机构对此数据已有进行中的申请："
             ))
-            (parts::link("request", &facts["request"])) (look.say(".", "。"))
+            (parts::optional_link("request", facts.text("request"))) (look.say(".", "。"))
         },
         "decision.standing" => html! {
-            @if facts["standing"] == "closed" {
+            @if text("standing") == "closed" {
                 (look.say("The contract is closed for ever.", "合同已永久关闭。"))
             }
             @else { (look.say("The contract is frozen at the moment.", "合同目前已冻结。")) }
@@ -104,15 +120,17 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         },
         "decision.condition" => html! {
             (look.say("A condition of the contract is not met: ", "未满足合同条件："))
-            (words::condition(look, facts["condition"].as_str().unwrap_or_default()))
+            (word("condition", words::condition))
             (look.say(".", "。"))
         },
         "decision.ended" => html! {
-            (look.say("The contract ended on ", "合同已于 ")) (parts::day(&facts["until_ms"]))
+            (look.say("The contract ended on ", "合同已于 "))
+            (parts::day(facts.number("until_ms")))
             (look.say(".", " 到期。"))
         },
         "decision.not_begun" => html! {
-            (look.say("The contract begins on ", "合同将于 ")) (parts::day(&facts["from_ms"]))
+            (look.say("The contract begins on ", "合同将于 "))
+            (parts::day(facts.number("from_ms")))
             (look.say(".", " 生效。"))
         },
         "decision.revision" => html! {
@@ -124,7 +142,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         "decision.rate" => html! {
             (look.say("There were ", "此期间内已申请 ")) (number("limit"))
             (noun("limit", " request within ", " requests within ", " 次，期间为"))
-            (parts::span(look, &facts["window_ms"]))
+            (parts::span(look, facts.number("window_ms").unwrap_or(0)))
             (look.say(", which is the limit.", "，已达上限。"))
         },
         "decision.no_consent" => html! {
@@ -142,7 +160,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
         },
         "decision.policy" => html! {
             (look.say("The contract's policy forbids it: ", "合同策略禁止："))
-            bdi { (parts::text(&facts["because"])) } " (" code { (parts::text(&facts["policies"])) }
+            bdi { (text("because")) } " (" code { (text("policies")) }
             ")"
             (look.say(".", "。"))
         },
@@ -151,16 +169,16 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
                 "None of the permissions in the contract's policy applies: ",
                 "合同策略中的许可均不适用："
             ))
-            code { (parts::text(&facts["policies"])) } (look.say(".", "。"))
+            code { (text("policies")) } (look.say(".", "。"))
         },
         "contract.template" => html! {
             (look.say("The template fixes ", "模板的固定条款："))
-            (parts::text(&facts["term"])) (look.say(".", "。"))
+            (text("term")) (look.say(".", "。"))
         },
         "contract.condition" => html! {
             (look.say("The condition “", "附加条件“"))
-            (words::condition(look, facts["condition"].as_str().unwrap_or_default()))
-            (look.say("” contradicts ", "”与其他条款矛盾：")) (parts::text(&facts["term"]))
+            (word("condition", words::condition))
+            (look.say("” contradicts ", "”与其他条款矛盾：")) (text("term"))
             (look.say(".", "。"))
         },
         "contract.commercial_purpose" => html! {
@@ -181,15 +199,14 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Value) -> Option<Markup>
             (look.say(
                 "For this kind of release, the risk may be at most ", "此发布方式的风险上限为 "
             ))
-            (facts["limit_ppm"].as_u64().unwrap_or(0) as f64 / 1e4) " %" (look.say(".", "。"))
+            (facts.number("limit_ppm").unwrap_or(0) as f64 / 1e4) " %" (look.say(".", "。"))
         },
         _ => return None,
     })
 }
 
 /// Names the owner of a budget.
-fn budget(look: &Look, names: &Names, of: &Value) -> Markup {
-    let of = of.as_str().unwrap_or_default();
+fn budget(look: &Look, names: &Names, of: &str) -> Markup {
     html! {
         @match of.split_once('/') {
             Some(("organisation", id)) => (names.of(id)),
@@ -230,9 +247,12 @@ mod tests {
 
     #[test]
     fn a_reason_without_values_is_a_sentence_without_numbers() {
-        let said = |facts: Value| {
-            let refusal = json!({ "name": "decision.committee", "facts": facts });
-            why(&crate::visit::tests::look(), &Names::default(), &refusal).into_string()
+        let said = |facts| {
+            let refusal = Reason {
+                name: "decision.committee",
+                facts: serde_json::from_value(facts).unwrap(),
+            };
+            why(&crate::visit::tests::look(), &Names::default(), refusal).into_string()
         };
         assert_eq!(said(json!({ "reason": "decision.committee" })), "The committee is against it.");
         assert!(said(json!({ "against": 2, "members": 3 })).starts_with("2 of 3 members"));

@@ -24,6 +24,7 @@ use medveil_ledger::{
         key,
     },
 };
+use medveil_protocol::{StateValue, status::Tip};
 
 use crate::{
     signing::unreadable,
@@ -64,12 +65,7 @@ impl Snapshot for Known {
 impl Rehearsal {
     /// Begins with the present state.
     pub(crate) async fn begin(visit: &Visit) -> Result<Self, Fault> {
-        let status = visit.get("status").await?;
-        let chain = status["chain_id"].as_str().and_then(|chain| chain.parse().ok());
-        let tip = &status["tip"];
-        let at = chain.zip(tip["height"].as_u64()).zip(tip["time_ms"].as_u64());
-        let ((chain, height), time_ms) = at.ok_or_else(|| unreadable(visit))?;
-        let epoch = tip["epoch"].as_u64().unwrap_or(0);
+        let (chain, Tip { height, epoch, time_ms, .. }) = visit.tip().await?;
         let block = BlockContext { chain, height: height + 1, epoch, time_ms, epoch_end: false };
         // This key signs nothing outside of rehearsals, so everybody may know it.
         let key = SigningKey::ed25519([7; 32]);
@@ -179,10 +175,10 @@ impl Rehearsal {
         let unknown: Vec<Key> = unknown.collect();
         for keys in unknown.chunks(TOGETHER) {
             let paths = keys.iter().map(|key| format!("state/{}", hex::encode(key.as_ref())));
-            let answers = try_join_all(paths.map(|path| visit.allowed(path))).await?;
+            let answers = try_join_all(paths.map(|path| visit.allowed::<StateValue>(path))).await?;
             for (key, answer) in keys.iter().zip(answers) {
                 let Some(answer) = answer else { return Ok(false) };
-                let value = answer["value"].as_str().map(hex::decode).transpose();
+                let value = answer.value.map(hex::decode).transpose();
                 self.known.0.insert(*key, value.map_err(|_| unreadable(visit))?);
             }
         }
@@ -220,12 +216,17 @@ mod tests {
                 Some(key) if self.is_open => {
                     let key = Key::from_slice(&hex::decode(key).unwrap()).unwrap();
                     let value = self.genesis.writes().get(&key).map(hex::encode);
-                    Ok(json!({ "value": value }))
+                    Ok(json!({ "key": hex::encode(key), "height": 0, "value": value }))
                 }
                 Some(_) => Err(Problem::read(403, &Value::Null)),
                 None => Ok(json!({
                     "chain_id": self.genesis.chain_id(),
-                    "tip": { "height": 0, "time_ms": 1_767_225_601_000_u64, "epoch": 0 },
+                    "tip": {
+                        "height": 0, "time_ms": 1_767_225_601_000_u64, "epoch": 0, "digest": "",
+                    },
+                    "chain": "test", "key": "", "validator": true, "validators": [], "peers": [],
+                    "mempool": { "transactions": 0, "bytes": 0, "accounts": 0 }, "version": "",
+                    "genesis_digest": "", "indexed": 0, "indexed_since": 0,
                 })),
             };
             Box::pin(async move { answer })

@@ -21,11 +21,13 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_ledger::{
-    AccountId, Action, Body, ChainId, PublicKey, Signature, Suite, Text, Transaction,
+    AccountId, Action, Body, ChainId, Signature, Suite, Text, Transaction,
     role::KeyUse,
     signature::{Assertion, webauthn},
+    state::parameters::Parameters,
 };
-use serde_json::{Value, json};
+use medveil_protocol::{AccountRecord, Included, Record, Refused, Submission, TransactionState};
+use serde::de::IgnoredAny;
 
 use crate::{
     Console, actor,
@@ -154,17 +156,16 @@ async fn drafts(visit: &Visit, action: &Action, signers: &[AccountId]) -> Result
     let master = action.spec().authority.key == KeyUse::Master;
     let mut drafts = Vec::new();
     for account in signers {
-        let found = match visit.get(format!("accounts/{account}")).await {
+        let found = match visit.get::<AccountRecord>(format!("accounts/{account}")).await {
             // A patient does not see the guardians' accounts, nor one guardian another's.
             Err(fault) if fault.problem.status == 403 && signers.len() > 1 => continue,
             found => found?,
         };
-        let nonce = found["nonce"].as_u64().ok_or_else(|| unreadable(visit))?;
-        for (key, used) in found["value"]["keys"].as_object().into_iter().flatten() {
-            if master && used != KeyUse::Master.name() {
+        let nonce = found.extra.nonce;
+        for (&signer, used) in found.value.keys.iter() {
+            if master && used != KeyUse::Master {
                 continue;
             }
-            let signer: PublicKey = key.parse().map_err(|_| unreadable(visit))?;
             let (account, action) = (*account, action.clone());
             let draft = Body { chain, account, signer, nonce, expires, action };
             drafts.extend(written(&draft).is_some().then_some(draft));
@@ -175,13 +176,9 @@ async fn drafts(visit: &Visit, action: &Action, signers: &[AccountId]) -> Result
 
 /// The chain, and the last height at which a transaction of now can be included.
 async fn term(visit: &Visit) -> Result<(ChainId, u64), Fault> {
-    let status = visit.get("status").await?;
-    let parameters = visit.get("parameters/current").await?;
-    let window = parameters["value"]["expiry-window"].as_u64().unwrap_or(EXPIRES);
-    let chain = status["chain_id"].as_str().and_then(|chain| chain.parse().ok());
-    let height = status["tip"]["height"].as_u64();
-    let (chain, height) = chain.zip(height).ok_or_else(|| unreadable(visit))?;
-    Ok((chain, height + window.min(EXPIRES)))
+    let (chain, tip) = visit.tip().await?;
+    let parameters = visit.get::<Record<Parameters>>("parameters/current").await?;
+    Ok((chain, tip.height + parameters.value.expiry_window.min(EXPIRES)))
 }
 
 /// Signs an action with a key that the server knows, and hands it in. Such a key is that of an
@@ -191,18 +188,22 @@ pub(crate) async fn act(
     key: &medveil_ledger::SigningKey,
     account: AccountId,
     action: impl Into<Action>,
-) -> Result<Value, Fault> {
+) -> Result<Option<Refused>, Fault> {
     let (chain, expires) = term(visit).await?;
-    let found = visit.get(format!("accounts/{account}")).await?;
-    let nonce = found["nonce"].as_u64().ok_or_else(|| unreadable(visit))?;
+    let found = visit.get::<AccountRecord>(format!("accounts/{account}")).await?;
+    let nonce = found.extra.nonce;
     let signer = key.public();
     let body = Body { chain, account, signer, nonce, expires, action: action.into() };
     hand_in(visit, &body.sign(key)).await
 }
 
-async fn hand_in(visit: &Visit, transaction: &Transaction) -> Result<Value, Fault> {
-    let bytes = hex::encode(transaction.encode());
-    visit.post("transactions?wait=20", json!({ "transaction": bytes })).await
+/// Submits a transaction. Returns the refusal if a rule refused it.
+async fn hand_in(visit: &Visit, transaction: &Transaction) -> Result<Option<Refused>, Fault> {
+    let body = Submission::new(&transaction.encode());
+    Ok(match visit.post("transactions?wait=20", body).await? {
+        TransactionState::Final(Included { outcome, .. }) => outcome.refused().cloned(),
+        _ => None,
+    })
 }
 
 /// A draft as text: a transaction whose signature is all zeros. `None` for a key that browsers do
@@ -282,7 +283,7 @@ fn outcome_of(transaction: &Transaction, back: &str) -> String {
 
 /// Whether the node has this very transaction already.
 async fn is_known(visit: &Visit, transaction: &Transaction) -> bool {
-    let found = visit.allowed(format!("transactions/{}", transaction.digest())).await;
+    let found = visit.allowed::<IgnoredAny>(format!("transactions/{}", transaction.digest())).await;
     matches!(found, Ok(Some(_)))
 }
 
@@ -301,16 +302,17 @@ pub(crate) fn leave(look: &Look, path: &str) -> Response {
 
 /// The page with the outcome of a transaction.
 async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("transactions/{}?wait=20", part(&id))).await?;
+    let found = visit.transaction(format!("{}?wait=20", part(&id))).await?;
+    let found = found.as_ref();
     let look = &*visit;
-    let refused = found["outcome"]["refused"]["name"].as_str();
+    let refused = found.and_then(|found| found.outcome.refused());
     let (tone, word, title) = match refused {
         Some(_) => (
             Tone::Bad,
             look.say("Refused", "被拒绝"),
             look.say("The ledger has refused this", "账本已拒绝此操作"),
         ),
-        None if found["outcome"] == "applied" => (
+        None if found.is_some() => (
             Tone::Good,
             look.say("Done", "已完成"),
             look.say("It is on the ledger, and in force", "已记入账本并生效"),
@@ -321,12 +323,13 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             look.say("The members have not confirmed it yet", "尚待成员确认"),
         ),
     };
-    let action = found["action"]["type"].as_str().unwrap_or_default();
+    let action = found.map_or("", |found| &found.action.name);
     let back = local(visit.parameter("back").unwrap_or_default());
     // The page of a request or contract tells itself what has come of it.
     let tells = ["request.", "contract."].iter().any(|kind| action.starts_with(kind));
-    let object = found["events"][0]["object"].as_str().and_then(parts::place);
-    if let Some(place) = object.filter(|_| tells && found["outcome"] == "applied") {
+    let event = found.and_then(|found| found.events.as_ref()?.first());
+    let object = event.and_then(|event| parts::place(&event.object.to_string()));
+    if let Some(place) = object.filter(|_| tells && refused.is_none()) {
         return Ok(leave(look, &actor::with_choice(&place, back)));
     }
     let names = Names::ask(&visit).await?;
@@ -334,8 +337,8 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     Ok(visit.page(title).body(html! {
         p { (parts::mark(tone, word)) }
         h1 { (title) }
-        @if refused.is_some() {
-            p .wrong { (explain(look, &names, &found["outcome"]["refused"])) }
+        @if let Some(refused) = refused {
+            p .wrong { (explain(look, &names, refused)) }
             p { (look.say("Nothing has changed.", "未发生任何更改。")) }
         }
         @if action == "consent.withdraw" && refused.is_none() && back.starts_with("/wallet/") {
@@ -345,7 +348,7 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             (look.say("What", "操作").to_owned(), html! {
                 @match &doc { Some(doc) => (look.text(doc)), None => code { (action) } }
             }),
-            (look.say("When", "时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("When", "时间").to_owned(), parts::time(found.map(|found| found.time_ms))),
             (look.say("Proof", "证明").to_owned(), html! {
                 a href={ "/transactions/" (part(&id)) } { (parts::id(&id)) }
             }),

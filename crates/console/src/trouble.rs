@@ -2,9 +2,9 @@
 //! merely old looks like one in which nothing has happened.
 
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_protocol::Notice;
 
-use crate::{parts, visit::Look};
+use crate::visit::Look;
 
 /// Why a node cannot be relied on, as far as visitors need to know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,10 +19,9 @@ pub(crate) enum Trouble {
 
 impl Trouble {
     /// The trouble in an answer of `/readyz`, if there is one.
-    pub(crate) fn of(health: &Value) -> Option<Self> {
-        let reasons = parts::items(&health["reasons"]);
+    pub(crate) fn of(reasons: &[Notice]) -> Option<Self> {
         let has = |names: &[&str]| {
-            reasons.iter().any(|line| names.iter().any(|name| line["reason"] == *name))
+            reasons.iter().any(|line| names.iter().any(|name| line.reason == *name))
         };
         if has(&["node.behind", "node.index_behind"]) {
             Some(Trouble::Behind)

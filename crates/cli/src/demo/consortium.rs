@@ -13,6 +13,7 @@ use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{Digest, ObjectRef, OrganisationId};
 use medveil_node::folder::read_genesis;
 use medveil_node::{Folder, Members, clock};
+use medveil_protocol::{Block, Included, Transaction};
 use medveil_synth::{csv, fhir};
 use serde_json::{Value, json};
 
@@ -295,20 +296,19 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     let missing = || {
         Failure::unusable(console.text("the node's answer cannot be read", "节点的回答无法解读"))
     };
-    let id = answer["id"].as_str().ok_or_else(missing)?.to_owned();
-    let height = answer["height"].as_u64().ok_or_else(missing)?;
-    let index = answer["index"].as_u64().ok_or_else(missing)?;
+    let Included { id, height, index, .. } = answer.included.ok_or_else(missing)?;
     let mut digests = Vec::new();
     for member in &cluster.members {
         let fail = |error: medveil_client::ClientError| error.failure(console);
         let client = member.client()?;
         client.saw(height);
-        let found = client.get(&format!("/api/v1/transactions/{id}")).map_err(fail)?;
-        if found["height"].as_u64() != Some(height) {
+        let found =
+            client.get_as::<Transaction>(&format!("/api/v1/transactions/{id}")).map_err(fail)?;
+        if found.height != height {
             return Err(missing());
         }
-        let block = client.get(&format!("/api/v1/blocks/{height}")).map_err(fail)?;
-        digests.push(block["digest"].as_str().ok_or_else(missing)?.to_owned());
+        let block = client.get_as::<Block>(&format!("/api/v1/blocks/{height}")).map_err(fail)?;
+        digests.push(block.digest.to_string());
     }
     if digests.iter().any(|digest| *digest != digests[0]) {
         return Err(Failure::Refused(format!("the nodes differ at height {height}: {digests:?}")));
@@ -317,7 +317,7 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     let evidence = second.get_evidence(&format!("/api/v1/transactions/{id}"));
     let evidence = evidence.map_err(|error| error.failure(console))?;
     crate::command::write_new(&args.dir.join(EVIDENCE), &evidence, true, false)?;
-    Ok(Note { id, height, index, digests, latency })
+    Ok(Note { id: id.to_string(), height, index: index.into(), digests, latency })
 }
 
 /// The address of the pages. Passkeys belong to a name, and an address of numbers is none.

@@ -89,6 +89,12 @@ fn a_node_restored_from_a_backup_under_load_releases_no_objector() {
     restore(&mut trial, "--snapshot snapshot");
     decide(&trial, 5, "deny");
     assert!(health(&trial, "degraded").to_string().contains("custodian.unlinked_denials"));
+    for (option, node) in [("--dir", &dir), ("--node", &trial.network.url(0))] {
+        wait_for("the warning about the waiting release", TIMEOUT, || {
+            let status = trial.network.home.run(&["node", "status", option, node]);
+            status.stderr.contains("releases: 1 waiting, 0 failed").then_some(())
+        });
+    }
     assert_eq!(ok(&trial, "patient list")["items"].as_array().unwrap().len(), 5);
     ok(&trial, &format!("patient link {unlinked} --record P0005 --dir {dir}"));
     assert_lacks(&trial, &release, 4, &[1, 3, 4, 5]);

@@ -471,6 +471,25 @@ fn a_node_stops_when_told_and_goes_on_where_it_was() {
 }
 
 #[test]
+fn an_expired_proposal_is_listed_as_expired() {
+    let mut network = Network::new(4);
+    (0..4).for_each(|index| network.start(index));
+    network.reach(0, 1);
+    let governance = |member: usize, args: &[&str]| {
+        let (url, key) = (network.url(0), network.dir(member) + "/keys/administrator.key");
+        network.home.ok(&[&["governance"], args, &["--node", &url, "--account", &key]].concat())
+    };
+    governance(0, &["propose", "change-parameters", "proposal-lifetime=1"]);
+    governance(1, &["vote", "1", "--approve"]);
+    governance(2, &["vote", "1", "--approve"]);
+    governance(0, &["propose", "change-parameters", "expiry-window=2000"]);
+    network.note(0, 1);
+    network.note(0, 2);
+    let listed = governance(0, &["list"]).stdout;
+    assert!(listed.contains("expired"), "{listed}");
+}
+
+#[test]
 fn a_killed_node_returns_to_the_others() {
     let mut network = Network::new(4);
     (0..4).for_each(|index| network.start(index));

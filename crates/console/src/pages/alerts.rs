@@ -8,7 +8,9 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_ledger::measure::Cause;
-use serde_json::{Value, json};
+use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
+use serde::de::IgnoredAny;
+use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::{evidence::file, trail::entries};
@@ -40,22 +42,22 @@ const STATUSES: [(&str, &str, &str, Tone); 4] = [
     ("frozen", "frozen", "已冻结", Tone::Good),
 ];
 
-fn status(look: &Look, value: &Value) -> Markup {
-    let known = STATUSES.iter().find(|(name, ..)| value == name);
+fn status(look: &Look, value: &str) -> Markup {
+    let known = STATUSES.iter().find(|(name, ..)| value == *name);
     let (_, en, zh, tone) = *known.unwrap_or(&STATUSES[0]);
     parts::mark(tone, look.say(en, zh))
 }
 
-fn level<'a>(look: &'a Look, value: &Value) -> &'a str {
-    match value.as_str() {
-        Some("high") => look.say("high", "高"),
-        Some("low") => look.say("low", "低"),
+fn level<'a>(look: &'a Look, value: &str) -> &'a str {
+    match value {
+        "high" => look.say("high", "高"),
+        "low" => look.say("low", "低"),
         _ => look.say("medium", "中"),
     }
 }
 
-fn title(look: &Look, alert: &Value) -> String {
-    parts::text(&alert[look.say("title", "title_zh")])
+fn title(look: &Look, alert: &Alert) -> String {
+    look.say(&alert.title, &alert.title_zh).to_owned()
 }
 
 async fn alerts(visit: Visit) -> Result<Response, Fault> {
@@ -66,7 +68,7 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
             query.push_str(&format!("&{name}={}", part(value)));
         }
     }
-    let list = visit.get(query).await?;
+    let list = visit.get::<List<Alert>>(query).await?;
     let look = &*visit;
     let columns = [
         (look.say("Raised", "触发时间"), false),
@@ -75,14 +77,14 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
         (look.say("Level", "级别"), false),
         (look.say("State", "状态"), false),
     ];
-    let rows = parts::items(&list).iter().map(|alert| {
-        let id = parts::text(&alert["id"]);
+    let rows = list.items.iter().map(|alert| {
+        let id = alert.id.to_string();
         vec![
-            parts::time(&alert["raised_ms"]),
+            parts::time(alert.raised_ms),
             html! { a href={ "/alerts/" (part(&id)) } { (title(look, alert)) } },
-            parts::object(&parts::text(&alert["about"])),
-            html! { (level(look, &alert["level"])) },
-            status(look, &alert["status"]),
+            parts::object(&alert.about.to_string()),
+            html! { (level(look, &alert.level)) },
+            status(look, &alert.status),
         ]
     });
     let name = look.say("Early warning", "预警");
@@ -112,25 +114,25 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("alerts/{}", part(&id))).await?;
+    let found = visit.get::<AlertDetail>(format!("alerts/{}", part(&id))).await?;
     let look = &*visit;
-    let name = title(look, &found);
+    let name = title(look, &found.alert);
     let place = format!("/alerts/{}", part(&id));
-    let is_open = matches!(found["status"].as_str(), Some("open" | "acknowledged"));
-    let mut events = parts::items(&found["events"]).to_vec();
+    let is_open = matches!(found.alert.status.as_str(), "open" | "acknowledged");
+    let mut events = found.events.to_vec();
     events.reverse();
     Ok(visit.page(name.clone()).body(html! {
         h1 { (name) }
-        p { (status(look, &found["status"])) }
-        (parts::facts(facts(look, &found)))
+        p { (status(look, &found.alert.status)) }
+        (parts::facts(facts(look, &found.alert)))
         @if is_open {
             (decisions(look, &found, &place))
         }
         h2 { (look.say("Its events", "相关事件")) }
         (entries(look, &events, None))
-        @if found["total"].as_u64() > Some(events.len() as u64) {
+        @if found.alert.total as usize > events.len() {
             p .note {
-                (look.say("In all there are ", "共有 ")) (parts::count(&found["total"]))
+                (look.say("In all there are ", "共有 ")) (parts::number(found.alert.total))
                 (look.say(" events. The trail has the others.", " 个事件，其余见审计轨迹。"))
             }
         }
@@ -143,41 +145,41 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
 }
 
 /// The facts of an alert, each with its label.
-fn facts(look: &Look, alert: &Value) -> Vec<(String, Markup)> {
+fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
     let fact = |en, zh, value| (look.say(en, zh).to_owned(), value);
-    let within = parts::text(&alert["within"]);
+    let within = alert.within.as_deref().unwrap_or_default();
     let mut facts = vec![
-        fact("About", "对象", parts::object(&parts::text(&alert["about"]))),
-        fact("Level", "级别", html! { (level(look, &alert["level"])) }),
-        fact("Raised", "触发时间", parts::time(&alert["raised_ms"])),
+        fact("About", "对象", parts::object(&alert.about.to_string())),
+        fact("Level", "级别", html! { (level(look, &alert.level)) }),
+        fact("Raised", "触发时间", parts::time(alert.raised_ms)),
         fact(
             "Counted",
             "计数",
             html! {
-                (parts::count(&alert["found"]))
+                (parts::number(alert.found))
                 @if !within.is_empty() { (look.say(" within ", "，统计时段 ")) (within) }
-                (look.say("; it warns from ", "；预警阈值 ")) (parts::count(&alert["limit"]))
+                (look.say("; it warns from ", "；预警阈值 ")) (parts::number(alert.limit))
                 (look.say(" on", ""))
             },
         ),
-        fact("Rule", "规则", parts::id(&parts::text(&alert["rule"]))),
+        fact("Rule", "规则", parts::id(&alert.rule.to_string())),
     ];
-    if !alert["decided_ms"].is_null() {
+    if alert.decided_ms.is_some() {
         facts.push(fact(
             "Decided",
             "处理",
             html! {
-                (parts::time(&alert["decided_ms"]))
-                @if alert["account"].is_string() {
-                    " · " (parts::link("account", &alert["account"]))
+                (parts::time(alert.decided_ms))
+                @if let Some(account) = &alert.account {
+                    " · " (parts::link("account", account))
                 }
             },
         ));
     }
-    if let Some(reason) = alert["reason"].as_str() {
+    if let Some(reason) = alert.reason.as_deref() {
         facts.push(fact("Reason", "理由", html! { bdi { (reason) } }));
     }
-    if let Some((height, index)) = alert["freeze"].as_str().and_then(|it| it.split_once(':')) {
+    if let Some((height, index)) = alert.freeze.as_deref().and_then(|it| it.split_once(':')) {
         let event = format!("/events/{}/{}", part(height), part(index));
         facts.push(fact("Freeze", "冻结", html! { a href=(event) { (height) ":" (index) } }));
     }
@@ -185,22 +187,22 @@ fn facts(look: &Look, alert: &Value) -> Vec<(String, Markup)> {
 }
 
 /// The buttons and forms for acting on an alert.
-fn decisions(look: &Look, alert: &Value, place: &str) -> Markup {
-    let digest = hex::encode(Sha256::digest(record(alert)));
+fn decisions(look: &Look, detail: &AlertDetail, place: &str) -> Markup {
+    let digest = hex::encode(Sha256::digest(record(detail)));
     html! {
         section .panel {
-            @if alert["status"] == "open" {
+            @if detail.alert.status == "open" {
                 form method="post" action={ (place) "/acknowledge" } {
                     button { (look.say("I look into it", "由我处理")) }
                 }
             }
-            @for actor in parts::items(&alert["actors"]).iter().filter_map(Value::as_str) {
+            @for actor in detail.actors.iter().map(ToString::to_string) {
                 p {
                     a .button href={
-                        "/freeze?object=" (part(actor)) "&cause=" (Cause::Breach) "&details="
+                        "/freeze?object=" (part(&actor)) "&cause=" (Cause::Breach) "&details="
                         (digest)
                     } { (look.say("Freeze", "提议冻结")) }
-                    " " (parts::object(actor))
+                    " " (parts::object(&actor))
                 }
             }
             p .note { (look.say(
@@ -224,56 +226,64 @@ fn decisions(look: &Look, alert: &Value, place: &str) -> Markup {
 }
 
 /// The file of an alert. It has only what never changes, so its digest on the ledger stays right.
-fn record(alert: &Value) -> Vec<u8> {
-    let raised = alert["raised_ms"].as_u64();
-    let events = parts::items(&alert["events"]).iter();
-    let events: Vec<&Value> =
-        events.filter(|it| it["time_ms"].as_u64() <= raised).map(|event| &event["id"]).collect();
+fn record(AlertDetail { alert, events, .. }: &AlertDetail) -> Vec<u8> {
+    let events = events.iter().filter(|event| event.time_ms <= alert.raised_ms);
+    let events: Vec<&String> = events.map(|event| &event.id).collect();
     let mut text = String::from("{\n");
-    for name in ["id", "rule", "about", "raised_ms", "found", "limit"] {
-        text.push_str(&format!("  \"{name}\": {},\n", alert[name]));
+    for (name, value) in [
+        ("id", json!(alert.id)),
+        ("rule", json!(alert.rule)),
+        ("about", json!(alert.about)),
+        ("raised_ms", json!(alert.raised_ms)),
+        ("found", json!(alert.found)),
+        ("limit", json!(alert.limit)),
+    ] {
+        text.push_str(&format!("  \"{name}\": {value},\n"));
     }
     text.push_str(&format!("  \"events\": {}\n}}\n", json!(events)));
     text.into_bytes()
 }
 
 async fn download(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("alerts/{}", part(&id))).await?;
-    let name = format!("alert-{}.json", parts::text(&found["id"]).get(..10).unwrap_or_default());
+    let found = visit.get::<AlertDetail>(format!("alerts/{}", part(&id))).await?;
+    let name = format!("alert-{}.json", found.alert.id.to_string().get(..10).unwrap_or_default());
     Ok(file(record(&found), "application/json", &name))
 }
 
 async fn acknowledge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    visit.post(format!("alerts/{}/acknowledge", part(&id)), json!({})).await?;
+    visit.post::<IgnoredAny>(format!("alerts/{}/acknowledge", part(&id)), json!({})).await?;
     Ok(Redirect::to(&format!("/alerts/{}", part(&id))).into_response())
 }
 
 async fn dismiss(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
-    let reason = json!({ "reason": form.get("reason") });
-    visit.post(format!("alerts/{}/dismiss", part(&id)), reason).await?;
+    let reason = Dismissal::new(form.get("reason"));
+    visit.post::<IgnoredAny>(format!("alerts/{}/dismiss", part(&id)), reason).await?;
     Ok(Redirect::to(&format!("/alerts/{}", part(&id))).into_response())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::visit::tests::event;
 
-    fn example() -> Value {
-        json!({
-            "id": "ab", "rule": "one-by-one", "about": "account/cd", "raised_ms": 20, "found": 5,
-            "limit": 5, "status": "open", "actors": ["account/cd"],
-            "events": [{ "id": "1:0", "time_ms": 10 }, { "id": "2:0", "time_ms": 20 }],
-        })
+    fn example() -> AlertDetail {
+        let account = format!("account/{}", "cd".repeat(32));
+        let alert = json!({
+            "id": "ab".repeat(32), "rule": "one-by-one", "about": account, "raised_ms": 20,
+            "last_ms": 20, "found": 5, "limit": 5, "total": 5, "status": "open", "level": "high",
+            "title": "", "title_zh": "", "actors": [account], "events": [event(1), event(2)],
+        });
+        serde_json::from_value(alert).unwrap()
     }
 
     #[test]
     fn what_happens_later_does_not_change_the_file_of_an_alert() {
         let before = example();
         let mut later = before.clone();
-        later["status"] = json!("acknowledged");
-        later["events"].as_array_mut().unwrap().push(json!({ "id": "3:0", "time_ms": 30 }));
+        later.alert.status = "acknowledged".to_owned();
+        later.events.push(event(3));
         assert_eq!(record(&before), record(&later));
-        let file: Value = serde_json::from_slice(&record(&before)).unwrap();
+        let file: serde_json::Value = serde_json::from_slice(&record(&before)).unwrap();
         assert_eq!(file["events"], json!(["1:0", "2:0"]));
     }
 
@@ -282,7 +292,8 @@ mod tests {
         let alert = example();
         let page = decisions(&crate::visit::tests::look(), &alert, "/alerts/ab").into_string();
         let digest = hex::encode(Sha256::digest(record(&alert)));
-        let link = format!("/freeze?object=account%2Fcd&amp;cause=breach&amp;details={digest}");
+        let id = "cd".repeat(32);
+        let link = format!("/freeze?object=account%2F{id}&amp;cause=breach&amp;details={digest}");
         assert!(page.contains(&link), "{page}");
     }
 }

@@ -9,11 +9,16 @@ use medveil_ledger::{
     AccountId, ContractId, DatasetId, Digest,
     action::RequestSubmit,
     bounded::BoundedSet,
-    state::request::{Ask, Subject},
+    state::{
+        budget::Budget,
+        contract::Contract,
+        dataset::Dataset,
+        request::{Ask, Subject},
+    },
     terms::{ExportRule, Terms},
     vocabulary::{Condition, DataClass, Purpose},
 };
-use serde_json::{Value, json};
+use medveil_protocol::{Forecast, ForecastRequest, Record};
 
 use crate::{
     Console,
@@ -42,27 +47,26 @@ struct Offer {
     revision: u64,
     terms: Terms,
     /// Its record, for the state that it is in.
-    value: Value,
+    value: Contract,
     /// Ids and names of the datasets.
     datasets: Vec<(DatasetId, String)>,
 }
 
 impl Offer {
     async fn find(visit: &Visit, names: &Names, id: &str) -> Result<Self, Fault> {
-        let found = visit.get(format!("contracts/{}", part(id))).await?;
-        let value = &found["value"];
-        let terms: Option<Terms> = serde_json::from_value(value["terms"].clone()).ok();
-        let known = terms.zip(id.parse().ok()).zip(value["revision"].as_u64());
-        let ((terms, id), revision) = known.ok_or_else(|| unreadable(visit))?;
+        let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(id))).await?;
+        let value = &found.value;
+        let (terms, revision) = (value.terms.clone(), value.revision);
+        let id = id.parse().map_err(|_| unreadable(visit))?;
         let mut datasets = Vec::new();
         for dataset in terms.datasets.iter() {
-            let found = visit.get(format!("datasets/{dataset}")).await?;
-            let value = &found["value"];
-            let owner = value["organisation"].as_str().unwrap_or_default();
-            let name = format!("{}, {}", parts::text(&value["label"]), names.of(owner));
+            let found = visit.get::<Record<Dataset>>(format!("datasets/{dataset}")).await?;
+            let value = &found.value;
+            let owner = value.organisation.as_str();
+            let name = format!("{}, {}", value.label, names.of(owner));
             datasets.push((*dataset, name));
         }
-        let (label, value) = (parts::text(&value["label"]), value.clone());
+        let (label, value) = (value.label.to_string(), value.clone());
         Ok(Self { id, label, revision, terms, value, datasets })
     }
 
@@ -195,8 +199,8 @@ async fn page(
     actor: Option<&Actor>,
     checked: &Checked<'_>,
 ) -> Result<Response, Fault> {
-    let left = visit.allowed(format!("budgets/contract/{}", offer.id)).await?;
-    let spent = left.map_or(0, |budget| budget["value"]["spent"].as_u64().unwrap_or(0));
+    let left = visit.allowed::<Record<Budget>>(format!("budgets/contract/{}", offer.id)).await?;
+    let spent = left.map_or(0, |budget| budget.value.spent);
     let look = &**visit;
     let title = look.say("Apply for data", "申请数据");
     let (terms, form) = (&offer.terms, checked.form);
@@ -334,9 +338,9 @@ async fn page(
                 }
                 p .note {
                     (look.say("If it is granted, you may use the data for ", "批准后使用期限为"))
-                    (parts::span(look, &Value::from(terms.term.access_ms)))
+                    (parts::span(look, terms.term.access_ms))
                     (look.say(", and then destroy them within ", "，期满后须在"))
-                    (parts::span(look, &Value::from(terms.term.destroy_ms)))
+                    (parts::span(look, terms.term.destroy_ms))
                     (look.say(".", "内销毁。"))
                 }
                 p { button { (look.say("Check, then sign", "检查并签署")) } }
@@ -395,15 +399,11 @@ async fn forecast(visit: &Visit, names: &Names, actor: &Actor, ask: &Ask) -> Res
     }
     // A signed-in visitor asks for their own account.
     let account = actor.accounts.first().filter(|_| !actor.is_signed_in);
-    let question = match account {
-        Some(account) => json!({ "ask": ask, "account": account }),
-        None => json!({ "ask": ask }),
-    };
-    let answer = visit.post("forecasts", question).await?;
-    let needed = answer["approvals"].as_u64().unwrap_or(0);
-    let refusal = &answer["outcome"]["refused"];
+    let question = ForecastRequest::new(ask.clone(), account.copied());
+    let answer = visit.post::<Forecast>("forecasts", question).await?;
+    let needed = answer.approvals;
     Ok(html! {
-        @if refusal.is_object() {
+        @if let Some(refusal) = answer.outcome.refused() {
             p .notice {
                 strong { (look.say("The ledger would refuse it. ", "账本将拒绝此申请。")) }
                 (explain(look, names, refusal))

@@ -2,16 +2,24 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_ledger::{Outcome, action::RequestVote};
-use serde_json::Value;
+use medveil_ledger::{
+    Facts, Outcome,
+    action::RequestVote,
+    state::{
+        contract::Contract,
+        request::{Request, RequestStatus},
+    },
+    terms::Terms,
+};
+use medveil_protocol::Record;
 
-use super::requests::{name_of, purposes, weighed};
+use super::requests::{purposes, weighed};
 use crate::{
     Console,
     actor::{self, Actor},
     names::Names,
     parts,
-    reasons::explain,
+    reasons::{Reason, explain},
     rehearsal::Rehearsal,
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
@@ -26,10 +34,10 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// Whether a committee still waits for the vote of an organisation.
-fn is_awaited(request: &Value, terms: &Value, actor: &Actor) -> bool {
-    name_of(&request["status"]) == "pending"
-        && actor.is_among(&terms["approvals"]["committee"])
-        && request["votes"].get(actor.organisation.as_str()).is_none()
+fn is_awaited(request: &Request, terms: &Terms, actor: &Actor) -> bool {
+    request.status == RequestStatus::Pending
+        && actor.is_among(&terms.approvals.committee)
+        && !request.votes.contains_key(&actor.organisation)
 }
 
 /// The requests that wait for a vote of the visitor's organisation.
@@ -39,20 +47,20 @@ async fn waiting(visit: Visit) -> Result<Response, Fault> {
     let mut rows = Vec::new();
     let look = &*visit;
     if let Some(actor) = &actor {
-        let is_pending = |request: &Value| name_of(&request["value"]["status"]) == "pending";
-        for request in visit.all("requests", is_pending).await? {
-            let value = &request["value"];
-            let contract = part(&parts::text(&value["ask"]["contract"])).to_string();
-            let contract = visit.get(format!("contracts/{contract}")).await?;
-            if !is_awaited(value, &contract["value"]["terms"], actor) {
+        let is_pending = |request: &Record<Request>| request.value.status == RequestStatus::Pending;
+        for request in visit.all::<Record<Request>>("requests", is_pending).await? {
+            let value = &request.value;
+            let contract = value.ask.contract;
+            let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
+            if !is_awaited(value, &contract.value.terms, actor) {
                 continue;
             }
-            let place = format!("/requests/{}", part(&parts::text(&request["id"])));
+            let place = format!("/requests/{}", part(&request.id));
             rows.push(vec![
-                parts::time(&request["created"]["time_ms"]),
-                names.link(&value["organisation"]),
+                parts::created(&request),
+                names.link(value.organisation),
                 html! { (purposes(look, value)) },
-                html! { bdi { (parts::text(&contract["value"]["label"])) } },
+                html! { bdi { (contract.value.label) } },
                 html! { a href=(actor.at(&place)) { (look.say("Read and vote", "查看并审批")) } },
             ]);
         }
@@ -82,21 +90,19 @@ pub(super) fn section(
     look: &Look,
     names: &Names,
     id: &str,
-    request: &Value,
-    terms: &Value,
+    request: &Request,
+    terms: &Terms,
     actor: Option<&Actor>,
 ) -> Markup {
-    let committee = parts::items(&terms["approvals"]["committee"]);
-    let missing = committee.iter().filter(|member| {
-        member.as_str().is_some_and(|member| request["votes"].get(member).is_none())
-    });
+    let missing =
+        terms.approvals.committee.iter().filter(|member| !request.votes.contains_key(member));
     html! {
-        @if name_of(&request["status"]) == "pending" {
+        @if request.status == RequestStatus::Pending {
             section .panel {
                 h2 { (look.say("Vote of the committee", "委员会审批")) }
                 p {
                     (look.say("Approvals needed: ", "所需赞成票："))
-                    (parts::count(&terms["approvals"]["needed"]))
+                    (parts::number(terms.approvals.needed))
                     (look.say(". Not heard yet: ", "。尚未表态：")) (names.links(missing))
                     (look.say(".", "。"))
                 }
@@ -136,15 +142,15 @@ async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault>
     let actor = Actor::find(visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let back = format!("/requests/{}", part(id));
     let Some(actor) = actor else { return Ok(signing::leave(visit, &back)) };
-    let found = visit.get(format!("requests/{}", part(id))).await?;
+    let found = visit.get::<Record<Request>>(format!("requests/{}", part(id))).await?;
     let names = Names::ask(visit).await?;
-    let value = &found["value"];
-    let datasets = super::datasets::links(visit, &names, &value["ask"]["datasets"]).await?;
+    let value = &found.value;
+    let datasets = super::datasets::links(visit, &names, &value.ask.datasets).await?;
     let request = id.parse().map_err(|_| unreadable(visit))?;
     let action = RequestVote { request, approve };
     let forecast = forecast(visit, &names, &actor, &action).await?;
     let look = &**visit;
-    let classes = parts::items(&value["ask"]["classes"]).iter().filter_map(Value::as_str);
+    let classes = value.ask.classes.iter().map(|class| class.name());
     let classes: Vec<String> = classes.map(|class| words::class(look, class)).collect();
     let asked = Asked {
         title: match approve {
@@ -153,13 +159,13 @@ async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault>
         },
         words: html! {
             p .sentence {
-                (names.link(&value["organisation"]))
+                (names.link(value.organisation))
                 (look.say(" asks for data for ", " 申请数据，用途："))
                 strong { (purposes(look, value)) } (look.say(".", "。"))
             }
             (datasets)
             p { (look.say("Classes of data: ", "数据类别：")) (classes.join(", ")) }
-            (parts::facts(weighed(look, &value["ask"])))
+            (parts::facts(weighed(look, &value.ask)))
             (forecast)
             p .note {
                 (look.say("This is the vote of ", "此票代表 "))
@@ -192,24 +198,20 @@ async fn forecast(
         @if let Outcome::Refused(refusal) = &said.outcome {
             p .notice {
                 strong { (look.say("The ledger would not count this vote. ", "账本将不计此票。")) }
-                (explain(look, names, &serde_json::to_value(refusal).unwrap_or_default()))
+                (explain(look, names, refusal))
             }
         } @else if said.has_led_to("request.granted") {
             p .notice.good {
                 (look.say("With this vote the request is granted.", "投票后申请即获批准。"))
             }
         } @else if let Some(event) = refused {
-            @let event = serde_json::to_value(event).unwrap_or_default();
+            @let facts = Facts::from(event.facts.as_slice());
+            @let name = facts.text("reason").unwrap_or_default();
             p .notice {
                 strong {
                     (look.say("With this vote the request is refused. ", "投票后申请即被拒绝。"))
                 }
-                (explain(
-                    look, names,
-                    &serde_json::json!(
-                        { "name": event["facts"]["reason"], "facts": event["facts"] }
-                    )
-                ))
+                (explain(look, names, Reason { name, facts: facts.clone() }))
             }
         } @else {
             p .notice.good {

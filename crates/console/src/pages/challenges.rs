@@ -6,9 +6,16 @@ use medveil_ledger::{
     Digest, ReleaseId, Text,
     action::AuditChallenge,
     role::Role,
-    state::challenge::{ANSWER_HEIGHTS, MAX_ROWS, Verdict},
+    state::{
+        challenge::{ANSWER_HEIGHTS, Challenge, MAX_ROWS, Verdict},
+        contract::Contract,
+        incident::Incident,
+        organisation::Organisation,
+        release::Release,
+        request::Request,
+    },
 };
-use serde_json::Value;
+use medveil_protocol::{List, Record};
 
 use super::{incidents, ledger::evidence};
 use crate::{
@@ -34,9 +41,8 @@ pub(super) fn routes() -> Router<Console> {
 const ROWS: [(u32, &str); 3] = [(60, "5 %"), (300, "1 %"), (3000, "0.1 %")];
 
 /// The verdict on a challenge.
-fn verdict(look: &Look, value: &Value) -> Markup {
-    let known = Verdict::ALL.iter().find(|verdict| value["verdict"] == verdict.name());
-    match (known, value["answer"].is_null()) {
+fn verdict(look: &Look, value: &Challenge) -> Markup {
+    match (value.verdict, value.answer.is_none()) {
         (Some(Verdict::Passed), _) => parts::mark(Tone::Good, look.say("passed", "通过")),
         (Some(verdict), _) => html! {
             (parts::mark(Tone::Bad, look.say("failed", "未通过"))) " "
@@ -50,8 +56,11 @@ fn verdict(look: &Look, value: &Value) -> Markup {
 async fn challenges(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let (challenges, latest, names) = futures::try_join!(
-        visit.get(format!("challenges?limit=50{}", cursor.unwrap_or_default())),
-        visit.get("incidents?limit=10"),
+        visit.get::<List<Record<Challenge>>>(format!(
+            "challenges?limit=50{}",
+            cursor.unwrap_or_default()
+        )),
+        visit.get::<List<Record<Incident>>>("incidents?limit=10"),
         Names::ask(&visit),
     )?;
     let look = &*visit;
@@ -63,15 +72,15 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
         (look.say("Verdict", "结论"), false),
         (look.say("Challenge", "质询"), false),
     ];
-    let rows = parts::items(&challenges).iter().map(|item| {
-        let value = &item["value"];
+    let rows = challenges.items.iter().map(|item| {
+        let value = &item.value;
         vec![
-            parts::time(&item["created"]["time_ms"]),
-            names.link(&value["organisation"]),
-            names.link(&value["owner"]),
-            html! { (parts::count(&value["rows"])) },
+            parts::created(item),
+            names.link(value.organisation),
+            names.link(value.owner),
+            html! { (parts::number(value.rows)) },
             verdict(look, value),
-            parts::link("challenge", &item["id"]),
+            parts::link("challenge", &item.id),
         ]
     });
     let title = look.say("Challenges and incidents", "质询与事件");
@@ -98,35 +107,35 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("challenges/{}", part(&id))).await?;
+    let found = visit.get::<Record<Challenge>>(format!("challenges/{}", part(&id))).await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
-    let value = &found["value"];
+    let value = &found.value;
     let title = look.say("Challenge", "质询");
     Ok(visit.page(title).body(html! {
         h1 { (title) " " (parts::id(&id)) }
         p { (verdict(look, value)) }
         (parts::facts([
-            (look.say("Auditor", "审计方").to_owned(), names.link(&value["organisation"])),
-            (look.say("Owner of the data", "数据方").to_owned(), names.link(&value["owner"])),
-            (look.say("Release", "发布").to_owned(), parts::link("release", &value["release"])),
+            (look.say("Auditor", "审计方").to_owned(), names.link(value.organisation)),
+            (look.say("Owner of the data", "数据方").to_owned(), names.link(value.owner)),
+            (look.say("Release", "发布").to_owned(), parts::link("release", &value.release)),
             (
                 look.say("Rows drawn", "抽查行数").to_owned(),
-                html! { (parts::count(&value["rows"])) }
+                html! { (parts::number(value.rows)) }
             ),
             (
                 look.say("Answer due at block", "答复截止区块").to_owned(),
-                html! { (parts::count(&value["due"])) }
+                html! { (parts::number(value.due)) }
             ),
         ]))
-        @if value["verdict"].is_null() { (check(look, &id, value)) }
+        @if value.verdict.is_none() { (check(look, &id, value)) }
         (evidence(look, &format!("/api/v1/challenges/{}", part(&id))))
     }))
 }
 
 /// How the auditor checks the rows. That runs the contract's plan, so it needs the program.
-fn check(look: &Look, id: &str, value: &Value) -> Markup {
-    let reader: String = parts::text(&value["reader"]).chars().take(16).collect();
+fn check(look: &Look, id: &str, value: &Challenge) -> Markup {
+    let reader: String = value.reader.to_string().chars().take(16).collect();
     let secret = format!("challenge-of-{reader}.secret");
     html! {
         h2 { (look.say("For the auditor: check the rows", "审计方：核验抽查的记录")) }
@@ -155,14 +164,16 @@ impl Challenged {
     /// The release, if the visitor may challenge it (CHA-1).
     async fn find(visit: &Visit, id: &str) -> Result<(Self, Actor), Fault> {
         let actor = Actor::for_action(visit, "audit.challenge").await?;
-        let member = visit.get(format!("members/{}", part(actor.organisation.as_str()))).await?;
-        let found = visit.get(format!("releases/{}", part(id))).await?;
-        if member["value"]["role"] != Role::Regulator.name() {
-            let request = parts::text(&found["value"]["request"]);
-            let request = visit.get(format!("requests/{request}")).await?;
-            let contract = parts::text(&request["value"]["ask"]["contract"]);
-            let contract = visit.get(format!("contracts/{contract}")).await?;
-            if !actor.is_among(&contract["value"]["terms"]["approvals"]["committee"]) {
+        let member = visit
+            .get::<Record<Organisation>>(format!("members/{}", part(actor.organisation.as_str())))
+            .await?;
+        let found = visit.get::<Record<Release>>(format!("releases/{}", part(id))).await?;
+        if member.value.role != Role::Regulator {
+            let request = found.value.request;
+            let request = visit.get::<Record<Request>>(format!("requests/{request}")).await?;
+            let contract = request.value.ask.contract;
+            let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
+            if !actor.is_among(&contract.value.terms.approvals.committee) {
                 let title = Text {
                     en: "Only regulators and the committee of the contract may challenge a release"
                         .to_owned(),
@@ -173,8 +184,8 @@ impl Challenged {
         }
         let release = Self {
             id: id.parse().map_err(|_| unreadable(visit))?,
-            version: found["version"].as_u64().unwrap_or(0),
-            owner: parts::text(&found["value"]["organisation"]),
+            version: found.version,
+            owner: found.value.organisation.to_string(),
         };
         Ok((release, actor))
     }

@@ -2,18 +2,26 @@
 
 use maud::{Markup, html};
 use medveil_ledger::{
-    Measure, ObjectKind, ObjectRef,
+    Measure, ObjectKind, ObjectRef, OrganisationId,
     measure::{Cause, Grounds},
     passkeys::PasskeyOrigins,
-    state::{freeze::Freeze, parameters::Parameter, validators::SeatClaim},
+    state::{
+        account::{Account, KeySet},
+        certificate::Certificate,
+        freeze::Freeze,
+        issuer::Issuer,
+        organisation::Organisation,
+        parameters::{Parameter, Parameters},
+        validators::{SeatClaim, ValidatorSet},
+    },
     x509::{CertificateDer, X509},
 };
-use serde_json::Value;
+use medveil_protocol::Record;
 
 use crate::{
     names::{Names, in_language},
     parts, records,
-    visit::{Fault, Look, Visit, part},
+    visit::{Fault, Look, Visit},
     words,
 };
 
@@ -112,7 +120,6 @@ pub(super) async fn of(
 ) -> Result<Vec<Change>, Fault> {
     let look: &Look = visit;
     let at = at.map_or_else(String::new, |height| format!("?at={height}"));
-    let before = |path: String| visit.allowed(format!("{path}{at}"));
     let state = |word: &str| html! { (word) };
     let active = || state(look.say("takes part", "正常参与"));
     let member = |id: &dyn std::fmt::Display| {
@@ -156,20 +163,24 @@ pub(super) async fn of(
             one(member(&it.organisation), active(), state(look.say("removed for ever", "永久移除")))
         }
         Measure::SeatValidator(it) => {
-            let now = before("validators/current".to_owned()).await?;
-            let now = address(now.as_ref(), &it.organisation.to_string());
+            let now =
+                visit.allowed::<Record<ValidatorSet>>(format!("validators/current{at}")).await?;
+            let now = address(now.as_ref(), it.organisation);
             one(member(&it.organisation), now, seat(look, Some(&it.seat)))
         }
         Measure::UnseatValidator(it) => {
-            let now = before("validators/current".to_owned()).await?;
-            let now = address(now.as_ref(), &it.organisation.to_string());
+            let now =
+                visit.allowed::<Record<ValidatorSet>>(format!("validators/current{at}")).await?;
+            let now = address(now.as_ref(), it.organisation);
             one(member(&it.organisation), now, seat(look, None))
         }
         Measure::ChangeParameters(it) => {
-            let now = before("parameters/current".to_owned()).await?.unwrap_or_default();
+            let now =
+                visit.allowed::<Record<Parameters>>(format!("parameters/current{at}")).await?;
+            let now = |parameter| now.as_ref().map(|now| now.value.get(parameter));
             let change = |(parameter, value): (&Parameter, &u64)| Change {
                 what: meaning(look, *parameter),
-                before: html! { (parts::count(&now["value"][parameter.name()])) },
+                before: html! { (parts::optional_number(now(*parameter))) },
                 after: html! { (parts::number(*value)) },
             };
             it.changes.iter().map(change).collect()
@@ -183,9 +194,10 @@ pub(super) async fn of(
             one(thing(look, names, it.object), state(frozen), state(free))
         }
         Measure::ResetAccount(it) => {
-            let now = before(format!("accounts/{}", it.account)).await?.unwrap_or_default();
-            let keys = serde_json::to_value(&it.keys).unwrap_or_default();
-            one(format!("account/{}", it.account), keys_of(&now["value"]["keys"]), keys_of(&keys))
+            let now =
+                visit.allowed::<Record<Account>>(format!("accounts/{}{at}", it.account)).await?;
+            let keys = now.map(|now| keys_of(&now.value.keys)).unwrap_or_default();
+            one(format!("account/{}", it.account), keys, keys_of(&it.keys))
         }
         Measure::AdmitIssuer(it) => one(
             issuer(&it.certificate),
@@ -193,16 +205,18 @@ pub(super) async fn of(
             state(look.say("may certify members' keys", "可为成员密钥签发证书")),
         ),
         Measure::RemoveIssuer(it) => {
-            let now = before(format!("issuers/{}", it.issuer)).await?.unwrap_or_default();
+            let now = visit.allowed::<Record<Issuer>>(format!("issuers/{}{at}", it.issuer)).await?;
             one(
-                parts::text(&now["value"]["name"]),
+                parts::text(now.map(|now| now.value.name)),
                 state(look.say("may certify members' keys", "可为成员密钥签发证书")),
                 state(look.say("removed", "已移除")),
             )
         }
         Measure::RevokeCertificate(it) => {
-            let now = before(format!("certificates/{}", it.certificate)).await?.unwrap_or_default();
-            let owner = parts::text(&now["value"]["organisation"]);
+            let now = visit
+                .allowed::<Record<Certificate>>(format!("certificates/{}{at}", it.certificate))
+                .await?;
+            let owner = parts::text(now.map(|now| now.value.organisation));
             one(
                 format!("{} {}", look.say("Certificate of", "证书："), names.of(&owner)),
                 state(look.say("valid", "有效")),
@@ -261,16 +275,16 @@ fn seat(look: &Look, seat: Option<&SeatClaim>) -> Markup {
 }
 
 /// The address of a member's validator.
-fn address(validators: Option<&Value>, organisation: &str) -> Markup {
-    let seats = validators.map_or(&[][..], |found| parts::items(&found["value"]["validators"]));
-    let seat = seats.iter().find(|seat| seat["organisation"] == organisation);
-    html! { @match seat { Some(seat) => code { (parts::text(&seat["address"])) }, None => "–" } }
+fn address(validators: Option<&Record<ValidatorSet>>, organisation: OrganisationId) -> Markup {
+    let seats = validators.map_or(&[][..], |found| &found.value.validators);
+    let seat = seats.iter().find(|seat| seat.organisation == organisation);
+    html! { @match seat { Some(seat) => code { (seat.address) }, None => "–" } }
 }
 
-fn keys_of(keys: &Value) -> Markup {
+fn keys_of(keys: &KeySet) -> Markup {
     html! {
-        @for (key, used) in keys.as_object().into_iter().flatten() {
-            div { code { (key) } " " small { (parts::text(used)) } }
+        @for (key, used) in keys.iter() {
+            div { code { (key) } " " small { (used) } }
         }
     }
 }
@@ -343,15 +357,15 @@ pub(super) fn cause(look: &Look, cause: Cause) -> &str {
 pub(super) async fn is_frozen(visit: &Visit, object: ObjectRef) -> Result<bool, Fault> {
     let name = object.to_string();
     let id = name.split_once('/').map_or("", |(_, id)| id);
-    let folder = match object.kind {
-        ObjectKind::Account => "accounts",
-        ObjectKind::Organisation => "members",
-        // Other objects have a record for it.
-        _ => {
-            let record = records::latest::<Freeze>(visit, &object).await?;
-            return Ok(record.is_some_and(|record| record.since.is_some()));
+    let since = match object.kind {
+        ObjectKind::Account => {
+            visit.get::<Record<Account>>(format!("accounts/{id}")).await?.value.frozen
         }
+        ObjectKind::Organisation => {
+            visit.get::<Record<Organisation>>(format!("members/{id}")).await?.value.frozen
+        }
+        // Other objects have a separate freeze record.
+        _ => records::latest::<Freeze>(visit, &object).await?.and_then(|record| record.since),
     };
-    let found = visit.get(format!("{folder}/{}", part(id))).await?;
-    Ok(!found["value"]["frozen"].is_null())
+    Ok(since.is_some())
 }

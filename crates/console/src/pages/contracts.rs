@@ -1,8 +1,14 @@
 //! Contracts, and their terms in plain words.
 
+use std::collections::BTreeSet;
+
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::{
+    state::contract::{Contract, Standing},
+    terms::{ConsentMode, OnWithdrawal, Terms},
+};
+use medveil_protocol::{Event, List, Record};
 
 use super::{ledger::evidence, standing};
 use crate::{
@@ -20,36 +26,36 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// Whether a contract is open.
-pub(super) fn state(look: &Look, value: &Value) -> Markup {
-    let waits = !parts::items(&value["awaiting"]).is_empty();
-    match value["standing"].as_str() {
+pub(super) fn state(look: &Look, value: &Contract) -> Markup {
+    let waits = !value.awaiting.is_empty();
+    match value.standing {
         _ if waits => parts::mark(Tone::Waiting, look.say("awaits signatures", "等待会签")),
-        Some("open") => parts::mark(Tone::Good, look.say("open", "开放")),
-        Some("frozen") => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),
-        _ => parts::mark(Tone::Bad, look.say("closed", "已关闭")),
+        Standing::Open => parts::mark(Tone::Good, look.say("open", "开放")),
+        Standing::Frozen => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),
+        Standing::Closed => parts::mark(Tone::Bad, look.say("closed", "已关闭")),
     }
 }
 
 /// Words of a vocabulary, with commas.
-fn list(words: &Value, name: impl Fn(&str) -> String) -> String {
-    let names = parts::items(words).iter().filter_map(Value::as_str).map(name);
+fn list(words: &BTreeSet<impl ToString>, name: impl Fn(&str) -> String) -> String {
+    let names = words.iter().map(|word| name(&word.to_string()));
     names.collect::<Vec<_>>().join(", ")
 }
 
 /// For what, and by whom, data may be used: the first sentence about a contract.
-pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Value) -> Markup {
-    let recipients = &terms["recipients"];
-    let roles = list(&recipients["roles"], |role| words::role(look, role));
+pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Terms) -> Markup {
+    let recipients = &terms.recipients;
+    let roles = list(recipients.roles(), |role| words::role(look, role));
     html! {
         (look.say("For ", "用途："))
-        strong { (list(&terms["purposes"], |purpose| words::purpose(look, purpose))) }
+        strong { (list(&terms.purposes, |purpose| words::purpose(look, purpose))) }
         (look.say(" by ", "；使用者："))
         (roles)
-        @if !parts::items(&recipients["organisations"]).is_empty() {
-            " " (names.links(parts::items(&recipients["organisations"])))
+        @if !recipients.organisations().is_empty() {
+            " " (names.links(recipients.organisations()))
         }
         (look.say(".", "。"))
-        @if terms["commercial"] == true {
+        @if terms.commercial {
             " " (look.say("Commercial use is allowed.", "允许商业使用。"))
         }
     }
@@ -57,7 +63,9 @@ pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Value) 
 
 async fn contracts(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("contracts?limit=50{}", cursor.unwrap_or_default())).await?;
+    let list = visit
+        .get::<List<Record<Contract>>>(format!("contracts?limit=50{}", cursor.unwrap_or_default()))
+        .await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let columns = [
@@ -67,17 +75,17 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
         (look.say("State", "状态"), false),
         (look.say("Until", "有效期至"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let (id, value) = (parts::text(&item["id"]), &item["value"]);
-        let terms = &value["terms"];
+    let rows = list.items.iter().map(|item| {
+        let (id, value) = (item.id.clone(), &item.value);
+        let terms = &value.terms;
         vec![
             html! {
-                a href={ "/contracts/" (part(&id)) } { bdi { (parts::text(&value["label"])) } }
+                a href={ "/contracts/" (part(&id)) } { bdi { (value.label) } }
             },
-            names.link(&item["organisation"]),
-            html! { (self::list(&terms["purposes"], |purpose| words::purpose(look, purpose))) },
+            names.link(item.organisation()),
+            html! { (self::list(&terms.purposes, |purpose| words::purpose(look, purpose))) },
             state(look, value),
-            parts::day(&terms["term"]["until-ms"]),
+            parts::day(terms.term.until_ms),
         ]
     });
     let title = look.say("Contracts", "合同");
@@ -106,39 +114,40 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("contracts/{}", part(&id))).await?;
+    let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(&id))).await?;
     let names = Names::ask(&visit).await?;
-    let datasets =
-        super::datasets::links(&visit, &names, &found["value"]["terms"]["datasets"]).await?;
+    let datasets = super::datasets::links(&visit, &names, &found.value.terms.datasets).await?;
     let requests = visit
-        .allowed(format!("events?limit=100&kind=request.submitted&about=contract/{}", part(&id)))
+        .allowed::<List<Event>>(format!(
+            "events?limit=100&kind=request.submitted&about=contract/{}",
+            part(&id)
+        ))
         .await?;
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let (value, terms) = (&found["value"], &found["value"]["terms"]);
-    let contract = found["id"].as_str().and_then(|id| id.parse().ok());
-    let contract = contract.ok_or_else(|| unreadable(&visit))?;
+    let (value, terms) = (&found.value, &found.value.terms);
+    let contract = found.id.parse().map_err(|_| unreadable(&visit))?;
     let steps = match &actor {
         Some(actor) => standing::section(&visit, contract, value, actor).await?,
         None => html! {},
     };
     let tariff = super::settlements::of_contract(&visit, &id).await?;
     let look = &*visit;
-    let label = parts::text(&value["label"]);
+    let label = value.label.to_string();
     let requests = requests.unwrap_or_default();
     Ok(visit.page(label.clone()).body(html! {
-        p .kicker { (names.link(&value["organisation"])) }
+        p .kicker { (names.link(value.organisation)) }
         h1 { bdi { (label) } }
         p { (state(look, value)) }
-        @if !parts::items(&value["awaiting"]).is_empty() {
+        @if !value.awaiting.is_empty() {
             p {
                 (look.say("Not signed yet by", "尚未会签：")) " "
-                (names.links(parts::items(&value["awaiting"])))
+                (names.links(&value.awaiting))
             }
         }
         (self::terms(look, &names, terms))
         (tariff)
-        @if value["standing"] == "open" { (standing::links(look, contract, actor.as_ref())) }
-        @if let Some(policy) = value["policy"].as_str() {
+        @if value.standing == Standing::Open { (standing::links(look, contract, actor.as_ref())) }
+        @if let Some(policy) = &value.policy {
             h2 { (look.say("Policy", "策略")) }
             p {
                 (look.say(
@@ -157,7 +166,7 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
             (steps)
         }
         @if let Some(actor) = actor.as_ref().filter(
-            |it| value["organisation"] == it.organisation.as_str()
+            |it| value.organisation == it.organisation
         ) {
             p {
                 a href=(super::publication::place(value, actor)) {
@@ -165,16 +174,16 @@ async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
                 }
             }
         }
-        @if !parts::items(&requests).is_empty() {
+        @if !requests.items.is_empty() {
             h2 { (look.say("Requests", "申请")) }
-            (super::trail::entries(look, parts::items(&requests), None))
+            (super::trail::entries(look, &requests.items, None))
         }
         (evidence(look, &format!("/api/v1/contracts/{}", part(&id))))
     }))
 }
 
 /// The terms of a contract in plain words.
-pub(super) fn terms(look: &Look, names: &Names, terms: &Value) -> Markup {
+pub(super) fn terms(look: &Look, names: &Names, terms: &Terms) -> Markup {
     html! {
         p .lead { (purpose_and_recipients(look, names, terms)) }
         ul .terms { @for term in sentences(look, names, terms) { li { (term) } } }
@@ -182,18 +191,16 @@ pub(super) fn terms(look: &Look, names: &Names, terms: &Value) -> Markup {
 }
 
 /// The terms of a contract, one sentence each.
-fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
-    let number = |value: &Value| value.as_u64().unwrap_or(0);
-    let share = |ppm: &Value| format!("{} %", number(ppm) as f64 / 10_000.0);
+fn sentences(look: &Look, names: &Names, terms: &Terms) -> Vec<Markup> {
     let mut said = vec![html! {
         (look.say("Classes of data: ", "数据类别："))
-        (list(&terms["classes"], |class| words::class(look, class))) (look.say(".", "。"))
+        (list(&terms.classes, |class| words::class(look, class))) (look.say(".", "。"))
     }];
-    said.push(match terms["consent"].as_str() {
-        Some("required") => html! {
+    said.push(match terms.consent {
+        ConsentMode::Required => html! {
             (look.say("Only data of patients who have agreed. ", "仅限已授权患者的数据。"))
-            @match terms["on-withdrawal"].as_str() {
-                Some("destroy") => (
+            @match terms.on_withdrawal {
+                OnWithdrawal::Destroy => (
                     look.say(
                         "When one withdraws, what was released is destroyed.",
                         "患者撤回后，已发布的数据须销毁。"
@@ -207,44 +214,44 @@ fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
                 ),
             }
         },
-        Some("opt-out") => html! {
+        ConsentMode::OptOut => html! {
             (look.say(
                 "Data of all patients who have not objected.", "包含所有未反对的患者的数据。"
             ))
         },
-        _ => html! {
+        ConsentMode::Waiver { .. } => html! {
             (look.say("The law permits this use without consent.", "依法无需患者授权。"))
         },
     });
     said.push(html! {
         (look.say("De-identified by the plan ", "去标识化方案："))
-        (parts::id(&parts::text(&terms["plan"])))
+        (parts::id(&terms.plan.to_string()))
         (look.say("; nobody may be found with a risk above ", "；重标识风险不超过 "))
-        (share(&terms["max-risk-ppm"]))
-        (look.say(", and at least ", "，每次发布至少 ")) (parts::count(&terms["min-cohort"]))
+        (f64::from(terms.max_risk_ppm) / 10_000.0) " %"
+        (look.say(", and at least ", "，每次发布至少 ")) (parts::number(terms.min_cohort))
         (parts::noun(
-            look, terms["min-cohort"].as_u64(), " patient is in each release.",
+            look, u64::from(terms.min_cohort), " patient is in each release.",
             " patients are in each release.", " 名患者。"
         ))
     });
-    if number(&terms["epsilon"]["total"]) > 0 {
+    if terms.epsilon.total > 0 {
         said.push(html! {
             (look.say("Privacy budget: epsilon ", "隐私预算：总 ε 为 "))
-            (number(&terms["epsilon"]["total"]) as f64 / 1e6)
+            (terms.epsilon.total as f64 / 1e6)
             (look.say(" in all, ", "，每次申请 "))
-            (number(&terms["epsilon"]["per-request"]) as f64 / 1e6)
+            (terms.epsilon.per_request as f64 / 1e6)
             (look.say(" a request.", "。"))
         });
     }
-    let committee = parts::items(&terms["approvals"]["committee"]);
-    said.push(match number(&terms["approvals"]["needed"]) {
+    let committee = terms.approvals.committee.iter();
+    said.push(match terms.approvals.needed {
         0 => html! { (look.say("Decided at once, by the terms alone.", "符合条件即自动批准。")) },
         needed => html! {
             (needed) (look.say(" of ", " 票同意方可批准，委员会："))
             (names.links(committee)) (look.say(" must approve each request.", "。"))
         },
     });
-    let price = number(&terms["price"]["fen"]);
+    let price = terms.price.fen;
     if price > 0 {
         said.push(html! {
             (look.say("Price: ¥ ", "价格：¥ ")) (format!("{:.2}", price as f64 / 100.0))
@@ -252,12 +259,12 @@ fn sentences(look: &Look, names: &Names, terms: &Value) -> Vec<Markup> {
         });
     }
     said.push(html! {
-        (look.say("From ", "有效期：")) (parts::day(&terms["term"]["from-ms"]))
-        (look.say(" to ", " 至 ")) (parts::day(&terms["term"]["until-ms"]))
+        (look.say("From ", "有效期：")) (parts::day(terms.term.from_ms))
+        (look.say(" to ", " 至 ")) (parts::day(terms.term.until_ms))
         (look.say("; each use lasts ", "；每次授权 "))
-        (parts::span(look, &terms["term"]["access-ms"]))
+        (parts::span(look, terms.term.access_ms))
         (look.say(", and the data are destroyed within ", "，期满后 "))
-        (parts::span(look, &terms["term"]["destroy-ms"]))
+        (parts::span(look, terms.term.destroy_ms))
         (look.say(" after that.", "内销毁。"))
     });
     said

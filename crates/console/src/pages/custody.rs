@@ -2,7 +2,8 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::html;
-use serde_json::Value;
+use medveil_ledger::state::custody::Custody;
+use medveil_protocol::{Committee, List, Record};
 
 use super::{incidents, ledger::evidence};
 use crate::{
@@ -19,8 +20,11 @@ pub(super) fn routes() -> Router<Console> {
 async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let (list, committee, names) = futures::try_join!(
-        visit.get(format!("custody?limit=50{}", cursor.unwrap_or_default())),
-        async { Ok(visit.get("committee").await.ok()) },
+        visit.get::<List<Record<Custody>>>(format!(
+            "custody?limit=50{}",
+            cursor.unwrap_or_default()
+        )),
+        async { Ok(visit.get::<Committee>("committee").await.ok()) },
         Names::ask(&visit),
     )?;
     let look = &*visit;
@@ -30,16 +34,16 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Version", "版本"), true),
         (look.say("Since", "登记时间"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
+    let rows = list.items.iter().map(|item| {
         vec![
             html! {
-                a href={ "/custody/" (part(&parts::text(&item["id"]))) } {
-                    bdi { (parts::text(&item["value"]["label"])) }
+                a href={ "/custody/" (part(&item.id)) } {
+                    bdi { (item.value.label) }
                 }
             },
-            names.link(&item["organisation"]),
-            html! { (parts::count(&item["version"])) },
-            parts::time(&item["time_ms"]),
+            names.link(item.organisation()),
+            html! { (parts::number(item.version)) },
+            parts::time(item.time_ms),
         ]
     });
     let title = look.say("Custody", "托管");
@@ -54,9 +58,9 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         }
         @if let Some(committee) = committee {
             p {
-                (parts::count(&committee["quorum"]))
+                (parts::number(committee.quorum))
                 (look.say(" of ", " 个成员即可释放密钥，托管委员会："))
-                (names.links(&members(&committee)))
+                (names.links(committee.members.keys()))
                 (look.say(" release a key together.", "。"))
             }
         }
@@ -65,27 +69,24 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn members(committee: &Value) -> Vec<Value> {
-    let members = committee["members"].as_object().into_iter().flatten();
-    members.map(|(member, _)| Value::String(member.clone())).collect()
-}
-
 async fn object(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let (found, names) =
-        futures::try_join!(visit.get(format!("custody/{}", part(&id))), Names::ask(&visit))?;
+    let (found, names) = futures::try_join!(
+        visit.get::<Record<Custody>>(format!("custody/{}", part(&id))),
+        Names::ask(&visit)
+    )?;
     let look = &*visit;
-    let value = &found["value"];
-    let label = parts::text(&value["label"]);
+    let value = &found.value;
+    let label = value.label.to_string();
     Ok(visit.page(label.clone()).body(html! {
         p .kicker { (look.say("In custody", "托管对象")) }
         h1 { bdi { (label) } }
         (parts::facts([
-            (look.say("Owner", "所有者").to_owned(), names.link(&value["organisation"])),
-            (look.say("Version", "版本").to_owned(), html! { (parts::count(&found["version"])) }),
-            (look.say("Since", "登记时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("Owner", "所有者").to_owned(), names.link(value.organisation)),
+            (look.say("Version", "版本").to_owned(), html! { (parts::number(found.version)) }),
+            (look.say("Since", "登记时间").to_owned(), parts::time(found.time_ms)),
             (
                 look.say("Digest of the manifest", "清单摘要").to_owned(),
-                parts::id(&parts::text(&value["manifest"]))
+                parts::id(&value.manifest.to_string())
             ),
         ]))
         p .links { (incidents::way(look, &format!("custody/{id}"))) }

@@ -1,8 +1,17 @@
 //! Datasets, and where their data have gone.
 
+use std::collections::BTreeSet;
+
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::{
+    DatasetId,
+    state::{
+        contract::{Contract, Standing},
+        dataset::Dataset,
+    },
+};
+use medveil_protocol::{Event, List, Record};
 
 use super::{ledger::evidence, provenance, trail::entries};
 use crate::{
@@ -18,22 +27,26 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// Links to datasets, with their hospitals.
-pub(super) async fn links(visit: &Visit, names: &Names, ids: &Value) -> Result<Markup, Fault> {
+pub(super) async fn links(
+    visit: &Visit,
+    names: &Names,
+    ids: &BTreeSet<DatasetId>,
+) -> Result<Markup, Fault> {
     /// The number of datasets whose names are looked up.
     const MOST: usize = 50;
     let mut found = Vec::new();
-    for id in parts::items(ids).iter().take(MOST).filter_map(Value::as_str) {
-        found.extend(visit.allowed(format!("datasets/{}", part(id))).await?);
+    for id in ids.iter().take(MOST) {
+        found.extend(visit.allowed::<Record<Dataset>>(format!("datasets/{id}")).await?);
     }
-    let rest = parts::items(ids).len().saturating_sub(MOST);
+    let rest = ids.len().saturating_sub(MOST);
     Ok(html! {
         ul {
             @for dataset in &found {
                 li {
-                    a href={ "/datasets/" (part(&parts::text(&dataset["id"]))) } {
-                        bdi { (parts::text(&dataset["value"]["label"])) }
+                    a href={ "/datasets/" (part(&dataset.id)) } {
+                        bdi { (dataset.value.label) }
                     }
-                    ", " (names.link(&dataset["value"]["organisation"]))
+                    ", " (names.link(dataset.value.organisation))
                 }
             }
             @if rest > 0 { li { (rest) " " (visit.say("more", "个未列出")) } }
@@ -42,13 +55,15 @@ pub(super) async fn links(visit: &Visit, names: &Names, ids: &Value) -> Result<M
 }
 
 /// The contracts that are open, by which data can be had.
-async fn open_contracts(visit: &Visit) -> Result<Vec<Value>, Fault> {
-    visit.all("contracts", |contract| contract["value"]["standing"] == "open").await
+async fn open_contracts(visit: &Visit) -> Result<Vec<Record<Contract>>, Fault> {
+    visit
+        .all::<Record<Contract>>("contracts", |contract| contract.value.standing == Standing::Open)
+        .await
 }
 
 /// Whether a contract is about a dataset.
-fn is_about(contract: &Value, dataset: &Value) -> bool {
-    parts::items(&contract["value"]["terms"]["datasets"]).contains(dataset)
+fn is_about(contract: &Record<Contract>, dataset: &str) -> bool {
+    dataset.parse().is_ok_and(|id: DatasetId| contract.value.terms.datasets.contains(&id))
 }
 
 async fn datasets(visit: Visit) -> Result<Response, Fault> {
@@ -58,15 +73,15 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
     }
     let path: Vec<String> =
         query.iter().map(|(name, value)| format!("{name}={}", part(value))).collect();
-    let list = visit.get(format!("datasets?{}", path.join("&"))).await?;
+    let list = visit.get::<List<Record<Dataset>>>(format!("datasets?{}", path.join("&"))).await?;
     let contracts = open_contracts(&visit).await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
-    let purposes = |dataset: &Value| -> Vec<&str> {
+    let purposes = |dataset: &str| -> Vec<&str> {
         let about = contracts.iter().filter(|contract| is_about(contract, dataset));
         let mut purposes: Vec<&str> = about
-            .flat_map(|contract| parts::items(&contract["value"]["terms"]["purposes"]))
-            .filter_map(Value::as_str)
+            .flat_map(|contract| contract.value.terms.purposes.iter())
+            .map(|purpose| purpose.name())
             .collect();
         purposes.sort_unstable();
         purposes.dedup();
@@ -80,17 +95,17 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         (look.say("May be used for", "可用于"), false),
         (look.say("Changed", "更新时间"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let (id, value) = (parts::text(&item["id"]), &item["value"]);
+    let rows = list.items.iter().map(|item| {
+        let (id, value) = (item.id.clone(), &item.value);
         vec![
             html! {
-                a href={ "/datasets/" (part(&id)) } { bdi { (parts::text(&value["label"])) } }
+                a href={ "/datasets/" (part(&id)) } { bdi { (value.label) } }
             },
-            names.link(&item["organisation"]),
-            html! { (parts::count(&value["fingerprint"]["count"])) },
-            html! { (parts::text(&value["fingerprint"]["level"])) },
+            names.link(item.organisation()),
+            html! { (parts::number(value.fingerprint.count)) },
+            html! { (value.fingerprint.level) },
             html! {
-                @let purposes = purposes(&item["id"]);
+                @let purposes = purposes(&item.id);
                 @if purposes.is_empty() {
                     small { (look.say("no open contract", "暂无开放的合同")) }
                 }
@@ -98,7 +113,7 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
                     @if at > 0 { ", " } (words::purpose(look, purpose))
                 }
             },
-            parts::day(&item["time_ms"]),
+            parts::day(item.time_ms),
         ]
     });
     let title = look.say("Data", "数据");
@@ -132,27 +147,29 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("datasets/{}", part(&id))).await?;
+    let found = visit.get::<Record<Dataset>>(format!("datasets/{}", part(&id))).await?;
     let contracts = open_contracts(&visit).await?;
     let names = Names::ask(&visit).await?;
-    let value = &found["value"];
-    let label = parts::text(&value["label"]);
+    let value = &found.value;
+    let label = value.label.to_string();
     let picture = provenance::picture(&visit, &names, &id, &label).await?;
-    let events = visit.allowed(format!("events?limit=15&about=dataset/{}", part(&id))).await?;
+    let events = visit
+        .allowed::<List<Event>>(format!("events?limit=15&about=dataset/{}", part(&id)))
+        .await?;
     let look = &*visit;
-    let print = &value["fingerprint"];
-    let open: Vec<&Value> =
-        contracts.iter().filter(|contract| is_about(contract, &found["id"])).collect();
+    let print = &value.fingerprint;
+    let open: Vec<&Record<Contract>> =
+        contracts.iter().filter(|contract| is_about(contract, &found.id)).collect();
     Ok(visit.page(label.clone()).script("live.js").body(html! {
-        p .kicker { (names.link(&value["organisation"])) }
+        p .kicker { (names.link(value.organisation)) }
         h1 { bdi { (label) } }
         (parts::figures([
             (
-                look.say("Records", "记录数"), parts::count(&print["count"]),
-                html! { (look.say("version", "版本")) " " (parts::count(&found["version"])) }
+                look.say("Records", "记录数"), parts::number(print.count),
+                html! { (look.say("version", "版本")) " " (parts::number(found.version)) }
             ),
             (
-                look.say("Sensitivity", "敏感等级"), parts::text(&print["level"]),
+                look.say("Sensitivity", "敏感等级"), print.level.to_string(),
                 html! { (look.say("of 5", "共 5 级")) }
             ),
             (
@@ -174,7 +191,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (picture)
         @if let Some(events) = events {
             h2 { (look.say("Trail", "审计轨迹")) }
-            (entries(look, parts::items(&events), None))
+            (entries(look, &events.items, None))
             p {
                 a href={ "/trail?about=dataset/" (part(&id)) } {
                     (look.say("All of it", "全部记录"))
@@ -185,26 +202,26 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (parts::facts([
             (
                 look.say("Merkle root", "默克尔根").to_owned(),
-                html! { code { (parts::text(&print["root"])) } }
+                html! { code { (print.root) } }
             ),
             (
                 look.say("Digest of the columns", "列结构摘要").to_owned(),
-                parts::id(&parts::text(&print["schema"]))
+                parts::id(&print.schema.to_string())
             ),
-            (look.say("Registered", "登记时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("Registered", "登记时间").to_owned(), parts::time(found.time_ms)),
         ]))
         (evidence(look, &format!("/api/v1/datasets/{}", part(&id))))
     }))
 }
 
 /// A contract by which a dataset can be had.
-fn offer(look: &Look, names: &Names, contract: &Value) -> Markup {
-    let (value, terms) = (&contract["value"], &contract["value"]["terms"]);
+fn offer(look: &Look, names: &Names, contract: &Record<Contract>) -> Markup {
+    let (value, terms) = (&contract.value, &contract.value.terms);
     html! {
         div .panel {
             h3 {
-                a href={ "/contracts/" (part(&parts::text(&contract["id"]))) } {
-                    bdi { (parts::text(&value["label"])) }
+                a href={ "/contracts/" (part(&contract.id)) } {
+                    bdi { (value.label) }
                 }
             }
             p { (super::contracts::purpose_and_recipients(look, names, terms)) }

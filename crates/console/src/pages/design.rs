@@ -2,7 +2,6 @@
 
 use axum::{Router, response::Response, routing::get};
 use maud::html;
-use serde_json::json;
 
 use crate::{
     Console,
@@ -67,7 +66,7 @@ async fn design(visit: Visit) -> Response {
             (look.say("Another", "另一项"), "20 %".to_owned(), html! { "–" }),
         ]))
         (parts::facts(
-            [(look.say("Fact", "要点").to_owned(), parts::time(&json!(1_767_225_600_000_u64)))]
+            [(look.say("Fact", "要点").to_owned(), parts::time(1_767_225_600_000))]
         ))
         (parts::table(look, look.say("Example", "示例"), &columns, (1_u64..=3).map(|number| vec![
             html! { (look.say("Row", "行")) " " (number) },

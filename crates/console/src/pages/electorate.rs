@@ -5,13 +5,14 @@ use medveil_ledger::{
     measure::Class,
     state::{
         charter::{Charter, Thresholds},
-        validators::Roster,
+        validators::{Roster, ValidatorSet},
     },
 };
+use medveil_protocol::Record;
 
 use crate::{
     actor::{self, Actor},
-    parts, records,
+    records,
     visit::{Fault, Visit},
 };
 
@@ -25,12 +26,12 @@ pub(super) struct Electorate {
 impl Electorate {
     pub(super) async fn find(visit: &Visit) -> Result<Self, Fault> {
         let (validators, roster, charter) = futures::try_join!(
-            visit.get("validators/current"),
+            visit.get::<Record<ValidatorSet>>("validators/current"),
             records::latest::<Roster>(visit, &()),
             records::latest::<Charter>(visit, &()),
         )?;
-        let seats = parts::items(&validators["value"]["validators"]).iter();
-        let names = seats.filter_map(|seat| seat["organisation"].as_str());
+        let seats = validators.value.validators.iter();
+        let names = seats.map(|seat| seat.organisation.as_str());
         // A member that has lost its seat by a vote has no vote any more, although its validator
         // goes on until the epoch ends.
         let has_seat = |name: &&str| match (&roster, OrganisationId::new(name)) {

@@ -9,6 +9,7 @@ use axum::{
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use maud::{Markup, html};
+use medveil_protocol::{Empty, WithProof};
 
 use crate::{
     Console,
@@ -69,8 +70,8 @@ fn file_name(resource: &str) -> String {
 
 async fn download(visit: Visit, Path(resource): Path<String>) -> Result<Response, Fault> {
     let path: Vec<String> = resource.split('/').map(|name| part(name).to_string()).collect();
-    let found = visit.get(format!("{}?proof=1", path.join("/"))).await?;
-    let evidence = found["proof"]["evidence"].as_str().and_then(|text| STANDARD.decode(text).ok());
+    let found = visit.get::<WithProof<Empty>>(format!("{}?proof=1", path.join("/"))).await?;
+    let evidence = found.proof.and_then(|proof| STANDARD.decode(proof.evidence).ok());
     let evidence = evidence.ok_or_else(|| unreadable(&visit))?;
     Ok(file(evidence, "application/vnd.medveil.evidence", &file_name(&resource)))
 }

@@ -4,15 +4,19 @@ use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_ledger::{action::ExportReview, state::export::Route};
-use serde_json::Value;
+use medveil_ledger::{
+    Digest, OrganisationId,
+    action::ExportReview,
+    state::export::{Filing, Regime, Review, Route},
+};
+use medveil_protocol::{OutflowRecord, Record};
 
 use crate::{
     Console,
     actor::Actor,
     names::Names,
     parts::{self, Tone},
-    signing::{self, Asked, unreadable},
+    signing::{self, Asked},
     visit::{Fault, Look, Visit, part},
 };
 
@@ -20,59 +24,63 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/exports", get(overview)).route("/exports/{id}/review", get(review))
 }
 
-fn route(look: &Look, name: &Value) -> String {
-    let route = Route::ALL.iter().find(|route| *name == route.name());
-    route.map_or("", |route| look.say(route.name(), route.chinese())).replace('-', " ")
+fn route(look: &Look, route: Route) -> String {
+    look.say(route.name(), route.chinese()).replace('-', " ")
 }
 
 /// The rule's requirements, and the members to which they apply.
-fn rule(look: &Look, names: &Names, rule: &Value) -> Markup {
-    let from = |name: &str| html! { (parts::count(&rule["thresholds"][name])) };
-    let members = |name: &str| match parts::items(&rule[name]) {
-        [] => html! { "–" },
-        members => names.links(members),
+fn rule(look: &Look, names: &Names, rule: &Regime) -> Markup {
+    let from = |persons: u64| html! { (parts::number(persons)) };
+    let members = |members: &BTreeSet<OrganisationId>| {
+        if members.is_empty() {
+            html! { "–" }
+        } else {
+            names.links(members)
+        }
     };
-    let important = match parts::items(&rule["important"]) {
-        [] => html! { "–" },
-        datasets => html! { @for id in datasets { (parts::link("dataset", id)) " " } },
+    let important = html! {
+        @if rule.important.is_empty() { "–" }
+        @for id in rule.important.iter() { (parts::link("dataset", id)) " " }
     };
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     parts::facts([
         fact(
             "Threshold of an assessment, sensitive data",
             "安全评估门槛（敏感个人信息，人）",
-            from("sensitive"),
+            from(rule.thresholds.sensitive),
         ),
         fact(
             "Threshold of an assessment, other data",
             "安全评估门槛（其他个人信息，人）",
-            from("assessment"),
+            from(rule.thresholds.assessment),
         ),
         fact(
             "Threshold of a contract or certification",
             "标准合同或认证门槛（其他个人信息，人）",
-            from("contract"),
+            from(rule.thresholds.contract),
         ),
-        fact("Members abroad", "境外成员", members("abroad")),
-        fact("Critical infrastructure", "关键信息基础设施运营者", members("critical")),
+        fact("Members abroad", "境外成员", members(&rule.abroad)),
+        fact("Critical infrastructure", "关键信息基础设施运营者", members(&rule.critical)),
         fact("Important data", "重要数据", important),
     ])
 }
 
 async fn overview(visit: Visit) -> Result<Response, Fault> {
-    let filings = visit.all("exports", |_| true).await?;
-    let (in_force, names) = (visit.find("export-rule").await?, Names::ask(&visit).await?);
-    let session = visit.allowed("sessions/current").await?.unwrap_or_default();
-    let reviews = parts::items(&session["roles"]).iter().any(|role| role == "regulator");
+    let filings = visit.all::<Record<Filing>>("exports", |_| true).await?;
+    let (in_force, names) =
+        (visit.find::<Record<Regime>>("export-rule").await?, Names::ask(&visit).await?);
+    let session = visit.session().await?;
+    let reviews = session.iter().flat_map(|session| &session.roles).any(|role| role == "regulator");
     let look = &*visit;
-    let exporters: BTreeSet<String> =
-        filings.iter().map(|filing| parts::text(&filing["value"]["exporter"])).collect();
+    let exporters: BTreeSet<OrganisationId> =
+        filings.iter().map(|filing| filing.value.exporter).collect();
     let mut counts = Vec::new();
     for exporter in exporters {
-        let found = visit.find(format!("members/{}/outflow", part(&exporter))).await?;
-        let count = found.map_or(Value::Null, |found| found["this_year"].clone());
-        let persons = |kind: &str| html! { (parts::number(count[kind].as_u64().unwrap_or(0))) };
-        counts.push(vec![names.link(&exporter.into()), persons("sensitive"), persons("ordinary")]);
+        let found = visit.find::<OutflowRecord>(format!("members/{exporter}/outflow")).await?;
+        let year = found.map(|found| found.extra.this_year);
+        let (sensitive, ordinary) = year.map_or((0, 0), |year| (year.sensitive, year.ordinary));
+        let persons = |count: u64| html! { (parts::number(count)) };
+        counts.push(vec![names.link(exporter), persons(sensitive), persons(ordinary)]);
     }
     let of_counts = [
         (look.say("Owner", "数据方"), false),
@@ -87,19 +95,19 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
         (look.say("State", "状态"), false),
     ];
     let rows = filings.iter().map(|filing| {
-        let value = &filing["value"];
+        let value = &filing.value;
         let (confirm, revoke) = (look.say("Confirm", "确认"), look.say("Revoke", "撤销"));
-        let (state, step) = match value["review"].as_str() {
-            Some("confirmed") => (parts::mark(Tone::Good, look.say("confirmed", "已确认")), revoke),
-            Some("revoked") => (parts::mark(Tone::Bad, look.say("revoked", "已撤销")), confirm),
+        let (state, step) = match value.review {
+            Review::Confirmed => (parts::mark(Tone::Good, look.say("confirmed", "已确认")), revoke),
+            Review::Revoked => (parts::mark(Tone::Bad, look.say("revoked", "已撤销")), confirm),
             _ => (parts::mark(Tone::Waiting, look.say("filed", "待确认")), confirm),
         };
-        let place = format!("/exports/{}/review", part(&parts::text(&filing["id"])));
+        let place = format!("/exports/{}/review", part(&filing.id));
         vec![
-            names.link(&value["exporter"]),
-            names.link(&value["recipient"]),
-            html! { (route(look, &value["route"])) },
-            parts::day(&value["until_ms"]),
+            names.link(value.exporter),
+            names.link(value.recipient),
+            html! { (route(look, value.route)) },
+            parts::day(value.until_ms),
             html! { span { (state) @if reviews { " " a href=(place) { (step) } } } },
         ]
     });
@@ -116,7 +124,7 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
                     "账本累计各数据方向境外提供信息的人数；将达到门槛而手续不全的访问会被拒绝。\
                      敏感个人信息出境一律须有标准合同、认证或安全评估。"
                 )) }
-                (rule(look, &names, &found["value"]))
+                (rule(look, &names, &found.value))
             }
             None => p .lead { (look.say(
                 "No regulator has set the rule of export. Until one does, contracts alone decide, \
@@ -133,30 +141,33 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
 
 /// Asks for a regulator's signature: it revokes confirmed papers, and confirms others.
 async fn review(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("exports/{}", part(&id))).await?;
+    let found = visit.get::<Record<Filing>>(format!("exports/{}", part(&id))).await?;
     let actor = Actor::for_action(&visit, "export.review").await?;
-    let (look, value, names) = (&*visit, &found["value"], Names::ask(&visit).await?);
-    let member = |name: &str| parts::text(&value[name]).parse().map_err(|_| unreadable(&visit));
+    let (look, value, names) = (&*visit, &found.value, Names::ask(&visit).await?);
     let action = ExportReview {
-        exporter: member("exporter")?,
-        recipient: member("recipient")?,
-        version: found["version"].as_u64().ok_or_else(|| unreadable(&visit))?,
-        confirm: value["review"] != "confirmed",
+        exporter: value.exporter,
+        recipient: value.recipient,
+        version: found.version,
+        confirm: value.review != Review::Confirmed,
     };
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
-    let digest = |name: &str| html! { code { (parts::text(&value[name])) } };
+    let digest = |digest: Digest| html! { code { (digest) } };
     let asked = Asked {
         title: match action.confirm {
             true => look.say("Confirm the papers", "确认出境材料"),
             false => look.say("Revoke the papers", "撤销出境材料"),
         },
         words: parts::facts([
-            fact("Owner", "数据方", names.link(&value["exporter"])),
-            fact("Recipient", "接收方", names.link(&value["recipient"])),
-            fact("Route", "出境途径", html! { (route(look, &value["route"])) }),
-            fact("Valid until", "有效期至", parts::day(&value["until_ms"])),
-            fact("SHA-256 of the paper", "出境材料的 SHA-256", digest("paper")),
-            fact("SHA-256 of the impact assessment", "影响评估报告的 SHA-256", digest("impact")),
+            fact("Owner", "数据方", names.link(value.exporter)),
+            fact("Recipient", "接收方", names.link(value.recipient)),
+            fact("Route", "出境途径", html! { (route(look, value.route)) }),
+            fact("Valid until", "有效期至", parts::day(value.until_ms)),
+            fact("SHA-256 of the paper", "出境材料的 SHA-256", digest(value.paper)),
+            fact(
+                "SHA-256 of the impact assessment",
+                "影响评估报告的 SHA-256",
+                digest(value.impact),
+            ),
         ]),
         signers: actor.accounts,
         back: "/exports".to_owned(),

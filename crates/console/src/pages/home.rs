@@ -5,7 +5,7 @@ use maud::html;
 
 use super::trail::{entries, newest};
 use crate::{
-    Console, parts,
+    Console,
     visit::{Fault, Visit},
 };
 
@@ -14,7 +14,7 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 async fn home(visit: Visit) -> Result<Response, Fault> {
-    let status = visit.get("status").await?;
+    let status = visit.status().await?;
     let events = match newest(&visit, 8).await {
         Ok(events) => Some(events),
         // Not everybody may read the trail.
@@ -59,9 +59,9 @@ async fn home(visit: Visit) -> Result<Response, Fault> {
         ),
     ];
     let title = look.say("Medical data, used with permission", "医疗数据，经许可方可使用");
-    let organisation = parts::text(&status["organisation"]);
+    let organisation = status.organisation.unwrap_or_default();
     Ok(visit.page(title).script("live.js").body(html! {
-        p .kicker { (parts::text(&status["chain"])) " · " (organisation) }
+        p .kicker { (status.chain) " · " (organisation) }
         h1 { (title) }
         p .lead {
             (look.say(

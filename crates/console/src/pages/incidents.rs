@@ -3,9 +3,11 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    ObjectKind, ObjectRef, Text, action::IncidentReport, state::incident::IncidentCause,
+    ObjectKind, ObjectRef, Text,
+    action::IncidentReport,
+    state::incident::{Incident, IncidentCause},
 };
-use serde_json::Value;
+use medveil_protocol::{List, Record};
 
 use super::details;
 use crate::{
@@ -69,12 +71,6 @@ fn causes(kind: ObjectKind) -> &'static [IncidentCause] {
     }
 }
 
-/// The name of a cause, for people.
-fn cause_of(look: &Look, value: &Value) -> String {
-    let known = IncidentCause::ALL.iter().find(|cause| value == cause.name());
-    known.map_or_else(|| parts::text(value), |cause| name(look, *cause))
-}
-
 fn name(look: &Look, cause: IncidentCause) -> String {
     look.say(&cause.name().replace('-', " "), cause.chinese()).to_owned()
 }
@@ -89,20 +85,20 @@ pub(super) fn way(look: &Look, object: &str) -> Markup {
 }
 
 /// Incidents as a table.
-pub(super) fn table(look: &Look, names: &Names, incidents: &Value) -> Markup {
+pub(super) fn table(look: &Look, names: &Names, incidents: &List<Record<Incident>>) -> Markup {
     let columns = [
         (look.say("Opened", "立案时间"), false),
         (look.say("Cause", "原因"), false),
         (look.say("Liable", "责任方"), false),
         (look.say("Incident", "事件"), false),
     ];
-    let rows = parts::items(incidents).iter().map(|item| {
-        let value = &item["value"];
+    let rows = incidents.items.iter().map(|item| {
+        let value = &item.value;
         vec![
-            parts::time(&item["time_ms"]),
-            html! { (cause_of(look, &value["cause"])) },
-            names.link(&value["liable"]),
-            parts::link("incident", &item["id"]),
+            parts::time(item.time_ms),
+            html! { (name(look, value.cause)) },
+            names.link(value.liable),
+            parts::link("incident", &item.id),
         ]
     });
     parts::table(look, look.say("Incidents", "安全事件"), &columns, rows)
@@ -110,7 +106,9 @@ pub(super) fn table(look: &Look, names: &Names, incidents: &Value) -> Markup {
 
 async fn incidents(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("incidents?limit=50{}", cursor.unwrap_or_default())).await?;
+    let list = visit
+        .get::<List<Record<Incident>>>(format!("incidents?limit=50{}", cursor.unwrap_or_default()))
+        .await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let title = look.say("Incidents", "安全事件");
@@ -131,28 +129,28 @@ async fn incidents(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("incidents/{}", part(&id))).await?;
+    let found = visit.get::<Record<Incident>>(format!("incidents/{}", part(&id))).await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
-    let value = &found["value"];
+    let value = &found.value;
     let title = look.say("Incident", "安全事件");
     Ok(visit.page(title).body(html! {
-        h1 { (title) ": " (cause_of(look, &value["cause"])) }
+        h1 { (title) ": " (name(look, value.cause)) }
         (parts::facts([
-            (look.say("Liable", "责任方").to_owned(), names.link(&value["liable"])),
+            (look.say("Liable", "责任方").to_owned(), names.link(value.liable)),
             (
                 look.say("About", "对象").to_owned(),
-                parts::object(value["object"].as_str().unwrap_or_default())
+                parts::object(&value.object.to_string())
             ),
-            (look.say("Reported by", "报告方").to_owned(), names.link(&value["organisation"])),
+            (look.say("Reported by", "报告方").to_owned(), names.link(value.organisation)),
             (
                 look.say("Act at block", "行为区块").to_owned(),
-                html! { (parts::count(&value["act_at"])) }
+                html! { (parts::number(value.act_at)) }
             ),
-            (look.say("Opened", "立案时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("Opened", "立案时间").to_owned(), parts::time(found.time_ms)),
             (
                 look.say("Digest of the evidence", "证据文件摘要").to_owned(),
-                parts::id(&parts::text(&value["details"]))
+                parts::id(&value.details.to_string())
             ),
         ]))
         p .note { (look.say(

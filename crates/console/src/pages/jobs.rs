@@ -2,9 +2,13 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::state::{
+    job::{Job, JobEnd, JobQuestion},
+    request::Request,
+};
+use medveil_protocol::{List, Record};
 
-use super::{ledger::evidence, requests::name_of, settlements::entries};
+use super::ledger::evidence;
 use crate::{
     Console,
     names::Names,
@@ -18,21 +22,23 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// How far a job has come.
-fn state(look: &Look, job: &Value) -> Markup {
-    match name_of(&job["end"]) {
-        "answered" => parts::mark(Tone::Good, look.say("answered", "已回答")),
-        "failed" => html! {
+fn state(look: &Look, job: &Job) -> Markup {
+    match &job.end {
+        Some(JobEnd::Answered(_)) => parts::mark(Tone::Good, look.say("answered", "已回答")),
+        Some(JobEnd::Failed(fault)) => html! {
             (parts::mark(Tone::Bad, look.say("no answer", "无结果"))) " "
-            span .reason { (words::job_fault(look, &parts::text(&job["end"]["failed"]))) }
+            span .reason { (words::job_fault(look, fault.name())) }
         },
-        _ if job["round"] == 0 => parts::mark(Tone::Waiting, look.say("not begun", "尚未开始")),
-        _ => parts::mark(Tone::Waiting, look.say("being computed", "计算中")),
+        None if job.round == 0 => parts::mark(Tone::Waiting, look.say("not begun", "尚未开始")),
+        None => parts::mark(Tone::Waiting, look.say("being computed", "计算中")),
     }
 }
 
 async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("jobs?limit=50{}", cursor.unwrap_or_default())).await?;
+    let list = visit
+        .get::<List<Record<Job>>>(format!("jobs?limit=50{}", cursor.unwrap_or_default()))
+        .await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let columns = [
@@ -41,15 +47,15 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Hospitals", "医院数"), true),
         (look.say("State", "状态"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let id = parts::text(&item["id"]);
+    let rows = list.items.iter().map(|item| {
+        let id = item.id.clone();
         vec![
             html! {
-                a href={ "/jobs/" (part(&id)) } { (parts::time(&item["created"]["time_ms"])) }
+                a href={ "/jobs/" (part(&id)) } { (parts::created(item)) }
             },
-            names.link(&item["organisation"]),
-            html! { (entries(&item["value"]["hospitals"]).count()) },
-            html! { span { (state(look, &item["value"])) } },
+            names.link(item.organisation()),
+            html! { (item.value.hospitals.len()) },
+            html! { span { (state(look, &item.value)) } },
         ]
     });
     let title = look.say("Questions", "联合计算");
@@ -66,49 +72,50 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("jobs/{}", part(&id))).await?;
-    let request = visit.get(format!("requests/{}", part(&id))).await?;
-    let question = visit.allowed(format!("jobs/{}/question", part(&id))).await?;
+    let found = visit.get::<Record<Job>>(format!("jobs/{}", part(&id))).await?;
+    let request = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
+    let question =
+        visit.allowed::<Record<JobQuestion>>(format!("jobs/{}/question", part(&id))).await?;
     let names = Names::ask(&visit).await?;
-    let (look, job, request) = (&*visit, &found["value"], &request["value"]);
-    let circumstances = parts::items(&job["circumstances"]).iter().filter_map(Value::as_str);
+    let (look, job, request) = (&*visit, &found.value, &request.value);
+    let circumstances = job.circumstances.iter().map(|circumstance| circumstance.name());
     let circumstances: Vec<String> =
         circumstances.map(|it| words::circumstance(look, it)).collect();
     let title = look.say("Question", "联合计算");
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(&request["organisation"])) }
+        p .kicker { (names.link(request.organisation)) }
         h1 { (title) (look.say(": ", "：")) (super::requests::purposes(look, request)) }
         p { (state(look, job)) }
         (parts::facts([
-            fact("Request", "申请", parts::link("request", &found["id"])),
+            fact("Request", "申请", parts::link("request", &found.id)),
             fact(
                 "Rules of disclosure", "披露规则",
-                html! { code { (parts::text(&job["rules"]["preset"])) } }
+                html! { code { (job.rules.preset) } }
             ),
             fact("Patients behind a figure, at least", "每个数字至少涵盖的患者数", html! {
-                (parts::count(&job["fewest"]))
+                (parts::number(job.fewest))
                 @if !circumstances.is_empty() {
                     (look.say("; raised because: ", "；提高原因：")) (circumstances.join(", "))
                 }
             }),
             fact("Noise", "加噪", html! {
                 (
-                    if request["ask"]["epsilon"] == 0 {
+                    if request.ask.epsilon == 0 {
                         look.say("no", "否")
                     } else {
                         look.say("yes", "是")
                     }
                 )
             }),
-            fact("Round", "轮次", html! { (parts::count(&job["round"])) }),
+            fact("Round", "轮次", html! { (parts::number(job.round)) }),
         ]))
         h2 { (look.say("Hospitals", "参与医院")) }
         (hospitals(look, &names, job))
         @if let Some(question) = question {
             h2 { (look.say("The question as it was written", "问题原文")) }
-            pre .said { (parts::text(&question["value"]["text"])) }
-            @if job["end"]["answered"].is_object() {
+            pre .said { (question.value.text) }
+            @if matches!(job.end, Some(JobEnd::Answered(_))) {
                 p {
                     (look.say(
                         "The one who asked opens the answer and its report with ",
@@ -123,20 +130,21 @@ async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
 }
 
 /// The hospitals that take part, and those that have left.
-fn hospitals(look: &Look, names: &Names, job: &Value) -> Markup {
-    let staying = entries(&job["hospitals"]).map(|(hospital, _)| {
-        let state = match job["joined"][parts::text(&hospital)].is_null() {
-            true => parts::mark(Tone::Waiting, look.say("has not joined", "尚未加入")),
-            false => parts::mark(Tone::Good, look.say("takes part", "已参与")),
+fn hospitals(look: &Look, names: &Names, job: &Job) -> Markup {
+    let staying = job.hospitals.keys().map(|hospital| {
+        let state = if job.joined.contains_key(hospital) {
+            parts::mark(Tone::Good, look.say("takes part", "已参与"))
+        } else {
+            parts::mark(Tone::Waiting, look.say("has not joined", "尚未加入"))
         };
-        vec![names.link(&hospital), state]
+        vec![names.link(*hospital), state]
     });
-    let dropped = entries(&job["dropped"]).map(|(hospital, fault)| {
+    let dropped = job.dropped.iter().map(|(hospital, fault)| {
         let state = html! { span {
             (parts::mark(Tone::Bad, look.say("dropped", "已退出"))) " "
-            span .reason { (words::job_fault(look, &parts::text(fault))) }
+            span .reason { (words::job_fault(look, fault.name())) }
         } };
-        vec![names.link(&hospital), state]
+        vec![names.link(*hospital), state]
     });
     let columns = [(look.say("Hospital", "医院"), false), (look.say("State", "状态"), false)];
     parts::table(look, look.say("Hospitals", "参与医院"), &columns, staying.chain(dropped))

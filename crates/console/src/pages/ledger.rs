@@ -2,6 +2,7 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
+use medveil_protocol::{Block, BlockSummary, List, Outcome, Transaction};
 use serde_json::Value;
 
 use crate::{
@@ -28,10 +29,11 @@ const ROWS: &str = "50";
 async fn blocks(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").unwrap_or_default().to_owned();
     let (list, status) = futures::try_join!(
-        visit.get(format!("blocks?limit={ROWS}{}", cursor_of(&cursor))),
-        visit.get("status"),
+        visit.get::<List<BlockSummary>>(format!("blocks?limit={ROWS}{}", cursor_of(&cursor))),
+        visit.status(),
     )?;
     let look = &*visit;
+    let (tip, waiting) = (status.tip.as_ref(), status.mempool.transactions as u64);
     let columns = [
         (look.say("Height", "高度"), true),
         (look.say("Time", "时间"), false),
@@ -39,14 +41,14 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
         (look.say("Events", "事件"), true),
         (look.say("Digest", "摘要"), false),
     ];
-    let rows = parts::items(&list).iter().map(|block| {
-        let height = parts::text(&block["height"]);
+    let rows = list.items.iter().map(|block| {
+        let height = block.height.to_string();
         vec![
-            html! { a href={ "/blocks/" (height) } { (parts::count(&block["height"])) } },
-            parts::time(&block["time_ms"]),
-            html! { (parts::count(&block["transactions"])) },
-            html! { (parts::count(&block["events"])) },
-            parts::id(&parts::text(&block["digest"])),
+            html! { a href={ "/blocks/" (height) } { (parts::number(block.height)) } },
+            parts::time(block.time_ms),
+            html! { (parts::number(block.transactions)) },
+            html! { (parts::number(block.events)) },
+            parts::id(&block.digest.to_string()),
         ]
     });
     let title = look.say("Ledger", "账本");
@@ -61,22 +63,17 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
         }
         (parts::figures([
             (
-                look.say("Height", "高度"), parts::count(&status["tip"]["height"]),
-                parts::time(&status["tip"]["time_ms"])
+                look.say("Height", "高度"), parts::optional_number(tip.map(|tip| tip.height)),
+                parts::time(tip.map(|tip| tip.time_ms))
             ),
             (
                 look.say("Validators", "验证者"),
-                parts::items(&status["validators"]).len().to_string(),
+                status.validators.len().to_string(),
                 html! { (look.say("vote on each block", "对每个区块投票")) }
             ),
             (
-                look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]),
-                html! {
-                    (parts::noun(
-                        look, status["mempool"]["transactions"].as_u64(), "transaction",
-                        "transactions", "笔交易"
-                    ))
-                }
+                look.say("Waiting", "等待中"), parts::number(waiting),
+                html! { (parts::noun(look, waiting, "transaction", "transactions", "笔交易")) }
             ),
         ]))
         p { a href="/transactions" { (look.say("All transactions", "全部交易")) } }
@@ -91,22 +88,21 @@ fn cursor_of(cursor: &str) -> String {
 }
 
 async fn block(visit: Visit, Path(height): Path<String>) -> Result<Response, Fault> {
-    let block = visit.get(format!("blocks/{}", part(&height))).await?;
+    let block = visit.get::<Block>(format!("blocks/{}", part(&height))).await?;
     let look = &*visit;
     let title = format!("{} {height}", look.say("Block", "区块"));
-    let ids = parts::items(&block["transactions"]);
+    let ids = &block.transactions;
     let columns = [(look.say("Transaction", "交易"), false)];
     Ok(visit.page(title.clone()).body(html! {
         h1 { (title) }
         (parts::facts([
-            (look.say("Time", "时间").to_owned(), parts::time(&block["time_ms"])),
-            (look.say("Digest", "摘要").to_owned(), parts::id(&parts::text(&block["digest"]))),
+            (look.say("Time", "时间").to_owned(), parts::time(block.time_ms)),
+            (look.say("Digest", "摘要").to_owned(), parts::id(&block.digest.to_string())),
             (look.say("Transactions", "交易").to_owned(), html! { (ids.len()) }),
         ]))
         (parts::table(look, look.say("Transactions", "交易"), &columns,
         ids.iter().take(500).map(|id| {
-            let id = id.as_str().map_or_else(|| parts::text(&id["id"]), str::to_owned);
-            vec![html! { a href={ "/transactions/" (part(&id)) } { code { (id) } } }]
+            vec![html! { a href={ "/transactions/" (id) } { code { (id) } } }]
         })))
         (evidence(look, &format!("/api/v1/blocks/{}", part(&height))))
     }))
@@ -119,7 +115,7 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
     }
     let path: Vec<String> =
         query.iter().map(|(name, value)| format!("{name}={}", part(value))).collect();
-    let list = visit.get(format!("transactions?{}", path.join("&"))).await?;
+    let list = visit.get::<List<Transaction>>(format!("transactions?{}", path.join("&"))).await?;
     let look = &*visit;
     let columns = [
         (look.say("Time", "时间"), false),
@@ -128,13 +124,13 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
         (look.say("Outcome", "结果"), false),
         (look.say("Transaction", "交易"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
+    let rows = list.items.iter().map(|item| {
         vec![
-            parts::time(&item["time_ms"]),
-            html! { code { (parts::text(&item["action"]["type"])) } },
-            parts::link("organisation", &item["organisation"]),
-            outcome(look, &item["outcome"]),
-            parts::link("transaction", &item["id"]),
+            parts::time(item.time_ms),
+            html! { code { (item.action.name) } },
+            parts::optional_link("organisation", item.organisation),
+            outcome(look, Some(&item.outcome)),
+            parts::link("transaction", &item.id),
         ]
     });
     let title = look.say("Transactions", "交易");
@@ -174,56 +170,59 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// A label for the outcome of a transaction.
-pub(super) fn outcome(look: &Look, outcome: &Value) -> Markup {
-    if outcome == "applied" {
-        return parts::mark(Tone::Good, look.say("Applied", "已执行"));
-    }
-    let name = outcome["refused"]["name"].as_str().or_else(|| outcome.as_str());
-    match name {
-        Some("refused") => parts::mark(Tone::Bad, look.say("Refused", "被拒绝")),
-        Some(name) => html! {
-            (parts::mark(Tone::Bad, look.say("Refused", "被拒绝"))) " " (words::reason(look, name))
+fn outcome(look: &Look, outcome: Option<&Outcome>) -> Markup {
+    match outcome.map(Outcome::refused) {
+        Some(None) => parts::mark(Tone::Good, look.say("Applied", "已执行")),
+        Some(Some(refused)) => html! {
+            (parts::mark(Tone::Bad, look.say("Refused", "被拒绝"))) " "
+            (words::reason(look, &refused.name))
         },
         None => parts::mark(Tone::Waiting, look.say("Waiting", "等待中")),
     }
 }
 
 async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("transactions/{}", part(&id))).await?;
+    let found = visit.transaction(part(&id)).await?;
+    let found = found.as_ref();
     let look = &*visit;
     let title = look.say("Transaction", "交易");
-    let action = &found["action"];
-    let refused = &found["outcome"]["refused"];
+    let action = found.map(|found| &found.action);
+    let result = found.map(|found| &found.outcome);
+    let facts = result.and_then(|result| result.refused()?.facts.as_ref());
+    let events = found.and_then(|found| found.events.as_ref());
     Ok(visit.page(title).body(html! {
         h1 { (title) " " (parts::id(&id)) }
         (parts::facts([
             (
                 look.say("Action", "操作").to_owned(),
-                html! { code { (parts::text(&action["type"])) } }
+                html! { code { @if let Some(action) = action { (action.name) } } }
             ),
-            (look.say("Outcome", "结果").to_owned(), outcome(look, &found["outcome"])),
+            (look.say("Outcome", "结果").to_owned(), outcome(look, result)),
             (
                 look.say("Organisation", "机构").to_owned(),
-                parts::link("organisation", &found["organisation"])
+                parts::optional_link("organisation", found.and_then(|found| found.organisation))
             ),
-            (look.say("Account", "账户").to_owned(), parts::link("account", &found["account"])),
+            (
+                look.say("Account", "账户").to_owned(),
+                parts::optional_link("account", found.and_then(|found| found.account))
+            ),
             (look.say("Block", "区块").to_owned(), html! {
-                @if let Some(height) = found["height"].as_u64() {
+                @if let Some(height) = found.map(|found| found.height) {
                     a href={ "/blocks/" (height) } { (parts::number(height)) }
                 }
             }),
-            (look.say("Time", "时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("Time", "时间").to_owned(), parts::time(found.map(|found| found.time_ms))),
         ]))
-        @if let Some(facts) = refused["facts"].as_object().filter(|facts| !facts.is_empty()) {
+        @if let Some(facts) = facts.filter(|facts| facts.iter().next().is_some()) {
             h2 { (look.say("What was compared", "比较的数值")) }
-            (parts::facts(facts.iter().map(|(name, value)| (name.clone(), value_of(value)))))
+            (parts::recorded(facts))
         }
         h2 { (look.say("What was asked for", "请求内容")) }
         (parts::facts(
-            action.as_object().into_iter().flatten().filter(|(name, _)| *name != "type")
+            action.into_iter().flat_map(|action| &action.fields)
                 .map(|(name, value)| (name.clone(), value_of(value)))
         ))
-        @if let Some(events) = found["events"].as_array().filter(|events| !events.is_empty()) {
+        @if let Some(events) = events.filter(|events| !events.is_empty()) {
             h2 { (look.say("What happened", "发生的事件")) }
             ul .events {
                 @for event in events { li { span { (super::trail::sentence(look, event)) } } }
@@ -234,7 +233,7 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
 }
 
 /// Any value of the API, for people who want to see all of it.
-pub(super) fn value_of(value: &Value) -> Markup {
+fn value_of(value: &Value) -> Markup {
     html! {
         @match value {
             Value::Null => "–",
@@ -245,7 +244,7 @@ pub(super) fn value_of(value: &Value) -> Markup {
             Value::Array(_) | Value::Object(_) => {
                 pre { (serde_json::to_string_pretty(value).unwrap_or_default()) }
             }
-            other => (other.to_string()),
+            other => (other),
         }
     }
 }

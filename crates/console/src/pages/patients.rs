@@ -8,8 +8,12 @@ use axum::{
 };
 use chrono::Utc;
 use maud::{Markup, html};
-use medveil_ledger::{AccountId, PublicKey, Text, action::PatientReenrol};
-use serde_json::Value;
+use medveil_ledger::{
+    AccountId, PublicKey, Text,
+    action::PatientReenrol,
+    state::patient::{Enrolment, Patient, Recovery},
+};
+use medveil_protocol::Record;
 
 use super::ledger::evidence;
 use crate::{
@@ -30,25 +34,27 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let (found, names) =
-        futures::try_join!(visit.get(format!("patients/{}", part(&id))), Names::ask(&visit))?;
+    let (found, names) = futures::try_join!(
+        visit.get::<Record<Patient>>(format!("patients/{}", part(&id))),
+        Names::ask(&visit)
+    )?;
     let look = &*visit;
-    let (id, value) = (parts::text(&found["id"]), &found["value"]);
+    let (id, value) = (found.id.clone(), &found.value);
     let title = look.say("Patient", "患者");
-    let state = match value["enrolment"] == "enrolled" {
+    let state = match value.enrolment == Enrolment::Enrolled {
         true => parts::mark(Tone::Good, look.say("open", "已启用")),
         false => parts::mark(Tone::Waiting, look.say("not open yet", "尚未启用")),
     };
-    let guardians = parts::items(&value["guardians"]);
+    let guardians = &*value.guardians;
     Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(&value["organisation"])) }
+        p .kicker { (names.link(value.organisation)) }
         h1 { (title) " " (parts::id(&id)) }
         (parts::facts([
             (look.say("Number of the wallet", "钱包编号").to_owned(), html! { code { (id) } }),
             (look.say("Wallet", "钱包").to_owned(), state),
             (
                 look.say("Decisions in force", "生效中的决定").to_owned(),
-                html! { (parts::items(&value["open"]).len()) }
+                html! { (value.open.len()) }
             ),
             (look.say("Guardians", "监护人").to_owned(), html! {
                 @if guardians.is_empty() { "–" }
@@ -59,24 +65,25 @@ async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             a href={ "/wallet/" (id) } { (look.say("What the patient sees", "患者看到的页面")) }
         }
         h2 { (look.say("A lost phone", "手机丢失")) }
-        (recovery(look, &id, &value["recovery"], visit.parameter("wallet").unwrap_or_default()))
+        @let offered = visit.parameter("wallet").unwrap_or_default();
+        (recovery(look, &id, value.recovery.as_ref(), offered))
         (evidence(look, &format!("/api/v1/patients/{id}")))
     }))
 }
 
 /// The step that is next on the way to another key.
-fn recovery(look: &Look, id: &str, asked: &Value, offered: &str) -> Markup {
+fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> Markup {
     let action = format!("/patients/{id}/key");
-    let ready = asked["ready_ms"].as_i64();
+    let now_ms = u64::try_from(Utc::now().timestamp_millis()).unwrap_or_default();
     html! {
-        @if let Some(ready) = ready {
+        @if let Some(asked) = asked {
             form .panel method="post" action=(action) {
                 p {
                     (look.say("Another key was asked for: ", "已申请更换密钥："))
-                    code .name { (parts::text(&asked["key"])) }
+                    code .name { (asked.key) }
                 }
-                @if ready <= Utc::now().timestamp_millis() {
-                    input type="hidden" name="wallet" value=(parts::text(&asked["key"]));
+                @if asked.ready_ms <= now_ms {
+                    input type="hidden" name="wallet" value=(asked.key);
                     p { (look.say("The old key has not objected.", "旧密钥未提出异议。")) }
                     button { (look.say("Make the new key valid", "使新密钥生效")) }
                 } @else {
@@ -86,7 +93,7 @@ fn recovery(look: &Look, id: &str, asked: &Value, offered: &str) -> Markup {
                              Otherwise come back here after ",
                             "监护人可在患者的钱包中使其立即生效；否则请在此时间之后回到本页："
                         ))
-                        (parts::time(&asked["ready_ms"]))
+                        (parts::time(asked.ready_ms))
                     }
                 }
             }
@@ -117,8 +124,8 @@ async fn replace(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Res
         zh: "这不是钱包的密钥，请与患者手机上显示的内容核对",
     };
     let actor = Actor::for_action(&visit, "patient.reenrol").await?;
-    let found = visit.get(format!("patients/{}", part(&id))).await?;
-    if found["value"]["organisation"] != actor.organisation.as_str() {
+    let found = visit.get::<Record<Patient>>(format!("patients/{}", part(&id))).await?;
+    if found.value.organisation != actor.organisation {
         let title = Text {
             en: "Only the patient's own hospital can ask for another key".to_owned(),
             zh: "只有患者所属医院可以申请更换密钥".to_owned(),
@@ -129,8 +136,8 @@ async fn replace(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Res
     let wallet = form.get("wallet").parse::<PublicKey>().ok().filter(|key| key.check());
     let wallet = wallet.ok_or_else(|| visit.fault(Problem::new(422, "keys.invalid", NO_KEY)))?;
     let look = &*visit;
-    let waits = found["value"]["enrolment"] == "enrolled"
-        && found["value"]["recovery"]["key"] != wallet.to_string().as_str();
+    let waits = found.value.enrolment == Enrolment::Enrolled
+        && found.value.recovery.is_none_or(|recovery| recovery.key != wallet);
     let asked = Asked {
         title: look.say("Another key for a wallet", "更换钱包密钥"),
         words: html! {

@@ -7,8 +7,12 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_ledger::{Measure, action::GovernanceVote};
-use serde_json::Value;
+use medveil_ledger::{
+    Measure, OrganisationId,
+    action::GovernanceVote,
+    state::proposal::{Ballot, Outcome, Proposal},
+};
+use medveil_protocol::{List, ProposalRecord, Record};
 
 use super::{changes, electorate::Electorate, ledger::evidence};
 use crate::{
@@ -28,19 +32,6 @@ pub(super) fn routes() -> Router<Console> {
         .route("/proposals/{id}/vote", post(vote).get(back))
 }
 
-/// A measure as its proposal has it.
-fn measure(value: &Value) -> Option<Measure> {
-    serde_json::from_value(value["measure"].clone()).ok()
-}
-
-/// The title of a proposal. One of a newer version is named as the ledger has it.
-fn title(look: &Look, names: &Names, value: &Value) -> String {
-    match measure(value) {
-        Some(measure) => changes::title(look, names, &measure),
-        None => parts::text(&value["measure"]["type"]),
-    }
-}
-
 /// A label for the status of a proposal.
 fn outcome(look: &Look, status: &str) -> Markup {
     match status {
@@ -52,44 +43,35 @@ fn outcome(look: &Look, status: &str) -> Markup {
     }
 }
 
-/// The status of a proposal at a height, as the ledger names it.
-fn status(value: &Value, height: u64) -> &str {
-    let outcome = &value["outcome"];
-    let name = || outcome.as_object()?.keys().next().map(String::as_str);
-    match outcome.as_str().or_else(name) {
-        Some("open") if value["expires"].as_u64().is_some_and(|last| height > last) => "expired",
-        Some(name) => name,
-        None => "",
+/// The height before the decision; `None` if there is none yet.
+fn decided(value: &Proposal) -> Option<u64> {
+    match value.outcome {
+        Outcome::Open => None,
+        Outcome::Enacted { height }
+        | Outcome::Failed { height, .. }
+        | Outcome::Rejected { height } => Some(height.saturating_sub(1)),
     }
 }
 
-/// The height before the decision; `None` if there is none yet.
-fn decided(value: &Value) -> Option<u64> {
-    let outcome = value["outcome"].as_object()?.values().next()?;
-    outcome["height"].as_u64().map(|height| height.saturating_sub(1))
-}
-
 /// Whether a member has not voted on a proposal yet.
-fn lacks(value: &Value, voter: Option<&Actor>) -> bool {
-    voter.is_some_and(|voter| own(voter, parts::items(&value["votes"])).is_none())
-}
-
-/// The vote of the visitor's organisation.
-fn own<'a>(actor: &Actor, votes: &'a [Value]) -> Option<&'a Value> {
-    votes.iter().find(|vote| vote["organisation"] == actor.organisation.as_str())
+fn lacks(value: &Proposal, voter: Option<&Actor>) -> bool {
+    voter.is_some_and(|voter| value.ballot(voter.organisation).is_none())
 }
 
 async fn proposals(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
     let (list, node, names, electorate, actor) = futures::try_join!(
-        visit.get(format!("proposals?limit=50{}", cursor.unwrap_or_default())),
-        visit.get("status"),
+        visit.get::<List<Record<Proposal>>>(format!(
+            "proposals?limit=50{}",
+            cursor.unwrap_or_default()
+        )),
+        visit.status(),
         Names::ask(&visit),
         Electorate::find(&visit),
         Actor::find(&visit, ""),
     )?;
     let voter = actor.filter(|actor| electorate.has_vote(actor));
-    let height = node["tip"]["height"].as_u64().unwrap_or(0);
+    let height = node.tip.map_or(0, |tip| tip.height);
     let look = &*visit;
     let columns = [
         (look.say("Number", "编号"), true),
@@ -98,22 +80,22 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
         (look.say("Votes", "表决"), false),
         (look.say("Outcome", "结果"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let (id, value) = (parts::text(&item["id"]), &item["value"]);
-        let count = |approve: bool| {
-            parts::items(&value["votes"]).iter().filter(|vote| vote["approve"] == approve).count()
-        };
+    let rows = list.items.iter().map(|item| {
+        let (id, value) = (item.id.clone(), &item.value);
+        let title = changes::title(look, &names, &value.measure);
+        let count =
+            |approve: bool| value.votes.iter().filter(|vote| vote.approve == approve).count();
         vec![
             html! { (id) },
-            html! { a href={ "/proposals/" (part(&id)) } { (title(look, &names, value)) } },
-            names.link(&value["organisation"]),
+            html! { a href={ "/proposals/" (part(&id)) } { (title) } },
+            names.link(value.organisation),
             html! {
                 (count(true)) " " (look.say("for", "赞成")) ", " (count(false)) " "
                 (look.say("against", "反对"))
             },
             html! {
-                (outcome(look, status(value, height)))
-                @if status(value, height) == "open" && lacks(value, voter.as_ref()) {
+                (outcome(look, value.status(height)))
+                @if value.status(height) == "open" && lacks(value, voter.as_ref()) {
                     " " strong { (look.say("your vote is missing", "等待您表决")) }
                 }
             },
@@ -135,30 +117,30 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
 
 async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let (found, names, electorate, actor) = futures::try_join!(
-        visit.get(format!("proposals/{}", part(&id))),
+        visit.get::<ProposalRecord>(format!("proposals/{}", part(&id))),
         Names::ask(&visit),
         Electorate::find(&visit),
         Actor::find(&visit, ""),
     )?;
-    let value = &found["value"];
-    let measure = measure(value).ok_or_else(|| unreadable(&visit))?;
-    let changes = changes::of(&visit, &names, &measure, decided(value)).await?;
+    let value = &found.value;
+    let measure = &value.measure;
+    let changes = changes::of(&visit, &names, measure, decided(value)).await?;
     let look = &*visit;
-    let title = title(look, &names, value);
-    let status = found["status"].as_str().unwrap_or_default();
+    let title = changes::title(look, &names, measure);
+    let status = found.extra.status.as_str();
     let columns = [
         (look.say("Member", "成员"), false),
         (look.say("Vote", "表决"), false),
         (look.say("Block", "区块"), true),
     ];
-    let votes = parts::items(&value["votes"]);
+    let votes = &value.votes;
     Ok(visit.page(title.clone()).body(html! {
-        p .kicker { (look.say("Vote", "议案")) " " (id) " · " (names.link(&value["organisation"])) }
+        p .kicker { (look.say("Vote", "议案")) " " (id) " · " (names.link(value.organisation)) }
         h1 { (title) }
         p { (outcome(look, status)) }
         h2 { (look.say("What changes", "变更内容")) }
         (changes::table(look, changes))
-        @if let Some(grounds) = changes::grounds(&measure) {
+        @if let Some(grounds) = changes::grounds(measure) {
             p {
                 (look.say("Reason: ", "理由：")) (changes::cause(look, grounds.cause))
                 (look.say(
@@ -167,32 +149,29 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
                 (parts::id(&grounds.details.to_string())) (look.say(".", "。"))
             }
         }
-        @if value["outcome"]["failed"].is_object() {
-            p .wrong {
-                (crate::words::reason(
-                    look, value["outcome"]["failed"]["reason"]["name"].as_str().unwrap_or_default()
-                ))
-            }
+        @if let Outcome::Failed { reason, .. } = &value.outcome {
+            p .wrong { (crate::words::reason(look, &reason.name)) }
         }
         @if status == "open" {
             h2 { (look.say("What is missing for a decision", "距离决定还需")) }
-            (missing(look, &names, &electorate, &measure, value))
-            (ballot(look, &names, actor.as_ref(), &id, votes))
+            (missing(look, &names, &electorate, measure, value))
+            (ballot(look, &names, actor.as_ref(), &id, value))
         }
         h2 { (look.say("Votes", "表决")) }
         (parts::table(look, look.say("Votes", "表决"), &columns, votes.iter().map(|vote| vec![
-            names.link(&vote["organisation"]),
+            names.link(vote.organisation),
             opinion(look, vote),
-            html! { (parts::count(&vote["height"])) },
+            html! { (parts::number(vote.height)) },
         ])))
         (evidence(look, &format!("/api/v1/proposals/{}", part(&id))))
     }))
 }
 
-fn opinion(look: &Look, vote: &Value) -> Markup {
-    match vote["approve"].as_bool() {
-        Some(true) => parts::mark(Tone::Good, look.say("for", "赞成")),
-        _ => parts::mark(Tone::Bad, look.say("against", "反对")),
+fn opinion(look: &Look, vote: &Ballot) -> Markup {
+    if vote.approve {
+        parts::mark(Tone::Good, look.say("for", "赞成"))
+    } else {
+        parts::mark(Tone::Bad, look.say("against", "反对"))
     }
 }
 
@@ -219,22 +198,19 @@ fn missing(
     names: &Names,
     electorate: &Electorate,
     measure: &Measure,
-    value: &Value,
+    value: &Proposal,
 ) -> Markup {
     // Only those count that have a vote now.
-    let cast = |voter: &String| {
-        parts::items(&value["votes"]).iter().find(|vote| vote["organisation"] == *voter.as_str())
-    };
+    let cast = |voter: &String| value.votes.iter().find(|vote| vote.organisation.as_str() == voter);
     let count = |approve: bool| {
         let votes = electorate.voters.iter().filter_map(cast);
-        votes.filter(|vote| vote["approve"] == approve).count() as u64
+        votes.filter(|vote| vote.approve == approve).count() as u64
     };
-    let waiting: Vec<Value> = electorate
+    let waiting: Vec<OrganisationId> = electorate
         .voters
         .iter()
         .filter(|voter| cast(voter).is_none())
-        .cloned()
-        .map(Value::String)
+        .filter_map(|voter| voter.parse().ok())
         .collect();
     let needed = electorate.needed(measure.class());
     html! {
@@ -259,15 +235,15 @@ fn missing(
             (look.say("Not voted yet: ", "尚未表决：")) (names.links(&waiting))
             (look.say(". ", "。"))
             (look.say("Votes are taken until block ", "表决截止区块："))
-            (parts::count(&value["expires"]))
+            (parts::number(value.expires))
             (look.say(".", "。"))
         }
     }
 }
 
 /// The way to vote, or how the visitor's organisation has voted.
-fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, votes: &[Value]) -> Markup {
-    let own = actor.and_then(|actor| own(actor, votes));
+fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, value: &Proposal) -> Markup {
+    let own = actor.and_then(|actor| value.ballot(actor.organisation));
     html! {
         @if let (Some(actor), Some(vote)) = (actor, own) {
             p {
@@ -292,14 +268,14 @@ fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, votes: &[
 /// Asks for the signature that casts a vote.
 async fn vote(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
     let (found, names, electorate) = futures::try_join!(
-        visit.get(format!("proposals/{}", part(&id))),
+        visit.get::<ProposalRecord>(format!("proposals/{}", part(&id))),
         Names::ask(&visit),
         Electorate::find(&visit),
     )?;
     let actor = electorate.voter(&visit, "governance.vote").await?;
-    let value = &found["value"];
-    let measure = measure(value).ok_or_else(|| unreadable(&visit))?;
-    let changes = changes::of(&visit, &names, &measure, decided(value)).await?;
+    let value = &found.value;
+    let measure = &value.measure;
+    let changes = changes::of(&visit, &names, measure, decided(value)).await?;
     let approve = form.get("approve") == "yes";
     let look = &*visit;
     let asked = Asked {
@@ -312,7 +288,7 @@ async fn vote(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
                 bdi { (names.of(actor.organisation.as_str())) }
                 @if approve { (look.say(" votes for this: ", " 赞成：")) }
                 @else { (look.say(" votes against this: ", " 反对：")) }
-                (title(look, &names, value))
+                (changes::title(look, &names, measure))
             }
             (changes::table(look, changes))
             ul .notes {

@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::state::{release::Release, request::Request};
+use medveil_protocol::{Event, List, Record};
+use serde::de::IgnoredAny;
 
 use crate::{
     names::Names,
@@ -50,16 +52,16 @@ struct Found {
 }
 
 /// The newest events of a kind about an object, one for each thing, and whether there are more.
-async fn newest(visit: &Visit, kind: &str, about: &str) -> Result<(Vec<Value>, bool), Fault> {
+async fn newest(visit: &Visit, kind: &str, about: &str) -> Result<(Vec<Event>, bool), Fault> {
     let list = format!("events?limit={LISTED}&kind={kind}&about={about}");
-    let list = visit.allowed(list).await?.unwrap_or_default();
-    Ok((once(parts::items(&list)), list["next"].is_string()))
+    let list = visit.allowed::<List<Event>>(list).await?.unwrap_or_default();
+    Ok((once(&list.items), list.next.is_some()))
 }
 
 /// The newest event of each object. A contract can be published again, and a release, too.
-fn once(events: &[Value]) -> Vec<Value> {
+fn once(events: &[Event]) -> Vec<Event> {
     let mut met = BTreeSet::new();
-    events.iter().filter(|event| met.insert(text(event, "object"))).cloned().collect()
+    events.iter().filter(|event| met.insert(event.object)).cloned().collect()
 }
 
 /// Looks up what came of a dataset, the newest things first.
@@ -71,29 +73,23 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
         newest(visit, "release.posted", &root),
     )?;
     // Decisions do not mention the dataset, so the present state of each thing is looked up.
-    let state_of = |folder: &'static str| {
-        move |event: &Value| {
-            let object = text(event, "object");
-            let id = object.split_once('/').map_or("", |(_, id)| id);
-            visit.allowed(format!("{folder}/{}", part(id)))
-        }
-    };
+    let path = |folder: &str, event: &Event| format!("{folder}/{}", hex::encode(event.object.id));
+    let request = |event| visit.allowed::<Record<Request>>(path("requests", event));
+    let release = |event| visit.allowed::<Record<Release>>(path("releases", event));
+    let order = |event| visit.allowed::<IgnoredAny>(path("destructions/release", event));
+    let released: Vec<String> = releases.0.iter().map(|event| event.object.to_string()).collect();
     let (decided, posted, destroyed, uses) = futures::try_join!(
-        try_join_all(requests.0.iter().map(state_of("requests"))),
-        try_join_all(releases.0.iter().map(state_of("releases"))),
-        try_join_all(releases.0.iter().map(state_of("destructions/release"))),
-        try_join_all(releases.0.iter().map(|it| newest(
-            visit,
-            "access.granted",
-            text(it, "object")
-        ))),
+        try_join_all(requests.0.iter().map(request)),
+        try_join_all(releases.0.iter().map(release)),
+        try_join_all(releases.0.iter().map(order)),
+        try_join_all(released.iter().map(|release| newest(visit, "access.granted", release))),
     )?;
-    let thing = |column, event: &Value, from: String, kind: &str, (tone, state): (Tone, &str)| {
-        let remark = names.of(text(event, "organisation")).to_owned();
-        let (object, label) = (text(event, "object").to_owned(), format!("{kind} · {state}"));
+    let thing = |column, event: &Event, from: String, kind: &str, (tone, state): (Tone, &str)| {
+        let remark = names.of(&parts::text(event.organisation)).to_owned();
+        let (object, label) = (event.object.to_string(), format!("{kind} · {state}"));
         Thing { column, object, label, remark, tone, from }
     };
-    let fact = |event: &Value, name: &str| parts::text(&event["facts"][name]);
+    let fact = |event: &Event, name: &str| parts::text(event.facts.get(name));
     let mut things = vec![Thing {
         column: 0,
         object: root.clone(),
@@ -108,13 +104,12 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
     }
     for (event, request) in requests.0.iter().zip(&decided) {
         let from = format!("contract/{}", fact(event, "contract"));
-        let status =
-            request.as_ref().map_or("", |it| super::requests::name_of(&it["value"]["status"]));
+        let status = request.as_ref().map_or("", |request| request.value.status.name());
         things.push(thing(2, event, from, visit.say("Request", "申请"), decision(visit, status)));
     }
     for ((event, release), order) in releases.0.iter().zip(&posted).zip(&destroyed) {
         let from = format!("request/{}", fact(event, "request"));
-        let failed = release.as_ref().is_some_and(|it| !it["value"]["failed"].is_null());
+        let failed = release.as_ref().is_some_and(|it| it.value.failed.is_some());
         let state = match (failed, order) {
             (true, _) => (Tone::Bad, visit.say("failed a check", "未通过质询")),
             (false, Some(_)) => (Tone::Waiting, visit.say("destroyed", "已销毁")),
@@ -124,7 +119,7 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
     }
     for (release, (events, _)) in releases.0.iter().zip(&uses) {
         for event in events {
-            let from = text(release, "object").to_owned();
+            let from = release.object.to_string();
             let used = Thing {
                 label: visit.say("Used", "使用").to_owned(),
                 ..thing(4, event, from, "", (Tone::Good, ""))
@@ -134,10 +129,6 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
     }
     let more_uses = releases.1 || uses.iter().any(|(_, more)| *more);
     Ok(Found { things, more: [false, contracts.1, requests.1, releases.1, more_uses] })
-}
-
-fn text<'a>(event: &'a Value, field: &str) -> &'a str {
-    event[field].as_str().unwrap_or_default()
 }
 
 /// How a request was decided.
@@ -259,18 +250,14 @@ fn boxed(thing: &Thing, x: usize, y: usize) -> Markup {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
 
     use super::*;
 
     #[test]
     fn a_thing_is_listed_once() {
-        let events = [
-            json!({ "object": "release/1", "height": 9 }),
-            json!({ "object": "release/2", "height": 8 }),
-            json!({ "object": "release/1", "height": 7 }),
-        ];
-        let heights: Vec<Value> = once(&events).iter().map(|it| it["height"].clone()).collect();
+        let mut events = [9, 8, 7].map(crate::visit::tests::event);
+        events[2].object = events[0].object;
+        let heights: Vec<u64> = once(&events).iter().map(|event| event.height).collect();
         assert_eq!(heights, [9, 8]);
     }
 }

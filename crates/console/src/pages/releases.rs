@@ -2,7 +2,14 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::{
+    DatasetId,
+    state::{
+        access::Access, dataset::Dataset, destruction::Destruction, release::Release,
+        request::Request,
+    },
+};
+use medveil_protocol::{Event, List, Record};
 
 use super::{incidents, ledger::evidence, requests::purposes, trail::entries};
 use crate::{
@@ -20,8 +27,8 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// Whether a release may be used.
-fn state(look: &Look, value: &Value, destruction: Option<&Value>) -> Markup {
-    if !value["failed"].is_null() {
+fn state(look: &Look, value: &Release, destruction: Option<&Record<Destruction>>) -> Markup {
+    if value.failed.is_some() {
         return parts::mark(Tone::Bad, look.say("failed a check", "未通过质询"));
     }
     match destruction {
@@ -31,41 +38,40 @@ fn state(look: &Look, value: &Value, destruction: Option<&Value>) -> Markup {
 }
 
 /// A share in millionths, as a percentage.
-fn percent(ppm: &Value) -> String {
-    ppm.as_u64().map_or("–".to_owned(), |ppm| format!("{:.1} %", ppm as f64 / 10_000.0))
+fn percent(ppm: u32) -> String {
+    format!("{:.1} %", f64::from(ppm) / 10_000.0)
 }
 
 /// The request that a release answers, and its dataset, as far as the visitor may see them.
 struct Origin {
-    request: Option<Value>,
-    dataset: Option<Value>,
+    request: Option<Record<Request>>,
+    dataset: Option<Record<Dataset>>,
 }
 
 impl Origin {
-    async fn of(visit: &Visit, release: &Value) -> Result<Self, Fault> {
-        let id = |field: &str| parts::text(&release[field]);
+    async fn of(visit: &Visit, release: &Release) -> Result<Self, Fault> {
         let (request, dataset) = futures::try_join!(
-            visit.allowed(format!("requests/{}", part(&id("request")))),
-            visit.allowed(format!("datasets/{}", part(&id("dataset")))),
+            visit.allowed::<Record<Request>>(format!("requests/{}", release.request)),
+            visit.allowed::<Record<Dataset>>(format!("datasets/{}", release.dataset)),
         )?;
         Ok(Self { request, dataset })
     }
 
     /// A link to the organisation that received the data.
     fn recipient(&self, names: &Names) -> Markup {
-        names.link(self.request.as_ref().map_or(&Value::Null, |it| &it["value"]["organisation"]))
+        names.link(self.request.as_ref().map(|request| request.value.organisation))
     }
 
     fn purposes(&self, look: &Look) -> String {
-        self.request.as_ref().map_or("–".to_owned(), |it| purposes(look, &it["value"]))
+        self.request.as_ref().map_or("–".to_owned(), |it| purposes(look, &it.value))
     }
 
     /// A link to the dataset, with its name if that is known.
-    fn dataset(&self, id: &Value) -> Markup {
+    fn dataset(&self, id: &DatasetId) -> Markup {
         html! {
             @match &self.dataset {
-                Some(found) => a href={ "/datasets/" (part(&parts::text(id))) } {
-                    bdi { (parts::text(&found["value"]["label"])) }
+                Some(found) => a href={ "/datasets/" (id) } {
+                    bdi { (found.value.label) }
                 },
                 None => (parts::link("dataset", id)),
             }
@@ -75,12 +81,14 @@ impl Origin {
 
 async fn releases(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("releases?limit=50{}", cursor.unwrap_or_default())).await?;
-    let order = |item: &Value| {
-        visit.allowed(format!("destructions/release/{}", part(&parts::text(&item["id"]))))
+    let list = visit
+        .get::<List<Record<Release>>>(format!("releases?limit=50{}", cursor.unwrap_or_default()))
+        .await?;
+    let order = |item: &Record<Release>| {
+        visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", part(&item.id)))
     };
-    let orders = futures::future::try_join_all(parts::items(&list).iter().map(order));
-    let origins = parts::items(&list).iter().map(|item| Origin::of(&visit, &item["value"]));
+    let orders = futures::future::try_join_all(list.items.iter().map(order));
+    let origins = list.items.iter().map(|item| Origin::of(&visit, &item.value));
     let origins = futures::future::try_join_all(origins);
     let (orders, origins, names) = futures::try_join!(orders, origins, Names::ask(&visit))?;
     let look = &*visit;
@@ -94,22 +102,22 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
         (look.say("State", "状态"), false),
         (look.say("Release", "发布"), false),
     ];
-    let items = parts::items(&list).iter().zip(&orders).zip(&origins);
+    let items = list.items.iter().zip(&orders).zip(&origins);
     let rows = items.map(|((item, order), origin)| {
-        let (value, figures) = (&item["value"], &item["value"]["figures"]);
+        let (value, figures) = (&item.value, &item.value.figures);
         vec![
-            parts::time(&item["time_ms"]),
+            parts::time(item.time_ms),
             html! {
-                (origin.dataset(&value["dataset"])) " " small {
-                    (names.link(&value["organisation"]))
+                (origin.dataset(&value.dataset)) " " small {
+                    (names.link(value.organisation))
                 }
             },
             html! { (origin.recipient(&names)) " " small { (origin.purposes(look)) } },
-            html! { (parts::count(&figures["patients"])) },
-            html! { (parts::count(&figures["records"])) },
-            html! { (percent(&figures["risk-ppm"])) },
+            html! { (parts::number(figures.patients)) },
+            html! { (parts::number(figures.records)) },
+            html! { (percent(figures.risk_ppm)) },
             state(look, value, order.as_ref()),
-            parts::link("release", &item["id"]),
+            parts::link("release", &item.id),
         ]
     });
     let title = look.say("Releases", "数据发布");
@@ -129,50 +137,50 @@ async fn releases(visit: Visit) -> Result<Response, Fault> {
 
 async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let (found, order, events, names) = futures::try_join!(
-        visit.get(format!("releases/{}", part(&id))),
-        visit.allowed(format!("destructions/release/{}", part(&id))),
-        visit.allowed(format!("events?limit=100&about=release/{}", part(&id))),
+        visit.get::<Record<Release>>(format!("releases/{}", part(&id))),
+        visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", part(&id))),
+        visit.allowed::<List<Event>>(format!("events?limit=100&about=release/{}", part(&id))),
         Names::ask(&visit),
     )?;
-    let origin = Origin::of(&visit, &found["value"]).await?;
+    let origin = Origin::of(&visit, &found.value).await?;
     let look = &*visit;
-    let (value, figures) = (&found["value"], &found["value"]["figures"]);
+    let (value, figures) = (&found.value, &found.value.figures);
     let title = look.say("Release", "数据发布");
     Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(&value["organisation"])) }
+        p .kicker { (names.link(value.organisation)) }
         h1 { (title) " " (parts::id(&id)) }
         p { (state(look, value, order.as_ref())) }
         (parts::figures([
             (
-                look.say("Patients", "患者"), parts::count(&figures["patients"]),
+                look.say("Patients", "患者"), parts::number(figures.patients),
                 html! {
-                    (parts::count(&figures["records"])) " "
-                    (parts::noun(look, figures["records"].as_u64(), "record", "records", "条记录"))
+                    (parts::number(figures.records)) " "
+                    (parts::noun(look, figures.records, "record", "records", "条记录"))
                 }
             ),
             (
-                look.say("Highest risk", "最高风险"), percent(&figures["risk-ppm"]),
+                look.say("Highest risk", "最高风险"), percent(figures.risk_ppm),
                 html! { (look.say("that somebody is found", "被重新识别的可能")) }
             ),
             (
-                look.say("Utility", "效用"), percent(&figures["utility-ppm"]),
+                look.say("Utility", "效用"), percent(figures.utility_ppm),
                 html! { (look.say("of the information is kept", "的信息得以保留")) }
             ),
         ]))
         (parts::facts([
             (look.say("Released to", "接收方").to_owned(), origin.recipient(&names)),
             (look.say("For what", "用途").to_owned(), html! { (origin.purposes(look)) }),
-            (look.say("Dataset", "数据集").to_owned(), origin.dataset(&value["dataset"])),
-            (look.say("Request", "申请").to_owned(), parts::link("request", &value["request"])),
-            (look.say("Version", "版本").to_owned(), html! { (parts::count(&found["version"])) }),
-            (look.say("Plan", "方案").to_owned(), parts::id(&parts::text(&figures["plan"]))),
+            (look.say("Dataset", "数据集").to_owned(), origin.dataset(&value.dataset)),
+            (look.say("Request", "申请").to_owned(), parts::link("request", &value.request)),
+            (look.say("Version", "版本").to_owned(), html! { (parts::number(found.version)) }),
+            (look.say("Plan", "方案").to_owned(), parts::id(&figures.plan.to_string())),
             (
                 look.say("Merkle root", "默克尔根").to_owned(),
-                parts::id(&parts::text(&figures["root"]))
+                parts::id(&figures.root.to_string())
             ),
             (
                 look.say("In custody", "托管对象").to_owned(),
-                parts::link("custody", &figures["custody"])
+                parts::optional_link("custody", figures.custody)
             ),
         ]))
         p .links {
@@ -181,30 +189,30 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             }
             (incidents::way(look, &format!("release/{id}")))
         }
-        @if figures["custody"].is_string() && order.is_none() {
+        @if figures.custody.is_some() && order.is_none() {
             details .panel {
                 summary { (look.say("Open the data", "打开数据")) }
                 (way_to_open(look, std::slice::from_ref(&id)))
             }
         }
-        @if value["failed"].is_string() {
+        @if let Some(challenge) = &value.failed {
             p {
                 (look.say("The verdict: ", "质询结论："))
-                (parts::link("challenge", &value["failed"]))
+                (parts::link("challenge", challenge))
             }
         }
         @if let Some(order) = order {
             h2 { (look.say("Destruction", "销毁")) }
             p {
                 (look.say("Ordered at block ", "下令区块："))
-                (parts::count(&order["value"]["ordered_at"])) ". "
+                (parts::number(order.value.ordered_at)) ". "
                 (look.say("Attested by ", "已证明销毁的成员："))
-                (names.links(&attested(&order["value"])))
+                (names.links(order.value.attested.keys()))
             }
         }
         @if let Some(events) = events {
             h2 { (look.say("Who used it", "使用记录")) }
-            (entries(look, parts::items(&events), None))
+            (entries(look, &events.items, None))
         }
         (evidence(look, &format!("/api/v1/releases/{}", part(&id))))
     }))
@@ -232,26 +240,22 @@ pub(super) fn way_to_open(look: &Look, releases: &[String]) -> Markup {
     }
 }
 
-/// The members that have attested a destruction.
-fn attested(order: &Value) -> Vec<Value> {
-    let members = order["attested"].as_object().into_iter().flatten();
-    members.map(|(member, _)| Value::String(member.clone())).collect()
-}
-
 async fn access(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let (found, names) =
-        futures::try_join!(visit.get(format!("accesses/{}", part(&id))), Names::ask(&visit))?;
+    let (found, names) = futures::try_join!(
+        visit.get::<Record<Access>>(format!("accesses/{}", part(&id))),
+        Names::ask(&visit)
+    )?;
     let look = &*visit;
-    let value = &found["value"];
+    let value = &found.value;
     let title = look.say("Use of a release", "数据使用");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         (parts::facts([
-            (look.say("By", "使用机构").to_owned(), names.link(&value["organisation"])),
-            (look.say("Account", "账户").to_owned(), parts::link("account", &value["account"])),
-            (look.say("Release", "发布").to_owned(), parts::link("release", &value["release"])),
-            (look.say("From", "开始").to_owned(), parts::time(&found["time_ms"])),
-            (look.say("Until", "截止").to_owned(), parts::time(&value["until_ms"])),
+            (look.say("By", "使用机构").to_owned(), names.link(value.organisation)),
+            (look.say("Account", "账户").to_owned(), parts::link("account", &value.account)),
+            (look.say("Release", "发布").to_owned(), parts::link("release", &value.release)),
+            (look.say("From", "开始").to_owned(), parts::time(found.time_ms)),
+            (look.say("Until", "截止").to_owned(), parts::time(value.until_ms)),
         ]))
         p .links { (incidents::way(look, &format!("access/{id}"))) }
         (evidence(look, &format!("/api/v1/accesses/{}", part(&id))))

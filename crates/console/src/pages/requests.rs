@@ -2,8 +2,18 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_ledger::{ReleaseId, action::RequestCancel};
-use serde_json::{Value, json};
+use medveil_ledger::{
+    ReleaseId,
+    action::RequestCancel,
+    state::{
+        contract::Contract,
+        dataset::Dataset,
+        job::Job,
+        request::{Ask, Request, RequestStatus, Subject},
+    },
+    terms::{ReleaseModel, Terms},
+};
+use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
 
 use super::{ballot, ledger::evidence, releases::way_to_open, trail::entries};
 use crate::{
@@ -12,7 +22,7 @@ use crate::{
     fields,
     names::Names,
     parts::{self, Tone},
-    reasons::explain,
+    reasons::{Reason, explain},
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
     words,
@@ -25,36 +35,42 @@ pub(super) fn routes() -> Router<Console> {
         .route("/requests/{id}/cancel", get(cancel))
 }
 
-/// The name of a status, which is a word or an object with one member.
-pub(super) fn name_of(status: &Value) -> &str {
-    let only = || status.as_object().and_then(|it| it.keys().next()).map(String::as_str);
-    status.as_str().or_else(only).unwrap_or_default()
+/// Why a request was refused or has ended.
+fn reason(status: &RequestStatus) -> Option<&str> {
+    match status {
+        RequestStatus::Refused { reason, .. } | RequestStatus::Ended { reason, .. } => Some(reason),
+        _ => None,
+    }
 }
 
 /// How a request was decided, and why its releases wait or have failed.
-fn status(look: &Look, request: &Value) -> Markup {
-    let (status, delivery) = (&request["value"]["status"], &request["delivery"]);
-    let name = name_of(status);
-    let reason = status[name]["reason"].as_str().or_else(|| status[name]["name"].as_str());
-    let (tone, word) = match name {
-        "granted" if delivery["status"] == "failed" => {
+fn status(look: &Look, request: &RequestRecord) -> Markup {
+    let (status, delivery) = (&request.value.status, request.delivery());
+    let progress = delivery.map(|delivery| delivery.status);
+    let has_failed = progress == Some(DeliveryStatus::Failed);
+    let reason = reason(status).filter(|_| !has_failed);
+    let (tone, word) = match status {
+        RequestStatus::Granted(_) if has_failed => {
             (Tone::Bad, look.say("granted, release failed", "已批准，发布失败"))
         }
-        "granted" if delivery["status"] == "waiting" => {
+        RequestStatus::Granted(_) if progress == Some(DeliveryStatus::Waiting) => {
             (Tone::Waiting, look.say("granted, release waiting", "已批准，等待发布"))
         }
-        "granted" => (Tone::Good, look.say("granted", "已批准")),
-        "refused" => (Tone::Bad, look.say("refused", "被拒绝")),
-        "ended" => (Tone::Waiting, look.say("ended", "已终止")),
-        "cancelled" => (Tone::Plain, look.say("taken back", "已撤销")),
-        _ => (Tone::Waiting, look.say("being decided", "审批中")),
+        RequestStatus::Granted(_) => (Tone::Good, look.say("granted", "已批准")),
+        RequestStatus::Refused { .. } => (Tone::Bad, look.say("refused", "被拒绝")),
+        RequestStatus::Ended { .. } if has_failed => {
+            (Tone::Bad, look.say("release failed", "发布失败"))
+        }
+        RequestStatus::Ended { .. } => (Tone::Waiting, look.say("ended", "已终止")),
+        RequestStatus::Cancelled { .. } => (Tone::Plain, look.say("taken back", "已撤销")),
+        RequestStatus::Pending => (Tone::Waiting, look.say("being decided", "审批中")),
     };
     html! {
         (parts::mark(tone, word))
         @if let Some(reason) = reason { " " span .reason { (words::reason(look, reason)) } }
-        @for dataset in parts::items(&delivery["datasets"]) {
-            @if let Some(detail) = dataset[look.say("detail", "detail_zh")].as_str() {
-                " " span .reason { (detail) }
+        @for dataset in delivery.iter().flat_map(|delivery| &delivery.datasets) {
+            @if let (Some(en), Some(zh)) = (&dataset.detail, &dataset.detail_zh) {
+                " " span .reason { (look.say(en, zh)) }
             }
         }
     }
@@ -62,7 +78,9 @@ fn status(look: &Look, request: &Value) -> Markup {
 
 async fn requests(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("requests?limit=50{}", cursor.unwrap_or_default())).await?;
+    let list = visit
+        .get::<List<RequestRecord>>(format!("requests?limit=50{}", cursor.unwrap_or_default()))
+        .await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let columns = [
@@ -72,14 +90,14 @@ async fn requests(visit: Visit) -> Result<Response, Fault> {
         (look.say("Decision", "裁决"), false),
         (look.say("Request", "申请"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let value = &item["value"];
+    let rows = list.items.iter().map(|item| {
+        let value = &item.value;
         vec![
-            parts::time(&item["created"]["time_ms"]),
-            names.link(&value["organisation"]),
+            parts::created(item),
+            names.link(value.organisation),
             html! { (purposes(look, value)) },
             status(look, item),
-            parts::link("request", &item["id"]),
+            parts::link("request", &item.id),
         ]
     });
     let title = look.say("Requests", "申请");
@@ -98,37 +116,36 @@ async fn requests(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-pub(super) fn purposes(look: &Look, value: &Value) -> String {
-    let purposes = parts::items(&value["ask"]["purposes"]).iter().filter_map(Value::as_str);
+pub(super) fn purposes(look: &Look, value: &Request) -> String {
+    let purposes = value.ask.purposes.iter().map(|purpose| purpose.name());
     purposes.map(|purpose| words::purpose(look, purpose)).collect::<Vec<_>>().join(", ")
 }
 
 async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("requests/{}", part(&id))).await?;
-    let events = visit.allowed(format!("events?limit=50&about=request/{}", part(&id))).await?;
+    let found = visit.get::<RequestRecord>(format!("requests/{}", part(&id))).await?;
+    let events = visit
+        .allowed::<List<Event>>(format!("events?limit=50&about=request/{}", part(&id)))
+        .await?;
     let names = Names::ask(&visit).await?;
-    let datasets =
-        super::datasets::links(&visit, &names, &found["value"]["ask"]["datasets"]).await?;
-    let contract = parts::text(&found["value"]["ask"]["contract"]);
-    let contract = visit.get(format!("contracts/{}", part(&contract))).await?;
+    let datasets = super::datasets::links(&visit, &names, &found.value.ask.datasets).await?;
+    let contract = found.value.ask.contract;
+    let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let session = visit.allowed("sessions/current").await?.unwrap_or_default();
-    let is_patient = session["roles"] == serde_json::json!(["patient"]);
-    let released = parts::items(&found["value"]["released"]).iter();
-    let released = released.map(|id| visit.get(format!("datasets/{}", part(&parts::text(id)))));
+    let is_patient = visit.session().await?.is_some_and(|session| session.roles == ["patient"]);
+    let released = found.value.released.iter();
+    let released = released.map(|id| visit.get::<Record<Dataset>>(format!("datasets/{id}")));
     let released = futures::future::try_join_all(released).await?;
-    let is_job = visit.find(format!("jobs/{}", part(&id))).await?.is_some();
+    let is_job = visit.find::<Record<Job>>(format!("jobs/{}", part(&id))).await?.is_some();
     let look = &*visit;
-    let (value, ask) = (&found["value"], &found["value"]["ask"]);
+    let (value, ask) = (&found.value, &found.value.ask);
     let title = look.say("Request", "申请");
-    let grant = &value["status"]["granted"];
-    let submitted = events.as_ref().map(parts::items).unwrap_or_default();
-    let submitted = submitted.iter().find(|event| event["kind"] == "request.submitted");
-    let asked = submitted.map(|event| &event["time_ms"]);
-    let classes = parts::items(&ask["classes"]).iter().filter_map(Value::as_str);
+    let history = events.as_ref().map_or(&[][..], |events| &events.items);
+    let submitted = history.iter().find(|event| event.kind == "request.submitted");
+    let asked = submitted.map(|event| event.time_ms);
+    let classes = ask.classes.iter().map(|class| class.name());
     let classes: Vec<String> = classes.map(|class| words::class(look, class)).collect();
     Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(&value["organisation"])) }
+        p .kicker { (names.link(value.organisation)) }
         h1 { (title) (look.say(": ", "：")) (purposes(look, value)) }
         p { (status(look, &found)) }
         @if is_job {
@@ -139,35 +156,34 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             }
         }
         // A job releases no data, and its request ends with the answer.
-        @let has_next = !is_job || matches!(name_of(&value["status"]), "pending" | "refused");
+        @let has_next = !is_job
+            || matches!(value.status, RequestStatus::Pending | RequestStatus::Refused { .. });
         @if has_next && !is_patient && actor.as_ref().is_none_or(
-            |actor| value["organisation"] == actor.organisation.as_str()
+            |actor| value.organisation == actor.organisation
         ) {
-            (next(
-                look, &names, &id, value, &contract["value"]["terms"], events.as_ref(), &released
-            ))
+            (next(look, &names, &id, value, &contract.value.terms, history, &released))
         }
-        (ballot::section(look, &names, &id, value, &contract["value"]["terms"], actor.as_ref()))
+        (ballot::section(look, &names, &id, value, &contract.value.terms, actor.as_ref()))
         (parts::facts([
             (look.say("Contract", "合同").to_owned(), html! {
-                a href={ "/contracts/" (part(&parts::text(&ask["contract"]))) } {
-                    bdi { (parts::text(&contract["value"]["label"])) }
+                a href={ "/contracts/" (ask.contract) } {
+                    bdi { (contract.value.label) }
                 }
             }),
             (
                 look.say("Asked by", "申请账户").to_owned(),
-                parts::link("account", &value["requester"])
+                parts::link("account", &value.requester)
             ),
             (look.say("Classes of data", "数据类别").to_owned(), html! { (classes.join(", ")) }),
             (look.say("About", "涉及对象").to_owned(), html! {
-                @if ask["subject"] == "cohort" { (look.say("a group of patients", "一组患者")) }
+                @if ask.subject == Subject::Cohort { (look.say("a group of patients", "一组患者")) }
                 @else { (look.say("one patient", "一名患者")) }
             }),
             (
                 look.say("Commercial", "商业用途").to_owned(),
                 html! {
                     (
-                        if ask["commercial"] == true {
+                        if ask.commercial {
                             look.say("yes", "是")
                         } else {
                             look.say("no", "否")
@@ -177,36 +193,36 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             ),
             (
                 look.say("Asked", "申请时间").to_owned(),
-                parts::time(asked.unwrap_or(&found["time_ms"]))
+                parts::time(asked.or(found.time_ms))
             ),
         ].into_iter().chain(weighed(look, ask))))
         h2 { (look.say("Data", "数据")) }
         (datasets)
-        @if grant.is_object() {
+        @if let RequestStatus::Granted(grant) = &value.status {
             h2 { (look.say("What was granted", "批准内容")) }
             (parts::facts([
-                (look.say("Until", "有效期至").to_owned(), parts::time(&grant["until-ms"])),
+                (look.say("Until", "有效期至").to_owned(), parts::time(grant.until_ms)),
                 (
                     look.say("Risk at most", "风险上限").to_owned(),
-                    html! { (grant["max-risk-ppm"].as_u64().unwrap_or(0) as f64 / 10_000.0) " %" }
+                    html! { (f64::from(grant.max_risk_ppm) / 10_000.0) " %" }
                 ),
                 (
                     look.say("Patients at least", "最少患者数").to_owned(),
-                    html! { (parts::count(&grant["min-cohort"])) }
+                    html! { (parts::number(grant.min_cohort)) }
                 ),
                 (
                     look.say("Decided at block", "裁决区块").to_owned(),
-                    html! { (parts::count(&grant["decided-at"])) }
+                    html! { (parts::number(grant.decided_at)) }
                 ),
             ]))
         }
-        @if let Some(votes) = value["votes"].as_object().filter(|votes| !votes.is_empty()) {
+        @if !value.votes.is_empty() {
             h2 { (look.say("Committee", "委员会")) }
             ul {
-                @for (member, approve) in votes {
+                @for (member, approve) in &value.votes {
                     li {
-                        (names.link(&Value::String(member.clone()))) " "
-                        @if approve == true { (parts::mark(Tone::Good, look.say("for", "赞成"))) }
+                        (names.link(*member)) " "
+                        @if *approve { (parts::mark(Tone::Good, look.say("for", "赞成"))) }
                         @else { (parts::mark(Tone::Bad, look.say("against", "反对"))) }
                     }
                 }
@@ -214,26 +230,26 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         }
         @if let Some(events) = events {
             h2 { (look.say("What happened", "经过")) }
-            (entries(look, parts::items(&events), None))
+            (entries(look, &events.items, None))
         }
         (evidence(look, &format!("/api/v1/requests/{}", part(&id))))
     }))
 }
 
 /// The facts that a committee weighs besides the data: the privacy budget and the ethics approval.
-pub(super) fn weighed(look: &Look, ask: &Value) -> [(String, Markup); 2] {
+pub(super) fn weighed(look: &Look, ask: &Ask) -> [(String, Markup); 2] {
     [
         (
             look.say("Privacy budget asked for", "申请的隐私预算").to_owned(),
             html! {
-                (fields::decimal(ask["epsilon"].as_u64().unwrap_or_default()))
+                (fields::decimal(ask.epsilon))
             },
         ),
         (
             look.say("Approval of the ethics committee", "伦理委员会批件").to_owned(),
             html! {
-                @match ask["ethics"].as_str() {
-                    Some(digest) => (parts::id(digest)),
+                @match ask.ethics {
+                    Some(digest) => (parts::id(&digest.to_string())),
                     None => (look.say("none", "无")),
                 }
             },
@@ -246,20 +262,19 @@ fn next(
     look: &Look,
     names: &Names,
     id: &str,
-    value: &Value,
-    terms: &Value,
-    events: Option<&Value>,
-    released: &[Value],
+    value: &Request,
+    terms: &Terms,
+    events: &[Event],
+    released: &[Record<Dataset>],
 ) -> Markup {
-    let name = name_of(&value["status"]);
     let cancel = html! {
         a .button.danger href={ "/requests/" (part(id)) "/cancel" } {
             (look.say("Take it back", "撤销申请"))
         }
     };
     html! {
-        @match name {
-            "pending" => section .panel {
+        @match &value.status {
+            RequestStatus::Pending => section .panel {
                 p { strong { (look.say("The committee decides.", "等待委员会审批。")) } " "
                     (look.say(
                         "You need not do anything. The answer will be on this page.",
@@ -268,7 +283,7 @@ fn next(
                 }
                 p { (cancel) }
             },
-            "granted" => section .panel {
+            RequestStatus::Granted(_) => section .panel {
                 h2 { (look.say("How to get the data", "如何获取数据")) }
                 p {
                     (look.say("Each hospital de-identifies its data by the plan of the contract \
@@ -282,10 +297,11 @@ fn next(
                 (releases(look, names, id, value, released))
                 p { (cancel) }
             },
-            "refused" | "ended" => section .panel {
-                p { (explain(look, names, &reason(value, name, events))) }
+            RequestStatus::Refused { reason, .. }
+            | RequestStatus::Ended { reason, .. } => section .panel {
+                p { (explain(look, names, with_facts(reason, events))) }
                 p { a .button href={
-                    "/contracts/" (part(&parts::text(&value["ask"]["contract"]))) "/apply"
+                    "/contracts/" (value.ask.contract) "/apply"
                 } {
                     (look.say("Apply again", "重新申请"))
                 } }
@@ -295,13 +311,13 @@ fn next(
     }
 }
 
-fn terms_of_use(look: &Look, terms: &Value) -> Markup {
+fn terms_of_use(look: &Look, terms: &Terms) -> Markup {
     html! {
-        @match terms["release"].as_str() {
-            Some("view-only") => (
+        @match terms.release {
+            ReleaseModel::ViewOnly => (
                 look.say("You can see them for a limited time.", "您可在限定时间内查看。")
             ),
-            Some("enclave") => (
+            ReleaseModel::Enclave => (
                 look.say(
                     "You get the results of your computation, not the records.",
                     "您将获得计算结果，而非原始记录。"
@@ -313,10 +329,16 @@ fn terms_of_use(look: &Look, terms: &Value) -> Markup {
 }
 
 /// The releases of a granted request, and how to open them.
-fn releases(look: &Look, names: &Names, id: &str, value: &Value, released: &[Value]) -> Markup {
-    let asked = parts::items(&value["ask"]["datasets"]);
-    let release = |dataset: &Value| {
-        let dataset = dataset["id"].as_str()?.parse().ok()?;
+fn releases(
+    look: &Look,
+    names: &Names,
+    id: &str,
+    value: &Request,
+    released: &[Record<Dataset>],
+) -> Markup {
+    let asked = &value.ask.datasets;
+    let release = |dataset: &Record<Dataset>| {
+        let dataset = dataset.id.parse().ok()?;
         Some(ReleaseId::derive(id.parse().ok()?, dataset).to_string())
     };
     let releases: Vec<String> = released.iter().filter_map(release).collect();
@@ -326,11 +348,11 @@ fn releases(look: &Look, names: &Names, id: &str, value: &Value, released: &[Val
                 li {
                     a href={ "/releases/" (release) } {
                         (look.say("Release of ", "数据发布：")) bdi {
-                            (parts::text(&dataset["value"]["label"]))
+                            (dataset.value.label)
                         }
                     }
                     " · " bdi {
-                        (names.of(dataset["value"]["organisation"].as_str().unwrap_or_default()))
+                        (names.of(dataset.value.organisation.as_str()))
                     }
                 }
             } }
@@ -351,19 +373,17 @@ fn releases(look: &Look, names: &Names, id: &str, value: &Value, released: &[Val
 }
 
 /// Why a request was refused or ended, with the values that its event has.
-fn reason(value: &Value, status: &str, events: Option<&Value>) -> Value {
-    let name = &value["status"][status]["reason"];
-    let events = events.map(parts::items).unwrap_or_default();
-    let facts = events.iter().find(|event| event["facts"]["reason"] == *name);
-    json!({ "name": name, "facts": facts.map(|event| event["facts"].clone()) })
+fn with_facts<'a>(name: &'a str, events: &[Event]) -> Reason<'a> {
+    let event = events.iter().find(|event| event.facts.text("reason") == Some(name));
+    Reason { name, facts: event.map(|event| event.facts.clone()).unwrap_or_default() }
 }
 
 /// Asks for the signature that takes a request back.
 async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("requests/{}", part(&id))).await?;
+    let found = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
     let look = &*visit;
-    let value = &found["value"];
-    let is_released = !parts::items(&value["released"]).is_empty();
+    let value = &found.value;
+    let is_released = !value.released.is_empty();
     let asked = Asked {
         title: look.say("Take this request back", "撤销此申请"),
         words: html! {
@@ -384,7 +404,7 @@ async fn cancel(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
             }
         },
         // Only the account that has asked can take it back.
-        signers: value["requester"].as_str().and_then(|it| it.parse().ok()).into_iter().collect(),
+        signers: vec![value.requester],
         back: format!("/requests/{}", part(&id)),
         at_once: false,
     };

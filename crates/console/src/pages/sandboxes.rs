@@ -2,14 +2,13 @@
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_ledger::action::SandboxEnrol;
-use serde_json::Value;
-
-use super::{
-    ledger::evidence,
-    settlements::{entries, label},
-    trail,
+use medveil_ledger::{
+    action::SandboxEnrol,
+    state::sandbox::{Finding, Supervision},
 };
+use medveil_protocol::{Event, List, Record, SandboxRecord};
+
+use super::{ledger::evidence, settlements::label, trail};
 use crate::{
     Console,
     actor::Actor,
@@ -26,27 +25,32 @@ pub(super) fn routes() -> Router<Console> {
         .route("/sandboxes/{id}/enrol", get(enrol))
 }
 
-fn state(look: &Look, sandbox: &Value) -> Markup {
-    match sandbox["end"]["finding"].as_str() {
+fn state(look: &Look, sandbox: &Supervision) -> Markup {
+    match sandbox.end.as_ref().map(|end| end.finding) {
         None => parts::mark(Tone::Waiting, look.say("no finding yet", "尚无结论")),
-        Some("passed") => parts::mark(Tone::Good, look.say("passed", "已通过")),
+        Some(Finding::Passed) => parts::mark(Tone::Good, look.say("passed", "已通过")),
         Some(_) => parts::mark(Tone::Bad, look.say("failed", "未通过")),
     }
 }
 
 async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("sandboxes?limit=50{}", cursor.unwrap_or_default())).await?;
+    let list = visit
+        .get::<List<Record<Supervision>>>(format!(
+            "sandboxes?limit=50{}",
+            cursor.unwrap_or_default()
+        ))
+        .await?;
     let (look, names) = (&*visit, Names::ask(&visit).await?);
     let mut rows = Vec::new();
-    for item in parts::items(&list) {
-        let (label, value) = (label(&visit, &item["id"]).await?, &item["value"]);
+    for item in &list.items {
+        let (label, value) = (label(&visit, &item.id).await?, &item.value);
         rows.push(vec![
             html! {
-                a href={ "/sandboxes/" (part(&parts::text(&item["id"]))) } { bdi { (label) } }
+                a href={ "/sandboxes/" (part(&item.id)) } { bdi { (label) } }
             },
-            names.link(&value["regulator"]),
-            parts::day(&value["bounds"]["until-ms"]),
+            names.link(value.regulator),
+            parts::day(value.bounds.until_ms),
             state(look, value),
         ]);
     }
@@ -71,13 +75,14 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
 
 async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let id = part(&id).to_string();
-    let found = visit.get(format!("sandboxes/{id}")).await?;
-    let (label, names) = (label(&visit, &found["id"]).await?, Names::ask(&visit).await?);
-    let events = visit.allowed(format!("events?about=contract/{id}&limit=50")).await?;
+    let found = visit.get::<SandboxRecord>(format!("sandboxes/{id}")).await?;
+    let (label, names) = (label(&visit, &found.id).await?, Names::ask(&visit).await?);
+    let events =
+        visit.allowed::<List<Event>>(format!("events?about=contract/{id}&limit=50")).await?;
     let actor = Actor::find(&visit, "").await?;
-    let (look, value) = (&*visit, &found["value"]);
-    let runs_it = value["end"].is_null()
-        && actor.is_some_and(|actor| value["regulator"] == actor.organisation.as_str());
+    let (look, value) = (&*visit, &found.value);
+    let runs_it =
+        value.end.is_none() && actor.is_some_and(|actor| value.regulator == actor.organisation);
     let columns = [
         (look.say("Organisation", "机构"), false),
         (look.say("State", "状态"), false),
@@ -85,15 +90,15 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         (look.say("Releases", "发布"), true),
         (look.say("Accesses", "访问"), true),
     ];
-    let rows = entries(&value["participants"]).map(|(member, one)| {
+    let rows = value.participants.iter().map(|(member, one)| {
         let state = html! {
-            @if one["enrolled"] == true {
+            @if one.enrolled {
                 span {
                     (parts::mark(Tone::Good, look.say("enrolled", "已加入")))
                     @if runs_it {
                         " " a href={
                             "/sandboxes/" (id) "/enrol?remove=1&member="
-                            (part(&parts::text(&member)))
+                            (member)
                         } {
                             (look.say("Remove", "移出"))
                         }
@@ -102,34 +107,33 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             } @else { (parts::mark(Tone::Plain, look.say("removed", "已移出"))) }
         };
         let counts =
-            ["grants", "releases", "accesses"].map(|it| html! { (parts::count(&one[it])) });
-        [names.link(&member), state].into_iter().chain(counts).collect::<Vec<_>>()
+            [one.grants, one.releases, one.accesses].map(|count| html! { (parts::number(count)) });
+        [names.link(*member), state].into_iter().chain(counts).collect::<Vec<_>>()
     });
-    let taken = entries(&value["participants"])
-        .filter(|(_, one)| one["enrolled"] == true || one["grants"] != 0)
-        .count();
-    let (bounds, who) = (&value["bounds"], look.say("Participants", "参与机构"));
+    let taken =
+        value.participants.iter().filter(|(_, one)| one.enrolled || one.grants != 0).count();
+    let (bounds, who) = (&value.bounds, look.say("Participants", "参与机构"));
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(label.clone()).body(html! {
         p .kicker { (look.say("Sandbox", "监管沙盒")) }
         h1 { bdi { (label) } }
         (parts::facts([
             fact("State", "状态", state(look, value)),
-            fact("Contract", "合同", parts::link("contract", &found["id"])),
-            fact("Regulator", "监管机构", names.link(&value["regulator"])),
+            fact("Contract", "合同", parts::link("contract", &found.id)),
+            fact("Regulator", "监管机构", names.link(value.regulator)),
             fact(
                 "Places taken", "已用名额",
-                html! { (taken) " / " (parts::count(&bounds["participants"])) }
+                html! { (taken) " / " (parts::number(bounds.participants)) }
             ),
             fact(
                 "Records released", "已发布记录",
-                html! { (parts::count(&found["records"])) " / " (parts::count(&bounds["records"])) }
+                html! { (parts::number(found.extra.records)) " / " (parts::number(bounds.records)) }
             ),
-            fact("Until", "截止日期", parts::time(&bounds["until-ms"])),
-            fact("Digest of the plan", "试行方案摘要", parts::id(&parts::text(&value["plan"]))),
+            fact("Until", "截止日期", parts::time(bounds.until_ms)),
+            fact("Digest of the plan", "试行方案摘要", parts::id(&value.plan.to_string())),
             fact(
                 "Digest of the report", "报告摘要",
-                parts::id(value["end"]["report"].as_str().unwrap_or("–"))
+                parts::id(&value.end.as_ref().map_or("–".to_owned(), |end| end.report.to_string()))
             ),
         ]))
         h2 { (who) }
@@ -151,7 +155,7 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         }
         @if let Some(events) = events {
             h2 { (look.say("What has happened", "最近动态")) }
-            (trail::entries(look, parts::items(&events), None))
+            (trail::entries(look, &events.items, None))
         }
         (evidence(look, &format!("/api/v1/sandboxes/{id}")))
     }))
@@ -159,13 +163,13 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
 
 /// Asks for the regulator's signature under an enrolment or a removal.
 async fn enrol(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("sandboxes/{}", part(&id))).await?;
+    let found = visit.get::<SandboxRecord>(format!("sandboxes/{}", part(&id))).await?;
     let back = format!("/sandboxes/{}", part(&id));
     let Some(Ok(organisation)) = visit.parameter("member").map(str::parse) else {
         return Ok(signing::leave(&visit, &back));
     };
     let actor = Actor::for_action(&visit, "sandbox.enrol").await?;
-    let (label, names) = (label(&visit, &found["id"]).await?, Names::ask(&visit).await?);
+    let (label, names) = (label(&visit, &found.id).await?, Names::ask(&visit).await?);
     let contract = id.parse().map_err(|_| unreadable(&visit))?;
     let action =
         SandboxEnrol { contract, organisation, enrolled: visit.parameter("remove").is_none() };

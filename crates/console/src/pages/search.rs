@@ -6,7 +6,9 @@ use axum::{
     routing::get,
 };
 use maud::html;
-use serde_json::Value;
+use medveil_ledger::state::{contract::Contract, dataset::Dataset, organisation::Organisation};
+use medveil_protocol::Record;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::{
     Console, parts,
@@ -15,6 +17,33 @@ use crate::{
 
 pub(super) fn routes() -> Router<Console> {
     Router::new().route("/search", get(search))
+}
+
+struct Hit {
+    kind: &'static str,
+    id: String,
+    name: String,
+    owner: String,
+}
+
+/// The records of a list whose id, name or owner contains the lowercase text.
+async fn named<R: DeserializeOwned>(
+    visit: &Visit,
+    kind: &'static str,
+    lower: &str,
+    name: fn(&R) -> &str,
+) -> Result<Vec<Hit>, Fault> {
+    let mut hits = Vec::new();
+    let take = |item: Record<R>| {
+        let (name, owner) = (name(&item.value).to_owned(), parts::text(item.organisation()));
+        let texts = [&item.id, &format!("{owner}/{name}")];
+        if texts.into_iter().any(|text| text.to_lowercase().contains(lower)) {
+            hits.push(Hit { kind, id: item.id, name, owner });
+        }
+        hits.len() < MOST
+    };
+    visit.each(kind, take).await?;
+    Ok(hits)
 }
 
 /// The kinds of objects with an id of 64 digits, the most frequent first. Each is also the folder
@@ -46,34 +75,28 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
     if wanted.len() == 64 && wanted.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         let id = wanted.to_ascii_lowercase();
         for kind in KINDS {
-            if visit.allowed(format!("{kind}/{id}")).await?.is_some() {
+            if visit.allowed::<IgnoredAny>(format!("{kind}/{id}")).await?.is_some() {
                 return Ok(Redirect::to(&format!("/{kind}/{id}")).into_response());
             }
         }
     }
     if let Ok(height) = wanted.parse::<u64>()
-        && visit.allowed(format!("blocks/{height}")).await?.is_some()
+        && visit.allowed::<IgnoredAny>(format!("blocks/{height}")).await?.is_some()
     {
         return Ok(Redirect::to(&format!("/blocks/{height}")).into_response());
     }
     let (mut found, mut is_cut) = (Vec::new(), false);
     let lower = wanted.to_lowercase();
-    for (kind, field) in [("members", "name"), ("datasets", "label"), ("contracts", "label")] {
-        if lower.is_empty() {
-            break;
+    if !lower.is_empty() {
+        for hits in [
+            named(&visit, "members", &lower, |member: &Organisation| member.name.as_str()).await?,
+            named(&visit, "datasets", &lower, |dataset: &Dataset| dataset.label.as_str()).await?,
+            named(&visit, "contracts", &lower, |contract: &Contract| contract.label.as_str())
+                .await?,
+        ] {
+            is_cut |= hits.len() == MOST;
+            found.extend(hits);
         }
-        let before = found.len();
-        let take = |item: &Value| {
-            let (id, name) = (parts::text(&item["id"]), parts::text(&item["value"][field]));
-            let owner = parts::text(&item["organisation"]);
-            let texts = [&id, &name, &format!("{owner}/{name}")];
-            if texts.into_iter().any(|text| text.to_lowercase().contains(&lower)) {
-                found.push((kind, id, name, owner));
-            }
-            found.len() < before + MOST
-        };
-        visit.each(kind, take).await?;
-        is_cut |= found.len() == before + MOST;
     }
     let look = &*visit;
     let title = look.say("Search", "查找");
@@ -98,10 +121,10 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
                 ))
             }
         } @else {
-            (parts::table(look, title, &columns, found.iter().map(|(kind, id, name, owner)| vec![
-                html! { a href={ "/" (kind) "/" (part(id)) } { bdi { (name) } } },
-                html! { (kind_name(kind)) },
-                html! { (owner) },
+            (parts::table(look, title, &columns, found.iter().map(|hit| vec![
+                html! { a href={ "/" (hit.kind) "/" (part(&hit.id)) } { bdi { (hit.name) } } },
+                html! { (kind_name(hit.kind)) },
+                html! { (hit.owner) },
             ])))
             @if is_cut {
                 p .note {

@@ -4,8 +4,16 @@ use std::collections::BTreeMap;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_ledger::{action::SettlementClose, fen};
-use serde_json::Value;
+use medveil_ledger::{
+    action::SettlementClose,
+    fen,
+    state::{
+        contract::Contract,
+        settlement::Settlement,
+        tariff::{Reward, Tariff},
+    },
+};
+use medveil_protocol::{List, Record, TariffRecord};
 
 use super::ledger::evidence;
 use crate::{
@@ -26,31 +34,26 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 /// An amount of fen, in yuan.
-pub(super) fn yuan(amount: &Value) -> String {
-    format!("¥\u{a0}{}", fen::yuan(amount.as_u64().unwrap_or(0)))
-}
-
-/// The members of an object, each with its name as a value.
-pub(super) fn entries(object: &Value) -> impl Iterator<Item = (Value, &Value)> {
-    object.as_object().into_iter().flatten().map(|(name, value)| (name.as_str().into(), value))
+pub(super) fn yuan(amount: u64) -> String {
+    format!("¥\u{a0}{}", fen::yuan(amount))
 }
 
 /// The label of a contract.
-pub(super) async fn label(visit: &Visit, contract: &Value) -> Result<String, Fault> {
-    let found = visit.get(format!("contracts/{}", part(&parts::text(contract)))).await?;
-    Ok(parts::text(&found["value"]["label"]))
+pub(super) async fn label(visit: &Visit, contract: &str) -> Result<String, Fault> {
+    let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(contract))).await?;
+    Ok(found.value.label.to_string())
 }
 
 /// The tariff's addition to the terms of a contract, if the visitor may read it.
 pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup, Fault> {
-    let tariff = visit.allowed(format!("tariffs/{}", part(contract))).await?;
+    let tariff = visit.allowed::<TariffRecord>(format!("tariffs/{}", part(contract))).await?;
     Ok(html! {
         @if let Some(tariff) = tariff {
             p {
                 (visit.say(
                     "Uses are charged. Each access also costs ", "本合同的使用将计费，每次访问另收 "
                 ))
-                (yuan(&tariff["value"]["access_fen"])) (visit.say(". ", "。"))
+                (yuan(tariff.value.access_fen)) (visit.say(". ", "。"))
                 a href={ "/tariffs/" (part(contract)) } {
                     (visit.say("Tariff and balances", "计费标准与余额"))
                 }
@@ -59,28 +62,34 @@ pub(super) async fn of_contract(visit: &Visit, contract: &str) -> Result<Markup,
     })
 }
 
-fn state(look: &Look, settlement: &Value) -> Markup {
-    match settlement["paid"].is_null() {
+fn state(look: &Look, settlement: &Settlement) -> Markup {
+    match settlement.paid.is_none() {
         true => parts::mark(Tone::Waiting, look.say("to be paid", "待支付")),
         false => parts::mark(Tone::Good, look.say("paid", "已支付")),
     }
 }
 
-fn reward<'a>(look: &Look, reward: &Value) -> &'a str {
-    match reward.as_str() {
-        Some("premium-discount") => look.say("a discount on a premium", "保费折扣"),
-        _ => look.say("a payment", "现金支付"),
+fn reward<'a>(look: &Look, reward: Reward) -> &'a str {
+    match reward {
+        Reward::PremiumDiscount => look.say("a discount on a premium", "保费折扣"),
+        Reward::Payment => look.say("a payment", "现金支付"),
     }
 }
 
 async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit.get(format!("settlements?limit=50{}", cursor.unwrap_or_default())).await?;
-    let (tariffs, names) = (visit.all("tariffs", |_| true).await?, Names::ask(&visit).await?);
+    let list = visit
+        .get::<List<Record<Settlement>>>(format!(
+            "settlements?limit=50{}",
+            cursor.unwrap_or_default()
+        ))
+        .await?;
+    let (tariffs, names) =
+        (visit.all::<Record<Tariff>>("tariffs", |_| true).await?, Names::ask(&visit).await?);
     // Every settlement has a tariff, whose id is that of its contract.
     let mut labels = BTreeMap::new();
     for tariff in &tariffs {
-        labels.insert(parts::text(&tariff["id"]), label(&visit, &tariff["id"]).await?);
+        labels.insert(tariff.id.clone(), label(&visit, &tariff.id).await?);
     }
     let named = |id: &str| {
         html! { @match labels.get(id) {
@@ -97,18 +106,18 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Amount", "金额"), true),
         (look.say("State", "状态"), false),
     ];
-    let rows = parts::items(&list).iter().map(|item| {
-        let (value, contract) = (&item["value"], parts::text(&item["value"]["contract"]));
+    let rows = list.items.iter().map(|item| {
+        let (value, contract) = (&item.value, item.value.contract.to_string());
         vec![
             html! {
-                a href={ "/settlements/" (part(&parts::text(&item["id"]))) } {
-                    (parts::time(&value["until_ms"]))
+                a href={ "/settlements/" (part(&item.id)) } {
+                    (parts::time(value.until_ms))
                 }
             },
             html! { a href={ "/contracts/" (part(&contract)) } { (named(&contract)) } },
-            html! { (parts::count(&value["period"])) },
-            html! { (parts::count(&value["uses"])) },
-            html! { (yuan(&value["fen"])) },
+            html! { (parts::number(value.period)) },
+            html! { (parts::number(value.uses)) },
+            html! { (yuan(value.fen)) },
             state(look, value),
         ]
     });
@@ -119,12 +128,12 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Patients get", "患者所得"), false),
     ];
     let tariffs = tariffs.iter().map(|item| {
-        let (id, value) = (parts::text(&item["id"]), &item["value"]);
+        let (id, value) = (item.id.clone(), &item.value);
         vec![
             html! { a href={ "/tariffs/" (part(&id)) } { (named(&id)) } },
-            names.link(&value["clearer"]),
-            html! { (yuan(&value["access_fen"])) },
-            html! { (reward(look, &value["reward"])) },
+            names.link(value.clearer),
+            html! { (yuan(value.access_fen)) },
+            html! { (reward(look, value.reward)) },
         ]
     });
     let (title, second) = (look.say("Settlements", "结算"), look.say("Tariffs", "计费标准"));
@@ -143,42 +152,44 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("settlements/{}", part(&id))).await?;
-    let (look, value) = (&*visit, &found["value"]);
-    let (label, names) = (label(&visit, &value["contract"]).await?, Names::ask(&visit).await?);
+    let found = visit.get::<Record<Settlement>>(format!("settlements/{}", part(&id))).await?;
+    let (look, value) = (&*visit, &found.value);
+    let (label, names) =
+        (label(&visit, &value.contract.to_string()).await?, Names::ask(&visit).await?);
     let columns = [
         (look.say("Payee", "收款方"), false),
         (look.say("For", "款项"), false),
         (look.say("Amount", "金额"), true),
     ];
-    let own = entries(&value["organisations"]).map(|(payee, fen)| {
+    let own = value.organisations.iter().map(|(&payee, &fen)| {
         vec![
-            names.link(&payee),
+            names.link(payee),
             html! { (look.say("its share", "机构分成")) },
             html! { (yuan(fen)) },
         ]
     });
-    let patients = entries(&value["patients"]).map(|(hospital, share)| {
-        let divided = match value["payrolls"][parts::text(&hospital)].is_null() {
-            true => parts::mark(Tone::Waiting, look.say("not divided yet", "尚未分配")),
-            false => parts::mark(Tone::Good, look.say("divided", "已分配")),
+    let patients = value.patients.iter().map(|(&hospital, share)| {
+        let divided = if value.payrolls.contains_key(&hospital) {
+            parts::mark(Tone::Good, look.say("divided", "已分配"))
+        } else {
+            parts::mark(Tone::Waiting, look.say("not divided yet", "尚未分配"))
         };
         let what = html! { span { (look.say("its patients", "患者分成")) " " (divided) } };
-        vec![names.link(&hospital), what, html! { (yuan(&share["fen"])) }]
+        vec![names.link(hospital), what, html! { (yuan(share.fen)) }]
     });
-    let (contract, period) = (parts::text(&value["contract"]), parts::text(&value["period"]));
+    let (contract, period) = (value.contract.to_string(), value.period.to_string());
     let title = format!("{label}, {}{period}", look.say("period ", "结算期 "));
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(title.clone()).body(html! {
         p .kicker { (look.say("Settlement", "结算")) }
         h1 { bdi { (title) } }
         (parts::facts([
-            fact("Amount", "金额", html! { (yuan(&value["fen"])) " " (state(look, value)) }),
-            fact("Uses", "使用次数", html! { (parts::count(&value["uses"])) }),
-            fact("From", "起", parts::time(&value["from_ms"])),
-            fact("Until", "止", parts::time(&value["until_ms"])),
-            fact("Cleared by", "清算机构", names.link(&value["clearer"])),
-            fact("Patients get", "患者所得", html! { (reward(look, &value["reward"])) }),
+            fact("Amount", "金额", html! { (yuan(value.fen)) " " (state(look, value)) }),
+            fact("Uses", "使用次数", html! { (parts::number(value.uses)) }),
+            fact("From", "起", parts::time(value.from_ms)),
+            fact("Until", "止", parts::time(value.until_ms)),
+            fact("Cleared by", "清算机构", names.link(value.clearer)),
+            fact("Patients get", "患者所得", html! { (reward(look, value.reward)) }),
         ]))
         (parts::table(look, &title, &columns, own.chain(patients)))
         h2 { (look.say("The file for the bank", "导出银行付款文件")) }
@@ -195,46 +206,46 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
 }
 
 async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("tariffs/{}", part(&id))).await?;
-    let (label, names) = (label(&visit, &found["id"]).await?, Names::ask(&visit).await?);
-    let (look, value, book) = (&*visit, &found["value"], &found["book"]);
+    let found = visit.get::<TariffRecord>(format!("tariffs/{}", part(&id))).await?;
+    let (label, names) = (label(&visit, &found.id).await?, Names::ask(&visit).await?);
+    let (look, value, book) = (&*visit, &found.value, &found.extra.book.book);
     let columns = [
         (look.say("Recipient", "接收方"), false),
         (look.say("Paid in", "已入账"), true),
         (look.say("Charged", "已计费"), true),
         (look.say("Balance", "余额"), true),
     ];
-    let rows = entries(&book["balances"]).map(|(payer, balance)| {
-        let [paid_in, charged] = ["paid_in", "charged"].map(|it| balance[it].as_u64().unwrap_or(0));
+    let rows = book.balances.iter().map(|(&payer, balance)| {
+        let (paid_in, charged) = (balance.paid_in, balance.charged);
         vec![
-            names.link(&payer),
-            html! { (yuan(&balance["paid_in"])) },
-            html! { (yuan(&balance["charged"])) },
-            html! { @if charged > paid_in { "−" } (yuan(&paid_in.abs_diff(charged).into())) },
+            names.link(payer),
+            html! { (yuan(balance.paid_in)) },
+            html! { (yuan(balance.charged)) },
+            html! { @if charged > paid_in { "−" } (yuan(paid_in.abs_diff(charged))) },
         ]
     });
-    let (period, balances) = (&book["period"], look.say("Balances", "余额"));
+    let (period, balances) = (&book.period, look.say("Balances", "余额"));
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     Ok(visit.page(label.clone()).body(html! {
         p .kicker { (look.say("Tariff", "计费标准")) }
         h1 { bdi { (label) } }
         (parts::facts([
-            fact("Contract", "合同", parts::link("contract", &found["id"])),
-            fact("Cleared by", "清算机构", names.link(&value["clearer"])),
-            fact("An access", "每次访问", html! { (yuan(&value["access_fen"])) }),
-            fact("Credit of a recipient", "接收方信用额度", html! { (yuan(&value["credit_fen"])) }),
-            fact("Patients get", "患者所得", html! { (reward(look, &value["reward"])) }),
+            fact("Contract", "合同", parts::link("contract", &found.id)),
+            fact("Cleared by", "清算机构", names.link(value.clearer)),
+            fact("An access", "每次访问", html! { (yuan(value.access_fen)) }),
+            fact("Credit of a recipient", "接收方信用额度", html! { (yuan(value.credit_fen)) }),
+            fact("Patients get", "患者所得", html! { (reward(look, value.reward)) }),
             fact(
-                "Shortest period", "最短结算期", html! { (parts::span(look, &value["period_ms"])) }
+                "Shortest period", "最短结算期", html! { (parts::span(look, value.period_ms)) }
             ),
         ]))
-        h2 { (look.say("Open period ", "当前结算期 ")) (parts::count(&period["number"])) }
+        h2 { (look.say("Open period ", "当前结算期 ")) (parts::number(period.number)) }
         (parts::facts([
-            fact("Since", "起", parts::time(&period["from_ms"])),
-            fact("Uses", "使用次数", html! { (parts::count(&period["uses"])) }),
-            fact("Amount", "金额", html! { (yuan(&period["fen"])) }),
+            fact("Since", "起", parts::time(period.from_ms)),
+            fact("Uses", "使用次数", html! { (parts::number(period.uses)) }),
+            fact("Amount", "金额", html! { (yuan(period.fen)) }),
         ]))
-        @if period["uses"] != 0 {
+        @if period.uses != 0 {
             p .next {
                 a .button href={ "/tariffs/" (part(&id)) "/close" } {
                     (look.say("Close the period", "结算本期"))
@@ -249,18 +260,18 @@ async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
 
 /// Asks for the signature under the settlement of the open period.
 async fn close(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let found = visit.get(format!("tariffs/{}", part(&id))).await?;
+    let found = visit.get::<TariffRecord>(format!("tariffs/{}", part(&id))).await?;
     let actor = Actor::for_action(&visit, "settlement.close").await?;
-    let (look, open) = (&*visit, &found["book"]["period"]);
+    let (look, open) = (&*visit, &found.extra.book.book.period);
     let contract = id.parse().map_err(|_| unreadable(&visit))?;
-    let period = open["number"].as_u64().ok_or_else(|| unreadable(&visit))?;
-    let label = label(&visit, &found["id"]).await?;
+    let period = open.number;
+    let label = label(&visit, &found.id).await?;
     let asked = Asked {
         title: look.say("Close the period", "结算本期"),
         words: html! {
             p .sentence {
                 bdi { (label) }
-                (look.say(", period ", "，结算期 ")) (period) ": " (yuan(&open["fen"]))
+                (look.say(", period ", "，结算期 ")) (period) ": " (yuan(open.fen))
             }
             p { (look.say(
                 "This fixes who is paid what for all uses until now. The next period begins.",

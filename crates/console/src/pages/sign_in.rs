@@ -2,7 +2,7 @@
 
 use axum::{Router, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_protocol::Visitor;
 
 use crate::{
     Console, parts,
@@ -17,11 +17,7 @@ pub(super) fn routes() -> Router<Console> {
 
 async fn sign_in(visit: Visit) -> Result<Response, Fault> {
     // A visitor who is not signed in has no session, whatever status the API gives to that.
-    let session = match visit.get("sessions/current").await {
-        Ok(session) => Some(session).filter(|session| session["account"].is_string()),
-        Err(fault) if matches!(fault.problem.status, 401 | 403 | 404) => None,
-        Err(fault) => return Err(fault),
-    };
+    let session = visit.session().await?;
     let look = &*visit;
     let next = local(visit.parameter("next").unwrap_or_default());
     let title = look.say("Sign in", "登录");
@@ -56,16 +52,19 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// Shows the account that is signed in.
-fn current(look: &Look, session: &Value, next: &str) -> Markup {
-    let roles = parts::items(&session["roles"]).iter().filter_map(Value::as_str);
+fn current(look: &Look, session: &Visitor, next: &str) -> Markup {
+    let roles = &session.roles;
     html! {
         h1 { (look.say("You are signed in", "您已登录")) }
         (parts::facts([
             (
                 look.say("Organisation", "机构").to_owned(),
-                parts::link("organisation", &session["organisation"])
+                parts::optional_link("organisation", session.organisation)
             ),
-            (look.say("Account", "账户").to_owned(), parts::link("account", &session["account"])),
+            (
+                look.say("Account", "账户").to_owned(),
+                parts::optional_link("account", session.account)
+            ),
             (look.say("Roles", "角色").to_owned(), html! {
                 @for role in roles {
                     (parts::mark(parts::Tone::Plain, words::session_role(look, role))) " "

@@ -2,7 +2,8 @@
 
 use axum::{Router, response::Response, routing::get};
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_ledger::state::dataset::Dataset;
+use medveil_protocol::{List, Record, Source};
 
 use crate::{
     Console,
@@ -15,26 +16,25 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 async fn list(visit: Visit) -> Result<Response, Fault> {
-    let list = visit.get("sources").await?;
+    let list = visit.get::<List<Source>>("sources").await?;
     let look = &*visit;
     let mut rows = Vec::new();
-    for source in parts::items(&list) {
-        let (id, label) = (parts::text(&source["dataset"]), parts::text(&source["label"]));
-        let registered = visit.find(format!("datasets/{}", part(&id))).await?;
-        let dataset = registered.clone().unwrap_or_default();
+    for source in &list.items {
+        let (id, label) = (source.dataset.to_string(), source.label.to_string());
+        let registered = visit.find::<Record<Dataset>>(format!("datasets/{}", part(&id))).await?;
         rows.push(vec![
             html! {
                 @if registered.is_some() { a href={ "/datasets/" (part(&id)) } { bdi { (label) } } }
                 @else { bdi { (label) } }
             },
             place(look, source),
-            html! { @if registered.is_some() { (parts::count(&dataset["version"])) } },
+            html! { @if let Some(dataset) = &registered { (parts::number(dataset.version)) } },
             html! {
-                @if registered.is_some() {
-                    (parts::count(&dataset["value"]["fingerprint"]["count"]))
+                @if let Some(dataset) = &registered {
+                    (parts::number(dataset.value.fingerprint.count))
                 }
             },
-            html! { @if source["checked_ms"].is_u64() { (parts::time(&source["checked_ms"])) } },
+            html! { @if source.checked_ms.is_some() { (parts::time(source.checked_ms)) } },
             state(look, source),
         ]);
     }
@@ -75,23 +75,23 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     }))
 }
 
-fn place(look: &Look, source: &Value) -> Markup {
+fn place(look: &Look, source: &Source) -> Markup {
     html! {
-        (match source["place"].as_str() {
-            Some("bucket") => look.say("bucket", "存储桶"),
-            Some("database") => look.say("database", "数据库"),
-            Some("pacs") => "PACS",
+        (match source.place.as_str() {
+            "bucket" => look.say("bucket", "存储桶"),
+            "database" => look.say("database", "数据库"),
+            "pacs" => "PACS",
             _ => look.say("files", "文件"),
         })
-        @if source["watched"] == true {
+        @if source.watched {
             (look.say(", additions are registered", "，新增内容自动登记"))
         }
     }
 }
 
-fn state(look: &Look, source: &Value) -> Markup {
-    let Some(fault) = source["fault"].as_str() else {
-        return match source["checked_ms"].is_null() {
+fn state(look: &Look, source: &Source) -> Markup {
+    let Some(fault) = source.fault.as_deref() else {
+        return match source.checked_ms.is_none() {
             true => parts::mark(Tone::Waiting, look.say("being read", "读取中")),
             false => parts::mark(Tone::Good, look.say("good", "正常")),
         };

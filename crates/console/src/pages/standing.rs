@@ -5,15 +5,14 @@ use maud::{Markup, html};
 use medveil_ledger::{
     Action, ContractId, Outcome, Text,
     action::{ContractCountersign, ContractSetStanding},
-    state::contract::Standing,
+    state::contract::{Contract, Standing},
 };
-use serde_json::Value;
+use medveil_protocol::Record;
 
 use crate::{
     Console,
     actor::{self, Actor},
     names::Names,
-    parts,
     rehearsal::Rehearsal,
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
@@ -86,21 +85,21 @@ impl Step {
 }
 
 /// Whether an organisation has published a contract or owns data in it.
-pub(super) fn is_theirs(contract: &Value, actor: &Actor) -> bool {
-    contract["organisation"] == actor.organisation.as_str() || actor.is_among(&contract["owners"])
+pub(super) fn is_theirs(contract: &Contract, actor: &Actor) -> bool {
+    contract.organisation == actor.organisation || actor.is_among(&contract.owners)
 }
 
 /// The steps that the visitor's organisation may take now. The ledger's own rules tell which.
 pub(super) async fn section(
     visit: &Visit,
     id: ContractId,
-    contract: &Value,
+    contract: &Contract,
     actor: &Actor,
 ) -> Result<Markup, Fault> {
     let Some(account) = actor.accounts.first().filter(|_| is_theirs(contract, actor)) else {
         return Ok(html! {});
     };
-    let revision = contract["revision"].as_u64().unwrap_or(0);
+    let revision = contract.revision;
     let mut rehearsal = Rehearsal::begin(visit).await?;
     let mut open = Vec::new();
     for step in &STEPS {
@@ -134,15 +133,15 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let step = STEPS.iter().find(|one| one.path == step);
     let Some((step, actor)) = step.zip(actor) else { return Ok(signing::leave(&visit, &back)) };
-    let found = visit.get(format!("contracts/{}", part(&id))).await?;
+    let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(&id))).await?;
     let names = Names::ask(&visit).await?;
-    let (value, terms) = (&found["value"], &found["value"]["terms"]);
+    let (value, terms) = (&found.value, &found.value.terms);
     let look = &*visit;
     let asked = Asked {
         title: look.text(&step.name),
         words: html! {
             p .sentence {
-                (names.link(&value["organisation"])) ": " bdi { (parts::text(&value["label"])) }
+                (names.link(value.organisation)) ": " bdi { (value.label) }
             }
             p { (look.text(&step.about)) }
             @if step.standing.is_none() { (super::contracts::terms(look, &names, terms)) }
@@ -152,8 +151,7 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
         at_once: false,
     };
     let contract = id.parse().map_err(|_| unreadable(&visit))?;
-    let revision = value["revision"].as_u64().ok_or_else(|| unreadable(&visit))?;
-    signing::ask(&visit, step.action(contract, revision), asked).await
+    signing::ask(&visit, step.action(contract, value.revision), asked).await
 }
 
 /// The links of a contract for whoever wants to use it or looks after it.

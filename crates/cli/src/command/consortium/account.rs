@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_ledger::action::{AccountCreate, AccountSetKeys};
 use medveil_ledger::role::{Capacity, KeyUse};
-use medveil_ledger::state::account::KeySet;
+use medveil_ledger::state::account::{Account, KeySet};
 use medveil_ledger::{AccountId, PublicKey, Suite};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Refusal, TokenPlace};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::arguments::vocabulary;
@@ -266,13 +267,11 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
 fn rotate(args: &RotateArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&args.sign, console)?;
     let account = args.of.unwrap_or(signer.account());
-    let found = signer.client().get(&format!("/api/v1/accounts/{account}"));
+    let found = signer.client().get_as::<Record<Account>>(&format!("/api/v1/accounts/{account}"));
     let found = found.map_err(|error| error.failure(console))?;
-    let unreadable = |error: &dyn std::fmt::Display| Failure::unusable(error);
     let mut keys: BTreeMap<PublicKey, KeyUse> = match args.of {
         Some(_) => BTreeMap::new(),
-        None => serde_json::from_value(found["value"]["keys"].clone())
-            .map_err(|error| unreadable(&error))?,
+        None => found.value.keys.iter().map(|(key, used)| (*key, used)).collect(),
     };
     let used = match args.of {
         Some(_) => KeyUse::Master,

@@ -3,11 +3,13 @@
 use clap::{Args, Subcommand};
 use medveil_ledger::Digest;
 use medveil_node::alerts::AlertStatus;
+use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
+use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use super::arguments::vocabulary;
 use super::evidence::time;
-use super::output::{self, get};
+use super::output::{self, decode, get};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -92,23 +94,16 @@ pub fn run(args: &AlertArgs, console: &Console) -> Result<(), Failure> {
             let status =
                 status.map(|status| format!("&status={}", status.name())).unwrap_or_default();
             let path = format!("/api/v1/alerts?limit={limit}{status}");
-            let found = get(&node.client()?, &path, console)?;
-            let items = found["items"].as_array().map_or(&[][..], Vec::as_slice);
-            if *json {
-                return console.json(&json!({ "items": items }));
-            }
-            if items.is_empty() {
-                return console.print(console.text("none", "无"));
-            }
+            let found = get::<List<Value>>(&node.client()?, &path, console)?;
             let columns = ["raised", "level", "status", "warning", "about", "id"];
-            output::table(&columns, console, items.iter().map(|alert| row(alert, console)))
+            output::print_items(&found.items, *json, &columns, console, |alert| row(alert, console))
         }
         AlertCommand::Show(one) => {
             show(&get(&one.node.client()?, &path(one), console)?, one.json, console)
         }
         AlertCommand::Acknowledge(one) => decide(one, "acknowledge", &json!({}), console),
         AlertCommand::Close { one, reason } => {
-            decide(one, "dismiss", &json!({ "reason": reason }), console)
+            decide(one, "dismiss", &json!(Dismissal::new(reason)), console)
         }
     }
 }
@@ -120,44 +115,44 @@ fn path(one: &OneArgs) -> String {
 fn decide(one: &OneArgs, what: &str, body: &Value, console: &Console) -> Result<(), Failure> {
     let client = one.node.client()?;
     // Reading it signs in, if the node asks for that.
-    get(&client, &path(one), console)?;
+    get::<IgnoredAny>(&client, &path(one), console)?;
     let answer = client.post_to_node(&format!("{}/{what}", path(one)), body);
     show(&answer.map_err(|error| error.failure(console))?, one.json, console)
 }
 
-fn title(alert: &Value, console: &Console) -> String {
-    output::text(&alert[console.text("title", "title_zh")])
+fn title(alert: &Alert, console: &Console) -> String {
+    console.text(&alert.title, &alert.title_zh).to_owned()
 }
 
-fn raised(alert: &Value) -> String {
-    alert["raised_ms"].as_u64().map(time).unwrap_or_default()
-}
-
-fn row(alert: &Value, console: &Console) -> Vec<String> {
-    let of = |field: &str| output::text(&alert[field]);
-    vec![raised(alert), of("level"), of("status"), title(alert, console), of("about"), of("id")]
+fn row(alert: &Alert, console: &Console) -> Vec<String> {
+    vec![
+        time(alert.raised_ms),
+        alert.level.clone(),
+        alert.status.clone(),
+        title(alert, console),
+        alert.about.to_string(),
+        alert.id.to_string(),
+    ]
 }
 
 fn show(alert: &Value, json: bool, console: &Console) -> Result<(), Failure> {
     if json {
         return console.json(alert);
     }
-    let of = |field: &str| output::text(&alert[field]);
-    console.print(format_args!("{} ({}, {})", title(alert, console), of("level"), of("status")))?;
-    let (about, found, within, limit) = (of("about"), of("found"), of("within"), of("limit"));
-    let raised = raised(alert);
+    let AlertDetail { alert, events, .. } = decode(alert, console)?;
+    let Alert { level, status, about, found, limit, .. } = &alert;
+    console.print(format_args!("{} ({level}, {status})", title(&alert, console)))?;
+    let (within, raised) = (output::text(alert.within.as_ref()), time(alert.raised_ms));
     console.print(match console.lang() {
         Lang::En => format!("{about}: {found} within {within}, limit {limit}; raised {raised}"),
         Lang::Zh => format!("{about}：{within} 内 {found} 次，阈值 {limit}；触发于 {raised}"),
     })?;
-    if let Some(reason) = alert["reason"].as_str() {
+    if let Some(reason) = &alert.reason {
         console.print(reason)?;
     }
-    let events = alert["events"].as_array().map_or(&[][..], Vec::as_slice);
-    let rows = events.iter().map(|event| {
-        let of = |field: &str| output::text(&event[field]);
-        let at = event["time_ms"].as_u64().map(time).unwrap_or_default();
-        vec![at, of("id"), of("kind"), of("organisation"), of("object")]
+    let rows = events.into_iter().map(|event| {
+        let organisation = output::text(event.organisation);
+        vec![time(event.time_ms), event.id, event.kind, organisation, event.object.to_string()]
     });
     output::table(&["time", "event", "kind", "organisation", "object"], console, rows)
 }

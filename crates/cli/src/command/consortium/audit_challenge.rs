@@ -5,17 +5,19 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_ledger::action::AuditChallenge;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::{ChallengeId, Digest, ReleaseId};
+use medveil_protocol::Record;
 use medveil_vault::committee::OneTimeSecret;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::arguments::TransactionArgs;
-use super::output::{self, get};
+use super::output::get;
 use super::secret_file;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::signer::{Signer, done};
+use crate::signer::{Receipt, Signer, done};
 
 /// `medveil audit challenge`.
 #[derive(Args, Debug)]
@@ -49,7 +51,7 @@ pub struct Challenged {
     /// The file with the one-time secret.
     pub secret: PathBuf,
     /// The outcome of the transaction.
-    pub answer: Value,
+    pub answer: Receipt,
 }
 
 /// Runs the command.
@@ -95,8 +97,9 @@ pub fn challenge(
     folder: &Path,
     console: &Console,
 ) -> Result<Challenged, Failure> {
-    let found = get(signer.client(), &format!("/api/v1/releases/{release}"), console)?;
-    let version = found["version"].as_u64().unwrap_or(0);
+    let found =
+        get::<Record<Release>>(signer.client(), &format!("/api/v1/releases/{release}"), console)?;
+    let version = found.version;
     let secret = OneTimeSecret::from_bytes(&*random()?);
     let reader = Digest(secret.key().0);
     // The challenge has no name yet, so the file is first named after the key.
@@ -113,8 +116,7 @@ pub fn challenge(
         // The challenge may still become final, and then the secret is needed.
         answer => answer?,
     };
-    let id: Digest = output::text(&answer["id"]).parse().map_err(Failure::unusable)?;
-    let id = ChallengeId(id.0);
+    let id = ChallengeId(answer.id.0);
     let secret = match file {
         Some(_) => path,
         None => {
@@ -124,13 +126,7 @@ pub fn challenge(
             named
         }
     };
-    Ok(Challenged {
-        id,
-        version,
-        owner: output::text(&found["value"]["organisation"]),
-        secret,
-        answer,
-    })
+    Ok(Challenged { id, version, owner: found.value.organisation.to_string(), secret, answer })
 }
 
 /// The default file of a challenge's secret.

@@ -12,6 +12,7 @@ use medveil_custodian::{LedgerError, Reader as _};
 use medveil_ledger::action::AuditVerdict;
 use medveil_ledger::state::challenge::{Challenge, Verdict};
 use medveil_ledger::{ChallengeId, Digest};
+use medveil_protocol::Included;
 use serde_json::{Value, json};
 
 use super::arguments::TransactionArgs;
@@ -20,7 +21,7 @@ use super::output;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
-use crate::signer::Signer;
+use crate::signer::{Receipt, Signer};
 
 /// `medveil audit check`.
 #[derive(Args, Debug)]
@@ -81,7 +82,7 @@ pub struct Checked {
     /// The findings; `None` if nothing was opened in time.
     pub judgement: Option<Judgement>,
     /// The outcome of the verdict's transaction; null if none was posted now.
-    pub posted: Value,
+    pub posted: Option<Receipt>,
 }
 
 /// Runs the command.
@@ -101,12 +102,14 @@ pub fn run(args: &CheckArgs, console: &Console) -> Result<(), Failure> {
         posts: !args.dry_run,
     };
     let checked = check(&signer, id, &plan, console)?;
+    let posted = checked.posted.as_ref();
     if args.common.json {
         let judgement: Value = checked.judgement.as_ref().map_or(Value::Null, |found| json!(found));
         console.json(&json!({
             "challenge": id, "owner": checked.owner, "verdict": checked.verdict, "report": plan.out,
             "judgement": judgement, "soundness": checked.judgement.as_ref().map(soundness),
-            "transaction": checked.posted["id"], "height": checked.posted["height"],
+            "transaction": posted.map(|posted| posted.id),
+            "height": posted.and_then(Receipt::height),
         }))?;
     } else {
         for line in report_lines(id, &checked, console) {
@@ -122,8 +125,7 @@ pub fn run(args: &CheckArgs, console: &Console) -> Result<(), Failure> {
             console.text("report", "报告"),
             plan.out.display()
         ))?;
-        if let Some(height) = checked.posted["height"].as_u64() {
-            let id = output::text(&checked.posted["id"]);
+        if let Some(Receipt { id, included: Some(Included { height, .. }), .. }) = posted {
             console.print(match console.lang() {
                 Lang::En => format!("  verdict: final at height {height}, transaction {id}"),
                 Lang::Zh => format!("  结论：已于高度 {height} 最终确认，交易 {id}"),
@@ -169,11 +171,11 @@ pub fn check(
         (found.report(), found.action(), Some(found))
     };
     crate::command::write_new(&plan.out, report.as_bytes(), true, false)?;
-    let mut posted = Value::Null;
+    let mut posted = None;
     if plan.posts {
         // The program may have been interrupted between verdict and erasure.
         if challenge.verdict.is_none() {
-            posted = signer.act(action.clone(), console)?;
+            posted = Some(signer.act(action.clone(), console)?);
         }
         erase(&plan.secret)?;
     }
@@ -345,7 +347,7 @@ fn print(findings: &[Finding], console: &Console) -> Result<(), Failure> {
                 Lang::En => verdict.to_string(),
                 Lang::Zh => verdict.chinese().to_owned(),
             },
-            console.text(output::text(&json!(fault)).as_str(), chinese(*fault)).to_owned(),
+            console.text(json!(fault).as_str().unwrap_or_default(), chinese(*fault)).to_owned(),
             file.clone().unwrap_or_default(),
             row.map(|row| row.to_string()).unwrap_or_default(),
             column.clone().unwrap_or_default(),

@@ -3,6 +3,8 @@
 use clap::{Args, Subcommand};
 use medveil_ledger::ObjectRef;
 use medveil_ledger::action::BudgetSet;
+use medveil_ledger::state::budget::Budget;
+use medveil_protocol::Record;
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs, parse_epsilon};
@@ -77,14 +79,16 @@ pub fn run(args: &BudgetArgs, console: &Console) -> Result<(), Failure> {
                 console,
             )
         }
-        BudgetCommand::List(args) => {
-            output::list("budgets", args, &["of", "spent", "ceiling"], console, |item| {
-                let figure = |field: &str| {
-                    item["value"][field].as_u64().map(format_epsilon).unwrap_or_default()
-                };
-                vec![output::text(&item["id"]), figure("spent"), figure("ceiling")]
-            })
-        }
+        BudgetCommand::List(args) => output::list(
+            "budgets",
+            args,
+            &["of", "spent", "ceiling"],
+            console,
+            |item: &Record<Budget>| {
+                let ceiling = output::text(item.value.ceiling.map(format_epsilon));
+                vec![item.id.clone(), format_epsilon(item.value.spent), ceiling]
+            },
+        ),
         BudgetCommand::Show { object, node, json } => {
             let found: Value = get(&node.client()?, &format!("/api/v1/budgets/{object}"), console)?;
             if *json { console.json(&found) } else { output::show(&found, console) }

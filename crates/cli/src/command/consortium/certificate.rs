@@ -6,11 +6,14 @@ use clap::{Args, Subcommand};
 use medveil_client::Client;
 use medveil_ledger::action::{CertificateRegister, CertificateRevoke};
 use medveil_ledger::measure::Cause;
+use medveil_ledger::state::certificate::Certificate;
+use medveil_ledger::state::issuer::Issuer;
 use medveil_ledger::x509::{CertificateDer, X509, pem, write};
-use medveil_ledger::{CertificateId, Digest, IssuerId, Named, PublicKey, SigningKey};
+use medveil_ledger::{CertificateId, IssuerId, Named, PublicKey, SigningKey};
 use medveil_node::clock;
 use medveil_node::keys::{KeyFile, Kind};
-use serde_json::{Value, json};
+use medveil_protocol::{List, Record};
+use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::output::{self, get};
@@ -154,10 +157,10 @@ pub fn run(args: &CertificateArgs, console: &Console) -> Result<(), Failure> {
         CertificateCommand::List(args) => {
             let columns = ["certificate", "organisation", "until", "standing", "issuer"];
             let now = clock::now_ms();
-            output::list("certificates", args, &columns, console, |item| {
-                let value = &item["value"];
-                let over = value["not_after_ms"].as_u64().is_some_and(|until| until < now);
-                let standing = match value["revoked"]["since"].as_u64() {
+            output::list("certificates", args, &columns, console, |item: &Record<Certificate>| {
+                let value = &item.value;
+                let over = value.not_after_ms < now;
+                let standing = match value.revoked.as_ref().map(|revoked| revoked.since) {
                     Some(since) => {
                         format!("{} {since}", console.text("revoked at height", "吊销于高度"))
                     }
@@ -165,11 +168,11 @@ pub fn run(args: &CertificateArgs, console: &Console) -> Result<(), Failure> {
                     None => console.text("registered", "已登记").to_owned(),
                 };
                 vec![
-                    output::text(&item["id"]),
-                    output::text(&value["organisation"]),
-                    value["not_after_ms"].as_u64().map(super::evidence::time).unwrap_or_default(),
+                    item.id.clone(),
+                    value.organisation.to_string(),
+                    super::evidence::time(value.not_after_ms),
                     standing,
-                    output::text(&value["issuer"]),
+                    value.issuer.to_string(),
                 ]
             })
         }
@@ -234,12 +237,12 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
 
 /// The authority on the ledger with the name of the certificate's issuer.
 fn admitted(client: &Client, top: &X509, console: &Console) -> Result<IssuerId, Failure> {
-    let page = get(client, "/api/v1/issuers?limit=100", console)?;
-    let subject = hex::encode(&top.issuer);
-    let named = page["items"].as_array().into_iter().flatten().filter(|item| {
-        item["value"]["subject"].as_str() == Some(&subject) && item["value"]["removed"].is_null()
-    });
-    let mut ids = named.filter_map(|item| item["id"].as_str()?.parse::<IssuerId>().ok());
+    let page = get::<List<Record<Issuer>>>(client, "/api/v1/issuers?limit=100", console)?;
+    let named = page
+        .items
+        .iter()
+        .filter(|item| item.value.subject.as_ref() == top.issuer && item.value.removed.is_none());
+    let mut ids = named.filter_map(|item| item.id.parse::<IssuerId>().ok());
     match (ids.next(), ids.next()) {
         (Some(id), None) => Ok(id),
         (None, _) => Err(Failure::Refused(
@@ -285,14 +288,12 @@ fn show(args: &ShowArgs, console: &Console) -> Result<(), Failure> {
 fn revoke(args: &RevokeArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     let (id, cause) = (args.id, args.cause);
-    let found: Value = get(signer.client(), &format!("/api/v1/certificates/{id}"), console)?;
-    let fingerprint =
-        found["value"]["fingerprint"].as_str().and_then(|text| text.parse::<Digest>().ok());
-    let fingerprint = fingerprint.ok_or_else(|| {
-        Failure::unusable(
-            console.text("the node answered what is no certificate", "节点的答复不是证书"),
-        )
-    })?;
+    let found = get::<Record<Certificate>>(
+        signer.client(),
+        &format!("/api/v1/certificates/{id}"),
+        console,
+    )?;
+    let fingerprint = found.value.fingerprint;
     let answer = signer.act(CertificateRevoke { certificate: id, fingerprint, cause }, console)?;
     let said = match console.lang() {
         Lang::En => format!("certificate/{id} revoked ({cause})"),

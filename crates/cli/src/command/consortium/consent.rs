@@ -4,13 +4,16 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{ConsentGrant, ConsentNarrow, ConsentWithdraw};
+use medveil_ledger::state::consent::Consent;
+use medveil_ledger::state::patient::Patient;
 use medveil_ledger::vocabulary::provision::study_tag;
 use medveil_ledger::vocabulary::{
     Commerce, DataClass, DataClasses, Effect, Provision, Provisions, Purpose, Recipients,
 };
 use medveil_ledger::{AccountId, ChainId, ConsentId, Digest};
+use medveil_protocol::{List, Record};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, parse_span, vocabulary};
 use super::evidence;
@@ -278,16 +281,15 @@ pub fn run(args: &ConsentArgs, console: &Console) -> Result<(), Failure> {
             let resource = match patient {
                 // The node returns all consents of a patient at once.
                 Some(patient) => {
-                    let all = get(
+                    let all = get::<List<Value>>(
                         &list.node.client()?,
                         &format!("/api/v1/patients/{patient}/consents"),
                         console,
                     )?;
-                    return rows(
-                        all["items"].as_array().map_or(&[][..], Vec::as_slice),
-                        list,
-                        console,
-                    );
+                    let items = all.items.get(..list.limit).unwrap_or(&all.items);
+                    return output::print_items(items, list.json, &COLUMNS, console, |item| {
+                        row(item, console)
+                    });
                 }
                 None => "consents",
             };
@@ -303,21 +305,9 @@ pub fn run(args: &ConsentArgs, console: &Console) -> Result<(), Failure> {
 const COLUMNS: [&str; 7] =
     ["number", "permits", "denies", "until", "withdrawn", "organisation", "id"];
 
-fn rows(items: &[serde_json::Value], list: &ListArgs, console: &Console) -> Result<(), Failure> {
-    let items = items.get(..list.limit).unwrap_or(items);
-    if list.json {
-        return console.json(&json!({ "items": items }));
-    }
-    if items.is_empty() {
-        return console.print(console.text("none", "无"));
-    }
-    output::table(&COLUMNS, console, items.iter().map(|item| row(item, console)))
-}
-
-fn row(item: &serde_json::Value, console: &Console) -> Vec<String> {
-    let value = &item["value"];
-    let provisions: Vec<Provision> =
-        serde_json::from_value(value["provisions"].clone()).unwrap_or_default();
+fn row(item: &Record<Consent>, console: &Console) -> Vec<String> {
+    let value = &item.value;
+    let provisions = &value.provisions;
     let purposes = |effect: Effect| {
         let of = provisions.iter().filter(|provision| provision.effect == effect);
         let names = of.flat_map(|provision| provision.purposes.iter()).map(|purpose| match console
@@ -330,13 +320,13 @@ fn row(item: &serde_json::Value, console: &Console) -> Vec<String> {
     };
     let until = provisions.iter().map(|provision| provision.until_ms).max();
     vec![
-        output::text(&value["number"]),
+        value.number.to_string(),
         purposes(Effect::Permit),
         purposes(Effect::Deny),
         until.map(evidence::time).unwrap_or_default(),
-        output::text(&value["withdrawn"]),
-        output::text(&value["organisation"]),
-        output::text(&item["id"]),
+        output::text(value.withdrawn),
+        value.organisation.to_string(),
+        item.id.clone(),
     ]
 }
 
@@ -351,9 +341,9 @@ fn grant(args: &GrantArgs, console: &Console) -> Result<(), Failure> {
         // the signed form.
         None => Digest::of("medveil/consent-form/1", &[b"command line"]),
     };
-    let record = get(signer.client(), &format!("/api/v1/patients/{patient}"), console)?;
-    let given = record["value"]["consents"].as_u64().and_then(|given| u32::try_from(given).ok());
-    let number = given.and_then(|given| given.checked_add(1)).ok_or_else(|| {
+    let record =
+        get::<Record<Patient>>(signer.client(), &format!("/api/v1/patients/{patient}"), console)?;
+    let number = record.value.consents.checked_add(1).ok_or_else(|| {
         Failure::unusable(console.text("the node's answer cannot be read", "节点的回答无法解读"))
     })?;
     let answer = signer.act(ConsentGrant { patient, number, provisions, form }, console)?;
@@ -369,9 +359,9 @@ fn grant(args: &GrantArgs, console: &Console) -> Result<(), Failure> {
 fn narrow(args: &NarrowArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     let consent = args.consent;
-    let found = get(signer.client(), &format!("/api/v1/consents/{consent}"), console)?;
-    let before: Vec<Provision> =
-        serde_json::from_value(found["value"]["provisions"].clone()).map_err(Failure::unusable)?;
+    let found =
+        get::<Record<Consent>>(signer.client(), &format!("/api/v1/consents/{consent}"), console)?;
+    let before = found.value.provisions;
     let now_ms = signer.client().status().map_err(|error| error.failure(console))?.time_ms;
     let first = before.iter().find(|provision| provision.effect == Effect::Permit);
     let said = args.sentences.provisions(signer.chain(), now_ms, first)?;

@@ -6,8 +6,9 @@ use clap::{Args, Subcommand, ValueEnum};
 use medveil_clinical::dataset::{self, Fingerprint};
 use medveil_deid::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
-use medveil_ledger::state::dataset::{Fingerprint as OnLedger, HashSuite, Level};
+use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::arguments::ListArgs;
@@ -151,16 +152,16 @@ pub fn run(args: &DatasetArgs, console: &Console) -> Result<(), Failure> {
             args,
             &["owner", "label", "version", "records", "level", "id"],
             console,
-            |item| {
-                let value = &item["value"];
-                let print = &value["fingerprint"];
+            |item: &Record<Dataset>| {
+                let value = &item.value;
+                let print = &value.fingerprint;
                 vec![
-                    output::text(&value["organisation"]),
-                    output::text(&value["label"]),
-                    output::text(&item["version"]),
-                    output::text(&print["count"]),
-                    output::text(&print["level"]),
-                    output::text(&item["id"]),
+                    value.organisation.to_string(),
+                    value.label.to_string(),
+                    item.version.to_string(),
+                    print.count.to_string(),
+                    print.level.to_string(),
+                    item.id.clone(),
                 ]
             },
         ),
@@ -262,8 +263,9 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
         };
     };
     let id = DatasetId::derive(signer.chain(), owner.organisation, args.label);
-    let version = match signer.client().get(&format!("/api/v1/datasets/{id}")) {
-        Ok(dataset) => dataset["versions"].as_u64().unwrap_or(0) + 1,
+    let version = match signer.client().get_as::<Record<Dataset>>(&format!("/api/v1/datasets/{id}"))
+    {
+        Ok(dataset) => dataset.versions + 1,
         Err(error) if error.is_not_found() => 1,
         Err(error) => return Err(error.failure(console)),
     };

@@ -3,8 +3,9 @@
 use clap::{Args, Subcommand};
 use medveil_ledger::ObjectRef;
 use medveil_ledger::action::{DestructionAttest, DestructionOrder};
-use medveil_ledger::state::destruction::DestructionCause;
-use serde_json::{Value, json};
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
+use medveil_protocol::Record;
+use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
 use super::evidence;
@@ -90,9 +91,9 @@ pub fn run(args: &DestructionArgs, console: &Console) -> Result<(), Failure> {
             let answer = signer.act(DestructionOrder { object, cause }, console)?;
             let order = signer
                 .client()
-                .get(&format!("/api/v1/destructions/{object}"))
-                .unwrap_or(Value::Null);
-            let due = order["value"]["due_ms"].as_u64();
+                .get_as::<Record<Destruction>>(&format!("/api/v1/destructions/{object}"))
+                .ok();
+            let due = order.map(|order| order.value.due_ms);
             let until = due.map(evidence::time).unwrap_or_default();
             let said = match console.lang() {
                 Lang::En => format!("{object} is to be destroyed by {until} ({cause})"),
@@ -118,18 +119,13 @@ pub fn run(args: &DestructionArgs, console: &Console) -> Result<(), Failure> {
         }
         DestructionCommand::List(args) => {
             let columns = ["object", "cause", "due", "attested by"];
-            output::list("destructions", args, &columns, console, |item| {
-                let value = &item["value"];
-                let attested = value["attested"]
-                    .as_object()
-                    .into_iter()
-                    .flatten()
-                    .map(|(name, _)| name.as_str());
+            output::list("destructions", args, &columns, console, |item: &Record<Destruction>| {
+                let value = &item.value;
                 vec![
-                    output::text(&item["id"]),
-                    output::text(&value["cause"]),
-                    value["due_ms"].as_u64().map(evidence::time).unwrap_or_default(),
-                    attested.collect::<Vec<_>>().join(" "),
+                    item.id.clone(),
+                    value.cause.to_string(),
+                    evidence::time(value.due_ms),
+                    output::join(value.attested.keys(), " "),
                 ]
             })
         }

@@ -5,21 +5,21 @@ use std::path::PathBuf;
 
 use chrono::{FixedOffset, NaiveDate};
 use clap::{Args, Subcommand};
-use medveil_client::Client;
-use medveil_ledger::OrganisationId;
 use medveil_ledger::action::{ExportFile, ExportReview, ExportSetRule};
 use medveil_ledger::bounded::BoundedSet;
 use medveil_ledger::state::export::{Filing, Regime, Route, Thresholds};
+use medveil_ledger::state::organisation::Organisation;
+use medveil_ledger::{Digest, OrganisationId};
+use medveil_protocol::{OutflowRecord, Record};
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, vocabulary};
 use super::evidence::time;
-use super::output::{self, get, text};
+use super::output::{self, find, get};
 use super::references::IdOrLabel;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
-use crate::node_failure::IntoFailure as _;
 use crate::signer::Signer;
 
 /// `medveil export`.
@@ -153,12 +153,17 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
             common,
         } => {
             let signer = Signer::new(&common.sign, console)?;
-            let first = json!({ "version": 0, "value": {
-                "thresholds": Thresholds::LAW, "abroad": [], "critical": [], "important": [],
-            } });
-            let found = find(signer.client(), "/api/v1/export-rule", console)?.unwrap_or(first);
-            let before: Regime =
-                serde_json::from_value(found["value"].clone()).map_err(Failure::unusable)?;
+            let found = find::<Record<Regime>>(signer.client(), "/api/v1/export-rule", console)?;
+            let version = found.as_ref().map_or(1, |found| found.version.saturating_add(1));
+            let before = match found {
+                Some(found) => found.value,
+                None => Regime {
+                    thresholds: Thresholds::LAW,
+                    abroad: bounded("abroad", [])?,
+                    critical: bounded("critical", [])?,
+                    important: bounded("important", [])?,
+                },
+            };
             let important: Vec<_> = important.iter().map(|it| it.dataset(signer.chain())).collect();
             let regime = Regime {
                 thresholds: Thresholds {
@@ -170,7 +175,6 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 critical: changed("critical", &before.critical, critical, *remove)?,
                 important: changed("important", &before.important, &important, *remove)?,
             };
-            let version = found["version"].as_u64().unwrap_or(0).saturating_add(1);
             let said = console.text("the rule of export is in force", "数据出境规则已生效");
             signer.tell(ExportSetRule { version, regime }, said, common.json, console)
         }
@@ -188,7 +192,7 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
             Signer::new(&common.sign, console)?.tell(action, said, common.json, console)
         }
         ExportCommand::Confirm { exporter, recipient, paper_of, impact_of, common } => {
-            let read = json!([digest_of(paper_of)?, digest_of(impact_of)?]);
+            let read = [digest_of(paper_of)?, digest_of(impact_of)?];
             review(*exporter, *recipient, Some(read), common, console)
         }
         ExportCommand::Revoke { exporter, recipient, common } => {
@@ -196,20 +200,28 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         }
         ExportCommand::List(args) => {
             let columns = ["exporter", "recipient", "route", "review", "until"];
-            output::list("exports", args, &columns, console, |item| {
-                let value = &item["value"];
-                let until = value["until_ms"].as_u64().map(time).unwrap_or_default();
-                columns[..4].iter().map(|name| text(&value[name])).chain([until]).collect()
+            output::list("exports", args, &columns, console, |item: &Record<Filing>| {
+                let value = &item.value;
+                vec![
+                    value.exporter.to_string(),
+                    value.recipient.to_string(),
+                    value.route.to_string(),
+                    value.review.to_string(),
+                    time(value.until_ms),
+                ]
             })
         }
         ExportCommand::Show { exporter, node, json } => {
             let client = node.client()?;
-            get(&client, &format!("/api/v1/members/{exporter}"), console)?;
-            let rule = find(&client, "/api/v1/export-rule", console)?;
-            let count = find(&client, &format!("/api/v1/members/{exporter}/outflow"), console)?;
-            let count = count.unwrap_or_default();
-            let [sensitive, ordinary] =
-                ["sensitive", "ordinary"].map(|it| count["this_year"][it].as_u64().unwrap_or(0));
+            get::<Record<Organisation>>(&client, &format!("/api/v1/members/{exporter}"), console)?;
+            let rule = find::<Value>(&client, "/api/v1/export-rule", console)?;
+            let count = find::<OutflowRecord>(
+                &client,
+                &format!("/api/v1/members/{exporter}/outflow"),
+                console,
+            )?;
+            let year = count.map(|count| count.extra.this_year);
+            let (sensitive, ordinary) = year.map_or((0, 0), |year| (year.sensitive, year.ordinary));
             if *json {
                 return console
                     .json(&json!({ "sensitive": sensitive, "ordinary": ordinary, "rule": rule }));
@@ -239,17 +251,17 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
 fn review(
     exporter: OrganisationId,
     recipient: OrganisationId,
-    read: Option<Value>,
+    read: Option<[Digest; 2]>,
     common: &TransactionArgs,
     console: &Console,
 ) -> Result<(), Failure> {
     let signer = Signer::new(&common.sign, console)?;
-    let found = get(
+    let found = get::<Record<Filing>>(
         signer.client(),
         &format!("/api/v1/exports/{}", Filing::id(exporter, recipient)),
         console,
     )?;
-    let filed = json!([found["value"]["paper"], found["value"]["impact"]]);
+    let filed = [found.value.paper, found.value.impact];
     let said = match &read {
         Some(read) if *read != filed => {
             let said = console
@@ -259,16 +271,8 @@ fn review(
         Some(_) => console.text("the papers are confirmed", "材料已确认"),
         None => console.text("the papers are revoked", "材料已撤销"),
     };
-    let (version, confirm) = (found["version"].as_u64().unwrap_or(0), read.is_some());
+    let (version, confirm) = (found.version, read.is_some());
     signer.tell(ExportReview { exporter, recipient, version, confirm }, said, common.json, console)
-}
-
-/// The object at a path, if there is one.
-fn find(client: &Client, path: &str, console: &Console) -> Result<Option<Value>, Failure> {
-    match client.get(path) {
-        Err(error) if error.is_not_found() => Ok(None),
-        found => found.map(Some).map_err(|error| error.failure(console)),
-    }
 }
 
 /// A list with or without the values that an option names.

@@ -4,20 +4,22 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{GovernancePropose, GovernanceVote, ValidatorRotate};
+use medveil_ledger::state::proposal::Proposal;
 use medveil_ledger::state::validators::Address;
-use medveil_ledger::{Measure, OrganisationId};
+use medveil_ledger::{Measure, ObjectKind, OrganisationId};
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_protocol::{ProposalRecord, Record, Transaction};
 use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs};
 use super::measure::{MeasureCommand, measure};
-use super::output;
+use super::output::{self, decode};
 use super::seat_claim::{read_claim, seat_claim};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
-use crate::signer::{SignArgs, Signer, done};
+use crate::signer::{Receipt, SignArgs, Signer, done};
 
 /// `medveil governance`.
 #[derive(Args, Debug)]
@@ -145,27 +147,20 @@ pub fn run(args: &GovernanceArgs, console: &Console) -> Result<(), Failure> {
         GovernanceCommand::Vote(args) => vote(args, console),
         GovernanceCommand::List(args) => {
             let columns = ["number", "measure", "by", "status", "for", "against", "until"];
-            output::list("proposals", args, &columns, console, |item| {
-                let value = &item["value"];
-                let votes = value["votes"].as_array().map(Vec::as_slice).unwrap_or_default();
-                let approve =
-                    votes.iter().filter(|ballot| ballot["approve"] == json!(true)).count();
-                let status = match (item["status"].as_str(), &value["outcome"]) {
-                    (Some(status), _) => status.to_owned(),
-                    (None, outcome) => outcome
-                        .as_str()
-                        .or_else(|| outcome.as_object()?.keys().next().map(String::as_str))
-                        .unwrap_or("?")
-                        .to_owned(),
-                };
+            let height =
+                args.node.client()?.status().map_err(|error| error.failure(console))?.height;
+            output::list("proposals", args, &columns, console, |item: &Record<Proposal>| {
+                let value = &item.value;
+                let votes = &value.votes;
+                let approve = votes.iter().filter(|ballot| ballot.approve).count();
                 vec![
-                    output::text(&item["id"]),
-                    output::text(&value["measure"]["type"]),
-                    output::text(&value["organisation"]),
-                    status,
+                    item.id.clone(),
+                    value.measure.name().to_owned(),
+                    value.organisation.to_string(),
+                    value.status(height).to_owned(),
                     approve.to_string(),
                     (votes.len() - approve).to_string(),
-                    output::text(&value["expires"]),
+                    value.expires.to_string(),
                 ]
             })
         }
@@ -194,14 +189,15 @@ fn propose(measure: Measure, common: &TransactionArgs, console: &Console) -> Res
     let spec = measure.spec();
     let signer = Signer::new(&common.sign, console)?;
     let mut answer = signer.act(GovernancePropose { measure }, console)?;
+    let mut number = None;
     // Voters need the number of the proposal. It is not in the receipt but in the event.
-    if answer["height"].is_u64() && answer["events"].is_null() {
-        let id = answer["id"].as_str().unwrap_or_default().to_owned();
-        if let Ok(found) = signer.client().transaction(&id, std::time::Duration::from_secs(5)) {
-            answer = found;
-        }
+    if answer.included.is_some()
+        && let Ok(found) =
+            signer.client().transaction(&answer.id.to_string(), std::time::Duration::from_secs(5))
+    {
+        number = decode(&found, console).ok().as_ref().and_then(number_of);
+        answer = Receipt::new(found, console)?;
     }
-    let number = number_of(&answer);
     let name = number.map_or_else(|| "?".to_owned(), |number| number.to_string());
     let said = match console.lang() {
         Lang::En => format!("proposal {name}: `{}`, {}", spec.name, spec.doc.en),
@@ -211,20 +207,18 @@ fn propose(measure: Measure, common: &TransactionArgs, console: &Console) -> Res
 }
 
 /// The number of the proposal that a final transaction made, taken from its events.
-pub fn number_of(transaction: &serde_json::Value) -> Option<u64> {
-    transaction["events"].as_array().into_iter().flatten().find_map(|event| {
-        let object = event["object"].as_str()?;
-        let number = object.strip_prefix("proposal/")?;
-        number.parse::<u64>().ok()
-    })
+pub fn number_of(transaction: &Transaction) -> Option<u64> {
+    let mut objects = transaction.events.iter().flatten().map(|event| event.object);
+    objects.find(|object| object.kind == ObjectKind::Proposal)?.as_number()
 }
 
 fn vote(args: &VoteArgs, console: &Console) -> Result<(), Failure> {
     let (proposal, approve) = (args.number, args.approve);
     let signer = Signer::new(&args.common.sign, console)?;
     let answer = signer.act(GovernanceVote { proposal, approve }, console)?;
-    let stands = signer.client().get(&format!("/api/v1/proposals/{proposal}")).ok();
-    let status = stands.and_then(|stands| stands["status"].as_str().map(str::to_owned));
+    let stands =
+        signer.client().get_as::<ProposalRecord>(&format!("/api/v1/proposals/{proposal}")).ok();
+    let status = stands.map(|stands| stands.extra.status);
     let now = status.clone().unwrap_or_else(|| "?".to_owned());
     let said = match (console.lang(), approve) {
         (Lang::En, true) => format!("voted for proposal {proposal}, which is {now}"),

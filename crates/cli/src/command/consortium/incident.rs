@@ -2,9 +2,10 @@
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::IncidentReport;
-use medveil_ledger::state::incident::IncidentCause;
+use medveil_ledger::state::incident::{Incident, IncidentCause};
 use medveil_ledger::{IncidentId, ObjectRef};
-use serde_json::{Value, json};
+use medveil_protocol::Record;
+use serde_json::json;
 
 use super::arguments::{DetailsArgs, ListArgs, TransactionArgs, vocabulary};
 use super::emergency::report;
@@ -85,11 +86,11 @@ pub fn run(args: &IncidentArgs, console: &Console) -> Result<(), Failure> {
             let (object, cause, details) = (*object, *what, details.digest()?);
             let signer = Signer::new(&common.sign, console)?;
             let answer = signer.act(IncidentReport { cause, object, details }, console)?;
-            let id = output::text(&answer["id"]);
+            let id = answer.id;
             let found =
-                signer.client().get(&format!("/api/v1/incidents/{id}")).unwrap_or(Value::Null);
-            let liable = output::text(&found["value"]["liable"]);
-            let act_at = &found["value"]["act_at"];
+                signer.client().get_as::<Record<Incident>>(&format!("/api/v1/incidents/{id}")).ok();
+            let liable = output::text(found.as_ref().map(|found| found.value.liable));
+            let act_at = json!(found.map(|found| found.value.act_at));
             let said = match console.lang() {
                 Lang::En => {
                     format!(
@@ -112,16 +113,15 @@ pub fn run(args: &IncidentArgs, console: &Console) -> Result<(), Failure> {
         }
         IncidentCommand::List(args) => {
             let columns = ["cause", "object", "liable", "act at", "reported by", "id"];
-            output::list("incidents", args, &columns, console, |item| {
-                let value = &item["value"];
-                let of = |field: &str| output::text(&value[field]);
+            output::list("incidents", args, &columns, console, |item: &Record<Incident>| {
+                let value = &item.value;
                 vec![
-                    of("cause"),
-                    of("object"),
-                    of("liable"),
-                    of("act_at"),
-                    of("organisation"),
-                    output::text(&item["id"]),
+                    value.cause.to_string(),
+                    value.object.to_string(),
+                    value.liable.to_string(),
+                    value.act_at.to_string(),
+                    value.organisation.to_string(),
+                    item.id.clone(),
                 ]
             })
         }

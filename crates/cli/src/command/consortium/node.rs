@@ -13,6 +13,7 @@ use medveil_node::folder::{self, Opened};
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::status::Report;
 use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, clock};
+use medveil_protocol::Readiness;
 use serde_json::{Value, json};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
@@ -420,17 +421,18 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
         }
         None => {
             let client = args.node.client()?;
-            let report = client.get("/api/v1/status").map_err(|error| error.failure(console))?;
-            match client.get("/readyz") {
+            let report =
+                client.get_as::<Value>("/api/v1/status").map_err(|error| error.failure(console))?;
+            match client.get_as::<Readiness>("/readyz") {
                 Ok(ready) => {
-                    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-                    let warning = |told: &Value| control::Reason {
-                        name: text(&told["reason"]),
-                        english: text(&told["detail"]),
-                        chinese: text(&told["detail_zh"]),
-                    };
-                    let warnings = ready["warnings"].as_array().map_or(&[][..], Vec::as_slice);
-                    (report, Vec::new(), warnings.iter().map(|told| say(&warning(told))).collect())
+                    let warnings = ready.warnings.into_iter().map(|notice| {
+                        say(&control::Reason {
+                            name: notice.reason,
+                            english: notice.detail,
+                            chinese: notice.detail_zh,
+                        })
+                    });
+                    (report, Vec::new(), warnings.collect())
                 }
                 Err(ClientError::Problem(problem)) => {
                     (report, vec![problem_text(&problem, console)], Vec::new())

@@ -1,6 +1,10 @@
 //! Prints objects and lists of a node.
 
-use medveil_client::Client;
+use std::fmt::Display;
+
+use medveil_client::{Client, ClientError};
+use medveil_protocol::{List, Record, WithStatus};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::arguments::ListArgs;
@@ -10,8 +14,29 @@ use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
 
 /// Reads the object of a node at a path.
-pub fn get(client: &Client, path: &str, console: &Console) -> Result<Value, Failure> {
-    client.get(path).map_err(|error| error.failure(console))
+pub fn get<T: DeserializeOwned>(
+    client: &Client,
+    path: &str,
+    console: &Console,
+) -> Result<T, Failure> {
+    client.get_as(path).map_err(|error| error.failure(console))
+}
+
+/// Like [`get`], but returns `None` if the object does not exist.
+pub fn find<T: DeserializeOwned>(
+    client: &Client,
+    path: &str,
+    console: &Console,
+) -> Result<Option<T>, Failure> {
+    match client.get_as(path) {
+        Err(error) if error.is_not_found() => Ok(None),
+        found => found.map(Some).map_err(|error| error.failure(console)),
+    }
+}
+
+/// Parses an answer that was kept as JSON, so that `--json` can print it as the node sent it.
+pub fn decode<T: DeserializeOwned>(answer: &Value, console: &Console) -> Result<T, Failure> {
+    T::deserialize(answer).map_err(|error| ClientError::Answer(error.to_string()).failure(console))
 }
 
 /// The chain of a node.
@@ -20,12 +45,12 @@ pub fn chain(client: &Client, console: &Console) -> Result<medveil_ledger::Chain
 }
 
 /// Prints a list of a node, page by page.
-pub fn list(
+pub fn list<T: DeserializeOwned>(
     resource: &str,
     args: &ListArgs,
     columns: &[&str],
     console: &Console,
-    row: impl Fn(&Value) -> Vec<String>,
+    row: impl Fn(&T) -> Vec<String>,
 ) -> Result<(), Failure> {
     let client = args.node.client()?;
     let organisation =
@@ -33,21 +58,32 @@ pub fn list(
     let (mut items, mut cursor): (Vec<Value>, String) = (Vec::new(), String::new());
     while items.len() < args.limit {
         let limit = (args.limit - items.len()).min(100);
-        let page = client
-            .get(&format!("/api/v1/{resource}?limit={limit}{organisation}{cursor}"))
-            .map_err(|error| error.failure(console))?;
-        items.extend(page["items"].as_array().cloned().unwrap_or_default());
-        match page["next"].as_str() {
+        let path = format!("/api/v1/{resource}?limit={limit}{organisation}{cursor}");
+        let page: List<Value> = get(&client, &path, console)?;
+        items.extend(page.items);
+        match page.next {
             Some(next) => cursor = format!("&cursor={next}"),
             None => break,
         }
     }
-    if args.json {
+    print_items(&items, args.json, columns, console, row)
+}
+
+/// Prints the items of a list, as JSON or as a table.
+pub fn print_items<T: DeserializeOwned>(
+    items: &[Value],
+    as_json: bool,
+    columns: &[&str],
+    console: &Console,
+    row: impl Fn(&T) -> Vec<String>,
+) -> Result<(), Failure> {
+    if as_json {
         return console.json(&serde_json::json!({ "items": items }));
     }
     if items.is_empty() {
         return console.print(console.text("none", "无"));
     }
+    let items = items.iter().map(|item| decode(item, console)).collect::<Result<Vec<T>, _>>()?;
     table(columns, console, items.iter().map(row))
 }
 
@@ -65,22 +101,22 @@ pub fn table(
     console.print(table)
 }
 
-/// The text of a JSON value in a table.
-pub fn text(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        Value::Null => String::new(),
-        other => other.to_string(),
-    }
+/// The text of a value, or an empty string.
+pub fn text(value: Option<impl Display>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
+/// The texts of several values, with a separator between them.
+pub fn join(values: impl IntoIterator<Item: Display>, separator: &str) -> String {
+    values.into_iter().map(|value| value.to_string()).collect::<Vec<_>>().join(separator)
 }
 
 /// Prints an object of a node: its id and version, the time since which it is in force, and its
 /// value line by line.
 pub fn show(object: &Value, console: &Console) -> Result<(), Failure> {
-    let since = object["time_ms"].as_u64().map(evidence::time).unwrap_or_default();
-    let (id, version, versions) =
-        (text(&object["id"]), text(&object["version"]), text(&object["versions"]));
-    let height = text(&object["height"]);
+    let Record::<Value> { id, version, versions, height, time_ms, value, .. } =
+        decode(object, console)?;
+    let since = text(time_ms.map(evidence::time));
     console.print(match console.lang() {
         Lang::En => {
             format!("{id}: version {version} of {versions}, from height {height} ({since}) on")
@@ -89,10 +125,10 @@ pub fn show(object: &Value, console: &Console) -> Result<(), Failure> {
             format!("{id}：第 {version} 版（共 {versions} 版），自高度 {height}（{since}）起")
         }
     })?;
-    if let Some(status) = object["status"].as_str() {
+    if let Ok(WithStatus { status, .. }) = decode(object, console) {
         console.print(format_args!("  status: {status}"))?;
     }
-    for line in serde_json::to_string_pretty(&object["value"]).unwrap_or_default().lines() {
+    for line in serde_json::to_string_pretty(&value).unwrap_or_default().lines() {
         console.print(format_args!("  {line}"))?;
     }
     Ok(())

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use medveil_ledger::ReleaseId;
 use medveil_ledger::action::AccessRequest;
+use medveil_ledger::state::access::Access;
+use medveil_ledger::state::release::Release;
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs};
@@ -93,19 +96,19 @@ pub fn run(args: &ReleaseArgs, console: &Console) -> Result<(), Failure> {
         ReleaseCommand::List(args) => {
             let columns =
                 ["owner", "version", "patients", "records", "risk", "failed", "request", "id"];
-            output::list("releases", args, &columns, console, |item| {
-                let value = &item["value"];
-                let figures = &value["figures"];
-                let risk = figures["risk-ppm"].as_u64().map(percent).unwrap_or_default();
+            output::list("releases", args, &columns, console, |item: &Record<Release>| {
+                let value = &item.value;
+                let figures = &value.figures;
+                let risk = percent(figures.risk_ppm.into());
                 vec![
-                    output::text(&value["organisation"]),
-                    output::text(&item["version"]),
-                    output::text(&figures["patients"]),
-                    output::text(&figures["records"]),
+                    value.organisation.to_string(),
+                    item.version.to_string(),
+                    figures.patients.to_string(),
+                    figures.records.to_string(),
                     risk,
-                    output::text(&value["failed"]),
-                    output::text(&value["request"]),
-                    output::text(&item["id"]),
+                    output::text(value.failed),
+                    value.request.to_string(),
+                    item.id.clone(),
                 ]
             })
         }
@@ -126,13 +129,14 @@ pub fn percent(ppm: u64) -> String {
 
 fn access(release: ReleaseId, common: &TransactionArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&common.sign, console)?;
-    let found = get(signer.client(), &format!("/api/v1/releases/{release}"), console)?;
-    let version = found["version"].as_u64().unwrap_or(0);
+    let found =
+        get::<Record<Release>>(signer.client(), &format!("/api/v1/releases/{release}"), console)?;
+    let version = found.version;
     let action = AccessRequest { release, version, keys: Default::default() };
     let answer = signer.act(action, console)?;
-    let id = output::text(&answer["id"]);
-    let access = signer.client().get(&format!("/api/v1/accesses/{id}")).unwrap_or_default();
-    let until_ms = access["value"]["until_ms"].as_u64();
+    let id = answer.id;
+    let access = signer.client().get_as::<Record<Access>>(&format!("/api/v1/accesses/{id}")).ok();
+    let until_ms = access.map(|access| access.value.until_ms);
     let until = until_ms.map(evidence::time).unwrap_or_default();
     let said = match console.lang() {
         Lang::En => format!("access/{id} to version {version} of release/{release} until {until}"),

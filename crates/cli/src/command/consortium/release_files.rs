@@ -3,8 +3,10 @@
 use std::path::Path;
 
 use medveil_ledger::action::AccessRequest;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::{Action, CustodyId, ReleaseId};
 use medveil_node::custody::{self, Fetch, Fetched};
+use medveil_protocol::Record;
 
 use super::custody::{failure, latest, note};
 use super::output::get;
@@ -38,18 +40,19 @@ pub fn take(
     if out.symlink_metadata().is_ok() {
         return Err(fail(&console.text("exists; choose another name", "已存在，请换一个名称")));
     }
-    let found = get(client.signer().client(), &format!("/api/v1/releases/{release}"), console)?;
-    let released = found["version"].as_u64().unwrap_or(0);
-    let object: CustodyId = found["value"]["figures"]["custody"]
-        .as_str()
-        .and_then(|id| id.parse().ok())
-        .ok_or_else(|| {
-            let text = (
-                "the release is not kept in custody (release access)",
-                "该发布未纳入托管（请用 release access）",
-            );
-            Failure::Refused(console.text(text.0, text.1).to_owned())
-        })?;
+    let found = get::<Record<Release>>(
+        client.signer().client(),
+        &format!("/api/v1/releases/{release}"),
+        console,
+    )?;
+    let released = found.version;
+    let object: CustodyId = found.value.figures.custody.ok_or_else(|| {
+        let text = (
+            "the release is not kept in custody (release access)",
+            "该发布未纳入托管（请用 release access）",
+        );
+        Failure::Refused(console.text(text.0, text.1).to_owned())
+    })?;
     let version = latest(client, object, console)?;
     let beside = |end: &str| {
         let name = out.file_name().unwrap_or_default().to_string_lossy();

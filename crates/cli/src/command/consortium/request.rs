@@ -4,14 +4,15 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{RequestCancel, RequestSubmit, RequestVote};
-use medveil_ledger::state::request::{Ask, Subject};
+use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::vocabulary::{Condition, DataClass, Purpose};
 use medveil_ledger::{AccountId, Digest, RequestId};
+use medveil_protocol::{DatasetDelivery, DeliveryStatus, Record, RequestRecord};
 use serde_json::{Value, json};
 
 use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, parse_epsilon, vocabulary};
 use super::contract::Terms;
-use super::output::{self, get};
+use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -165,23 +166,21 @@ pub fn run(args: &RequestArgs, console: &Console) -> Result<(), Failure> {
         RequestCommand::Submit(args) => submit(args, console),
         RequestCommand::List(args) => {
             let columns = ["organisation", "purposes", "status", "reason", "contract", "id"];
-            output::list("requests", args, &columns, console, |item| {
-                let value = &item["value"];
-                let purposes =
-                    value["ask"]["purposes"].as_array().into_iter().flatten().map(output::text);
-                let (status, reason) = match obstacles(item)
-                    .find(|part| part["status"] == item["delivery"]["status"])
-                {
-                    Some(part) => (status(&part["status"]), part["reason"].as_str()),
-                    None => (status(&value["status"]), reason(&value["status"])),
-                };
+            output::list("requests", args, &columns, console, |item: &RequestRecord| {
+                let value = &item.value;
+                let progress = item.delivery().map(|delivery| delivery.status);
+                let (status, reason) =
+                    match obstacles(item).find(|part| Some(part.status) == progress) {
+                        Some(part) => (part.status.name(), part.reason.as_deref()),
+                        None => (value.status.name(), reason(&value.status)),
+                    };
                 vec![
-                    output::text(&value["organisation"]),
-                    purposes.collect::<Vec<_>>().join(" "),
+                    value.organisation.to_string(),
+                    output::join(value.ask.purposes.iter(), " "),
                     status.to_owned(),
                     reason.unwrap_or_default().to_owned(),
-                    output::text(&value["ask"]["contract"]),
-                    output::text(&item["id"]),
+                    value.ask.contract.to_string(),
+                    item.id.clone(),
                 ]
             })
         }
@@ -203,42 +202,57 @@ pub fn run(args: &RequestArgs, console: &Console) -> Result<(), Failure> {
 }
 
 /// The datasets of a request whose releases wait or have failed.
-fn obstacles(request: &Value) -> impl Iterator<Item = &Value> {
-    let parts = request["delivery"]["datasets"].as_array().into_iter().flatten();
-    parts.filter(|part| part["reason"].is_string())
+fn obstacles(request: &RequestRecord) -> impl Iterator<Item = &DatasetDelivery> {
+    let parts = request.delivery().into_iter().flat_map(|delivery| &delivery.datasets);
+    parts.filter(|part| part.reason.is_some())
 }
 
 fn show(request: &Value, console: &Console) -> Result<(), Failure> {
     output::show(request, console)?;
-    for part in obstacles(request) {
-        let [dataset, status, reason, en, zh] =
-            ["dataset", "status", "reason", "detail", "detail_zh"]
-                .map(|key| output::text(&part[key]));
+    let request: RequestRecord = decode(request, console)?;
+    for part in obstacles(&request) {
+        let (dataset, status) = (part.dataset, part.status.name());
+        let [reason, en, zh] =
+            [&part.reason, &part.detail, &part.detail_zh].map(|text| output::text(text.as_ref()));
         console.print(match console.lang() {
             Lang::En => format!("dataset/{dataset}: {status}: {en} ({reason})"),
-            Lang::Zh => format!("dataset/{dataset}：{}：{zh}（{reason}）", chinese(&status)),
+            Lang::Zh => format!("dataset/{dataset}：{}：{zh}（{reason}）", chinese(status)),
         })?;
     }
-    if request["delivery"]["status"] == "failed" && request["value"]["released"] == json!([]) {
-        let advice = console.text("To get the privacy budget back: ", "如需退还隐私预算：");
-        console
-            .print(format!("{advice}medveil request cancel {}", output::text(&request["id"])))?;
+    let has_failed =
+        request.delivery().is_some_and(|delivery| delivery.status == DeliveryStatus::Failed);
+    if !has_failed || !request.value.released.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    match request.value.status {
+        RequestStatus::Granted(_) => {
+            let advice = console.text("To get the privacy budget back: ", "如需退还隐私预算：");
+            console.print(format!("{advice}medveil request cancel {}", request.id))
+        }
+        RequestStatus::Ended { .. } => {
+            console.print(console.text("The privacy budget was returned.", "隐私预算已退还。"))
+        }
+        _ => Ok(()),
+    }
 }
 
-/// The status in the record of a request: `pending`, `granted`, `refused`, `ended` or `cancelled`.
-pub fn status(status: &Value) -> &str {
-    match status {
-        Value::String(name) => name,
-        Value::Object(one) => one.keys().next().map_or("?", String::as_str),
-        _ => "?",
-    }
+/// The status of a request, or `None` if the node does not show it yet.
+pub fn decision(signer: &Signer, id: RequestId) -> Option<RequestStatus> {
+    let found = signer.client().get_as::<Record<Request>>(&format!("/api/v1/requests/{id}"));
+    Some(found.ok()?.value.status)
+}
+
+/// The name of a status, or `?` if it is unknown.
+pub fn status(status: Option<&RequestStatus>) -> &'static str {
+    status.map_or("?", RequestStatus::name)
 }
 
 /// The name of the reason why a request was refused or ended.
-pub fn reason(status: &Value) -> Option<&str> {
-    status.as_object()?.values().next()?["reason"].as_str()
+pub fn reason(status: &RequestStatus) -> Option<&str> {
+    match status {
+        RequestStatus::Refused { reason, .. } | RequestStatus::Ended { reason, .. } => Some(reason),
+        _ => None,
+    }
 }
 
 /// A status in Chinese.
@@ -322,16 +336,16 @@ fn submit(args: &SubmitArgs, console: &Console) -> Result<(), Failure> {
         ..whole
     };
     let answer = signer.act(RequestSubmit { ask }, console)?;
-    let id = output::text(&answer["id"]);
-    let found = signer.client().get(&format!("/api/v1/requests/{id}")).unwrap_or(Value::Null);
-    let status = status(&found["value"]["status"]).to_owned();
+    let id = RequestId(answer.id.0);
+    let decision = decision(&signer, id);
+    let status = status(decision.as_ref());
     let said = match console.lang() {
         Lang::En => format!("request/{id} is {status}"),
-        Lang::Zh => format!("request/{id}：{}", chinese(&status)),
+        Lang::Zh => format!("request/{id}：{}", chinese(status)),
     };
     let extra = json!({
         "request": id, "contract": contract, "revision": revision, "status": status,
-        "decision": found["value"]["status"],
+        "decision": decision,
     });
     done(&answer, extra, &said, args.common.json, console)
 }
@@ -340,18 +354,17 @@ fn vote(args: &VoteArgs, console: &Console) -> Result<(), Failure> {
     let (request, approve) = (args.request, args.approve);
     let signer = Signer::new(&args.common.sign, console)?;
     let answer = signer.act(RequestVote { request, approve }, console)?;
-    let found = signer.client().get(&format!("/api/v1/requests/{request}")).unwrap_or(Value::Null);
-    let record = &found["value"]["status"];
-    let (now, why) = (status(record).to_owned(), reason(record).map(str::to_owned));
+    let record = decision(&signer, request);
+    let (now, why) = (status(record.as_ref()), record.as_ref().and_then(reason));
     let because = why.as_ref().map(|why| format!(" ({why})")).unwrap_or_default();
     let said = match (console.lang(), approve) {
         (Lang::En, true) => format!("voted for request/{request}, which is {now}{because}"),
         (Lang::En, false) => format!("voted against request/{request}, which is {now}{because}"),
         (Lang::Zh, true) => {
-            format!("已对 request/{request} 投赞成票，申请状态：{}{because}", chinese(&now))
+            format!("已对 request/{request} 投赞成票，申请状态：{}{because}", chinese(now))
         }
         (Lang::Zh, false) => {
-            format!("已对 request/{request} 投反对票，申请状态：{}{because}", chinese(&now))
+            format!("已对 request/{request} 投反对票，申请状态：{}{because}", chinese(now))
         }
     };
     let extra = json!(
@@ -366,10 +379,13 @@ mod tests {
 
     #[test]
     fn a_status_is_a_word_whether_or_not_it_says_more() {
-        assert_eq!(status(&json!("pending")), "pending");
-        let refused = json!({ "refused": { "reason": "decision.coverage", "at": 7 } });
-        assert_eq!((status(&refused), reason(&refused)), ("refused", Some("decision.coverage")));
-        assert_eq!(reason(&json!({ "granted": { "plan": "00" } })), None);
-        assert_eq!(status(&Value::Null), "?");
+        assert_eq!(status(Some(&RequestStatus::Pending)), "pending");
+        let refused = RequestStatus::Refused { reason: "decision.coverage".to_owned(), at: 7 };
+        assert_eq!(
+            (status(Some(&refused)), reason(&refused)),
+            ("refused", Some("decision.coverage"))
+        );
+        assert_eq!(reason(&RequestStatus::Cancelled { at: 7 }), None);
+        assert_eq!(status(None), "?");
     }
 }

@@ -8,11 +8,12 @@ use medveil_ledger::action::{StudyApprove, StudyClose, StudyPropose, StudyReshar
 use medveil_ledger::state::study::{StudyTerms, study_id};
 use medveil_ledger::{Digest, OrganisationId, Slug};
 use medveil_node::clock;
+use medveil_protocol::{List, Study};
 use serde_json::{Value, json};
 
 use super::arguments::{TransactionArgs, parse_span};
 use super::evidence::time;
-use super::output::{self, get, text};
+use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use super::study_client::record;
 use crate::console::{Console, Lang};
@@ -157,12 +158,12 @@ pub fn run(args: &StudyArgs, console: &Console) -> Result<(), Failure> {
             (answer, study, common, "the study is closed", "研究已关闭")
         }
         StudyCommand::List { node, json } => {
-            let found = get(&node.client()?, "/api/v1/studies", console)?;
+            let found = get::<Value>(&node.client()?, "/api/v1/studies", console)?;
             if *json {
                 return console.json(&found);
             }
-            let rows = found["items"].as_array().into_iter().flatten();
-            let rows = rows.map(|study| vec![name(study), key(study, console)]);
+            let studies: List<Study> = decode(&found, console)?;
+            let rows = studies.items.iter().map(|study| vec![name(study), key(study, console)]);
             let columns = [console.text("study", "研究"), console.text("key", "密钥")];
             return output::table(&columns, console, rows);
         }
@@ -170,34 +171,38 @@ pub fn run(args: &StudyArgs, console: &Console) -> Result<(), Failure> {
             let client = node.client()?;
             let chain = client.status().map_err(|error| error.failure(console))?.chain;
             let found = get(&client, &format!("/api/v1/studies/{}", study.study(chain)), console)?;
-            return if *json { console.json(&found) } else { show(&found, console) };
+            return if *json {
+                console.json(&found)
+            } else {
+                show(&decode(&found, console)?, console)
+            };
         }
     };
     done(&answer, json!({ "study": study }), console.text(en, zh), common.json, console)
 }
 
-fn show(study: &Value, console: &Console) -> Result<(), Failure> {
+fn show(study: &Study, console: &Console) -> Result<(), Failure> {
     console.print(format_args!("{}: {}", name(study), key(study, console)))?;
-    for part in ["granted", "proposed"] {
-        let Some(quotas) = study[part]["quotas"].as_object() else { continue };
-        let until = study[part]["until-ms"].as_u64().map(time).unwrap_or_default();
-        let (revision, awaiting) = (&study["revision"], names(&study["awaiting"]));
+    for (part, terms) in [("granted", &study.granted), ("proposed", &study.proposed)] {
+        let Some(terms) = terms else { continue };
+        let until = time(terms.until_ms);
+        let (revision, awaiting) = (&study.revision, output::join(&study.awaiting, ", "));
         console.print(match (part, console.lang()) {
             ("granted", Lang::En) => format!("granted until {until}:"),
             ("granted", Lang::Zh) => format!("已批准，有效期至 {until}："),
             (_, Lang::En) => format!("revision {revision}, until {until}, waits for {awaiting}:"),
             (_, Lang::Zh) => format!("第 {revision} 版，有效期至 {until}，等待 {awaiting} 批准："),
         })?;
-        if let Some(variants) = study[part]["variants"].as_str() {
+        if let Some(variants) = terms.variants {
             let what = console.text(
                 "genomic association; quotas are people; variants",
                 "基因关联分析；配额为人数；变异清单",
             );
             console.print(format_args!("{what} {variants}"))?;
         }
-        let rows = quotas.iter().map(|(hospital, quota)| {
-            let spent = study["spent"][hospital].as_u64().unwrap_or(0);
-            vec![hospital.clone(), text(quota), spent.to_string()]
+        let rows = terms.quotas.iter().map(|(hospital, quota)| {
+            let spent = study.spent.get(hospital).copied().unwrap_or(0);
+            vec![hospital.to_string(), quota.to_string(), spent.to_string()]
         });
         let columns = [("hospital", "医院"), ("quota", "配额"), ("used", "已用")];
         output::table(&columns.map(|(en, zh)| console.text(en, zh)), console, rows)?;
@@ -205,34 +210,30 @@ fn show(study: &Value, console: &Console) -> Result<(), Failure> {
     Ok(())
 }
 
-fn name(study: &Value) -> String {
-    format!("{}/{}", text(&study["sponsor"]), text(&study["label"]))
-}
-
-fn names(list: &Value) -> String {
-    list.as_array().into_iter().flatten().map(text).collect::<Vec<_>>().join(", ")
+fn name(study: &Study) -> String {
+    format!("{}/{}", study.sponsor, study.label)
 }
 
 /// Describes the holders of a study's key, and the gaps in its last ceremony.
-fn key(study: &Value, console: &Console) -> String {
-    if !study["closed"].is_null() {
+fn key(study: &Study, console: &Console) -> String {
+    if study.closed.is_some() {
         return console.text("closed", "已关闭").to_owned();
     }
-    let (threshold, holders) = (&study["key"]["threshold"], names(&study["key"]["holders"]));
-    let mut parts = vec![match (threshold.is_null(), console.lang()) {
-        (true, _) => console.text("no key yet", "尚无密钥").to_owned(),
-        (false, Lang::En) => format!("any {threshold} of {holders}"),
-        (false, Lang::Zh) => format!("{holders} 中任意 {threshold} 个成员"),
+    let key = study.key.as_ref().map(|key| (key.threshold, output::join(&key.holders, ", ")));
+    let mut parts = vec![match (key, console.lang()) {
+        (None, _) => console.text("no key yet", "尚无密钥").to_owned(),
+        (Some((threshold, holders)), Lang::En) => format!("any {threshold} of {holders}"),
+        (Some((threshold, holders)), Lang::Zh) => format!("{holders} 中任意 {threshold} 个成员"),
     }];
-    let ceremony = &study["ceremony"];
-    if ceremony["phase"] == "failed" {
+    let Some(ceremony) = &study.ceremony else { return parts.concat() };
+    if ceremony.phase == "failed" {
         parts.push(console.text("the last ceremony has failed", "最近一次密钥分发失败").to_owned());
     }
-    for (field, en, zh) in [
-        ("awaited", "a ceremony waits for", "密钥分发正等待"),
-        ("guilty", "bad pieces came from", "错误份额来自"),
+    for (members, en, zh) in [
+        (&ceremony.awaited, "a ceremony waits for", "密钥分发正等待"),
+        (&ceremony.guilty, "bad pieces came from", "错误份额来自"),
     ] {
-        let members = names(&ceremony[field]);
+        let members = output::join(members, ", ");
         if !members.is_empty() {
             parts.push(format!("{} {members}", console.text(en, zh)));
         }

@@ -26,8 +26,8 @@ const CEREMONY: Duration = Duration::from_secs(150);
 
 /// A study as a node has it.
 pub fn record(client: &Client, id: Digest, console: &Console) -> Result<Study, Failure> {
-    let found = get(client, &format!("/api/v1/studies/{id}"), console)?;
-    let bytes = hex::decode(found["record"].as_str().unwrap_or_default());
+    let found = get::<medveil_protocol::Study>(client, &format!("/api/v1/studies/{id}"), console)?;
+    let bytes = hex::decode(found.record);
     Study::decode(&bytes.map_err(Failure::unusable)?).map_err(Failure::unusable)
 }
 

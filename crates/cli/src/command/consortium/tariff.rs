@@ -4,13 +4,14 @@ use clap::{Args, Subcommand};
 use medveil_ledger::action::{PaymentRecord, TariffSet};
 use medveil_ledger::fen::{MAX_FEN, yuan};
 use medveil_ledger::state::book::Direction;
-use medveil_ledger::state::tariff::Reward;
+use medveil_ledger::state::tariff::{Reward, Tariff};
 use medveil_ledger::{Digest, OrganisationId};
-use serde_json::{Value, json};
+use medveil_protocol::{Record, TariffRecord};
+use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
 use super::arguments::{ListArgs, TransactionArgs, parse_span, vocabulary};
-use super::output::{self, get, text};
+use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -131,13 +132,14 @@ pub fn run(args: &TariffArgs, console: &Console) -> Result<(), Failure> {
         TariffCommand::Credit { contract, credit, common } => {
             let signer = Signer::new(&common.sign, console)?;
             let contract = contract.contract(signer.chain());
-            let found = get(signer.client(), &format!("/api/v1/tariffs/{contract}"), console)?;
-            let of = |name: &str| &found["value"][name];
-            let tariff = json!({
-                "contract": contract, "clearer": of("clearer"), "access-fen": of("access_fen"),
-                "credit-fen": credit, "reward": of("reward"), "period-ms": of("period_ms"),
-            });
-            let action: TariffSet = serde_json::from_value(tariff).map_err(Failure::unusable)?;
+            let found = get::<TariffRecord>(
+                signer.client(),
+                &format!("/api/v1/tariffs/{contract}"),
+                console,
+            )?;
+            let Tariff { clearer, access_fen, reward, period_ms, .. } = found.value;
+            let action =
+                TariffSet { contract, clearer, access_fen, credit_fen: *credit, reward, period_ms };
             signer.tell(
                 action,
                 console.text("the credit is set", "信用额度已设定"),
@@ -164,10 +166,10 @@ pub fn run(args: &TariffArgs, console: &Console) -> Result<(), Failure> {
             args,
             &["contract", "clearer", "access", "credit"],
             console,
-            |item| {
-                let value = &item["value"];
-                let [access, credit] = ["access_fen", "credit_fen"].map(|it| amount(&value[it]));
-                vec![text(&item["id"]), text(&value["clearer"]), access, credit]
+            |item: &Record<Tariff>| {
+                let value = &item.value;
+                let [access, credit] = [value.access_fen, value.credit_fen].map(yuan);
+                vec![item.id.clone(), value.clearer.to_string(), access, credit]
             },
         ),
         TariffCommand::Show { contract, node, json } => {
@@ -181,20 +183,16 @@ pub fn run(args: &TariffArgs, console: &Console) -> Result<(), Failure> {
 
 fn show(tariff: &Value, console: &Console) -> Result<(), Failure> {
     output::show(tariff, console)?;
-    let period = &tariff["book"]["period"];
+    let book = decode::<TariffRecord>(tariff, console)?.extra.book.book;
+    let period = &book.period;
     let columns = [("open period", "当前结算期"), ("uses", "使用次数"), ("yuan", "金额（元）")];
-    let row = vec![text(&period["number"]), text(&period["uses"]), amount(&period["fen"])];
+    let row = vec![period.number.to_string(), period.uses.to_string(), yuan(period.fen)];
     output::table(&columns.map(|(en, zh)| console.text(en, zh)), console, std::iter::once(row))?;
     let columns = [("recipient", "接收方"), ("paid in", "已入账"), ("charged", "已计费")];
-    let balances = tariff["book"]["balances"].as_object().into_iter().flatten();
-    let rows = balances
-        .map(|(payer, it)| vec![payer.clone(), amount(&it["paid_in"]), amount(&it["charged"])]);
+    let balances = book.balances.iter();
+    let rows =
+        balances.map(|(payer, it)| vec![payer.to_string(), yuan(it.paid_in), yuan(it.charged)]);
     output::table(&columns.map(|(en, zh)| console.text(en, zh)), console, rows)
-}
-
-/// A number of fen in JSON, as yuan.
-pub fn amount(fen: &Value) -> String {
-    yuan(fen.as_u64().unwrap_or(0))
 }
 
 /// The digest of a bank's reference. Blanks around it and the case of its letters do not count, so

@@ -8,9 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use medveil_client::Client;
-use medveil_ledger::state::trail::{Reason, Step};
-use medveil_ledger::{ObjectKind, ObjectRef, event};
-use serde_json::{Value, json};
+use medveil_ledger::{Facts, ObjectKind, ObjectRef, event};
+use medveil_protocol::{Event, List, TrailItem};
+use serde::de::DeserializeOwned;
+use serde_json::json;
 
 use super::{evidence, output};
 use crate::console::{Console, Lang};
@@ -68,8 +69,8 @@ pub fn timeline(
     object: ObjectRef,
     limit: usize,
     console: &Console,
-) -> Result<(Vec<Value>, bool), Failure> {
-    let mut events: BTreeMap<(u64, u64), Value> = BTreeMap::new();
+) -> Result<(Vec<Event>, bool), Failure> {
+    let mut events: BTreeMap<(u64, u16), Event> = BTreeMap::new();
     let (mut known, mut queue) = (BTreeSet::from([object]), vec![object]);
     let (mut cut, mut hidden) = (false, false);
     while let Some(about) = queue.pop() {
@@ -86,7 +87,7 @@ pub fn timeline(
             }
         }
         for list in lists {
-            let found = pages(client, &format!("/api/v1/events?{list}"), limit, console);
+            let found = pages::<Event>(client, &format!("/api/v1/events?{list}"), limit, console);
             // Patients see what is about them, but not all that belongs to it.
             if about != object && matches!(found, Err(Failure::Refused(_))) {
                 hidden = true;
@@ -95,15 +96,11 @@ pub fn timeline(
             let (found, more) = found?;
             cut |= more;
             for event in found {
-                let child =
-                    event["object"].as_str().and_then(|text| text.parse::<ObjectRef>().ok());
-                if let Some(child) = child.filter(|child| goes_on(about.kind, child.kind))
-                    && known.insert(child)
-                {
+                let child = event.object;
+                if goes_on(about.kind, child.kind) && known.insert(child) {
                     queue.push(child);
                 }
-                let place =
-                    (event["height"].as_u64().unwrap_or(0), event["index"].as_u64().unwrap_or(0));
+                let place = (event.height, event.index);
                 events.insert(place, event);
             }
         }
@@ -127,19 +124,23 @@ fn id_of(object: &ObjectRef) -> String {
 }
 
 /// The items of a list, newest first. Also returns whether there are more.
-pub fn pages(
+pub fn pages<T: DeserializeOwned>(
     client: &Client,
     path: &str,
     limit: usize,
     console: &Console,
-) -> Result<(Vec<Value>, bool), Failure> {
-    let (mut items, mut cursor): (Vec<Value>, String) = (Vec::new(), String::new());
+) -> Result<(Vec<T>, bool), Failure> {
+    let (mut items, mut cursor): (Vec<T>, String) = (Vec::new(), String::new());
     let joint = if path.contains('?') { '&' } else { '?' };
     loop {
         let wanted = (limit - items.len()).clamp(1, 500);
-        let page = output::get(client, &format!("{path}{joint}limit={wanted}{cursor}"), console)?;
-        items.extend(page["items"].as_array().cloned().unwrap_or_default());
-        match page["next"].as_str() {
+        let page = output::get::<List<T>>(
+            client,
+            &format!("{path}{joint}limit={wanted}{cursor}"),
+            console,
+        )?;
+        items.extend(page.items);
+        match page.next.as_deref() {
             Some(_) if items.len() >= limit => return Ok((items, true)),
             Some(next) => cursor = format!("&cursor={next}"),
             None => return Ok((items, false)),
@@ -150,7 +151,7 @@ pub fn pages(
 /// Runs the command.
 pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
     let client = args.node.client()?;
-    let mut notes = match pages(
+    let mut notes = match pages::<TrailItem>(
         &client,
         &format!("/api/v1/audits/{}", args.object),
         args.limit.max(1),
@@ -191,27 +192,27 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
         &columns,
         console,
         events.iter().map(|item| {
-            let kind = output::text(&item["kind"]);
+            let kind = item.kind.clone();
             let what = match (console.lang(), event::kind(&kind)) {
                 (Lang::Zh, Some(known)) => known.doc.zh.to_owned(),
                 _ => kind,
             };
             vec![
-                output::text(&item["id"]),
-                item["time_ms"].as_u64().map(evidence::time).unwrap_or_default(),
+                item.id.clone(),
+                evidence::time(item.time_ms),
                 what,
-                shorten_digests(&output::text(&item["object"])),
-                output::text(&item["organisation"]),
-                facts(&item["facts"]),
+                shorten_digests(&item.object.to_string()),
+                output::text(item.organisation),
+                facts(&item.facts),
             ]
         }),
     )
 }
 
 /// The facts in one line.
-fn facts(facts: &Value) -> String {
-    let each = facts.as_object().into_iter().flatten();
-    each.map(|(name, value)| format!("{name} {}", shorten_digests(&output::text(value))))
+fn facts(facts: &Facts) -> String {
+    let each = facts.iter();
+    each.map(|(name, value)| format!("{name} {}", shorten_digests(&value.to_string())))
         .collect::<Vec<_>>()
         .join(", ")
 }
@@ -227,7 +228,7 @@ fn shorten_digests(text: &str) -> String {
 }
 
 /// Prints only the notes.
-fn print_notes(args: &TrailArgs, items: &[Value], console: &Console) -> Result<(), Failure> {
+fn print_notes(args: &TrailArgs, items: &[TrailItem], console: &Console) -> Result<(), Failure> {
     if args.json {
         return console.json(&json!({ "object": args.object, "entries": items }));
     }
@@ -239,27 +240,18 @@ fn print_notes(args: &TrailArgs, items: &[Value], console: &Console) -> Result<(
         &columns,
         console,
         items.iter().map(|item| {
-            let value = &item["value"];
-            let of = |field: &str| output::text(&value[field]);
-            let (step, reason) = (of("step"), of("reason"));
-            let chinese = console.lang() == Lang::Zh;
-            let step = match Step::ALL.iter().find(|known| known.name() == step) {
-                Some(known) if chinese => known.chinese().to_owned(),
-                _ => step,
-            };
-            let reason = match Reason::ALL.iter().find(|known| known.name() == reason) {
-                Some(known) if chinese => known.chinese().to_owned(),
-                _ => reason,
-            };
-            let time = item["time_ms"].as_u64().map(evidence::time).unwrap_or_default();
+            let value = &item.value;
+            let step = console.text(value.step.name(), value.step.chinese()).to_owned();
+            let reason = console.text(value.reason.name(), value.reason.chinese()).to_owned();
+            let time = output::text(item.time_ms.map(evidence::time));
             vec![
-                output::text(&item["version"]),
+                item.version.to_string(),
                 time,
                 step,
                 reason,
-                of("organisation"),
-                of("actor"),
-                of("details"),
+                value.organisation.to_string(),
+                value.actor.to_string(),
+                value.details.to_string(),
             ]
         }),
     )

@@ -6,19 +6,18 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand, ValueEnum};
 use medveil_ledger::action::{CustodyRequestKey, DestructionOrder};
-use medveil_ledger::state::destruction::DestructionCause;
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::{Action, Digest, ObjectRef, OrganisationId, Slug};
 use medveil_node::custody::{self, CustodyClient as _, Deposit, Fetch, ObjectHealth};
+use medveil_protocol::Record;
 use medveil_vault::envelope::Suite;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::custody::{custody_client, failure, latest, note, object};
-use super::output;
+use super::output::{self, find};
 use super::vault_reseal::ResealArgs;
 use crate::console::{Console, Lang};
-use crate::custody_client::HttpCustodyClient;
 use crate::failure::Failure;
-use crate::node_failure::IntoFailure as _;
 use crate::resources::Resources;
 use crate::signer::SignArgs;
 
@@ -321,25 +320,23 @@ fn repair(args: &ObjectArgs, console: &Console) -> Result<(), Failure> {
     let object = object(&args.object, &client)?;
     let version = args.version.map_or_else(|| latest(&client, object, console), Ok)?;
     let subject = custody::subject(object, version);
-    let said = client.check(&subject).map_err(|error| failure(error.into(), console))?;
-    let members = said.as_object().cloned().unwrap_or_default();
+    let members = client.repair(&subject).map_err(|error| failure(error.into(), console))?;
     if args.json {
-        return console.json(&json!({ "object": object, "version": version, "members": said }));
+        return console.json(&json!({ "object": object, "version": version, "members": members }));
     }
     let columns = match console.lang() {
         Lang::En => ["member", "shard", "right", "rebuilt", "missing", "problem"],
         Lang::Zh => ["成员", "分片", "完好", "已重建", "缺失", "问题"],
     };
     let rows = members.iter().map(|(member, said)| {
-        let checked = &said["Ok"];
-        let missing = checked["missing"].as_array().map_or(0, Vec::len);
+        let checked = said.as_ref().ok();
         vec![
-            member.clone(),
-            output::text(&checked["shard"]),
-            output::text(&checked["good"]),
-            output::text(&checked["repaired"]),
-            missing.to_string(),
-            output::text(&said["Err"]),
+            member.to_string(),
+            output::text(checked.and_then(|checked| checked.shard)),
+            output::text(checked.map(|checked| checked.good)),
+            output::text(checked.map(|checked| checked.repaired)),
+            checked.map_or(0, |checked| checked.missing.len()).to_string(),
+            output::text(said.as_ref().err()),
         ]
     });
     output::table(&columns, console, rows)
@@ -351,13 +348,9 @@ fn shred(args: &ShredArgs, console: &Console) -> Result<(), Failure> {
     latest(&client, id, console)?;
     let object = ObjectRef::custody(id);
     let path = format!("/api/v1/destructions/{object}");
-    let ordered = |client: &HttpCustodyClient<'_>| match client.signer().client().get(&path) {
-        Ok(order) => Ok(Some(order)),
-        Err(error) if error.is_not_found() => Ok(None),
-        Err(error) => Err(error.failure(console)),
-    };
+    let ordered = || find::<Record<Destruction>>(client.signer().client(), &path, console);
     // If the destruction was ordered before, the command only waits for it.
-    if ordered(&client)?.is_none() {
+    if ordered()?.is_none() {
         let order = DestructionOrder { object, cause: DestructionCause::Owner };
         client.act(order.into()).map_err(|error| failure(error.into(), console))?;
     }
@@ -366,8 +359,8 @@ fn shred(args: &ShredArgs, console: &Console) -> Result<(), Failure> {
         roster.map(|roster| roster.members.into_keys().collect()).unwrap_or_default();
     let deadline = Instant::now() + Duration::from_secs(args.patience);
     let (attested, missing) = loop {
-        let order = ordered(&client)?.unwrap_or_default();
-        let attested = attested(&order);
+        let attested: BTreeSet<_> =
+            ordered()?.into_iter().flat_map(|order| order.value.attested.into_keys()).collect();
         let missing: BTreeSet<_> = expected.difference(&attested).copied().collect();
         if missing.is_empty() || Instant::now() >= deadline {
             break (attested, missing);
@@ -395,10 +388,4 @@ fn shred(args: &ShredArgs, console: &Console) -> Result<(), Failure> {
         Lang::En => format!("not attested yet: {}", names.join(", ")),
         Lang::Zh => format!("尚未证明销毁：{}", names.join("、")),
     }))
-}
-
-/// The organisations that have attested a destruction.
-fn attested(order: &Value) -> BTreeSet<OrganisationId> {
-    let attested = order["value"]["attested"].as_object();
-    attested.into_iter().flatten().filter_map(|(name, _)| name.parse().ok()).collect()
 }

@@ -11,13 +11,16 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_ledger::action::{ContractPublish, RequestSubmit};
 use medveil_ledger::bounded::BoundedSet;
-use medveil_ledger::state::request::{Ask, Subject};
+use medveil_ledger::state::dataset::Dataset;
+use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::terms::{Approvals, ConsentMode, Epsilon};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{
     AccountId, ContractId, DatasetId, Digest, OrganisationId, ReleaseId, RequestId, Slug,
 };
+use medveil_protocol::{Committee, Record};
 use serde_json::{Value, json};
 
 use super::ledger::members::{Network, Plan};
@@ -88,8 +91,8 @@ fn measure(
 ) -> Result<(), Failure> {
     for index in 0..COUNT {
         wait_until(network, "the committee", |network| {
-            let committee = network.client(index)?.get("/api/v1/committee").unwrap_or_default();
-            Ok((committee["has_share"] == true).then_some(()))
+            let committee = network.client(index)?.get_as::<Committee>("/api/v1/committee");
+            Ok(committee.is_ok_and(|committee| committee.has_share).then_some(()))
         })?;
     }
     console.note(console.text("a dataset is made and registered ...", "生成并登记数据集……"));
@@ -110,7 +113,10 @@ fn measure(
     let label = Slug::new(LABEL).expect("a slug");
     let dataset = DatasetId::derive(chain, owner, label);
     wait_until(network, "the dataset", |network| {
-        Ok(network.client(1)?.get(&format!("/api/v1/datasets/{dataset}")).ok())
+        Ok(network
+            .client(1)?
+            .get_as::<Record<Dataset>>(&format!("/api/v1/datasets/{dataset}"))
+            .ok())
     })?;
     let [publisher, researcher] = [signer(network, 0)?, signer(network, 1)?];
     let ask = contract(&publisher, owner, LABEL, dataset, console)?;
@@ -119,19 +125,23 @@ fn measure(
     let start = Instant::now();
     let submitted = researcher.act(RequestSubmit { ask }, console)?;
     let granted = start.elapsed();
-    let id: Digest = output::text(&submitted["id"]).parse().map_err(Failure::unusable)?;
-    let request = RequestId(id.0);
-    let record = output::get(researcher.client(), &format!("/api/v1/requests/{request}"), console)?;
-    if crate::command::consortium::request::status(&record["value"]["status"]) != "granted" {
+    let request = RequestId(submitted.id.0);
+    let record = output::get::<Record<Request>>(
+        researcher.client(),
+        &format!("/api/v1/requests/{request}"),
+        console,
+    )?;
+    if !matches!(record.value.status, RequestStatus::Granted(_)) {
         return Err(Failure::Refused(format!(
             "the request was not granted: {}",
-            record["value"]["status"]
+            json!(record.value.status)
         )));
     }
     let release = ReleaseId::derive(request, dataset);
     let path = format!("/api/v1/releases/{release}");
-    let found =
-        wait_until(network, "the release", |network| Ok(network.client(1)?.get(&path).ok()))?;
+    let found = wait_until(network, "the release", |network| {
+        Ok(network.client(1)?.get_as::<Record<Release>>(&path).ok())
+    })?;
     let posted = start.elapsed();
     let client = crate::custody_client::connect(researcher, console)?;
     let out = folder.join("release");
@@ -152,7 +162,7 @@ fn measure(
 fn report(
     args: &ReleaseBenchArgs,
     reader: &str,
-    release: &Value,
+    release: &Record<Release>,
     steps: &[(&str, &str, Duration)],
     whole: Duration,
     bytes: u64,
@@ -160,7 +170,7 @@ fn report(
 ) -> Result<(), Failure> {
     let total: f64 = steps.iter().map(|(.., took)| took.as_secs_f64()).sum();
     let share = |took: Duration| 100.0 * took.as_secs_f64() / total.max(f64::MIN_POSITIVE);
-    let figures = &release["value"]["figures"];
+    let figures = &release.value.figures;
     if args.json {
         let steps: Vec<Value> = steps
             .iter()
@@ -171,14 +181,13 @@ fn report(
             })
             .collect();
         return console.json(&json!({
-            "patients": figures["patients"], "records": figures["records"], "bytes": bytes,
+            "patients": figures.patients, "records": figures.records, "bytes": bytes,
             "reader": reader,
             "first_byte_seconds": total, "whole_seconds": whole.as_secs_f64(), "steps": steps,
             "claim_seconds": CLAIM,
         }));
     }
-    let (patients, records) =
-        (output::text(&figures["patients"]), output::text(&figures["records"]));
+    let (patients, records) = (figures.patients, figures.records);
     console.print(match console.lang() {
         Lang::En => format!(
             "request submitted -> first decrypted byte: {total:.2} s (asked: {CLAIM:.0} s); \

@@ -192,7 +192,7 @@ fn settle(
         HOSPITAL,
         SettlementDistribute { contract, period, fen: payroll.fen(), payroll: payroll.digest() },
     )?;
-    let bank = files::bank(id, &json!(settlement), |payee| Ok(payee.to_owned()))?;
+    let bank = files::bank(id, &settlement, |payee| Ok(payee.to_owned()))?;
     let patients = files::patients(&payroll, Form::Payroll, settlement.reward);
     for (name, file) in [("bank.csv", &bank), ("payroll.csv", &patients)] {
         std::fs::write(folder.join(name), &file.text).map_err(Failure::unusable)?;

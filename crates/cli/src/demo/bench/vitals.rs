@@ -27,6 +27,8 @@ use medveil_ledger::{
     SigningKey, Slug,
 };
 use medveil_node::clock::now_ms;
+use medveil_protocol::enrolment::Code;
+use medveil_protocol::{Committee, Event, List};
 use medveil_vitals::message::Reading;
 use medveil_vitals::sealing;
 use medveil_vitals::sign::SIGNS;
@@ -35,7 +37,6 @@ use serde_json::{Value, json};
 use super::ledger::members::{Network, Plan};
 use super::release::{SETTINGS, set, signer, wait_until};
 use crate::command::consortium::output::{get, text};
-use crate::command::consortium::patient::code::Code;
 use crate::command::consortium::request::whole_query;
 use crate::command::plan_file::load_plan;
 use crate::command::random;
@@ -141,9 +142,9 @@ fn measure(network: &mut Network, args: &BenchArgs, console: &Console) -> Result
     gateway.0.wait().map_err(Failure::unusable)?;
     let sealed = in_custody(network)?;
     let events = format!("/api/v1/events?about=account/{patient}&limit=500");
-    let events = get(scene.patient.client(), &events, console)?;
-    let is_use = |event: &&Value| event["kind"] == "access.granted";
-    let uses = events["items"].as_array().into_iter().flatten().filter(is_use).count();
+    let events = get::<List<Event>>(scene.patient.client(), &events, console)?;
+    let is_use = |event: &&Event| event.kind == "access.granted";
+    let uses = events.items.iter().filter(is_use).count();
     report(args, &seen, sealed, uses, console)
 }
 
@@ -170,7 +171,7 @@ fn watched(
                     measured += u64::from(time_ms < until_ms);
                     caught_up.store(measured >= rate * args.seconds, SeqCst);
                 }
-                (Some("end"), _) => return Ok((shown, (text(&line["name"]), now_ms()))),
+                (Some("end"), _) => return Ok((shown, (text(line["name"].as_str()), now_ms()))),
                 _ => {}
             }
         }
@@ -311,8 +312,8 @@ impl Process {
 fn scene(network: &mut Network, console: &Console) -> Result<Scene, Failure> {
     for index in 0..network.count {
         wait_until(network, "the committee", |network| {
-            let committee = network.client(index)?.get("/api/v1/committee").unwrap_or_default();
-            Ok((committee["has_share"] == true).then_some(()))
+            let committee = network.client(index)?.get_as::<Committee>("/api/v1/committee");
+            Ok(committee.is_ok_and(|committee| committee.has_share).then_some(()))
         })?;
     }
     let name = |index: usize| network.members()[index].organisation.parse::<OrganisationId>();
@@ -378,7 +379,7 @@ fn scene(network: &mut Network, console: &Console) -> Result<Scene, Failure> {
         epsilon: 0,
     };
     let submitted = signer(network, DOCTOR)?.act(RequestSubmit { ask }, console)?;
-    let request: RequestId = text(&submitted["id"]).parse().map_err(Failure::unusable)?;
+    let request = RequestId(submitted.id.0);
     posted(network, format!("/api/v1/releases/{}", ReleaseId::derive(request, dataset)))?;
     Ok(Scene { patient, consent: ConsentId::derive(chain, handle, 1), request, dataset })
 }

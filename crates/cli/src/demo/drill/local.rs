@@ -7,6 +7,7 @@ use medveil_incidents::{Affected, Case, Criterion, Emergency, Progress, Remedy, 
 use medveil_ledger::action::{ContractSetStanding, GovernanceVote};
 use medveil_ledger::state::contract::Standing;
 use medveil_ledger::{Digest, ObjectRef};
+use medveil_protocol::ProposalRecord;
 
 use super::Play;
 use super::scene::{MEMBERS, OWNER, RECIPIENT, REGULATOR, Stage, Used, name};
@@ -142,11 +143,15 @@ fn others_act(
     let owner = stage.administrator(OWNER)?;
     match (step.proposal, step.remedy, papers.key(console)?) {
         (Some(proposal), ..) => {
-            let found = get(owner.client(), &format!("/api/v1/proposals/{proposal}"), console)?;
-            let votes = found["value"]["votes"].as_array().cloned().unwrap_or_default();
+            let found = get::<ProposalRecord>(
+                owner.client(),
+                &format!("/api/v1/proposals/{proposal}"),
+                console,
+            )?;
+            let votes = found.value.votes;
             let is_silent = |member: &usize| {
                 *member != RECIPIENT
-                    && votes.iter().all(|vote| vote["organisation"] != MEMBERS[*member].0)
+                    && votes.iter().all(|vote| vote.organisation.as_str() != MEMBERS[*member].0)
             };
             let voter = (0..MEMBERS.len()).find(is_silent).unwrap_or(RECIPIENT);
             stage.administrator(voter)?.act(GovernanceVote { proposal, approve: true }, console)?;

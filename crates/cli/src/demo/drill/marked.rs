@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use medveil_client::Client;
 use medveil_incidents::{Case, Criterion, Progress};
+use medveil_protocol::Event;
 
 use super::{Play, RunArgs};
 use crate::command::consortium::emergency::papers::Papers;
@@ -73,9 +74,10 @@ fn answers(play: &Play<'_>, client: &Client, case: &Case) -> Result<bool, Failur
     });
     let interrupted = interruptible();
     loop {
-        let (notes, _) = pages(client, &format!("/api/v1/events?object={object}"), 2000, console)?;
+        let (notes, _) =
+            pages::<Event>(client, &format!("/api/v1/events?object={object}"), 2000, console)?;
         let mut others: BTreeSet<String> =
-            notes.iter().map(|note| text(&note["organisation"])).collect();
+            notes.iter().map(|note| text(note.organisation)).collect();
         others.remove(case.organisation.as_str());
         let is_over = play.alarm.elapsed().as_secs() >= play.drill.seconds.finished;
         if others.len() >= needed || is_over || interrupted.load(Ordering::SeqCst) {

@@ -215,12 +215,12 @@ impl Play<'_> {
         let evidence = evidence.map_err(|error| error.failure(console))?;
         self.papers.write(&case.file("score.evidence"), &evidence)?;
         self.papers.write(&case.file("genesis.toml"), genesis.to_toml().as_bytes())?;
-        let (folder, height) = (self.papers.folder(), &answer["height"]);
+        let (folder, height) = (self.papers.folder(), json!(answer.height()));
         let elapsed = self.start.elapsed();
         if self.as_json {
             console.json(&json!({
                 "drill": true, "score": score, "digest": digest, "height": height,
-                "transaction": answer["id"], "out": folder,
+                "transaction": answer.id, "out": folder,
                 "elapsed_ms": elapsed.as_millis() as u64,
             }))?;
         } else {

@@ -9,13 +9,14 @@ use std::time::{Duration, Instant};
 use medveil_ledger::action::{AccessRequest, AccountCreate, RequestSubmit};
 use medveil_ledger::role::Capacity;
 use medveil_ledger::{
-    AccountId, ContractId, DatasetId, Genesis, OrganisationId, ReleaseId, SigningKey, Slug,
+    AccountId, ContractId, DatasetId, Genesis, OrganisationId, ReleaseId, RequestId, SigningKey,
+    Slug,
 };
 use medveil_node::keys::{KeyFile, Kind};
 use medveil_node::{Folder, Members, clock};
-use serde_json::Value;
+use medveil_protocol::Committee;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
-use crate::command::consortium::output::text;
 use crate::console::{Console, interruptible};
 use crate::demo::bench::release::{SETTINGS, contract};
 use crate::demo::cluster::{Cluster, free_ports};
@@ -64,7 +65,7 @@ impl Used {
     pub(super) fn access(&self, console: &Console) -> Result<Option<String>, Failure> {
         let action = AccessRequest { release: self.release, version: 1, keys: Default::default() };
         match self.user.ask(action, console) {
-            Ok(answer) => Ok(answer["outcome"]["refused"]["name"].as_str().map(str::to_owned)),
+            Ok(answer) => Ok(answer.refused().map(|refused| refused.name.clone())),
             // A key that the account does not have gets no further than the node.
             Err(Failure::Refused(reason)) if reason.contains("transaction.unknown_key") => {
                 Ok(Some("transaction.unknown_key".to_owned()))
@@ -114,11 +115,11 @@ impl<'a> Stage<'a> {
     /// bystander.
     pub(super) fn plant(&mut self) -> Result<[Used; 2], Failure> {
         for member in 0..MEMBERS.len() {
-            self.wait(member, "committee", |committee| committee["has_share"] == true)?;
+            self.wait(member, "committee", |committee: &Committee| committee.has_share)?;
         }
         let label = Slug::new("visits").expect("a slug");
         let dataset = DatasetId::derive(self.genesis.chain_id(), name(OWNER), label);
-        self.wait(OWNER, &format!("datasets/{dataset}"), |_| true)?;
+        self.wait(OWNER, &format!("datasets/{dataset}"), |_: &IgnoredAny| true)?;
         let key = SigningKey::ed25519(*crate::command::random()?);
         let create = AccountCreate { key: key.public(), capacity: Capacity::Staff };
         self.administrator(RECIPIENT)?.act(create, self.console)?;
@@ -135,9 +136,9 @@ impl<'a> Stage<'a> {
         let ask = contract(&self.administrator(OWNER)?, name(OWNER), label, dataset, self.console)?;
         let contract = ask.contract;
         let submitted = user.act(RequestSubmit { ask }, self.console)?;
-        let request = text(&submitted["id"]).parse().map_err(Failure::unusable)?;
+        let request = RequestId(submitted.id.0);
         let used = Used { contract, release: ReleaseId::derive(request, dataset), user };
-        self.wait(OWNER, &format!("releases/{}", used.release), |_| true)?;
+        self.wait(OWNER, &format!("releases/{}", used.release), |_: &IgnoredAny| true)?;
         match used.access(self.console)? {
             None => Ok(used),
             Some(reason) => Err(Failure::Refused(format!("release/{}: {reason}", used.release))),
@@ -187,14 +188,14 @@ impl<'a> Stage<'a> {
     }
 
     /// Waits until a member's node has something under a path that is as wanted.
-    fn wait(
+    fn wait<T: DeserializeOwned>(
         &mut self,
         member: usize,
         path: &str,
-        wanted: fn(&Value) -> bool,
+        wanted: fn(&T) -> bool,
     ) -> Result<(), Failure> {
         let (client, start) = (self.cluster.members[member].client()?, Instant::now());
-        while !client.get(&format!("/api/v1/{path}")).is_ok_and(|found| wanted(&found)) {
+        while !client.get_as::<T>(&format!("/api/v1/{path}")).is_ok_and(|found| wanted(&found)) {
             self.check()?;
             if start.elapsed() > PATIENCE {
                 let late = self.console.text("did not come in time", "未按时出现");

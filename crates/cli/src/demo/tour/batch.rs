@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use medveil_client::{Client, ClientError};
 use medveil_ledger::{AccountId, Action, Body, ChainId, SigningKey, Transaction};
-use serde_json::{Value, json};
+use medveil_protocol::List;
+use serde_json::json;
 
 use crate::command::consortium::output;
 use crate::console::{Console, Lang};
@@ -123,34 +124,33 @@ fn collect_final(
 ) -> Result<(), Failure> {
     let mut cursor = String::new();
     loop {
-        let page = output::get(
+        let page = output::get::<List<medveil_protocol::Transaction>>(
             client,
             &format!("/api/v1/transactions?action={action}&limit=500{cursor}"),
             console,
         )?;
-        let items = page["items"].as_array().map_or(&[][..], Vec::as_slice);
-        for item in items {
-            let height = item["height"].as_u64().unwrap_or(0);
+        for item in &page.items {
+            let height = item.height;
             if height <= from {
                 return Ok(());
             }
-            if missing.remove(item["id"].as_str().unwrap_or_default()).is_none() {
+            if missing.remove(&item.id.to_string()).is_none() {
                 continue;
             }
-            if item["outcome"] != json!("applied") {
+            if item.outcome.refused().is_some() {
                 return Err(refused(item, console));
             }
             *last = (*last).max(height);
         }
-        match page["next"].as_str() {
+        match page.next.as_deref() {
             Some(next) if !missing.is_empty() => cursor = format!("&cursor={next}"),
             _ => return Ok(()),
         }
     }
 }
 
-fn refused(item: &Value, console: &Console) -> Failure {
-    let (id, outcome) = (output::text(&item["id"]), &item["outcome"]);
+fn refused(item: &medveil_protocol::Transaction, console: &Console) -> Failure {
+    let (id, outcome) = (item.id, json!(item.outcome));
     Failure::Refused(match console.lang() {
         Lang::En => format!("transaction {id} was refused: {outcome}"),
         Lang::Zh => format!("交易 {id} 被拒绝：{outcome}"),

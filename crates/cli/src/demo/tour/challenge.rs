@@ -91,7 +91,7 @@ pub(super) fn passed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             format!("{AUDITOR}, by running the contract's plan again"),
             format!("{AUDITOR}，依合同方案重新执行"),
         ),
-        height: height(&checked.posted),
+        height: checked.posted.as_ref().map_or(0, height),
         check: format!("medveil audit trail release/{release} --node {}", tour.url("regulator-2")?),
         facts: json!({
             "challenge": id, "release": release, "verdict": checked.verdict,

@@ -93,10 +93,8 @@ impl Ledger for ChangedLedger<'_> {
             .ask(action, self.console)
             .map_err(|failure| LedgerError(failure.to_string()))?;
         let unreadable = || LedgerError("the node's answer cannot be read".to_owned());
-        let transaction =
-            answer["id"].as_str().and_then(|id| id.parse().ok()).ok_or_else(unreadable)?;
-        let height = answer["height"].as_u64().ok_or_else(unreadable)?;
-        let outcome = match answer["outcome"]["refused"]["name"].as_str() {
+        let (transaction, height) = (answer.id, answer.height().ok_or_else(unreadable)?);
+        let outcome = match answer.refused().map(|refused| refused.name.as_str()) {
             None => Outcome::Applied,
             Some(name) => {
                 Outcome::Refused(Refusal { name: name.to_owned().into(), facts: Vec::new() })

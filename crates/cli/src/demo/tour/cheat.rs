@@ -12,12 +12,14 @@ use medveil_ledger::action::{AccessRequest, ContractPublish, RequestSubmit, Requ
 use medveil_ledger::refusal::fact;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::HashSuite;
+use medveil_ledger::state::incident::Incident;
 use medveil_ledger::state::request::{Ask, Subject};
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{
     ContractId, DatasetId, Digest, Event, IncidentId, ObjectRef, ReleaseId, RequestId, Slug,
 };
+use medveil_protocol::Record;
 use medveil_synth::tumours;
 use serde_json::json;
 
@@ -25,7 +27,6 @@ use super::challenge::AUDITOR;
 use super::changed_custodian::{self, ChangedLedger, Editor, Edits, HospitalVault};
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, organisation, request, set};
 use crate::command::consortium::audit_check::soundness;
-use crate::command::consortium::output;
 use crate::demo::layout::{CUSTODIAN, DATA_KEY};
 use crate::failure::Failure;
 use crate::signer::Signer;
@@ -195,8 +196,7 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     };
     let researcher = shared.administrator(INSTITUTE)?;
     let submitted = shared.act(&researcher, RequestSubmit { ask })?;
-    let id: Digest = output::text(&submitted["id"]).parse().map_err(Failure::unusable)?;
-    let request = RequestId(id.0);
+    let request = RequestId(submitted.id.0);
     shared.act(&shared.administrator("regulator-2")?, RequestVote { request, approve: true })?;
 
     // The changed custodian edits the result of the plan, and posts it in the hospital's name.
@@ -204,7 +204,7 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     cheat.add_event("request.granted", ObjectRef::request(request));
     cheat.turn(Some(release))?;
     let posted = shared.posted(CHEAT, AUDITOR, release, 1)?;
-    let records = posted["value"]["figures"]["records"].as_u64().unwrap_or(0);
+    let records = posted.value.figures.records;
     let edited = cheat.edits.edited.get();
     shared.must(edited > 0, "nothing was edited", "没有任何改动")?;
 
@@ -225,15 +225,16 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         &format!("the edited stage was not found: {}", told.join("; ")),
         &format!("未发现被改的分期：{}", told.join("；")),
     )?;
-    let at = height(&checked.posted);
+    let posted =
+        checked.posted.as_ref().ok_or_else(|| Failure::unusable("no verdict was posted"))?;
+    let at = height(posted);
     let access = AccessRequest { release, version: 2, keys: Default::default() };
     let refused = shared.must_refuse(&researcher, access, "release.failed")?;
-    let incident: Digest =
-        output::text(&checked.posted["id"]).parse().map_err(Failure::unusable)?;
-    let incident = IncidentId(incident.0);
-    let opened = shared.get(INSTITUTE_NODE, &format!("/api/v1/incidents/{incident}"))?;
+    let incident = IncidentId(posted.id.0);
+    let opened =
+        shared.get::<Record<Incident>>(INSTITUTE_NODE, &format!("/api/v1/incidents/{incident}"))?;
     shared.must(
-        opened["value"]["liable"] == json!(CHEAT),
+        opened.value.liable.as_str() == CHEAT,
         "the incident names somebody else",
         "事件的责任方有误",
     )?;

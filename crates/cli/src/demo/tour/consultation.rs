@@ -6,17 +6,20 @@ use std::path::PathBuf;
 use medveil_ledger::action::{
     AccessRequest, ConsentGrant, ConsentWithdraw, ContractPublish, RequestSubmit,
 };
-use medveil_ledger::state::request::{Ask, Subject};
+use medveil_ledger::state::access::Access;
+use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::vocabulary::{DataClass, Provisions, Purpose, Recipients};
 use medveil_ledger::{AccountId, ConsentId, ContractId, Digest, ReleaseId, RequestId, Slug};
 use medveil_node::custody::CustodyClient as _;
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::destruction::OrderedDestruction;
 use super::patients::{form, permit};
 use super::{HOSPITALS, Refused, Step, Tour, height, organisation, request, set};
-use crate::command::consortium::output;
 use crate::command::consortium::release_files::take;
 use crate::command::plan_file::load_plan;
 use crate::demo::layout::TABLE;
@@ -110,14 +113,8 @@ impl Tour<'_> {
         let signer = self.patient(&who, index)?;
         self.act(&signer, ConsentGrant { patient, number, provisions, form: form() })?;
         let granted = self.act(&doctor, RequestSubmit { ask: ask()? })?;
-        let id: Digest = output::text(&granted["id"]).parse().map_err(Failure::unusable)?;
-        let request = RequestId(id.0);
-        let record = self.get(CONSULTED, &format!("/api/v1/requests/{request}"))?;
-        let until_ms = record["value"]["status"]["granted"]["until-ms"].as_u64();
-        let until_ms = until_ms.ok_or_else(|| {
-            let text = ("the request was not granted at once", "申请未即时批准");
-            Failure::Refused(self.console.text(text.0, text.1).to_owned())
-        })?;
+        let request = RequestId(granted.id.0);
+        let until_ms = self.grant(CONSULTED, request)?.until_ms;
         let release = ReleaseId::derive(request, dataset);
         self.posted(owner, CONSULTED, release, 1)?;
         let out = self.folder.join(CONSULTED).join("consultations").join(label);
@@ -125,7 +122,10 @@ impl Tour<'_> {
             std::fs::create_dir_all(folder).map_err(Failure::unusable)?;
         }
         let taken = take(&self.custody_client(CONSULTED)?, release, &out, self.console)?;
-        let access = self.get(CONSULTED, &format!("/api/v1/accesses/{}", taken.fetched.request))?;
+        let access = self.get::<Record<Access>>(
+            CONSULTED,
+            &format!("/api/v1/accesses/{}", taken.fetched.request),
+        )?;
         // The release has all visits of this patient, and none of anybody else.
         let text = std::fs::read_to_string(out.join(TABLE)).map_err(Failure::unusable)?;
         let pseudonyms: Vec<&str> =
@@ -148,7 +148,7 @@ impl Tour<'_> {
             before,
             rows,
             out,
-            height: height(&access),
+            height: access.height,
         })
     }
 }
@@ -157,26 +157,29 @@ pub(super) fn sealed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let visit = tour.visited(HOSPITALS[0], "consultation", 4, None)?;
     let Visit { patient, consent, request, release, .. } = visit;
     let object = format!("/api/v1/destructions/release/{release}");
-    let custody = tour.get(CONSULTED, &format!("/api/v1/releases/{release}"))?["value"]["figures"]
-        ["custody"]
-        .clone();
-    let custody = output::text(&custody).parse().map_err(Failure::unusable)?;
+    let posted = tour.get::<Record<Release>>(CONSULTED, &format!("/api/v1/releases/{release}"))?;
+    let custody = posted
+        .value
+        .figures
+        .custody
+        .ok_or_else(|| Failure::unusable("the release is not in custody"))?;
     let kept = tour.custody_client(visit.owner)?.registered(custody, None);
     let kept =
         kept.map_err(|error| Failure::Refused(error.to_string()))?.map_or(0, |kept| kept.version);
     let signer = tour.patient(&organisation(visit.owner), visit.index)?;
     let withdrawn = tour.act(&signer, ConsentWithdraw { consent })?;
     let at = height(&withdrawn);
-    let record = tour.get(visit.owner, &format!("/api/v1/requests/{request}"))?;
-    let ended = json!({ "ended": { "reason": "decision.no_consent", "at": at } });
+    let record =
+        tour.get::<Record<Request>>(visit.owner, &format!("/api/v1/requests/{request}"))?;
+    let ended = RequestStatus::Ended { reason: "decision.no_consent".to_owned(), at };
     tour.must(
-        record["value"]["status"] == ended,
+        record.value.status == ended,
         "the withdrawal did not end it in its block",
         "撤回未在其区块内生效",
     )?;
-    let order = tour.get(visit.owner, &object)?;
+    let order = tour.get::<Record<Destruction>>(visit.owner, &object)?;
     tour.must(
-        order["value"]["ordered_at"] == json!(at),
+        order.value.ordered_at == at,
         "the destruction was not ordered in the block of the withdrawal",
         "销毁令未在撤回的区块内下达",
     )?;

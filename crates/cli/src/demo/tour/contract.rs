@@ -1,10 +1,12 @@
 //! A contract for the data of five owners. It grants nothing before all of them have signed.
 
 use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestSubmit};
+use medveil_ledger::state::contract::Contract;
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::terms::{Epsilon, Terms};
 use medveil_ledger::vocabulary::StudyId;
 use medveil_ledger::{ContractId, Digest, Slug};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{
@@ -38,12 +40,9 @@ pub(super) fn published(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             tour.act(&tour.administrator(owner)?, ContractCountersign { contract, revision: 1 })?;
         last = height(&answer);
     }
-    let found = tour.get(HOSPITALS[4], &format!("/api/v1/contracts/{contract}"))?;
-    tour.must(
-        found["value"]["awaiting"] == json!([]),
-        "an owner is still waited for",
-        "仍有数据方未会签",
-    )?;
+    let found =
+        tour.get::<Record<Contract>>(HOSPITALS[4], &format!("/api/v1/contracts/{contract}"))?;
+    tour.must(found.value.awaiting.is_empty(), "an owner is still waited for", "仍有数据方未会签")?;
     tour.proofs.push(format!("contract/{contract}"));
     Ok(Step {
         said: vec![

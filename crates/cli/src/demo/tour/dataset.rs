@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{DatasetId, Slug};
+use medveil_protocol::Record;
 use serde_json::json;
 
-use super::{HOSPITALS, Step, Tour, height, organisation};
+use super::{HOSPITALS, Step, Tour, organisation};
 use crate::command::consortium::dataset::fingerprint;
 use crate::demo::cluster::LOG;
 use crate::demo::layout::{DATA_KEY, PATIENTS, TABLE, VISITS};
@@ -30,20 +32,21 @@ pub(super) fn registered(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         );
         // Another organisation's node is asked, so the answer shows that the registration is final.
         let path = format!("/api/v1/datasets/{id}");
-        let found = tour.wait(&what, REGISTERED, || tour.find("regulator-1", &path))?;
+        let found =
+            tour.wait(&what, REGISTERED, || tour.find::<Record<Dataset>>("regulator-1", &path))?;
         // Computes the fingerprint from the files, with the key that only the hospital has. It must
         // match the one on the ledger.
         let key = crate::command::read_key(&folder.join(DATA_KEY))?;
         let own = fingerprint(&[folder.join(PATIENTS).join(TABLE)], label, &key)?;
-        let print = &found["value"]["fingerprint"];
+        let print = &found.value.fingerprint;
         let (root, count, level) = (own.root.to_string(), own.count, own.level);
         tour.must(
-            print["root"] == json!(root) && print["count"] == json!(count),
+            print.root == own.root && print.count == count,
             "what was registered is not what lies in the hospital",
             "登记的内容与医院的数据不符",
         )?;
         records += count;
-        last = last.max(height(&found));
+        last = last.max(found.height);
         tour.datasets.insert(organisation(hospital), id);
         said.push(tour.say(
             format!("{hospital}/{VISITS}: {count} records, level {level}, root {}…", &root[..16]),

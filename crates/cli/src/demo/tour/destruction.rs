@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::{CustodyId, ReleaseId};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{Step, Tour};
@@ -36,13 +38,13 @@ pub(super) fn attested(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let path = format!("/api/v1/destructions/release/{release}");
     let what = tour.say("every member attests".into(), "全体成员证明销毁".into());
     let order = tour.wait(&what, ATTESTED, || {
-        let order = tour.get("regulator-2", &path)?;
-        let attested = order["value"]["attested"].as_object().map_or(0, serde_json::Map::len);
+        let order = tour.get::<Record<Destruction>>("regulator-2", &path)?;
+        let attested = order.value.attested.len();
         Ok((attested >= members.len()).then_some(order))
     })?;
-    let attested = order["value"]["attested"].as_object().cloned().unwrap_or_default();
+    let attested = order.value.attested;
     tour.must(
-        members.iter().all(|member| attested.contains_key(member)),
+        members.iter().all(|member| attested.contains_key(&super::organisation(member))),
         "somebody else has attested",
         "证明者并非全体成员",
     )?;
@@ -58,7 +60,7 @@ pub(super) fn attested(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             .sum::<usize>();
     }
     tour.must(left == 0, "something of it is still on a disk", "仍有内容留在磁盘上")?;
-    let last = attested.values().filter_map(serde_json::Value::as_u64).max().unwrap_or(ordered_at);
+    let last = attested.values().copied().max().unwrap_or(ordered_at);
     let seconds = start.elapsed().as_secs_f64();
     tour.proofs.push(format!("destruction/release/{release}"));
     Ok(Step {

@@ -5,14 +5,16 @@ use std::time::{Duration, Instant};
 use medveil_genomics::{AssociationQuestion, TEMPLATE};
 use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestVote};
 use medveil_ledger::answer_rules::{AnswerRules, Preset};
+use medveil_ledger::state::job::{Job, JobFault};
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::terms::{ReleaseModel, Terms};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 use medveil_ledger::{ContractId, RequestId, Slug};
+use medveil_protocol::{Record, Study};
 use serde_json::{Value, json};
 
 use super::{
-    HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, contract, height, organisation, request, set,
+    HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, contract, organisation, request, set,
 };
 use crate::command::consortium::job::fetch::fetch;
 use crate::command::consortium::job::submit::{Submitted, submit_association};
@@ -44,10 +46,10 @@ pub(super) fn counted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     }
     let start = Instant::now();
     let found = tour.wait(console.text("the job ends", "任务结束"), WITHIN, || {
-        let found = tour.get(INSTITUTE_NODE, &format!("/api/v1/jobs/{id}"))?;
-        Ok(Some(found).filter(|found| !found["value"]["end"].is_null()))
+        let found = tour.get::<Record<Job>>(INSTITUTE_NODE, &format!("/api/v1/jobs/{id}"))?;
+        Ok(Some(found).filter(|found| found.value.end.is_some()))
     })?;
-    let (took, out, job) = (start.elapsed(), folder.join(LABEL), &found["value"]);
+    let (took, out, job) = (start.elapsed(), folder.join(LABEL), &found.value);
     let said = if stage(job) == "answered" {
         let parcel = fetch(researcher.client(), &found, &secret, &out, false, console)?;
         let answer: Value = serde_json::from_str(&parcel.answer).map_err(Failure::unusable)?;
@@ -55,8 +57,7 @@ pub(super) fn counted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         vec![decrypted(tour, id, job, took)?, result(tour, &answer, &report)?]
     } else {
         let why = in_words(job, console);
-        let mut causes = job["dropped"].as_object().into_iter().flatten().map(|(_, cause)| cause);
-        let is_small = causes.all(|cause| cause == "few-patients");
+        let is_small = job.dropped.values().all(|cause| *cause == JobFault::FewPatients);
         tour.must(is_small && tour.patients_each < ENOUGH_PATIENTS, &why, &why)?;
         vec![tour.say(
             format!(
@@ -75,7 +76,7 @@ pub(super) fn counted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             "the rules at every round; each member checked which sum it helped to decrypt".into(),
             "每一轮均依规则裁决；各成员自行核对其协助解密的合计".into(),
         ),
-        height: height(&found),
+        height: found.height,
         check: format!("medveil job show {id} --node {}", tour.url("regulator-2")?),
         facts: json!({
             "job": id, "stage": stage(job), "out": out, "answered_ms": took.as_millis() as u64,
@@ -84,16 +85,12 @@ pub(super) fn counted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
 }
 
 /// Says how the sums were decrypted. The key must be closed by now.
-fn decrypted(
-    tour: &Tour<'_>,
-    id: RequestId,
-    job: &Value,
-    took: Duration,
-) -> Result<String, Failure> {
-    let study = tour.get(INSTITUTE_NODE, &format!("/api/v1/studies/{id}"))?;
-    tour.must(!study["closed"].is_null(), "the job's key is still open", "任务的密钥尚未关闭")?;
-    let holders = study["key"]["holders"].as_array().map_or(0, Vec::len);
-    let (quorum, combiner) = (&study["key"]["threshold"], output::text(&job["combiner"]));
+fn decrypted(tour: &Tour<'_>, id: RequestId, job: &Job, took: Duration) -> Result<String, Failure> {
+    let study = tour.get::<Study>(INSTITUTE_NODE, &format!("/api/v1/studies/{id}"))?;
+    tour.must(study.closed.is_some(), "the job's key is still open", "任务的密钥尚未关闭")?;
+    let key = study.key.ok_or_else(|| Failure::unusable("the job has no key"))?;
+    let (holders, quorum, combiner) =
+        (key.holders.len(), key.threshold, output::text(job.combiner));
     let seconds = took.as_secs_f64();
     Ok(tour.say(
         format!(

@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use medveil_ledger::action::AccessRequest;
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::consultation::{CONSULTED, Visit};
-use super::{HOSPITALS, Step, Tour, height};
+use super::{HOSPITALS, Step, Tour};
 use crate::failure::Failure;
 
 /// The shortest duration of the grant, in milliseconds. In practice it lasts for hours.
@@ -70,10 +72,13 @@ pub(super) fn over(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let refused = tour.must_refuse_for(&doctor, access, &["request.over", "release.destroyed"])?;
     let what = tour.say("the custodian orders the destruction".into(), "托管程序下令销毁".into());
     let order = tour.wait(&what, ORDERED, || {
-        tour.find(CONSULTED, &format!("/api/v1/destructions/release/{release}"))
+        tour.find::<Record<Destruction>>(
+            CONSULTED,
+            &format!("/api/v1/destructions/release/{release}"),
+        )
     })?;
     tour.must(
-        order["value"]["cause"] == json!("term-ended"),
+        order.value.cause == DestructionCause::TermEnded,
         "it is destroyed for another reason than its time",
         "销毁的原因不是期满",
     )?;
@@ -97,10 +102,9 @@ pub(super) fn over(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             tour.say(
                 format!(
                     "{}'s custodian ordered its destruction by itself: term-ended, height {}",
-                    visit.owner,
-                    height(&order)
+                    visit.owner, order.height
                 ),
-                format!("{} 的托管程序自行下令销毁：期满，高度 {}", visit.owner, height(&order)),
+                format!("{} 的托管程序自行下令销毁：期满，高度 {}", visit.owner, order.height),
             ),
         ],
         decided: tour.say(

@@ -8,7 +8,10 @@ use std::time::Instant;
 use medveil_clinical::dataset;
 use medveil_deid::receipt::Receipt;
 use medveil_deid::table::{Hints, Job};
+use medveil_ledger::state::access::Access;
+use medveil_ledger::state::release::Release;
 use medveil_node::custody::CustodyClient as _;
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, organisation};
@@ -36,9 +39,11 @@ pub(super) fn taken(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         let taken = take(&client, release, &out, tour.console)?;
         let whole = start.elapsed().as_millis() as u64;
         tour.is_what_was_posted(release, &out)?;
-        let access =
-            tour.get(INSTITUTE_NODE, &format!("/api/v1/accesses/{}", taken.fetched.request))?;
-        last = last.max(super::height(&access));
+        let access = tour.get::<Record<Access>>(
+            INSTITUTE_NODE,
+            &format!("/api/v1/accesses/{}", taken.fetched.request),
+        )?;
+        last = last.max(access.height);
         bytes += taken.fetched.length;
         let ms = |duration: std::time::Duration| duration.as_millis() as u64;
         let fetched = &taken.fetched;
@@ -156,10 +161,10 @@ impl Tour<'_> {
         let holds = dataset::verify(&path, None, &job)?.holds();
         let text = std::fs::read_to_string(&path).map_err(Failure::unusable)?;
         let receipt = Receipt::parse(&text).map_err(Failure::unusable)?;
-        let posted = self.get("regulator-1", &format!("/api/v1/releases/{release}"))?;
-        let root = json!(hex::encode(receipt.output_root));
+        let posted: Record<Release> =
+            self.get("regulator-1", &format!("/api/v1/releases/{release}"))?;
         self.must(
-            holds && posted["value"]["figures"]["root"] == root,
+            holds && posted.value.figures.root.0 == receipt.output_root,
             "what was fetched is not what was posted",
             "取得的内容与登记的不符",
         )

@@ -5,13 +5,13 @@ use medveil_ledger::Suite;
 use medveil_ledger::action::{GovernancePropose, GovernanceVote};
 use medveil_ledger::measure::AdmitOrganisation;
 use medveil_ledger::role::Role;
-use medveil_ledger::state::organisation::OrganisationName;
+use medveil_ledger::state::organisation::{Organisation, OrganisationName};
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_protocol::{ProposalRecord, Record, Transaction};
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, height, organisation};
 use crate::command::consortium::governance::number_of;
-use crate::command::consortium::output;
 use crate::failure::Failure;
 use crate::node_failure::refused;
 
@@ -34,8 +34,9 @@ pub(super) fn admitted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     };
     let proposer = tour.administrator(HOSPITALS[0])?;
     let mut answer = tour.act(&proposer, GovernancePropose { measure: measure.into() })?;
-    let proposed = output::text(&answer["id"]);
-    let proposed = tour.get(HOSPITALS[0], &format!("/api/v1/transactions/{proposed}"))?;
+    let proposed = answer.id;
+    let proposed =
+        tour.get::<Transaction>(HOSPITALS[0], &format!("/api/v1/transactions/{proposed}"))?;
     let number =
         number_of(&proposed).ok_or_else(|| Failure::unusable("the proposal has no number"))?;
     let mut votes = vec![HOSPITALS[0].to_owned()];
@@ -47,7 +48,8 @@ pub(super) fn admitted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         answer = tour.act(&tour.administrator(voter)?, vote)?;
         votes.push(voter.clone());
         enacted =
-            tour.get(voter, &format!("/api/v1/proposals/{number}"))?["status"] == json!("enacted");
+            tour.get::<ProposalRecord>(voter, &format!("/api/v1/proposals/{number}"))?.extra.status
+                == "enacted";
         if enacted {
             break;
         }
@@ -57,9 +59,10 @@ pub(super) fn admitted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         "all organisations voted for it, and it was not enacted",
         "全部机构赞成而议案未执行",
     )?;
-    let member = tour.get(HOSPITALS[1], &format!("/api/v1/members/{INSTITUTE}"))?;
+    let member =
+        tour.get::<Record<Organisation>>(HOSPITALS[1], &format!("/api/v1/members/{INSTITUTE}"))?;
     tour.must(
-        member["value"]["role"] == json!("research"),
+        member.value.role == Role::Research,
         "another node does not have the member",
         "另一节点上没有该成员",
     )?;

@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use medveil_jobs::{Question, TEMPLATES};
 use medveil_ledger::action::{ContractCountersign, ContractPublish, RequestVote};
 use medveil_ledger::answer_rules::{AnswerRules, Preset};
+use medveil_ledger::state::destruction::Destruction;
 use medveil_ledger::terms::{ReleaseModel, Terms};
 use medveil_ledger::{ContractId, Slug};
+use medveil_protocol::Record;
 use serde_json::json;
 
-use super::{
-    HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, contract, height, organisation, request,
-};
+use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, contract, organisation, request};
 use crate::command::consortium::job::fetch::{answered, fetch};
 use crate::command::consortium::job::submit::{Submitted, submit};
 use crate::command::consortium::output;
@@ -37,17 +37,19 @@ pub(super) fn answered_together(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     }
     let start = Instant::now();
     let found = answered(researcher.client(), id, WITHIN, console)?;
-    let (took, out, job) = (start.elapsed(), folder.join(LABEL), &found["value"]);
+    let (took, out, job) = (start.elapsed(), folder.join(LABEL), &found.value);
     fetch(researcher.client(), &found, &secret, &out, false, console)?;
-    tour.must(job["dropped"] == json!({}), "a hospital has dropped out", "有医院退出")?;
+    tour.must(job.dropped.is_empty(), "a hospital has dropped out", "有医院退出")?;
     let what = console.text("five hospitals attest the destruction", "五家医院证明已销毁");
     tour.wait(what, WITHIN, || {
-        let order = tour.get(INSTITUTE_NODE, &format!("/api/v1/destructions/request/{id}"))?;
-        let attested = order["value"]["attested"].as_object().map_or(0, |all| all.len());
+        let order = tour.get::<Record<Destruction>>(
+            INSTITUTE_NODE,
+            &format!("/api/v1/destructions/request/{id}"),
+        )?;
+        let attested = order.value.attested.len();
         Ok((attested == HOSPITALS.len()).then_some(()))
     })?;
-    let (rounds, fewest, combiner) =
-        (&job["round"], &job["fewest"], output::text(&job["combiner"]));
+    let (rounds, fewest, combiner) = (&job.round, &job.fewest, output::text(job.combiner));
     let (title, seconds, report) = (&question.title, took.as_secs_f64(), out.join("answer.html"));
     Ok(Step {
         said: vec![
@@ -82,7 +84,7 @@ pub(super) fn answered_together(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             "the rules at every round, after regulator-1 and hospital-1 had approved".into(),
             "regulator-1 与 hospital-1 批准后，每一轮均依规则裁决".into(),
         ),
-        height: height(&found),
+        height: found.height,
         check: format!("medveil job show {id} --node {}", tour.url("regulator-2")?),
         facts: json!({
             "job": id, "rounds": rounds, "combiner": combiner, "fewest": fewest, "out": out,

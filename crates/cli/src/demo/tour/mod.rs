@@ -37,13 +37,17 @@ use std::time::{Duration, Instant};
 
 use medveil_client::Client;
 use medveil_ledger::bounded::BoundedSet;
+use medveil_ledger::state::organisation::Organisation;
+use medveil_ledger::state::request::{Obligations, Request, RequestStatus};
 use medveil_ledger::{
-    AccountId, Action, ChainId, ContractId, DatasetId, Genesis, OrganisationId, ReleaseId,
+    AccountId, Action, ChainId, ContractId, DatasetId, Facts, Genesis, OrganisationId, ReleaseId,
     RequestId,
 };
 use medveil_node::Folder;
 use medveil_node::folder::read_genesis;
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_protocol::Record;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use self::patients::Wallet;
@@ -54,7 +58,7 @@ use crate::custody_client::HttpCustodyClient;
 use crate::demo::cluster::{Cluster, Member};
 use crate::failure::Failure;
 use crate::node_failure::{IntoFailure as _, refused};
-use crate::signer::{Signer, refusal};
+use crate::signer::{Receipt, Signer, refusal};
 
 /// The hospitals of the demo, each with a dataset.
 pub const HOSPITALS: [&str; 5] =
@@ -281,7 +285,7 @@ pub struct Refused {
     /// The rule's name.
     pub name: String,
     /// The compared values, as the ledger reports them.
-    pub facts: Value,
+    pub facts: Facts,
     /// The height at which it is recorded.
     pub height: u64,
     /// The transaction.
@@ -291,10 +295,8 @@ pub struct Refused {
 impl Refused {
     /// The compared values in one line.
     pub fn compared(&self) -> String {
-        let each = self.facts.as_object().into_iter().flatten();
-        each.map(|(name, value)| format!("{name} {}", output::text(value)))
-            .collect::<Vec<_>>()
-            .join(", ")
+        let each = self.facts.iter();
+        each.map(|(name, value)| format!("{name} {value}")).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -351,7 +353,7 @@ impl Tour<'_> {
     }
 
     /// Carries out an action that must be applied. Returns its outcome.
-    fn act(&self, signer: &Signer, action: impl Into<Action>) -> Result<Value, Failure> {
+    fn act(&self, signer: &Signer, action: impl Into<Action>) -> Result<Receipt, Failure> {
         signer.act(action, self.console)
     }
 
@@ -373,14 +375,14 @@ impl Tour<'_> {
         reasons: &[&str],
     ) -> Result<Refused, Failure> {
         let answer = signer.ask(action, self.console)?;
-        let refused = &answer["outcome"]["refused"];
-        let name = refused["name"].as_str().unwrap_or_default();
-        if reasons.contains(&name) {
+        if let Some(refused) = answer.refused()
+            && reasons.contains(&refused.name.as_str())
+        {
             return Ok(Refused {
-                name: name.to_owned(),
-                facts: refused["facts"].clone(),
-                height: answer["height"].as_u64().unwrap_or(0),
-                id: output::text(&answer["id"]),
+                name: refused.name.clone(),
+                facts: refused.facts.clone().unwrap_or_default(),
+                height: height(&answer),
+                id: answer.id.to_string(),
             });
         }
         Err(match refusal(&answer, self.console) {
@@ -404,16 +406,28 @@ impl Tour<'_> {
     }
 
     /// Reads an object of a node.
-    fn get(&self, organisation: &str, path: &str) -> Result<Value, Failure> {
+    fn get<T: DeserializeOwned>(&self, organisation: &str, path: &str) -> Result<T, Failure> {
         output::get(&self.client(organisation)?, path, self.console)
     }
 
     /// Reads an object of a node, if it exists.
-    fn find(&self, organisation: &str, path: &str) -> Result<Option<Value>, Failure> {
-        match self.client(organisation)?.get(path) {
-            Ok(found) => Ok(Some(found)),
-            Err(error) if error.is_not_found() => Ok(None),
-            Err(error) => Err(error.failure(self.console)),
+    fn find<T: DeserializeOwned>(
+        &self,
+        organisation: &str,
+        path: &str,
+    ) -> Result<Option<T>, Failure> {
+        output::find(&self.client(organisation)?, path, self.console)
+    }
+
+    /// The obligations of a request that must have been granted, as a node has them.
+    fn grant(&self, organisation: &str, request: RequestId) -> Result<Obligations, Failure> {
+        let found =
+            self.get::<Record<Request>>(organisation, &format!("/api/v1/requests/{request}"))?;
+        match found.value.status {
+            RequestStatus::Granted(obligations) => Ok(obligations),
+            _ => Err(Failure::Refused(
+                self.console.text("the request was not granted", "申请未获批准").to_owned(),
+            )),
         }
     }
 
@@ -441,10 +455,12 @@ impl Tour<'_> {
 
     /// Fails if the tour has run on this consortium before, since its steps can only run once.
     fn first_time(&self) -> Result<(), Failure> {
-        let Some(found) = self.find(HOSPITALS[0], &format!("/api/v1/members/{INSTITUTE}"))? else {
+        let Some(found) = self
+            .find::<Record<Organisation>>(HOSPITALS[0], &format!("/api/v1/members/{INSTITUTE}"))?
+        else {
             return Ok(());
         };
-        let since = found["time_ms"].as_u64().map(time).unwrap_or_default();
+        let since = found.time_ms.map(time).unwrap_or_default();
         let folder = self.folder.display();
         Err(Failure::Refused(self.say(
             format!(
@@ -460,8 +476,8 @@ fn organisation(name: &str) -> OrganisationId {
 }
 
 /// The height of an answer.
-fn height(answer: &Value) -> u64 {
-    answer["height"].as_u64().unwrap_or(0)
+fn height(answer: &Receipt) -> u64 {
+    answer.height().unwrap_or(0)
 }
 
 /// A set whose size must be within the bounds that the ledger sets.

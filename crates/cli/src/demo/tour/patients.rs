@@ -5,11 +5,13 @@ use std::path::Path;
 
 use medveil_custodian::patients::{EnrolmentCode, tie};
 use medveil_ledger::action::{ConsentGrant, PatientEnrol, PatientInvite};
+use medveil_ledger::state::patient::{Enrolment, Patient};
 use medveil_ledger::vocabulary::{
     Commerce, DataClass, DataClasses, Effect, Provision, Provisions, Purpose, Recipients,
 };
 use medveil_ledger::{AccountId, Digest, OrganisationId, SigningKey, Suite};
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::batch::{Order, carry_out};
@@ -175,9 +177,9 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         .map(|wallet| wallet.handle)
         .ok_or_else(|| Failure::unusable("there are no patients"))?;
     // The record on another node shows the enrolment.
-    let found = tour.get(HOSPITALS[4], &format!("/api/v1/patients/{handle}"))?;
+    let found = tour.get::<Record<Patient>>(HOSPITALS[4], &format!("/api/v1/patients/{handle}"))?;
     tour.must(
-        found["value"]["enrolment"] == json!("enrolled"),
+        found.value.enrolment == Enrolment::Enrolled,
         "another node has no wallet of the patient",
         "另一节点上患者未绑定钱包",
     )?;

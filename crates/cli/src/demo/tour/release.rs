@@ -3,9 +3,11 @@
 use std::time::{Duration, Instant};
 
 use medveil_ledger::ReleaseId;
-use serde_json::{Value, json};
+use medveil_ledger::state::release::Release;
+use medveil_protocol::{Block, Record};
+use serde_json::json;
 
-use super::{HOSPITALS, INSTITUTE_NODE, Step, Tour, height, organisation};
+use super::{HOSPITALS, INSTITUTE_NODE, Step, Tour, organisation};
 use crate::command::consortium::budget;
 use crate::command::consortium::release::percent;
 use crate::demo::cluster::LOG;
@@ -22,7 +24,7 @@ impl Tour<'_> {
         node: &str,
         release: ReleaseId,
         version: u64,
-    ) -> Result<Value, Failure> {
+    ) -> Result<Record<Release>, Failure> {
         let log = self.folder.join(owner).join(LOG);
         let what = self.say(
             format!(
@@ -33,46 +35,45 @@ impl Tour<'_> {
         );
         let path = format!("/api/v1/releases/{release}");
         self.wait(&what, POSTED, || {
-            Ok(self.find(node, &path)?.filter(|found| found["version"].as_u64() >= Some(version)))
+            Ok(self.find::<Record<Release>>(node, &path)?.filter(|found| found.version >= version))
         })
     }
 
     /// The time of a block.
     pub(super) fn time_of(&self, node: &str, height: u64) -> Result<u64, Failure> {
-        Ok(self.get(node, &format!("/api/v1/blocks/{height}"))?["time_ms"].as_u64().unwrap_or(0))
+        Ok(self.get::<Block>(node, &format!("/api/v1/blocks/{height}"))?.time_ms)
     }
 }
 
 pub(super) fn released(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let start = Instant::now();
     let request = tour.request.expect("a request was granted in a step before");
-    let granted = tour.get(INSTITUTE_NODE, &format!("/api/v1/requests/{request}"))?;
-    let decided_at = granted["value"]["status"]["granted"]["decided-at"].as_u64().unwrap_or(0);
+    let decided_at = tour.grant(INSTITUTE_NODE, request)?.decided_at;
     let granted_ms = tour.time_of(INSTITUTE_NODE, decided_at)?;
     let (mut said, mut facts, mut last, mut people) = (Vec::new(), Vec::new(), 0, 0);
     for hospital in HOSPITALS {
         let owner = organisation(hospital);
         let release = ReleaseId::derive(request, tour.datasets[&owner]);
         let found = tour.posted(hospital, INSTITUTE_NODE, release, 1)?;
-        let figures = &found["value"]["figures"];
-        let number = |name: &str| figures[name].as_u64().unwrap_or(0);
-        let posted_ms = found["time_ms"].as_u64().unwrap_or(granted_ms);
+        let figures = &found.value.figures;
+        let posted_ms = found.time_ms.unwrap_or(granted_ms);
         let after = posted_ms.saturating_sub(granted_ms);
         if hospital == HOSPITALS[0] {
             tour.durations.posted = after;
         }
         let (patients, records, suppressed) =
-            (number("patients"), number("records"), number("suppressed"));
-        let (risk, utility) = (percent(number("risk-ppm")), percent(number("utility-ppm")));
-        let epsilon = budget::format_epsilon(number("epsilon"));
+            (figures.patients, figures.records, figures.suppressed);
+        let (risk, utility) =
+            (percent(figures.risk_ppm.into()), percent(figures.utility_ppm.into()));
+        let epsilon = budget::format_epsilon(figures.epsilon);
         let consenting = tour.wallets[&owner].len() as u64;
         tour.must(
-            patients > 0 && patients < consenting && number("risk-ppm") <= 200_000,
+            patients > 0 && patients < consenting && figures.risk_ppm <= 200_000,
             "the figures are not those of a release of consenting patients",
             "发布的数字不符合授权人群",
         )?;
         people += patients;
-        last = last.max(height(&found));
+        last = last.max(found.height);
         let seconds = after as f64 / 1e3;
         said.push(tour.say(
             format!(

@@ -1,14 +1,14 @@
 //! A request. After its committee has approved, every node decides it by the same rules.
 
 use medveil_ledger::action::{RequestSubmit, RequestVote};
-use medveil_ledger::state::request::{Ask, Subject};
+use medveil_ledger::state::request::{Ask, Request, RequestStatus, Subject};
 use medveil_ledger::vocabulary::{DataClass, Purpose};
 use medveil_ledger::{ContractId, Digest, RequestId};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, set};
-use crate::command::consortium::output;
-use crate::command::consortium::request::{status, whole_query};
+use crate::command::consortium::request::whole_query;
 use crate::failure::Failure;
 
 /// The approval of the ethics committee. The contract and the request contain its digest.
@@ -49,16 +49,15 @@ pub(super) fn granted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let ask = ask(tour, contract)?;
     let start = std::time::Instant::now();
     let submitted = tour.act(&researcher, RequestSubmit { ask })?;
-    let id: Digest = output::text(&submitted["id"]).parse().map_err(Failure::unusable)?;
-    let request = RequestId(id.0);
+    let request = RequestId(submitted.id.0);
     let path = format!("/api/v1/requests/{request}");
-    let before = tour.get(INSTITUTE_NODE, &path)?;
+    let before = tour.get::<Record<Request>>(INSTITUTE_NODE, &path)?;
     tour.must(
-        status(&before["value"]["status"]) == "pending",
+        before.value.status == RequestStatus::Pending,
         "the committee was not asked",
         "未经委员会审批",
     )?;
-    let mut last = submitted.clone();
+    let mut last = submitted;
     for voter in ["regulator-1", HOSPITALS[0]] {
         last = tour.act(&tour.administrator(voter)?, RequestVote { request, approve: true })?;
     }
@@ -66,15 +65,14 @@ pub(super) fn granted(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let height = height(&last);
     // Every node has made the same decision in the same block.
     for member in &tour.cluster.members {
-        let record = tour.get(&member.organisation, &path)?;
         tour.must(
-            record["value"]["status"]["granted"]["decided-at"] == json!(height),
+            tour.grant(&member.organisation, request)?.decided_at == height,
             "a node decided otherwise",
             "有节点裁决不同",
         )?;
     }
-    let granted = &tour.get(INSTITUTE_NODE, &path)?["value"]["status"]["granted"];
-    let until = granted["until-ms"].as_u64().map(super::time).unwrap_or_default();
+    let granted = tour.grant(INSTITUTE_NODE, request)?;
+    let until = super::time(granted.until_ms);
     tour.request = Some(request);
     tour.proofs.push(format!("request/{request}"));
     let spent = crate::command::consortium::budget::format_epsilon(EPSILON);

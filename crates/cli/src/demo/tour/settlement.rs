@@ -10,6 +10,7 @@ use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::state::tariff::Reward;
 use medveil_ledger::terms::Price;
 use medveil_ledger::{ContractId, Digest};
+use medveil_protocol::{Earnings, Record};
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, Step, Tour, height, organisation};
@@ -37,11 +38,13 @@ pub(super) fn paid(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let second = tour.administrator(HOSPITALS[1])?;
     tour.must_refuse(&second, SettlementClose { contract, period }, "settlement.twice")?;
     let settled = tour.wait("the payrolls", Duration::from_secs(60), || {
-        let found = tour.get(CLEARER, &format!("/api/v1/settlements/{id}"))?;
-        let has_all = HOSPITALS.iter().all(|name| found["value"]["payrolls"][name].is_string());
-        Ok(has_all.then(|| found["value"].clone()))
+        let found =
+            tour.get::<Record<Settlement>>(CLEARER, &format!("/api/v1/settlements/{id}"))?;
+        let has_all =
+            HOSPITALS.iter().all(|name| found.value.payrolls.contains_key(&organisation(name)));
+        Ok(has_all.then_some(found.value))
     })?;
-    let [uses, fen] = ["uses", "fen"].map(|name| settled[name].as_u64().unwrap_or(0));
+    let (uses, fen) = (settled.uses, settled.fen);
     let expected = price().fen + uses * tariff(contract).access_fen;
     tour.must(fen == expected, "the sum is not that of the uses", "结算金额与使用不符")?;
     let (payer, reference) = (organisation(INSTITUTE), Digest([1; 32]));
@@ -54,8 +57,9 @@ pub(super) fn paid(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     // Not everybody with a wallet has consented to this study.
     let mut earned = None;
     for wallet in &tour.wallets[&organisation(CLEARER)] {
-        let found = tour.get(CLEARER, &format!("/api/v1/patients/{}/earnings", wallet.handle))?;
-        earned = found["fen"].as_u64().filter(|fen| *fen > 0).map(|fen| (wallet.handle, fen));
+        let found =
+            tour.get::<Earnings>(CLEARER, &format!("/api/v1/patients/{}/earnings", wallet.handle))?;
+        earned = (found.fen > 0).then_some((wallet.handle, found.fen));
         if earned.is_some() {
             break;
         }

@@ -2,7 +2,9 @@
 //! without the patient.
 
 use medveil_ledger::action::{AccessRequest, ConsentWithdraw};
+use medveil_ledger::state::release::Release;
 use medveil_ledger::{ConsentId, ObjectRef};
+use medveil_protocol::Record;
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, height, organisation};
@@ -12,8 +14,8 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let hospital = HOSPITALS[0];
     let owner = organisation(hospital);
     let release = tour.releases[&owner];
-    let before = tour.get(hospital, &format!("/api/v1/releases/{release}"))?;
-    let version = before["version"].as_u64().unwrap_or(0);
+    let before = tour.get::<Record<Release>>(hospital, &format!("/api/v1/releases/{release}"))?;
+    let version = before.version;
     let (index, visits) = tour.somebody(&owner, 1)?;
     let patient = tour.wallets[&owner][index].handle;
     let consent = ConsentId::derive(tour.chain, patient, 1);
@@ -27,17 +29,15 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         &["release.stale", "access.superseded"],
     )?;
     let after = tour.posted(hospital, INSTITUTE_NODE, release, version + 1)?;
-    let number = |found: &serde_json::Value, name: &str| {
-        found["value"]["figures"][name].as_u64().unwrap_or(0)
-    };
-    let (had, has) = (number(&before, "patients"), number(&after, "patients"));
+    let (old, new) = (&before.value.figures, &after.value.figures);
+    let (had, has) = (old.patients, new.patients);
     tour.must(
-        has + 1 == had && number(&after, "added") == 0,
+        has + 1 == had && new.added == 0,
         &format!("the next version has {has} patients after {had}"),
         &format!("下一版有 {has} 名患者，前一版 {had} 名"),
     )?;
-    let took = after["time_ms"].as_u64().unwrap_or(0).saturating_sub(tour.time_of(hospital, at)?);
-    let next = height(&after);
+    let took = after.time_ms.unwrap_or(0).saturating_sub(tour.time_of(hospital, at)?);
+    let next = after.height;
     tour.proofs.push(format!("consent/{consent}"));
     let object = ObjectRef::release(release);
     Ok(Step {
@@ -60,16 +60,16 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
                      patients instead of {had}, {} records instead of {}",
                     version + 1,
                     took as f64 / 1e3,
-                    number(&after, "records"),
-                    number(&before, "records")
+                    new.records,
+                    old.records
                 ),
                 format!(
                     "{hospital} 的托管程序自动生成第 {} 版，{:.1} 秒后登记：\
                      患者 {had} 减为 {has} 名，记录 {} 变为 {} 条",
                     version + 1,
                     took as f64 / 1e3,
-                    number(&before, "records"),
-                    number(&after, "records")
+                    old.records,
+                    new.records
                 ),
             ),
         ],

@@ -26,10 +26,11 @@ use maud::{Markup, html};
 use medveil_ledger::{
     Action, ChainId, ContractId, DatasetId, OrganisationId, Refusal, Slug,
     action::{ContractPublish, ContractPublishWithPolicy},
+    state::{contract::Contract, dataset},
     template::Template,
     terms::Terms,
 };
-use serde_json::Value;
+use medveil_protocol::{Record, status::Tip};
 
 use crate::{
     Console,
@@ -37,9 +38,8 @@ use crate::{
     fields::{Checked, Field},
     form::Form,
     names::Names,
-    parts,
     reasons::explain,
-    signing::{self, Asked, unreadable},
+    signing::{self, Asked},
     visit::{Fault, Look, Visit, part},
 };
 
@@ -65,7 +65,7 @@ struct Draft {
     datasets: Vec<Dataset>,
     now_ms: u64,
     /// The contract as it is, if there is one with this label.
-    before: Option<Value>,
+    before: Option<Contract>,
 }
 
 /// A dataset that can be in a contract.
@@ -78,7 +78,7 @@ struct Dataset {
 
 impl Draft {
     fn revision(&self) -> u64 {
-        self.before.as_ref().map_or(0, |before| before["revision"].as_u64().unwrap_or(0)) + 1
+        self.before.as_ref().map_or(0, |before| before.revision) + 1
     }
 
     /// The action that publishes these terms.
@@ -131,30 +131,27 @@ impl Draft {
                 look.say("Choose 32 datasets at most.", "最多选择 32 个数据集。"),
             );
         }
-        let status = visit.get("status").await?;
-        let chain = status["chain_id"].as_str().and_then(|chain| chain.parse().ok());
-        let now = chain.zip(status["tip"]["time_ms"].as_u64());
-        let (chain, now_ms) = now.ok_or_else(|| unreadable(visit))?;
+        let (chain, Tip { time_ms: now_ms, .. }) = visit.tip().await?;
         let Some((template, label)) = template.zip(label).filter(|_| !checked.is_wrong()) else {
             return Ok(None);
         };
         let publisher = actor.organisation;
         let id = ContractId::derive(chain, publisher, label);
-        let before = visit.find(format!("contracts/{id}")).await?;
-        let before = before.map(|before| before["value"].clone());
+        let before = visit.find::<Record<Contract>>(format!("contracts/{id}")).await?;
+        let before = before.map(|before| before.value);
         Ok(Some(Self { chain, publisher, label, template: *template, datasets, now_ms, before }))
     }
 }
 
 /// The datasets of all members.
 async fn datasets(visit: &Visit) -> Result<Vec<Dataset>, Fault> {
-    let list = visit.all("datasets", |_| true).await?;
-    let read = |item: &Value| {
-        let value = &item["value"];
+    let list = visit.all::<Record<dataset::Dataset>>("datasets", |_| true).await?;
+    let read = |item: &Record<dataset::Dataset>| {
+        let value = &item.value;
         Some(Dataset {
-            id: item["id"].as_str()?.parse().ok()?,
-            label: parts::text(&value["label"]),
-            owner: value["organisation"].as_str()?.parse().ok()?,
+            id: item.id.parse().ok()?,
+            label: value.label.to_string(),
+            owner: value.organisation,
         })
     };
     Ok(list.iter().filter_map(read).collect())
@@ -259,7 +256,7 @@ impl TermsPage<'_> {
         let (look, draft) = (&**self.visit, self.draft);
         let title = template_name(look, draft.template);
         let status = if checked.is_wrong() { 422 } else { 200 };
-        let policy = draft.before.as_ref().and_then(|before| before["policy"].as_str());
+        let policy = draft.before.as_ref().and_then(|before| before.policy.as_deref());
         let policy = if checked.form.has("policy") {
             checked.form.get("policy")
         } else {
@@ -353,7 +350,7 @@ async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
             &checked,
             html! { p .notice {
                 strong { (look.say("These terms do not fit together. ", "条款相互矛盾。")) }
-                (explain(look, &names, &serde_json::to_value(refusal).unwrap_or_default()))
+                (explain(look, &names, &refusal))
             } },
         ));
     }
@@ -372,9 +369,7 @@ async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
         title: look.say("Sign the contract", "签署合同"),
         words: html! {
             p .sentence { (names.of(draft.publisher.as_str())) ": " bdi { (draft.label) } }
-            (super::contracts::terms(
-                look, &names, &serde_json::to_value(&terms).unwrap_or_default()
-            ))
+            (super::contracts::terms(look, &names, &terms))
             @if !policy.is_empty() { pre .said { (policy) } }
             (remarks)
             p {
@@ -404,11 +399,10 @@ async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
 }
 
 /// The address at which other terms of a contract are written.
-pub(super) fn place(contract: &Value, actor: &Actor) -> String {
-    let terms = &contract["terms"];
-    let datasets = parts::items(&terms["datasets"]).iter().map(parts::text);
-    let datasets: String = datasets.map(|id| format!("&dataset={}", part(&id))).collect();
-    let (label, template) = (parts::text(&contract["label"]), parts::text(&terms["template"]));
+pub(super) fn place(contract: &Contract, actor: &Actor) -> String {
+    let terms = &contract.terms;
+    let datasets: String = terms.datasets.iter().map(|id| format!("&dataset={id}")).collect();
+    let (label, template) = (contract.label.to_string(), terms.template.to_string());
     actor.at(&format!(
         "/contracts/new?label={}&template={}{datasets}",
         part(&label),

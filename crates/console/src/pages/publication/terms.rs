@@ -22,7 +22,6 @@ use super::{Draft, plan};
 use crate::{
     fields::{Checked, Field, decimal, millionths},
     names::Names,
-    parts,
     visit::Look,
     words,
 };
@@ -32,8 +31,7 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 
 /// The terms before anybody changes them: those of the contract that there is, or of the template.
 fn beginning(draft: &Draft) -> Terms {
-    let before = draft.before.as_ref().map(|before| before["terms"].clone());
-    let before: Option<Terms> = before.and_then(|terms| serde_json::from_value(terms).ok());
+    let before = draft.before.as_ref().map(|before| before.terms.clone());
     match before.filter(|before| before.template == draft.template) {
         Some(before) => Terms { datasets: datasets(draft), ..before },
         None => of_template(draft),
@@ -111,9 +109,7 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
         true => at_first,
         false => checked.form.all(field).any(|it| it == value),
     };
-    let recipients = serde_json::to_value(&terms.recipients).unwrap_or_default();
-    let is_recipient =
-        |kind: &str, id: &str| parts::items(&recipients[kind]).iter().any(|it| it == id);
+    let (roles, members) = (terms.recipients.roles(), terms.recipients.organisations());
     let purposes = Purpose::ALL.iter().copied().filter(|purpose| {
         fixed.allows(|terms| terms.purposes = BoundedSet::new([*purpose]).expect("one is allowed"))
     });
@@ -169,15 +165,15 @@ pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<
         Role::ALL.iter().map(|it| {
             (
                 it.name().to_owned(), words::role(look, it.name()),
-                is_on("role", it.name(), is_recipient("roles", it.name()))
+                is_on("role", it.name(), roles.contains(it))
             )
         })))
-        details open[!parts::items(&recipients["organisations"]).is_empty()] {
+        details open[!members.is_empty()] {
             summary { (look.say("And these members, whatever they are", "以及以下成员")) }
             (checked.checks("member", look.say("Members", "成员"), names.all().map(|(id, name)| {
                 (
                     id.to_owned(), name.to_owned(),
-                    is_on("member", id, is_recipient("organisations", id))
+                    is_on("member", id, members.iter().any(|member| member.as_str() == id))
                 )
             })))
         }

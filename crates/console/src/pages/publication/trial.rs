@@ -13,13 +13,14 @@ use medveil_ledger::{
     state::{
         contract::Contract,
         exposure::{self, Exposure},
+        organisation::Organisation,
         patient::{Enrolment, Patient},
         request::{Ask, Subject},
     },
     terms::Terms,
     vocabulary::Purpose,
 };
-use serde_json::Value;
+use medveil_protocol::{List, Record};
 
 use super::Draft;
 use crate::{
@@ -68,7 +69,7 @@ pub(super) async fn table(
     if let Outcome::Refused(refusal) = &said.outcome {
         let shown = html! { p .notice role="alert" {
             strong { (look.say("The ledger would refuse this contract. ", "账本将拒绝此合同。")) }
-            (explain(look, names, &json(refusal)))
+            (explain(look, names, refusal))
         } };
         return Ok(Trial { shown, is_refused: true });
     }
@@ -82,9 +83,8 @@ pub(super) async fn table(
     // Each patient decides alone on what is about one patient. This one has not decided yet.
     let patient = terms.is_about_one_patient().then(|| a_patient(&mut rehearsal, draft));
     let mut answers = Vec::new();
-    for member in parts::items(&visit.get("members?limit=500").await?) {
-        let Some(id) = member["id"].as_str().and_then(|id| id.parse::<OrganisationId>().ok())
-        else {
+    for member in visit.get::<List<Record<Organisation>>>("members?limit=500").await?.items {
+        let Ok(id) = member.id.parse::<OrganisationId>() else {
             continue;
         };
         let asker = rehearsal.stranger(id);
@@ -226,7 +226,7 @@ fn answer(
                     ))
                 }
             } else {
-                why(look, names, &json(refusal))
+                why(look, names, refusal)
             },
         ),
     }
@@ -260,10 +260,6 @@ fn rows(answers: &[Answer]) -> Vec<Row<'_>> {
         row.0.push(member);
     }
     rows.into_values().collect()
-}
-
-fn json(refusal: &Refusal) -> Value {
-    serde_json::to_value(refusal).unwrap_or_default()
 }
 
 #[cfg(test)]

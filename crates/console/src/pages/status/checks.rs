@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use medveil_ledger::Text;
-use serde_json::Value;
+use medveil_protocol::Notice;
 
 use crate::{
     parts::{self, Tone},
@@ -14,13 +14,12 @@ pub(super) struct Health {
     pub(super) is_ready: bool,
     /// Why it cannot be relied on, and what needs care soon. The latter is known only while the
     /// node is ready.
-    said: Vec<Value>,
+    said: Vec<Notice>,
 }
 
 impl Health {
-    pub(super) fn new((is_ready, answer): (bool, Value)) -> Self {
-        let lines = |name: &str| answer[name].as_array().cloned().unwrap_or_default();
-        Self { is_ready, said: [lines("reasons"), lines("warnings")].concat() }
+    pub(super) fn new((is_ready, said): (bool, Vec<Notice>)) -> Self {
+        Self { is_ready, said }
     }
 
     pub(super) fn faults(&self) -> usize {
@@ -226,8 +225,8 @@ pub(super) fn table(look: &Look, health: &Health) -> Markup {
     ];
     let known = SUBJECTS.iter().map(|subject| row(look, health, subject));
     // A newer node may say something that these pages do not know.
-    let is_known = |line: &Value| {
-        SUBJECTS.iter().flat_map(|it| it.faults).any(|(name, _)| line["reason"] == *name)
+    let is_known = |line: &Notice| {
+        SUBJECTS.iter().flat_map(|it| it.faults).any(|(name, _)| line.reason == *name)
     };
     let others = health.said.iter().filter(|line| !is_known(line)).map(|line| {
         vec![
@@ -243,11 +242,11 @@ pub(super) fn table(look: &Look, health: &Health) -> Markup {
 }
 
 fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
-    let found: Vec<(&Value, &Text)> = subject
+    let found: Vec<(&Notice, &Text)> = subject
         .faults
         .iter()
         .filter_map(|(name, advice)| {
-            health.said.iter().find(|line| line["reason"] == *name).map(|line| (line, advice))
+            health.said.iter().find(|line| line.reason == *name).map(|line| (line, advice))
         })
         .collect();
     // Warnings are not told while the node is not ready.
@@ -278,9 +277,8 @@ fn state(look: &Look, health: &Health, has_fault: bool) -> Markup {
 }
 
 /// The text of one line of the node's report, in the language of the page.
-fn says(look: &Look, line: &Value) -> Markup {
-    let detail = line.get(look.say("detail", "detail_zh")).unwrap_or(&line["detail"]);
-    html! { (parts::text(detail)) }
+fn says(look: &Look, line: &Notice) -> Markup {
+    html! { (look.say(&line.detail, &line.detail_zh)) }
 }
 
 /// The words around a figure, whose place is `{}`.
@@ -304,7 +302,7 @@ mod tests {
     fn a_warning_comes_with_its_advice() {
         let warning =
             json!({ "reason": "disk.short", "detail": "only 3 MB", "detail_zh": "仅剩 3 MB" });
-        let health = Health::new((true, json!({ "warnings": [warning] })));
+        let health = Health::new((true, vec![serde_json::from_value(warning).unwrap()]));
         let page = table(&look(), &health).into_string();
         assert!(page.contains("only 3 MB") && page.contains("Make room now"), "{page}");
         assert_eq!(page.matches("needs care soon").count(), 1);
@@ -312,8 +310,8 @@ mod tests {
 
     #[test]
     fn what_is_not_known_is_not_called_good() {
-        let reason = json!({ "reason": "node.clock", "detail": "slow" });
-        let health = Health::new((false, json!({ "reasons": [reason] })));
+        let reason = json!({ "reason": "node.clock", "detail": "slow", "detail_zh": "慢" });
+        let health = Health::new((false, vec![serde_json::from_value(reason).unwrap()]));
         let page = table(&look(), &health).into_string();
         assert!(!page.contains("mark good") && page.contains("not known"), "{page}");
     }

@@ -1,7 +1,7 @@
 //! The last minutes of the chain, as small pictures and as a table.
 
 use maud::{Markup, html};
-use serde_json::Value;
+use medveil_protocol::{BlockSummary, List};
 
 use crate::{
     parts,
@@ -34,12 +34,12 @@ pub(super) async fn ask(visit: &Visit, now_ms: u64) -> Result<Vec<Minute>, Fault
     let begin = now_ms.saturating_sub(MINUTES as u64 * MINUTE_MS);
     let (mut blocks, mut cursor) = (Vec::new(), String::new());
     for _ in 0..LISTS {
-        let list = visit.allowed(format!("blocks?limit=500&from={begin}{cursor}")).await?;
+        let list = visit
+            .allowed::<List<BlockSummary>>(format!("blocks?limit=500&from={begin}{cursor}"))
+            .await?;
         let Some(list) = list else { return Ok(Vec::new()) };
-        let block =
-            |block: &Value| Some((block["time_ms"].as_u64()?, block["transactions"].as_u64()?));
-        blocks.extend(parts::items(&list).iter().filter_map(block));
-        let Some(next) = list["next"].as_str() else { break };
+        blocks.extend(list.items.iter().map(|block| (block.time_ms, block.transactions.into())));
+        let Some(next) = list.next.as_deref() else { break };
         cursor = format!("&cursor={}", part(next));
     }
     Ok(minutes(now_ms, &blocks))
@@ -95,7 +95,7 @@ pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
             summary { (look.say("The same as a table", "以表格显示")) }
             (parts::table(look, look.say("The last minutes", "最近几分钟"), &columns,
             minutes.iter().rev().map(|it| vec![
-                parts::time(&it.from_ms.into()),
+                parts::time(it.from_ms),
                 html! { (parts::number(it.blocks)) },
                 html! { (parts::number(it.transactions)) },
                 html! { (seconds(it.longest_ms)) },

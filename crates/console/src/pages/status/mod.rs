@@ -6,6 +6,11 @@ mod minutes;
 use axum::{Router, response::Response, routing::get};
 use chrono::Utc;
 use maud::{Markup, html};
+use medveil_ledger::{
+    OrganisationId,
+    state::parameters::{Parameter, Parameters},
+};
+use medveil_protocol::{NodeStatus, Record};
 
 use self::checks::Health;
 use crate::{
@@ -22,20 +27,20 @@ pub(super) fn routes() -> Router<Console> {
 async fn node(visit: Visit) -> Result<Response, Fault> {
     let now_ms = u64::try_from(Utc::now().timestamp_millis()).unwrap_or_default();
     let (status, parameters, names, minutes, health) = futures::try_join!(
-        visit.get("status"),
-        visit.get("parameters/current"),
+        visit.get::<NodeStatus>("status"),
+        visit.get::<Record<Parameters>>("parameters/current"),
         Names::ask(&visit),
         minutes::ask(&visit, now_ms),
         async { Ok(Health::new(visit.health().await)) },
     )?;
     let look = &*visit;
     let title = look.say("This node", "本节点");
-    let peers = parts::items(&status["peers"]);
-    let heard =
-        peers.iter().filter(|peer| peer["silent_ms"].as_u64().is_some_and(|ms| ms < 10_000));
+    let NodeStatus { report: status, indexed, .. } = status;
+    let (peers, waiting) = (&status.peers, status.mempool.transactions as u64);
+    let heard = peers.iter().filter(|peer| peer.silent_ms.is_some_and(|ms| ms < 10_000));
     let heard = heard.count();
-    let tip = status["tip"]["height"].as_u64().unwrap_or(0);
-    let behind = tip.saturating_sub(status["indexed"].as_u64().unwrap_or(0));
+    let tip = status.tip.as_ref().map_or(0, |tip| tip.height);
+    let behind = tip.saturating_sub(indexed);
     let columns = [
         (look.say("Member", "成员"), false),
         (look.say("Address", "地址"), false),
@@ -43,15 +48,15 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         (look.say("Last heard", "最近消息"), true),
         (look.say("State", "状态"), false),
     ];
-    let rows = parts::items(&status["validators"]).iter().map(|seat| {
-        let peer = peers.iter().find(|peer| peer["key"] == seat["key"]);
-        let is_self = seat["key"] == status["key"];
-        let height = if is_self { Some(tip) } else { peer.and_then(|it| it["height"].as_u64()) };
-        let silent = peer.and_then(|peer| peer["silent_ms"].as_u64());
+    let rows = status.validators.iter().map(|seat| {
+        let peer = peers.iter().find(|peer| peer.key == seat.key);
+        let is_self = seat.key == status.key;
+        let height = if is_self { Some(tip) } else { peer.and_then(|it| it.height) };
+        let silent = peer.and_then(|peer| peer.silent_ms);
         vec![
-            names.link(&seat["organisation"]),
-            html! { code { (parts::text(&seat["address"])) } },
-            html! { (height.map_or("–".to_owned(), parts::number)) },
+            names.link(seat.organisation.as_deref().and_then(|id| OrganisationId::new(id).ok())),
+            html! { code { (seat.address.as_deref().unwrap_or_default()) } },
+            html! { (parts::optional_number(height)) },
             html! { (silent.map_or("–".to_owned(), |ms| format!("{} s", ms / 1000))) },
             match (is_self, height, silent) {
                 (true, ..) => parts::mark(Tone::Good, look.say("this node", "本节点")),
@@ -67,19 +72,19 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
     });
     Ok(visit.page(title).script("figures.js").body(html! {
         p .kicker {
-            (parts::text(&status["chain"])) " · " (look.say("version", "版本")) " "
-            (parts::text(&status["version"]))
+            (status.chain) " · " (look.say("version", "版本")) " "
+            (status.version)
         }
-        h1 { (title) ": " (names.of(status["organisation"].as_str().unwrap_or_default())) }
+        h1 { (title) ": " (names.of(status.organisation.as_deref().unwrap_or_default())) }
         (verdict(look, &health))
         (parts::figures([
             (
                 look.say("Block", "区块高度"), parts::number(tip),
-                parts::time(&status["tip"]["time_ms"])
+                parts::time(status.tip.as_ref().map(|tip| tip.time_ms))
             ),
             (
                 look.say("Validators", "验证者"),
-                parts::items(&status["validators"]).len().to_string(),
+                status.validators.len().to_string(),
                 html! {
                     (heard) " "
                     (parts::noun(
@@ -88,13 +93,8 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
                 }
             ),
             (
-                look.say("Waiting", "等待中"), parts::count(&status["mempool"]["transactions"]),
-                html! {
-                    (parts::noun(
-                        look, status["mempool"]["transactions"].as_u64(), "transaction",
-                        "transactions", "笔交易"
-                    ))
-                }
+                look.say("Waiting", "等待中"), parts::number(waiting),
+                html! { (parts::noun(look, waiting, "transaction", "transactions", "笔交易")) }
             ),
             (
                 look.say("Lists behind by", "列表落后"), parts::number(behind),
@@ -109,13 +109,11 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         }
         h2 { (look.say("Network", "网络")) }
         (parts::table(look, look.say("Validators", "验证者"), &columns, rows))
-        (backup(look, status["organisation"].as_str().unwrap_or_default()))
+        (backup(look, status.organisation.as_deref().unwrap_or_default()))
         h2 { (look.say("Parameters in force", "当前参数")) }
-        (parts::facts(
-            parameters["value"].as_object().into_iter().flatten().map(
-                |(name, value)| (name.clone(), html! { (parts::count(value)) })
-            )
-        ))
+        (parts::facts(Parameter::ALL.iter().map(|parameter| {
+            (parameter.to_string(), html! { (parts::number(parameters.value.get(*parameter))) })
+        })))
         p .links {
             a href="/proposals" { (look.say("Votes", "议案与表决")) }
             a href="/metrics" { (look.say("Figures for Prometheus", "Prometheus 指标")) }

@@ -13,11 +13,14 @@ use axum::{
     routing::get,
 };
 use maud::{Markup, html};
-use medveil_ledger::{event::KINDS, vocabulary::Purpose};
-use serde_json::Value;
+use medveil_ledger::{
+    event::KINDS,
+    state::request::{Ask, Request},
+    vocabulary::Purpose,
+};
+use medveil_protocol::{Alert, Event, List, Record};
 
 use self::filters::Filters;
-use super::ledger::value_of;
 use crate::{
     Console,
     names::Names,
@@ -36,7 +39,7 @@ pub(super) fn routes() -> Router<Console> {
 
 /// A part of the trail, the newest entries first.
 struct Part {
-    events: Vec<Value>,
+    events: Vec<Event>,
     /// Where the next part begins, if there is one.
     next: Option<String>,
 }
@@ -52,14 +55,14 @@ async fn part_of(
         let cursor = cursor.map(|cursor| format!("&cursor={}", part(cursor)));
         format!("{}limit={limit}{}", filters.query(), cursor.unwrap_or_default())
     };
-    let next = |list: &Value| list["next"].as_str().map(str::to_owned);
     let (mut events, mut cursor) = (Vec::new(), cursor.map(str::to_owned));
     if !filters.is_of_requests() {
-        let is_shown = |event: &&Value| !filters.leave_out_routine() || !is_routine(event);
+        let is_shown = |event: &&Event| !filters.leave_out_routine() || !is_routine(event);
         for _ in 0..LOOKED.div_ceil(limit) {
-            let list = visit.get(format!("events?{}", query(cursor.as_deref()))).await?;
-            events.extend(parts::items(&list).iter().filter(is_shown).cloned());
-            cursor = next(&list);
+            let list =
+                visit.get::<List<Event>>(format!("events?{}", query(cursor.as_deref()))).await?;
+            events.extend(list.items.iter().filter(is_shown).cloned());
+            cursor = list.next;
             if cursor.is_none() || events.len() >= limit.div_ceil(2) {
                 break;
             }
@@ -70,20 +73,24 @@ async fn part_of(
         Some(disease) => Some(contracts_about(visit, disease).await?),
         None => None,
     };
-    let is_wanted = |request: &&Value| {
-        let ask = &request["value"]["ask"];
-        let contract = format!("contract/{}", parts::text(&ask["contract"]));
+    let is_wanted = |request: &&Record<Request>| {
+        let ask = &request.value.ask;
+        let contract = format!("contract/{}", ask.contract);
         asks_for(filters, ask) && contracts.as_ref().is_none_or(|all| all.contains(&contract))
     };
     for _ in 0..LOOKED.div_ceil(limit) {
-        let list = visit.get(format!("requests?{}", query(cursor.as_deref()))).await?;
-        let submitted = parts::items(&list).iter().filter(is_wanted).map(|request| {
-            let id = parts::text(&request["id"]);
-            visit.get(format!("events?object=request/{id}&kind=request.submitted&limit=1"))
+        let list = visit
+            .get::<List<Record<Request>>>(format!("requests?{}", query(cursor.as_deref())))
+            .await?;
+        let submitted = list.items.iter().filter(is_wanted).map(|request| {
+            let id = &request.id;
+            visit.get::<List<Event>>(format!(
+                "events?object=request/{id}&kind=request.submitted&limit=1"
+            ))
         });
         let submitted = futures::future::try_join_all(submitted).await?;
-        events.extend(submitted.iter().flat_map(|list| parts::items(list).iter().cloned()));
-        cursor = next(&list);
+        events.extend(submitted.iter().flat_map(|list| list.items.iter().cloned()));
+        cursor = list.next;
         if cursor.is_none() || events.len() >= limit {
             break;
         }
@@ -94,10 +101,10 @@ async fn part_of(
 /// The contracts whose newest classification has a class of diseases.
 async fn contracts_about(visit: &Visit, disease: &str) -> Result<BTreeSet<String>, Fault> {
     let mut is_about = BTreeMap::new();
-    let take = |event: &Value| {
-        let diseases = event["facts"]["diseases"].as_str().unwrap_or_default();
+    let take = |event: Event| {
+        let diseases = event.facts.text("diseases").unwrap_or_default();
         let has = diseases.split(' ').any(|name| name == disease);
-        is_about.entry(parts::text(&event["object"])).or_insert(has);
+        is_about.entry(event.object.to_string()).or_insert(has);
         true
     };
     visit.each("events?kind=contract.classified", take).await?;
@@ -105,26 +112,27 @@ async fn contracts_about(visit: &Visit, disease: &str) -> Result<BTreeSet<String
 }
 
 /// Whether a request is for the chosen purpose or a narrower one, and for the chosen data.
-fn asks_for(filters: &Filters, ask: &Value) -> bool {
-    let has = |list: &Value, name: &str| parts::items(list).iter().any(|it| it == name);
+fn asks_for(filters: &Filters, ask: &Ask) -> bool {
     let is_for = |purpose: &str| {
         let wanted = Purpose::ALL.iter().find(|known| known.name() == purpose);
-        let mut asked = Purpose::ALL.iter().filter(|known| has(&ask["purposes"], known.name()));
+        let mut asked = ask.purposes.iter();
         wanted.is_some_and(|wanted| asked.any(|asked| asked.is_within(*wanted)))
     };
     filters.get("purpose").is_none_or(is_for)
-        && filters.get("data").is_none_or(|class| has(&ask["classes"], class))
+        && filters
+            .get("data")
+            .is_none_or(|class| ask.classes.iter().any(|asked| asked.name() == class))
 }
 
 /// The events that nodes cause by themselves in every epoch. They would hide people's actions.
 const ROUTINE: [&str; 2] = ["committee.posted", "validators.chosen"];
 
-fn is_routine(event: &Value) -> bool {
-    event["kind"].as_str().is_some_and(|kind| ROUTINE.contains(&kind))
+fn is_routine(event: &Event) -> bool {
+    ROUTINE.contains(&event.kind.as_str())
 }
 
 /// The newest entries about what people do.
-pub(super) async fn newest(visit: &Visit, most: usize) -> Result<Vec<Value>, Fault> {
+pub(super) async fn newest(visit: &Visit, most: usize) -> Result<Vec<Event>, Fault> {
     let mut events = part_of(visit, &Filters::new(|_| None), None, 2 * most).await?.events;
     events.truncate(most);
     Ok(events)
@@ -144,7 +152,7 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
     let (shown, names, watches) = futures::try_join!(
         part_of(&visit, &filters, cursor, 50),
         Names::ask(&visit),
-        visit.allowed("alerts?limit=1"),
+        visit.allowed::<List<Alert>>("alerts?limit=1"),
     )?;
     let look = &*visit;
     let title = look.say("Trail", "审计轨迹");
@@ -197,7 +205,7 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
 }
 
 /// Entries of the trail, the newest first. A script adds new ones if there is a `source`.
-pub(crate) fn entries(look: &Look, events: &[Value], source: Option<&str>) -> Markup {
+pub(crate) fn entries(look: &Look, events: &[Event], source: Option<&str>) -> Markup {
     html! {
         @if source.is_some() {
             p .live role="status" data-waiting=(look.say("Live", "实时"))
@@ -219,12 +227,12 @@ fn kinds(filters: &str) -> String {
 }
 
 /// An entry of the trail.
-fn entry(look: &Look, event: &Value) -> Markup {
-    let id = parts::text(&event["id"]);
+fn entry(look: &Look, event: &Event) -> Markup {
+    let id = &event.id;
     html! {
         li data-id=(id) {
             a .when href={ "/events/" (id.replacen(':', "/", 1)) } {
-                (parts::time(&event["time_ms"]))
+                (parts::time(event.time_ms))
             }
             " "
             span { (sentence(look, event)) }
@@ -233,11 +241,11 @@ fn entry(look: &Look, event: &Value) -> Markup {
 }
 
 /// An event as a sentence: who, what, and why not.
-pub(super) fn sentence(look: &Look, event: &Value) -> Markup {
-    let kind = event["kind"].as_str().unwrap_or_default();
+pub(super) fn sentence(look: &Look, event: &Event) -> Markup {
+    let kind = event.kind.as_str();
     html! {
-        @if event["organisation"].is_string() {
-            @let organisation = parts::link("organisation", &event["organisation"]);
+        @if let Some(organisation) = &event.organisation {
+            @let organisation = parts::link("organisation", organisation);
             @if is_of_patient(kind) {
                 (look.say("a patient of ", "")) (organisation) (look.say("", " 的患者"))
             }
@@ -245,8 +253,8 @@ pub(super) fn sentence(look: &Look, event: &Value) -> Markup {
             ": "
         }
         (words::event(look, kind)) " "
-        @if let Some(object) = event["object"].as_str() { (parts::object(object)) }
-        @if let Some(reason) = event["facts"]["reason"].as_str()
+        (parts::object(&event.object.to_string()))
+        @if let Some(reason) = event.facts.text("reason")
             .filter(|reason| reason.contains('.')) {
             span .why { " " (words::reason(look, reason)) }
         }
@@ -267,7 +275,7 @@ async fn new(visit: Visit) -> Result<Response, Fault> {
         let (height, index) = id.split_once(':').unwrap_or((id, "0"));
         (height.parse().unwrap_or(0), index.parse().unwrap_or(0))
     };
-    let is_new = |event: &&Value| place(&parts::text(&event["id"])) > place(&after);
+    let is_new = |event: &&Event| place(&event.id) > place(&after);
     Ok(page::fragment(html! {
         @for event in shown.events.iter().filter(is_new) { (entry(&visit, event)) }
     }))
@@ -278,34 +286,31 @@ async fn event(
     Path((height, index)): Path<(String, String)>,
 ) -> Result<Response, Fault> {
     let resource = format!("events/{}/{}", part(&height), part(&index));
-    let event = visit.get(&resource).await?;
+    let event = visit.get::<Event>(&resource).await?;
     let look = &*visit;
-    let kind = event["kind"].as_str().unwrap_or_default();
+    let kind = event.kind.as_str();
     let title = words::event(look, kind).to_owned();
     Ok(visit.page(title.clone()).body(html! {
         h1 { (title) }
         (parts::facts([
             (look.say("Kind", "类型").to_owned(), html! { code { (kind) } }),
-            (look.say("Time", "时间").to_owned(), parts::time(&event["time_ms"])),
+            (look.say("Time", "时间").to_owned(), parts::time(event.time_ms)),
             (
                 look.say("Organisation", "机构").to_owned(),
-                parts::link("organisation", &event["organisation"])
+                parts::optional_link("organisation", event.organisation)
             ),
-            (look.say("Account", "账户").to_owned(), parts::link("account", &event["actor"])),
+            (look.say("Account", "账户").to_owned(), parts::optional_link("account", event.actor)),
             (
                 look.say("About", "对象").to_owned(),
-                html! { (parts::object(event["object"].as_str().unwrap_or_default())) }
+                parts::object(&event.object.to_string())
             ),
             (
                 look.say("Transaction", "交易").to_owned(),
-                parts::link("transaction", &event["transaction"])
+                parts::optional_link("transaction", event.transaction)
             ),
         ]))
         h2 { (look.say("Details", "详情")) }
-        (parts::facts(
-            event["facts"].as_object().into_iter().flatten()
-                .map(|(name, value)| (name.clone(), value_of(value)))
-        ))
+        (parts::recorded(&event.facts))
         (super::ledger::evidence(look, &format!("/api/v1/{resource}")))
     }))
 }
@@ -319,7 +324,8 @@ mod tests {
     #[test]
     fn a_patients_decision_is_not_the_hospitals() {
         let said = |kind: &str| {
-            let event = json!({ "kind": kind, "organisation": "hospital-1" });
+            let mut event = crate::visit::tests::event(1);
+            event.kind = kind.to_owned();
             sentence(&crate::visit::tests::look(), &event).into_string()
         };
         assert!(said("consent.withdrawn").starts_with("a patient of <a "));
@@ -328,7 +334,13 @@ mod tests {
 
     #[test]
     fn requests_are_found_by_purpose_and_data() {
-        let ask = json!({ "purposes": ["disease-research"], "classes": ["restricted"] });
+        let id = "ab".repeat(32);
+        let ask = json!({
+            "purposes": ["disease-research"], "classes": ["restricted"], "contract": id,
+            "revision": 1, "datasets": [id], "commercial": false, "undertakings": [],
+            "subject": "cohort", "query": id, "epsilon": 0,
+        });
+        let ask: Ask = serde_json::from_value(ask).unwrap();
         let found = |chosen: &[(&str, &'static str)]| {
             let value = |name: &str| chosen.iter().find(|(it, _)| *it == name).map(|(_, it)| *it);
             asks_for(&Filters::new(value), &ask)

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use chrono::{DateTime, SecondsFormat};
-use serde_json::Value;
+use medveil_protocol::Event;
 
 use super::{filters::Filters, part_of};
 use crate::{
@@ -49,23 +49,23 @@ fn head(visit: &Visit) -> String {
     format!("\u{feff}{}", line(&names.map(str::to_owned)))
 }
 
-fn cells(visit: &Visit, event: &Value) -> [String; 10] {
-    let kind = text(&event["kind"]);
-    let time = event["time_ms"].as_i64().and_then(DateTime::from_timestamp_millis);
-    let reason = event["facts"]["reason"].as_str().unwrap_or_default();
-    let facts = event["facts"].as_object().into_iter().flatten();
-    let facts: Vec<String> = facts.map(|(name, value)| format!("{name}={}", text(value))).collect();
+fn cells(visit: &Visit, event: &Event) -> [String; 10] {
+    let kind = &event.kind;
+    let time = i64::try_from(event.time_ms).ok().and_then(DateTime::from_timestamp_millis);
+    let reason = event.facts.text("reason").unwrap_or_default();
+    let facts = event.facts.iter();
+    let facts: Vec<String> = facts.map(|(name, value)| format!("{name}={value}")).collect();
     [
         time.map_or_else(String::new, |time| time.to_rfc3339_opts(SecondsFormat::Millis, true)),
         kind.clone(),
-        words::event(visit, &kind).to_owned(),
-        text(&event["organisation"]),
-        text(&event["actor"]),
-        text(&event["object"]),
+        words::event(visit, kind).to_owned(),
+        text(event.organisation),
+        text(event.actor),
+        event.object.to_string(),
         words::reason(visit, reason).to_owned(),
         facts.join("; "),
-        text(&event["transaction"]),
-        text(&event["id"]),
+        text(event.transaction),
+        event.id.clone(),
     ]
 }
 

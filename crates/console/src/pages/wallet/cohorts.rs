@@ -9,13 +9,21 @@ use std::collections::BTreeSet;
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    state::consent::{Answer, Consent, answer},
+    OrganisationId,
+    state::{
+        consent::{Answer, Consent, answer},
+        contract::Contract,
+        job::Job,
+        release::Release,
+        request::{Request, RequestStatus, Subject},
+    },
+    terms::ConsentMode,
     vocabulary::{Effect, Provision, Provisions},
 };
-use serde_json::Value;
+use medveil_protocol::{Block, List, Record};
 
 use super::{
-    Patient, consent,
+    Patient,
     phrases::{self, Names},
     uses::{Asked, number},
 };
@@ -79,7 +87,7 @@ pub(super) async fn section(
     let (look, mut sections) = (&**visit, Vec::new());
     for (kind, path) in [(Kind::Release, "studies"), (Kind::Job, "questions")] {
         let list = list(visit, patient, kind, None).await?;
-        if matches!(kind, Kind::Job) && parts::items(&list).is_empty() {
+        if matches!(kind, Kind::Job) && list.items.is_empty() {
             continue;
         }
         let (table, is_whole) = table(visit, patient, names, kind, &list, NEWEST).await?;
@@ -87,7 +95,7 @@ pub(super) async fn section(
             h2 { (kind.title(look)) }
             p { (kind.explained(look)) }
             (table)
-            @if !is_whole || !list["next"].is_null() {
+            @if !is_whole || list.next.is_some() {
                 p .links {
                     a href={ (patient.path()) "/" (path) } { (look.say("All of them", "查看全部")) }
                 }
@@ -118,14 +126,58 @@ async fn list(
     patient: &Patient,
     kind: Kind,
     cursor: Option<&str>,
-) -> Result<Value, Fault> {
+) -> Result<List<Cohort>, Fault> {
     let hospital = part(&patient.hospital);
     let cursor = cursor.map(|cursor| format!("&cursor={}", part(cursor))).unwrap_or_default();
-    let path = match kind {
-        Kind::Release => format!("releases?organisation={hospital}&limit={PAGE}{cursor}"),
-        Kind::Job => format!("members/{hospital}/jobs?limit={PAGE}{cursor}"),
-    };
-    visit.get(path).await
+    Ok(match kind {
+        Kind::Release => {
+            let path = format!("releases?organisation={hospital}&limit={PAGE}{cursor}");
+            let list: List<Record<Release>> = visit.get(path).await?;
+            List::new(list.items.into_iter().map(Cohort::released).collect(), list.next)
+        }
+        Kind::Job => {
+            let path = format!("members/{hospital}/jobs?limit={PAGE}{cursor}");
+            let list: List<Record<Job>> = visit.get(path).await?;
+            let cohort = |job| Cohort::queried(job, patient.value.organisation);
+            List::new(list.items.into_iter().map(cohort).collect(), list.next)
+        }
+    })
+}
+
+/// The patients behind a release or a job.
+struct Cohort {
+    /// The API path of the release or job.
+    resource: String,
+    request: String,
+    time_ms: Option<u64>,
+    /// The height at which consents were evaluated.
+    height: Option<u64>,
+    /// The patients of a release, or the hospitals of a job.
+    size: u64,
+}
+
+impl Cohort {
+    fn released(release: Record<Release>) -> Self {
+        Self {
+            resource: format!("releases/{}", release.id),
+            request: release.value.request.to_string(),
+            time_ms: release.created.map(|created| created.time_ms),
+            height: Some(release.value.figures.cohort_at),
+            size: release.value.figures.patients,
+        }
+    }
+
+    fn queried(job: Record<Job>, hospital: OrganisationId) -> Self {
+        // A hospital that has left the job selected its patients when it joined, or just before.
+        let joined = job.value.joined.get(&hospital).map(|joined| joined.cohort_at);
+        Self {
+            resource: format!("jobs/{}", job.id),
+            request: job.id,
+            time_ms: job.created.as_ref().map(|created| created.time_ms),
+            height: joined.or(job.created.map(|created| created.height)),
+            size: job.value.hospitals.len() as u64,
+        }
+    }
 }
 
 /// The table of a list with at most so many rows, and whether these are all.
@@ -134,53 +186,35 @@ async fn table(
     patient: &Patient,
     names: &Names,
     kind: Kind,
-    list: &Value,
+    list: &List<Cohort>,
     most: usize,
 ) -> Result<(Markup, bool), Fault> {
     let (look, mut rows, mut shown) = (&**visit, Vec::new(), BTreeSet::new());
-    let mut items = parts::items(list).iter();
+    let mut items = list.items.iter();
     while rows.len() < most
         && let Some(item) = items.next()
     {
-        let id = parts::text(&item["id"]);
         // A hospital joins a job once for each attempt.
-        if !shown.insert(id.clone()) {
+        if !shown.insert(&item.resource) {
             continue;
         }
-        let (request, resource) = match kind {
-            Kind::Release => (parts::text(&item["value"]["request"]), "releases"),
-            Kind::Job => (id.clone(), "jobs"),
-        };
-        let request = visit.allowed(format!("requests/{}", part(&request))).await?;
-        let request = &request.unwrap_or_default()["value"];
+        let request =
+            visit.allowed::<Record<Request>>(format!("requests/{}", part(&item.request))).await?;
+        let Some(Record { value: request, .. }) = &request else { continue };
         // Requests about one patient are among that patient's own uses, and hidden from others.
-        if request["ask"]["subject"] != "cohort" {
+        if request.ask.subject != Subject::Cohort {
             continue;
         }
-        let presence = match kind {
-            Kind::Release => presence(visit, patient, item, request).await?,
-            Kind::Job => {
-                // A hospital that has left the job took its patients when it joined, or just
-                // before.
-                let joined = &item["value"]["joined"][&patient.hospital]["cohort-at"];
-                let cohort_at = joined.as_u64().or(item["created"]["height"].as_u64());
-                presence_at(visit, patient, cohort_at, request).await?
-            }
-        };
-        let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-        let purposes = asked.purposes.iter().map(|it| phrases::purpose(look, *it));
+        let height = item.height.ok_or_else(|| unreadable(visit))?;
+        let presence = presence(visit, patient, height, request).await?;
+        let purposes = request.ask.purposes.iter().map(|it| phrases::purpose(look, *it));
         rows.push(vec![
-            parts::time(&item["created"]["time_ms"]),
-            html! { (names.say(look, request["organisation"].as_str().unwrap_or_default())) },
+            parts::time(item.time_ms),
+            html! { (names.say(look, request.organisation.as_str())) },
             html! { (phrases::join(look, purposes)) },
-            match kind {
-                Kind::Release => html! { (parts::count(&item["value"]["figures"]["patients"])) },
-                Kind::Job => {
-                    html! { (item["value"]["hospitals"].as_object().map_or(0, |it| it.len())) }
-                }
-            },
+            html! { (parts::number(item.size)) },
             in_it(look, presence),
-            super::proof(look, &format!("{resource}/{}", part(&id))),
+            super::proof(look, &item.resource),
         ]);
     }
     let size = match kind {
@@ -219,40 +253,33 @@ impl Presence {
     }
 }
 
-/// Applies the rule of `medveil_ledger::decision::is_in_cohort` to a version of a release.
+/// Applies the rule of `medveil_ledger::decision::is_in_cohort` to the consents at a height.
 pub(super) async fn presence(
     visit: &Visit,
     patient: &Patient,
-    release: &Value,
-    request: &Value,
+    cohort_at: u64,
+    request: &Request,
 ) -> Result<Presence, Fault> {
-    presence_at(visit, patient, release["value"]["figures"]["cohort-at"].as_u64(), request).await
-}
-
-/// Applies it to patients who were picked at a height.
-async fn presence_at(
-    visit: &Visit,
-    patient: &Patient,
-    cohort_at: Option<u64>,
-    request: &Value,
-) -> Result<Presence, Fault> {
-    let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-    let cohort_at = cohort_at.ok_or_else(|| unreadable(visit))?;
-    let block = visit.get(format!("blocks/{cohort_at}")).await?;
-    let from_ms = block["time_ms"].as_u64().ok_or_else(|| unreadable(visit))?;
-    let until_ms = request["status"]["granted"]["until-ms"].as_u64().unwrap_or(from_ms + 1);
-    let contract = visit.get(format!("contracts/{}", part(&asked.contract))).await?;
+    let asked = Asked::new(request);
+    let block = visit.get::<Block>(format!("blocks/{cohort_at}")).await?;
+    let from_ms = block.time_ms;
+    let until_ms = match &request.status {
+        RequestStatus::Granted(grant) => grant.until_ms,
+        _ => from_ms + 1,
+    };
+    let contract =
+        visit.get::<Record<Contract>>(format!("contracts/{}", request.ask.contract)).await?;
     let consents = in_force(visit, patient, cohort_at).await?;
     let used = asked.used(from_ms, until_ms);
-    let mode = &contract["value"]["terms"]["consent"];
+    let mode = &contract.value.terms.consent;
     Ok(match answer(&consents, &used) {
-        _ if mode.is_object() => Presence::Waived,
+        _ if matches!(mode, ConsentMode::Waiver { .. }) => Presence::Waived,
         Answer::Denied => Presence::Denied,
         Answer::Permitted => {
             let by = consents.iter().find(|one| answer([*one], &used) == Answer::Permitted);
             Presence::Permitted(by.map(|by| by.number))
         }
-        Answer::Silent if mode == "opt-out" => Presence::NotObjected,
+        Answer::Silent if *mode == ConsentMode::OptOut => Presence::NotObjected,
         Answer::Silent => Presence::NotPermitted,
     })
 }
@@ -292,8 +319,10 @@ pub(super) async fn in_force(
         let then = if given.versions == 1 {
             given.consent.clone()
         } else {
-            let then = visit.get(format!("consents/{}?at={height}", part(&given.id))).await?;
-            consent(&then["value"]).ok_or_else(|| unreadable(visit))?
+            let then = visit
+                .get::<Record<Consent>>(format!("consents/{}?at={height}", part(&given.id)))
+                .await?;
+            then.value
         };
         found.extend(Some(then).filter(|then| then.withdrawn.is_none()).and_then(widest));
     }

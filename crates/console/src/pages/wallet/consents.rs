@@ -12,11 +12,13 @@ use medveil_ledger::{
     Text,
     action::{ConsentNarrow, ConsentWithdraw},
     role::Role,
+    state::consent::Consent,
     vocabulary::{
         DataClass, DataClasses, Effect, Provision, Provisions, Purpose, Purposes, Recipients,
         provision::is_narrower,
     },
 };
+use medveil_protocol::Record;
 
 use super::{
     Given, Patient, back,
@@ -98,8 +100,9 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
 /// One consent, for those whom the trail leads to it.
 async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let resource = format!("consents/{}", crate::visit::part(&id));
-    let (found, names) = futures::try_join!(visit.get(&resource), Names::of(&visit))?;
-    let consent = super::consent(&found["value"]).ok_or_else(|| unreadable(&visit))?;
+    let (found, names) =
+        futures::try_join!(visit.get::<Record<Consent>>(&resource), Names::of(&visit))?;
+    let consent = &found.value;
     let look = &*visit;
     let title = look.say("A patient's decision", "患者的决定");
     let state = match consent.withdrawn {
@@ -117,13 +120,13 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
             (look.say("State", "状态").to_owned(), state),
             (
                 look.say("Patient", "患者").to_owned(),
-                parts::link("patient", &found["value"]["patient"])
+                parts::link("patient", &found.value.patient)
             ),
             (
                 look.say("Signed by", "签署者").to_owned(),
-                parts::link("account", &found["value"]["signed_by"])
+                parts::link("account", &found.value.signed_by)
             ),
-            (look.say("Changed", "更新时间").to_owned(), parts::time(&found["time_ms"])),
+            (look.say("Changed", "更新时间").to_owned(), parts::time(found.time_ms)),
         ]))
         (crate::pages::ledger::evidence(look, &resource))
     }))

@@ -4,6 +4,8 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use maud::{Markup, html};
+use medveil_ledger::state::tariff::Reward;
+use medveil_protocol::Earnings;
 
 use super::Patient;
 use crate::{
@@ -15,23 +17,24 @@ use crate::{
 pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, Fault> {
     let look = &**visit;
     let title = look.say("What my data have earned", "我的数据收益");
-    let found = match visit.allowed(format!("patients/{}/earnings", patient.handle)).await {
-        Ok(Some(found)) => found,
-        // Those who supervise may open a wallet, and may not see this.
-        Ok(None) => return Ok(html! {}),
-        // A patient must be able to withdraw while the custodian's file cannot be read.
-        Err(_) => {
-            let said = look.say("This cannot be read now.", "暂时无法读取。");
-            return Ok(html! { h2 { (title) } p .empty { (said) } });
-        }
-    };
+    let found =
+        match visit.allowed::<Earnings>(format!("patients/{}/earnings", patient.handle)).await {
+            Ok(Some(found)) => found,
+            // Those who supervise may open a wallet, and may not see this.
+            Ok(None) => return Ok(html! {}),
+            // A patient must be able to withdraw while the custodian's file cannot be read.
+            Err(_) => {
+                let said = look.say("This cannot be read now.", "暂时无法读取。");
+                return Ok(html! { h2 { (title) } p .empty { (said) } });
+            }
+        };
     let (mut rows, mut labels) = (Vec::new(), BTreeMap::new());
-    for item in parts::items(&found) {
-        let contract = parts::text(&item["contract"]);
+    for item in &found.items {
+        let contract = item.contract.to_string();
         if let Entry::Vacant(unknown) = labels.entry(contract.clone()) {
-            unknown.insert(label(visit, &item["contract"]).await?);
+            unknown.insert(label(visit, &contract).await?);
         }
-        let state = match (item["reward"] == "premium-discount", item["paid"] == true) {
+        let state = match (item.reward == Reward::PremiumDiscount, item.paid) {
             (true, _) => parts::mark(Tone::Good, look.say("voucher for a premium", "保费抵扣券")),
             (_, true) => parts::mark(
                 Tone::Good,
@@ -40,14 +43,14 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
             (_, false) => parts::mark(Tone::Waiting, look.say("to be paid", "待支付")),
         };
         rows.push(vec![
-            parts::day(&item["until_ms"]),
+            parts::day(item.until_ms),
             html! { a href={ "/contracts/" (part(&contract)) } { bdi { (labels[&contract]) } } },
-            html! { (yuan(&item["fen"])) },
+            html! { (yuan(item.fen)) },
             state,
-            html! { code { (parts::text(&item["reference"])) } },
+            html! { code { (item.reference) } },
         ]);
     }
-    let has_voucher = parts::items(&found).iter().any(|item| item["reward"] == "premium-discount");
+    let has_voucher = found.items.iter().any(|item| item.reward == Reward::PremiumDiscount);
     let columns = [
         (look.say("Settled", "结算日期"), false),
         (look.say("Contract", "合同"), false),
@@ -57,7 +60,7 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
     ];
     Ok(html! {
         h2 { (title) }
-        @if found["known"] != true {
+        @if !found.known {
             p .empty { (look.say(
                 "This site has no record of it. Only your hospital knows which releases you are \
                  in: open the wallet at its site.",
@@ -69,7 +72,7 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
             }
         } @else {
             p {
-                (look.say("In all: ", "累计：")) strong { (yuan(&found["fen"])) }
+                (look.say("In all: ", "累计：")) strong { (yuan(found.fen)) }
                 (look.say(
                     ". This list is not on the ledger. Your hospital keeps it.",
                     "。此明细不上链，由您的医院保管。"

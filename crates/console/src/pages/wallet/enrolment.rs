@@ -6,13 +6,15 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_ledger::{AccountId, PublicKey, SigningKey, Suite, action::PatientEnrol};
+use medveil_ledger::{
+    AccountId, PublicKey, SigningKey, Suite, action::PatientEnrol, state::patient::Patient,
+};
+use medveil_protocol::{Record, enrolment::Code};
 
 use super::phrases::Names;
 use crate::{
-    Console, enrolment_code,
+    Console,
     form::Form,
-    parts,
     signing::{self, key_file, messages, unreadable},
     visit::{Fault, Look, Visit},
     words,
@@ -105,16 +107,15 @@ struct Invitation {
 /// Finds what a code is for. The error is a text for the person who has typed it.
 async fn invitation(visit: &Visit, code: &str) -> Result<Result<Invitation, String>, Fault> {
     let look = &**visit;
-    let key = match enrolment_code::key(code) {
-        Ok(key) => key,
-        Err(fault) => return Ok(Err(look.text(&fault.say()).to_owned())),
+    let key = match code.parse::<Code>() {
+        Ok(code) => code.key(),
+        Err(fault) => return Ok(Err(look.text(&fault.advice()).to_owned())),
     };
-    let status = visit.get("status").await?;
-    let chain = status["chain_id"].as_str().and_then(|chain| chain.parse().ok());
-    let handle = AccountId::derive(chain.ok_or_else(|| unreadable(visit))?, &key.public());
+    let chain = visit.status().await?.chain_id.parse().map_err(|_| unreadable(visit))?;
+    let handle = AccountId::derive(chain, &key.public());
     // Nobody is signed in yet. The code's key can sign in until the code is used.
     let Some(invited) = visit.sign_in(&key).await? else {
-        let status = visit.get(format!("patients/{handle}")).await.err();
+        let status = visit.get::<Record<Patient>>(format!("patients/{handle}")).await.err();
         let wrong = match status.map(|fault| fault.problem.status) {
             None => look.say(
                 "This code has been used. If it was not you, tell the hospital at once: somebody \
@@ -135,8 +136,8 @@ async fn invitation(visit: &Visit, code: &str) -> Result<Result<Invitation, Stri
         };
         return Ok(Err(wrong.to_owned()));
     };
-    let found = invited.get(format!("patients/{handle}")).await?;
-    let hospital = parts::text(&found["value"]["organisation"]);
+    let found = invited.get::<Record<Patient>>(format!("patients/{handle}")).await?;
+    let hospital = found.value.organisation.to_string();
     Ok(Ok(Invitation { key, handle, hospital, invited }))
 }
 
@@ -214,9 +215,8 @@ async fn bind(visit: Visit, form: Form) -> Result<Response, Fault> {
     let Invitation { key, handle, invited, .. } = invitation;
     let answer = signing::act(&invited, &key, handle, PatientEnrol { wallet }).await;
     invited.sign_out().await;
-    let answer = answer?;
-    match answer["outcome"]["refused"]["name"].as_str() {
-        Some(reason) => Ok(page(&visit, typed, Some(words::reason(look, reason)))),
+    match answer? {
+        Some(refused) => Ok(page(&visit, typed, Some(words::reason(look, &refused.name)))),
         None => Ok(signing::leave(look, &format!("/wallet/{handle}"))),
     }
 }

@@ -250,8 +250,7 @@ pub(super) fn until(days: &str, now_ms: u64) -> Option<u64> {
 
 /// The ledger's time, in milliseconds since 1970.
 pub(super) async fn now(visit: &Visit) -> Result<u64, Fault> {
-    let status = visit.get("status").await?;
-    status["tip"]["time_ms"].as_u64().ok_or_else(|| unreadable(visit))
+    Ok(visit.tip().await?.1.time_ms)
 }
 
 /// Asks for the signature that gives a consent.
@@ -268,7 +267,7 @@ async fn grant(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<R
     let names = Names::of(&visit).await?;
     let look = &*visit;
     let said = sentence(look, &names, &provision);
-    let number = patient.value["consents"].as_u64().and_then(|given| u32::try_from(given + 1).ok());
+    let number = patient.value.consents.checked_add(1);
     let provisions = Provisions::new(vec![provision]).map_err(|_| unreadable(&visit))?;
     let asked = Asked {
         title: look.say("Sign your decision", "签署您的决定"),

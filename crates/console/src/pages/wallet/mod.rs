@@ -40,9 +40,13 @@ use maud::{Markup, html};
 use medveil_ledger::{
     AccountId, Text,
     action::{PatientObject, PatientReenrol},
-    state::consent::Consent,
+    state::{
+        account::Account,
+        consent::Consent,
+        patient::{self, Enrolment},
+    },
 };
-use serde_json::Value;
+use medveil_protocol::{Event, List, PatientConsents, Record};
 
 use self::phrases::Names;
 use super::{ledger, trail};
@@ -76,7 +80,7 @@ pub(super) fn routes() -> Router<Console> {
 struct Patient {
     handle: AccountId,
     hospital: String,
-    value: Value,
+    value: patient::Patient,
     /// The keys that sign for the patient.
     keys: Vec<String>,
     /// Every consent, the newest first.
@@ -96,24 +100,26 @@ impl Patient {
         const TITLE: Text = Text { en: "There is no such wallet", zh: "钱包不存在" };
         let unknown = || visit.fault(Problem::new(404, "patient.unknown", TITLE));
         let handle: AccountId = handle.parse().map_err(|_| unknown())?;
-        let found = visit.find(format!("patients/{handle}")).await?.ok_or_else(unknown)?;
-        let account = visit.get(format!("accounts/{handle}")).await?;
-        let list = visit.get(format!("patients/{handle}/consents")).await?;
-        let given = parts::items(&list).iter().map(Given::read).collect::<Option<_>>();
-        let mut consents: Vec<Given> = given.ok_or_else(|| unreadable(visit))?;
+        let found = visit
+            .find::<Record<patient::Patient>>(format!("patients/{handle}"))
+            .await?
+            .ok_or_else(unknown)?;
+        let account = visit.get::<Record<Account>>(format!("accounts/{handle}")).await?;
+        let list = visit.get::<PatientConsents>(format!("patients/{handle}/consents")).await?;
+        let mut consents: Vec<Given> = list.items.into_iter().map(Given::from).collect();
         consents.sort_by_key(|given| std::cmp::Reverse(given.consent.number));
-        let keys = account["value"]["keys"].as_object().into_iter().flatten();
+        let keys = account.value.keys.iter();
         Ok(Self {
             handle,
-            hospital: parts::text(&found["value"]["organisation"]),
-            keys: keys.map(|(key, _)| key.clone()).collect(),
-            value: found["value"].clone(),
+            hospital: found.value.organisation.to_string(),
+            keys: keys.map(|(key, _)| key.to_string()).collect(),
+            value: found.value,
             consents,
         })
     }
 
     fn is_enrolled(&self) -> bool {
-        self.value["enrolment"] == "enrolled"
+        self.value.enrolment == Enrolment::Enrolled
     }
 
     /// The path of the wallet's page.
@@ -123,19 +129,13 @@ impl Patient {
 
     /// The accounts that may sign for the patient: their own, and those of the guardians.
     fn signers(&self) -> Vec<AccountId> {
-        let guardians = parts::items(&self.value["guardians"]).iter();
-        let guardians = guardians.filter_map(|guardian| guardian.as_str()?.parse().ok());
-        std::iter::once(self.handle).chain(guardians).collect()
+        std::iter::once(self.handle).chain(self.value.guardians.iter().copied()).collect()
     }
 }
 
-impl Given {
-    fn read(item: &Value) -> Option<Self> {
-        Some(Self {
-            id: item["id"].as_str()?.to_owned(),
-            versions: item["versions"].as_u64().unwrap_or(1),
-            consent: consent(&item["value"])?,
-        })
+impl From<Record<Consent>> for Given {
+    fn from(record: Record<Consent>) -> Self {
+        Self { id: record.id, versions: record.versions, consent: record.value }
     }
 }
 
@@ -151,21 +151,6 @@ fn proof(look: &Look, resource: &str) -> Markup {
         a href={ "/" (resource) } { (look.say("Check", "核验")) } " · "
         a href={ "/evidence/" (resource) } download { (look.say("Save", "保存")) }
     }
-}
-
-/// The ledger's record of a consent. With it, pages can apply the ledger's own rules.
-fn consent(value: &Value) -> Option<Consent> {
-    let text = |field: &str| value[field].as_str();
-    Some(Consent {
-        patient: text("patient")?.parse().ok()?,
-        organisation: text("organisation")?.parse().ok()?,
-        number: value["number"].as_u64()?.try_into().ok()?,
-        provisions: serde_json::from_value(value["provisions"].clone()).ok()?,
-        form: text("form")?.parse().ok()?,
-        signed_by: text("signed_by")?.parse().ok()?,
-        since: value["since"].as_u64()?,
-        withdrawn: value["withdrawn"].as_u64(),
-    })
 }
 
 async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fault> {
@@ -195,7 +180,9 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
     let uses = uses::section(&visit, &patient, &names).await?;
     let cohorts = cohorts::section(&visit, &patient, &names).await?;
     let earnings = earnings::section(&visit, &patient).await?;
-    let log = visit.get(format!("events?about=account/{}&limit=50", patient.handle)).await?;
+    let log = visit
+        .get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle))
+        .await?;
     Ok(visit.page(title).script("wallet.js").body(html! {
         p .kicker { (look.say("My data at ", "我在")) (hospital) (look.say("", "的数据")) }
         h1 { (title) }
@@ -214,7 +201,7 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
                     "账本上与此钱包有关的全部记录"
                 ))
             }
-            (trail::entries(look, parts::items(&log), None))
+            (trail::entries(look, &log.items, None))
         }
         (ledger::evidence(look, &format!("/api/v1/patients/{}/consents", patient.handle)))
     }))
@@ -222,9 +209,8 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
 
 /// The warning that somebody has asked for another key, with the means to stop it.
 fn recovery(look: &Look, patient: &Patient) -> Markup {
-    let ready = &patient.value["recovery"]["ready_ms"];
     html! {
-        @if ready.is_u64() {
+        @if let Some(recovery) = &patient.value.recovery {
             section .panel.alarm role="alert" {
                 h2 { (look.say("Is somebody taking over your wallet?", "有人要接管您的钱包吗？")) }
                 p {
@@ -234,7 +220,7 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
                         "医院已申请更换此钱包的密钥，通常是因为手机丢失。如果这不是您的意愿，\
                          请在此时间之前阻止："
                     ))
-                    (parts::time(ready)) (look.say(".", "。"))
+                    (parts::time(recovery.ready_ms)) (look.say(".", "。"))
                 }
                 form method="post" action={ (patient.path()) "/object" } {
                     button .danger { (look.say("Stop it", "阻止更换")) }
@@ -301,7 +287,7 @@ async fn object(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
 /// Lets a guardian agree to the key that the hospital has asked for.
 async fn agree(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fault> {
     let patient = Patient::find(&visit, &handle).await?;
-    let wallet = patient.value["recovery"]["key"].as_str().and_then(|key| key.parse().ok());
+    let wallet = patient.value.recovery.as_ref().map(|recovery| recovery.key);
     let look = &*visit;
     let asked = Asked {
         title: look.say("Agree to another key", "同意更换密钥"),

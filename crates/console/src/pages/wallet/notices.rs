@@ -6,8 +6,11 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
-use medveil_ledger::vocabulary::DataClass;
-use serde_json::Value;
+use medveil_ledger::state::{
+    release::Release,
+    request::{Request, Subject},
+};
+use medveil_protocol::{Event, List, Record};
 
 use super::{
     Patient, cohorts,
@@ -31,12 +34,12 @@ pub(super) async fn section(
 ) -> Result<Markup, Fault> {
     let hospital = part(&patient.hospital);
     let path = format!("events?kind=incident.notified&organisation={hospital}&limit={NEWEST}");
-    let list = visit.get(path).await?;
+    let list = visit.get::<List<Event>>(path).await?;
     let look = &**visit;
     let (mut seen, mut notices) = (BTreeSet::new(), Vec::new());
-    for event in parts::items(&list) {
-        let release = event["facts"]["release"].as_str();
-        if !seen.insert((event["object"].as_str(), release)) {
+    for event in &list.items {
+        let release = event.facts.text("release");
+        if !seen.insert((event.object, release)) {
             continue;
         }
         let data = match release {
@@ -46,11 +49,11 @@ pub(super) async fn section(
                 "医院自己保存的记录可能受到影响。"
             )) }),
         };
-        let resource = format!("events/{}", parts::text(&event["id"]).replacen(':', "/", 1));
+        let resource = format!("events/{}", event.id.replacen(':', "/", 1));
         notices.extend(data.map(|data| {
             html! { p {
-                strong { (parts::time(&event["time_ms"])) } " "
-                (happened(look, event["facts"]["cause"].as_str().unwrap_or_default())) " "
+                strong { (parts::time(event.time_ms)) } " "
+                (happened(look, event.facts.text("cause").unwrap_or_default())) " "
                 (data) " " (super::proof(look, &resource))
             } }
         }));
@@ -80,14 +83,15 @@ async fn shared(
     id: &str,
 ) -> Result<Option<Markup>, Fault> {
     // A patient may not read a release about somebody else.
-    let Some(release) = visit.allowed(format!("releases/{}", part(id))).await? else {
+    let Some(release) = visit.allowed::<Record<Release>>(format!("releases/{}", part(id))).await?
+    else {
         return Ok(None);
     };
-    let request = parts::text(&release["value"]["request"]);
-    let request = visit.get(format!("requests/{}", part(&request))).await?;
-    let (request, look) = (&request["value"], &**visit);
-    let subject = &request["ask"]["subject"];
-    let whose = if subject == "cohort" {
+    let request = release.value.request;
+    let request = visit.get::<Record<Request>>(format!("requests/{request}")).await?;
+    let (request, look) = (&request.value, &**visit);
+    let subject = &request.ask.subject;
+    let whose = if *subject == Subject::Cohort {
         if !may_be_in_any(visit, patient, &release, request).await? {
             return Ok(None);
         }
@@ -95,15 +99,14 @@ async fn shared(
             "Data of many patients, perhaps yours too, given to ",
             "涉及多名患者的数据（可能包含您），接收方为",
         )
-    } else if subject["patient"]["patient"] == patient.handle.to_string() {
+    } else if matches!(subject, Subject::Patient { patient: id, .. } if *id == patient.handle) {
         look.say("Data of you alone, given to ", "涉及您本人的数据，接收方为")
     } else {
         return Ok(None);
     };
-    let classes: Vec<DataClass> =
-        serde_json::from_value(request["ask"]["classes"].clone()).unwrap_or_default();
+    let classes = &request.ask.classes;
     let classes = phrases::join(look, classes.iter().map(|class| phrases::class(look, *class)));
-    let recipient = names.say(look, request["organisation"].as_str().unwrap_or_default());
+    let recipient = names.say(look, request.organisation.as_str());
     Ok(Some(html! { (whose) (recipient) (look.say(": ", "：")) (classes) (look.say(".", "。")) }))
 }
 
@@ -112,17 +115,21 @@ async fn shared(
 async fn may_be_in_any(
     visit: &Visit,
     patient: &Patient,
-    release: &Value,
-    request: &Value,
+    release: &Record<Release>,
+    request: &Request,
 ) -> Result<bool, Fault> {
-    let latest = release["version"].as_u64().unwrap_or(1);
+    let latest = release.version;
     if latest > VERSIONS {
         return Ok(true);
     }
-    let id = parts::text(&release["id"]);
     for version in 1..=latest {
-        let then = visit.get(format!("releases/{}?version={version}", part(&id))).await?;
-        if cohorts::presence(visit, patient, &then, request).await?.is_possible() {
+        let then = visit
+            .get::<Record<Release>>(format!("releases/{}?version={version}", part(&release.id)))
+            .await?;
+        if cohorts::presence(visit, patient, then.value.figures.cohort_at, request)
+            .await?
+            .is_possible()
+        {
             return Ok(true);
         }
     }

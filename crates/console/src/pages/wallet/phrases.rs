@@ -7,25 +7,24 @@ use std::collections::BTreeMap;
 use chrono::{DateTime, Local, Utc};
 use medveil_ledger::{
     role::Role,
+    state::organisation::Organisation,
     vocabulary::{Commerce, DataClass, DataClasses, Effect, Provision, Purpose, Recipients},
 };
+use medveil_protocol::{List, Record};
 
-use crate::{
-    parts,
-    visit::{Fault, Language, Look, Visit},
-};
+use crate::visit::{Fault, Language, Look, Visit};
 
 /// The names of organisations, by their ids.
 pub(super) struct Names(BTreeMap<String, (String, String)>);
 
 impl Names {
     pub(super) async fn of(visit: &Visit) -> Result<Self, Fault> {
-        let members = visit.get("members?limit=500").await?;
-        let name = |member: &serde_json::Value| {
-            let value = &member["value"];
-            (parts::text(&member["id"]), (parts::text(&value["name"]), parts::text(&value["role"])))
+        let members = visit.get::<List<Record<Organisation>>>("members?limit=500").await?;
+        let name = |member: &Record<Organisation>| {
+            let value = &member.value;
+            (member.id.clone(), (value.name.to_string(), value.role.to_string()))
         };
-        Ok(Self(parts::items(&members).iter().map(name).collect()))
+        Ok(Self(members.items.iter().map(name).collect()))
     }
 
     /// The name of an organisation in the language of the page, or its id.
@@ -206,20 +205,11 @@ pub(super) fn capital(text: &str) -> String {
 /// The recipients of a provision: the names of roles and organisations on the ledger, and for
 /// people.
 pub(super) fn recipients(look: &Look, names: &Names, of: &Recipients) -> Vec<(String, String)> {
-    // `Recipients` shows its lists only as JSON.
-    let value = serde_json::to_value(of).unwrap_or_default();
-    let listed = |field: &str| -> Vec<String> {
-        value[field].as_array().into_iter().flatten().map(parts::text).collect()
-    };
-    let roles = listed("roles").into_iter().map(|name| {
-        let known = Role::ALL.iter().find(|known| known.name() == name);
-        let phrase = known.map_or_else(|| name.clone(), |known| role(look, *known).to_owned());
-        (name, phrase)
-    });
-    let organisations = listed("organisations").into_iter().map(|id| {
-        let name = names.say(look, &id).to_owned();
-        (id, name)
-    });
+    let roles = of.roles().iter().map(|known| (known.to_string(), role(look, *known).to_owned()));
+    let organisations = of
+        .organisations()
+        .iter()
+        .map(|id| (id.to_string(), names.say(look, id.as_str()).to_owned()));
     roles.chain(organisations).collect()
 }
 

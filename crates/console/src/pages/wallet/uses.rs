@@ -1,14 +1,20 @@
 //! The uses of one patient's data, with recipient, purpose and consent; and the refused requests.
 
 use maud::{Markup, html};
-use medveil_ledger::vocabulary::{Purpose, Use, provision::cover};
-use serde_json::Value;
+use medveil_ledger::{
+    Action,
+    state::request::Request,
+    vocabulary::{Purpose, Use, provision::cover},
+};
+use medveil_protocol::{Event, List, Record};
 
-use super::{Patient, cohorts::in_force, phrases, phrases::Names};
+use super::{
+    Patient,
+    cohorts::in_force,
+    phrases::{self, Names},
+};
 use crate::{
-    parts,
-    parts::Tone,
-    signing::unreadable,
+    parts::{self, Tone},
     visit::{Fault, Look, Visit, part},
     words,
 };
@@ -24,16 +30,18 @@ pub(super) async fn section(
     patient: &Patient,
     names: &Names,
 ) -> Result<Markup, Fault> {
-    let list = visit.get(format!("events?about=account/{}&limit=500", patient.handle)).await?;
-    let is_use = |event: &&Value| match event["kind"].as_str() {
-        Some("access.granted") => true,
-        Some("transaction.refused") => {
-            ATTEMPTS.iter().any(|action| event["facts"]["action"] == *action)
+    let list = visit
+        .get::<List<Event>>(format!("events?about=account/{}&limit=500", patient.handle))
+        .await?;
+    let is_use = |event: &&Event| match event.kind.as_str() {
+        "access.granted" => true,
+        "transaction.refused" => {
+            event.facts.text("action").is_some_and(|action| ATTEMPTS.contains(&action))
         }
         _ => false,
     };
     let mut rows = Vec::new();
-    for event in parts::items(&list).iter().filter(is_use).take(SHOWN) {
+    for event in list.items.iter().filter(is_use).take(SHOWN) {
         rows.push(row(visit, patient, names, event).await?);
     }
     let look = &**visit;
@@ -68,48 +76,51 @@ async fn row(
     visit: &Visit,
     patient: &Patient,
     names: &Names,
-    event: &Value,
+    event: &Event,
 ) -> Result<Vec<Markup>, Fault> {
     let look = &**visit;
-    let facts = &event["facts"];
-    let by = parts::text(&event["organisation"]);
-    let (purpose, what, why) = match event["kind"].as_str() {
-        Some("access.granted") => {
-            let id = parts::text(&facts["request"]);
-            let request = visit.get(format!("requests/{}", part(&id))).await?;
-            let why = basis(visit, patient, event, &request["value"]).await?;
+    let facts = &event.facts;
+    let by = parts::text(event.organisation);
+    let (ask, what, why) = match event.kind.as_str() {
+        "access.granted" => {
+            let id = parts::text(facts.get("request"));
+            let request = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
+            let why = basis(visit, patient, event, &request.value).await?;
             let seen = html! {
                 span {
                     (parts::mark(Tone::Plain, look.say("Seen", "已查看"))) " "
                     (look.say("could be seen until ", "可查看至 "))
-                    (parts::time(&facts["until_ms"]))
+                    (parts::time(facts.number("until_ms")))
                 }
             };
-            (request["value"]["ask"]["purposes"].clone(), seen, why)
+            (Some(request.value.ask), seen, why)
         }
         _ => {
-            let id = parts::text(&event["transaction"]);
-            let asked = visit.get(format!("transactions/{}", part(&id))).await?;
+            let asked = visit.transaction(parts::text(event.transaction)).await?;
+            let ask = match asked.and_then(|asked| asked.action.parse()) {
+                Some(Action::RequestSubmit(submit)) => Some(submit.ask),
+                _ => None,
+            };
             let refused =
                 parts::mark(Tone::Good, look.say("Refused, saw nothing", "已拒绝，未获取数据"));
-            let why = match facts["reason"].as_str().unwrap_or_default() {
+            let why = match facts.text("reason").unwrap_or_default() {
                 "decision.no_consent" => look.say("You had not permitted it.", "您当时没有授权。"),
                 "decision.denied" => look.say("You have forbidden it.", "您已禁止。"),
                 other => words::reason(look, other),
             };
-            (asked["action"]["ask"]["purposes"].clone(), refused, html! { (why) })
+            (ask, refused, html! { (why) })
         }
     };
-    let purposes: Vec<Purpose> = serde_json::from_value(purpose).unwrap_or_default();
+    let purposes = ask.iter().flat_map(|ask| ask.purposes.iter());
     // Only its transaction says of a refusal whose data were asked for.
-    let resource = match event["kind"] == "access.granted" {
-        true => format!("events/{}", parts::text(&event["id"]).replacen(':', "/", 1)),
-        false => format!("transactions/{}", parts::text(&event["transaction"])),
+    let resource = match event.kind == "access.granted" {
+        true => format!("events/{}", event.id.replacen(':', "/", 1)),
+        false => format!("transactions/{}", parts::text(event.transaction)),
     };
     Ok(vec![
-        parts::time(&event["time_ms"]),
+        parts::time(event.time_ms),
         html! { (names.say(look, &by)) },
-        html! { (phrases::join(look, purposes.iter().map(|it| phrases::purpose(look, *it)))) },
+        html! { (phrases::join(look, purposes.map(|it| phrases::purpose(look, *it)))) },
         what,
         why,
         super::proof(look, &resource),
@@ -120,13 +131,12 @@ async fn row(
 async fn basis(
     visit: &Visit,
     patient: &Patient,
-    event: &Value,
-    request: &Value,
+    event: &Event,
+    request: &Request,
 ) -> Result<Markup, Fault> {
-    let height = event["height"].as_u64().ok_or_else(|| unreadable(visit))?;
-    let asked = Asked::read(request).ok_or_else(|| unreadable(visit))?;
-    let from_ms = event["time_ms"].as_u64().unwrap_or_default();
-    let used = asked.used(from_ms, event["facts"]["until_ms"].as_u64().unwrap_or(from_ms));
+    let (height, asked) = (event.height, Asked::new(request));
+    let from_ms = event.time_ms;
+    let used = asked.used(from_ms, event.facts.number("until_ms").unwrap_or(from_ms));
     let then = in_force(visit, patient, height).await?;
     let permitting = then.iter().find(|consent| cover(&consent.provisions, &used));
     let look = &**visit;
@@ -137,7 +147,7 @@ async fn basis(
             }
             // Some contracts rest on the law instead. Then the contract says so.
             None => {
-                a href={ "/contracts/" (part(&asked.contract)) } {
+                a href={ "/contracts/" (request.ask.contract) } {
                     (look.say("no consent: see the contract", "无需授权：见合同"))
                 }
             }
@@ -152,8 +162,7 @@ pub(super) fn number(look: &Look, number: u32) -> String {
 
 /// The parts of a request that consents depend on.
 pub(super) struct Asked {
-    pub(super) contract: String,
-    pub(super) purposes: Vec<Purpose>,
+    purposes: Vec<Purpose>,
     recipient: medveil_ledger::OrganisationId,
     role: medveil_ledger::role::Role,
     classes: medveil_ledger::vocabulary::DataClasses,
@@ -161,16 +170,15 @@ pub(super) struct Asked {
 }
 
 impl Asked {
-    pub(super) fn read(request: &Value) -> Option<Self> {
-        let ask = &request["ask"];
-        Some(Self {
-            contract: ask["contract"].as_str()?.to_owned(),
-            purposes: serde_json::from_value(ask["purposes"].clone()).ok()?,
-            recipient: request["organisation"].as_str()?.parse().ok()?,
-            role: serde_json::from_value(request["role"].clone()).ok()?,
-            classes: serde_json::from_value(ask["classes"].clone()).ok()?,
-            commercial: ask["commercial"].as_bool()?,
-        })
+    pub(super) fn new(request: &Request) -> Self {
+        let ask = &request.ask;
+        Self {
+            purposes: ask.purposes.iter().copied().collect(),
+            recipient: request.organisation,
+            role: request.role,
+            classes: ask.classes.clone(),
+            commercial: ask.commercial,
+        }
     }
 
     /// The use in a term.

@@ -15,15 +15,16 @@ use medveil_ledger::action::{
     ContractSetStanding,
 };
 use medveil_ledger::answer_rules::AnswerRules;
-use medveil_ledger::state::contract::Standing;
+use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{Disease, Diseases};
 use medveil_ledger::{ContractId, Named as _, OrganisationId, Slug};
+use medveil_protocol::Record;
 use serde_json::{Value, json};
 
 use self::terms::TermsArgs;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
-use super::output::{self, get};
+use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -184,17 +185,16 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
         ContractCommand::List(args) => {
             let columns =
                 ["publisher", "label", "revision", "template", "standing", "awaiting", "id"];
-            output::list("contracts", args, &columns, console, |item| {
-                let value = &item["value"];
-                let awaiting = value["awaiting"].as_array().into_iter().flatten().map(output::text);
+            output::list("contracts", args, &columns, console, |item: &Record<Contract>| {
+                let value = &item.value;
                 vec![
-                    output::text(&value["organisation"]),
-                    output::text(&value["label"]),
-                    output::text(&value["revision"]),
-                    output::text(&value["terms"]["template"]),
-                    output::text(&value["standing"]),
-                    awaiting.collect::<Vec<_>>().join(" "),
-                    output::text(&item["id"]),
+                    value.organisation.to_string(),
+                    value.label.to_string(),
+                    value.revision.to_string(),
+                    value.terms.template.to_string(),
+                    value.standing.to_string(),
+                    output::join(&value.awaiting, " "),
+                    item.id.clone(),
                 ]
             })
         }
@@ -202,7 +202,7 @@ pub fn run(args: &ContractArgs, console: &Console) -> Result<(), Failure> {
             let client = node.client()?;
             let id = id(&client, *contract, console)?;
             let found = get(&client, &format!("/api/v1/contracts/{id}"), console)?;
-            if *json { console.json(&found) } else { show(found, console) }
+            if *json { console.json(&found) } else { show(&found, console) }
         }
         ContractCommand::Countersign { contract, revision, common } => {
             let signer = Signer::new(&common.sign, console)?;
@@ -253,17 +253,9 @@ impl Terms {
     /// # Errors
     /// The contract does not exist, or the node does not answer.
     pub fn of(client: &Client, contract: ContractId, console: &Console) -> Result<Self, Failure> {
-        let found = get(client, &format!("/api/v1/contracts/{contract}"), console)?;
-        let unreadable = |what: String| {
-            Failure::unusable(format!(
-                "{}: {what}",
-                console.text("the node's answer cannot be read", "节点的回答无法解读")
-            ))
-        };
-        let value = &found["value"];
-        let revision = value["revision"].as_u64().ok_or_else(|| unreadable("revision".into()))?;
-        let terms = serde_json::from_value(value["terms"].clone())
-            .map_err(|error| unreadable(error.to_string()))?;
+        let found =
+            get::<Record<Contract>>(client, &format!("/api/v1/contracts/{contract}"), console)?;
+        let Contract { revision, terms, .. } = found.value;
         Ok(Terms { revision, terms })
     }
 }
@@ -280,14 +272,16 @@ pub fn id(client: &Client, contract: IdOrLabel, console: &Console) -> Result<Con
 }
 
 /// Shows a contract. Its policy is printed as it was written.
-fn show(mut found: Value, console: &Console) -> Result<(), Failure> {
-    let policy = found["value"].as_object_mut().and_then(|contract| contract.remove("policy"));
-    let plan = found["value"]["terms"]["plan"].as_str().and_then(|plan| plan.parse().ok());
-    if let Some(rules) = plan.and_then(AnswerRules::of_plan) {
-        found["value"]["answers"] = json!(rules);
+fn show(found: &Value, console: &Console) -> Result<(), Failure> {
+    let mut contract = decode::<Record<Contract>>(found, console)?.value;
+    let policy = contract.policy.take();
+    let mut shown: Record<Value> = decode(found, console)?;
+    shown.value = json!(contract);
+    if let Some(rules) = AnswerRules::of_plan(contract.terms.plan) {
+        shown.value["answers"] = json!(rules);
     }
-    output::show(&found, console)?;
-    let Some(Value::String(policy)) = policy else { return Ok(()) };
+    output::show(&json!(shown), console)?;
+    let Some(policy) = policy else { return Ok(()) };
     console.print(console.text("  policy:", "  策略："))?;
     policy.lines().try_for_each(|line| console.print(format_args!("    {line}")))
 }
@@ -323,8 +317,11 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         policy::check(policy, console)?;
     }
     let contract = ContractId::derive(signer.chain(), publisher, args.label);
-    let revision = match signer.client().get(&format!("/api/v1/contracts/{contract}")) {
-        Ok(found) => found["value"]["revision"].as_u64().unwrap_or(0) + 1,
+    let revision = match signer
+        .client()
+        .get_as::<Record<Contract>>(&format!("/api/v1/contracts/{contract}"))
+    {
+        Ok(found) => found.value.revision + 1,
         Err(error) if error.is_not_found() => 1,
         Err(error) => return Err(error.failure(console)),
     };
@@ -336,9 +333,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     };
     let answer = signer.act(action, console)?;
     let found =
-        signer.client().get(&format!("/api/v1/contracts/{contract}")).unwrap_or(Value::Null);
+        signer.client().get_as::<Record<Contract>>(&format!("/api/v1/contracts/{contract}"));
     let awaiting: Vec<String> =
-        found["value"]["awaiting"].as_array().into_iter().flatten().map(output::text).collect();
+        found.iter().flat_map(|found| &found.value.awaiting).map(ToString::to_string).collect();
     let said = match (console.lang(), awaiting.is_empty()) {
         (Lang::En, true) => {
             format!("contract/{contract}, revision {revision} of `{}` ({template})", args.label)

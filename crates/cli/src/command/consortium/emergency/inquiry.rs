@@ -7,10 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_client::Client;
 use medveil_evidence::{Subject, Value as Record};
 use medveil_incidents::{Affected, Case, Dossier, Records};
+use medveil_ledger::state::dataset::Dataset;
+use medveil_ledger::state::proposal::Proposal;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::{
     AccessId, AccountId, Genesis, IncidentId, ObjectKind, ObjectRef, OrganisationId, ReleaseId,
 };
-use serde_json::{Value, json};
+use medveil_protocol::Event;
+use serde::de::DeserializeOwned;
 
 use super::super::evidence::error_text;
 use super::super::output::text;
@@ -100,32 +104,36 @@ impl<'a> Inquiry<'a> {
                 let id = AccountId(focus.id);
                 self.prove(format!("accounts/{id}"))?;
                 self.uses(&format!("account={id}&from={from}"), until)?;
-                let acts = self.list(&format!("events?account={id}&from={from}"), false)?;
-                note(&mut self.past, acts.iter().filter(|event| height(event) <= until));
+                let acts =
+                    self.list::<Event>(&format!("events?account={id}&from={from}"), false)?;
+                note(&mut self.past, acts.iter().filter(|event| event.height <= until));
             }
             (_, Some(name)) => {
                 // Whenever it got them, it may have had its copies still.
                 self.uses(&format!("organisation={name}"), until)?;
-                for item in self.list(&format!("releases?organisation={name}"), true)? {
-                    self.release(id_of(&item["id"])?, None)?;
+                for item in self.list::<medveil_protocol::Record<Release>>(
+                    &format!("releases?organisation={name}"),
+                    true,
+                )? {
+                    self.release(id_of(&item.id)?, None)?;
                 }
-                for item in self.list(&format!("datasets?organisation={name}"), true)? {
-                    self.need(format!("datasets/{}", text(&item["id"])))?;
+                for item in self.list::<medveil_protocol::Record<Dataset>>(
+                    &format!("datasets?organisation={name}"),
+                    true,
+                )? {
+                    self.need(format!("datasets/{}", item.id))?;
                 }
                 if since.is_some() {
-                    let acts =
-                        self.list(&format!("events?organisation={name}&from={from}"), false)?;
+                    let acts = self
+                        .list::<Event>(&format!("events?organisation={name}&from={from}"), false)?;
                     note(&mut self.past, &acts);
                 }
             }
             (ObjectKind::Contract, _) => {
                 self.prove(format!("contracts/{}", hex::encode(focus.id)))?;
                 let path = format!("events?kind=request.submitted&about={focus}");
-                for request in self.list(&path, true)? {
-                    self.accesses(
-                        &format!("about={}&from={from}", text(&request["object"])),
-                        until,
-                    )?;
+                for request in self.list::<Event>(&path, true)? {
+                    self.accesses(&format!("about={}&from={from}", request.object), until)?;
                 }
             }
             (ObjectKind::Custody, _) => self.custody_object(&hex::encode(focus.id))?,
@@ -138,12 +146,13 @@ impl<'a> Inquiry<'a> {
     fn uses(&mut self, filter: &str, until: u64) -> Result<(), Failure> {
         self.accesses(filter, until)?;
         let mut seen = BTreeSet::new();
-        let events = self.list(&format!("events?kind=custody.key-requested&{filter}"), true)?;
-        for event in events.iter().rev().filter(|event| height(event) <= until) {
+        let events =
+            self.list::<Event>(&format!("events?kind=custody.key-requested&{filter}"), true)?;
+        for event in events.iter().rev().filter(|event| event.height <= until) {
             note(&mut self.past, [event]);
-            let object = text(&event["object"]);
+            let object = event.object.to_string();
             if seen.insert(object.clone()) {
-                self.need(format!("key-requests/{}", text(&event["transaction"])))?;
+                self.need(format!("key-requests/{}", text(event.transaction)))?;
                 self.custody_object(object.trim_start_matches("custody/"))?;
             }
         }
@@ -152,12 +161,12 @@ impl<'a> Inquiry<'a> {
 
     fn accesses(&mut self, filter: &str, until: u64) -> Result<(), Failure> {
         let mut seen = BTreeSet::new();
-        let events = self.list(&format!("events?kind=access.granted&{filter}"), true)?;
-        for event in events.iter().rev().filter(|event| height(event) <= until) {
+        let events = self.list::<Event>(&format!("events?kind=access.granted&{filter}"), true)?;
+        for event in events.iter().rev().filter(|event| event.height <= until) {
             note(&mut self.past, [event]);
             // One access proves that a version got out.
-            if seen.insert((text(&event["facts"]["release"]), text(&event["facts"]["version"]))) {
-                self.access(id_of(&event["transaction"])?)?;
+            if seen.insert((event.facts.text("release"), event.facts.number("version"))) {
+                self.access(id_of(&text(event.transaction))?)?;
             }
         }
         Ok(())
@@ -178,12 +187,12 @@ impl<'a> Inquiry<'a> {
     /// An object in custody, and the release that it holds.
     fn custody_object(&mut self, id: &str) -> Result<(), Failure> {
         self.need(format!("custody/{id}"))?;
-        let found = self.records.latest(Subject::Custody(id_of(&json!(id))?));
+        let found = self.records.latest(Subject::Custody(id_of(id)?));
         let Some(Record::Custody(kept)) = found.map(|period| &period.value) else { return Ok(()) };
         let path = format!("releases?organisation={}", kept.organisation);
-        for item in self.list(&path, true)? {
-            if item["value"]["figures"]["custody"] == id {
-                self.release(id_of(&item["id"])?, None)?;
+        for item in self.list::<medveil_protocol::Record<Release>>(&path, true)? {
+            if text(item.value.figures.custody) == id {
+                self.release(id_of(&item.id)?, None)?;
             }
         }
         Ok(())
@@ -215,7 +224,7 @@ impl<'a> Inquiry<'a> {
             past.extend(request.map(|id| format!("object={}", ObjectRef::request(id))));
         }
         for filter in past {
-            let events = self.list(&format!("events?{filter}"), false)?;
+            let events = self.list::<Event>(&format!("events?{filter}"), false)?;
             note(&mut self.past, &events);
         }
         let incident = self.dossier.incident;
@@ -233,14 +242,14 @@ impl<'a> Inquiry<'a> {
                 .zip(case)
                 .map(|(about, case)| format!("object={about}&organisation={}", case.organisation)),
         );
-        for item in self.list("proposals", false)? {
-            let object = target(&item["value"]["measure"]);
+        for item in self.list::<medveil_protocol::Record<Proposal>>("proposals", false)? {
+            let object = target(&item.value.measure);
             if object == Some(focus) || (object.is_some() && object == liable) {
-                response.push(format!("object=proposal/{}", text(&item["id"])));
+                response.push(format!("object=proposal/{}", item.id));
             }
         }
         for filter in response {
-            let events = self.list(&format!("events?{filter}"), false)?;
+            let events = self.list::<Event>(&format!("events?{filter}"), false)?;
             note(&mut self.response, &events);
         }
         let (mut all, mut shown) = (BTreeSet::new(), BTreeSet::new());
@@ -268,7 +277,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// The items of a list, newest first. If a `vital` one is cut or hidden, more may be affected.
-    fn list(&mut self, path: &str, vital: bool) -> Result<Vec<Value>, Failure> {
+    fn list<T: DeserializeOwned>(&mut self, path: &str, vital: bool) -> Result<Vec<T>, Failure> {
         let limit = if vital { MAX_ITEMS } else { RECENT };
         let (items, more) =
             match pages(self.client, &format!("/api/v1/{path}"), limit, self.console) {
@@ -310,19 +319,15 @@ impl<'a> Inquiry<'a> {
 }
 
 /// Notes the transactions of events.
-fn note<'e>(acts: &mut Acts, events: impl IntoIterator<Item = &'e Value>) {
+fn note<'e>(acts: &mut Acts, events: impl IntoIterator<Item = &'e Event>) {
     for event in events {
-        let is_routine = ROUTINE.iter().any(|kind| event["kind"] == *kind);
-        if let Some(id) = event["transaction"].as_str().filter(|_| !is_routine) {
-            acts.insert((height(event), event["index"].as_u64().unwrap_or(0)), id.to_owned());
+        let is_routine = ROUTINE.iter().any(|kind| event.kind == *kind);
+        if let Some(id) = event.transaction.filter(|_| !is_routine) {
+            acts.insert((event.height, event.index.into()), id.to_string());
         }
     }
 }
 
-fn height(event: &Value) -> u64 {
-    event["height"].as_u64().unwrap_or(0)
-}
-
-fn id_of<T: std::str::FromStr<Err: std::fmt::Display>>(id: &Value) -> Result<T, Failure> {
-    text(id).parse().map_err(Failure::unusable)
+fn id_of<T: std::str::FromStr<Err: std::fmt::Display>>(id: &str) -> Result<T, Failure> {
+    id.parse().map_err(Failure::unusable)
 }

@@ -2,11 +2,15 @@
 
 use medveil_incidents::{Affected, Case, Emergency, Progress, Remedy, Step};
 use medveil_ledger::action::{CustodyRetire, IncidentNotify};
+use medveil_ledger::role::Capacity;
+use medveil_ledger::state::custody::Custody;
+use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::state::release::Release;
 use medveil_ledger::{Action, CustodyId, ObjectRef, OrganisationId};
-use serde_json::{Value, json};
+use medveil_protocol::{Event, Record};
 
-use super::super::output::text;
-use super::remedies::{again, number};
+use super::remedies::again;
 use super::responder::Responder;
 use crate::failure::Failure;
 
@@ -20,18 +24,22 @@ impl Responder<'_> {
             return Ok(());
         }
         for exposure in &affected.releases {
-            let release = self.get(&format!("releases/{}", exposure.release))?;
+            let release = self.get::<Record<Release>>(&format!("releases/{}", exposure.release))?;
             let object = ObjectRef::release(exposure.release);
-            let is_ended = self.find(&format!("destructions/{object}"))?.is_some();
+            let is_ended =
+                self.find::<Record<Destruction>>(&format!("destructions/{object}"))?.is_some();
             // A custodian numbers the versions in custody like those of the release.
             let exposed = exposure.versions.keys().max().copied();
-            match text(&release["value"]["figures"]["custody"]).parse() {
-                Ok(id) if !is_ended => self.retire(case, id, exposure.owner, exposed)?,
+            match release.value.figures.custody {
+                Some(id) if !is_ended => self.retire(case, id, exposure.owner, exposed)?,
                 _ => {}
             }
         }
         for (id, owner) in &affected.objects {
-            if self.find(&format!("destructions/{}", ObjectRef::custody(*id)))?.is_none() {
+            if self
+                .find::<Record<Destruction>>(&format!("destructions/{}", ObjectRef::custody(*id)))?
+                .is_none()
+            {
                 self.retire(case, *id, *owner, None)?;
             }
         }
@@ -47,19 +55,23 @@ impl Responder<'_> {
         exposed: Option<u64>,
     ) -> Result<(), Failure> {
         let object = ObjectRef::custody(id);
-        let kept = self.get(&format!("custody/{id}"))?;
-        let latest = number(&kept["version"]);
-        let retired = self.recent(&format!("events?kind=custody.retired&object={object}"))?;
-        let is_enough = |event: &&Value| match exposed {
-            Some(exposed) => number(&event["facts"]["version"]) >= exposed,
-            None => number(&event["time_ms"]) >= case.discovered_ms,
+        let kept = self.get::<Record<Custody>>(&format!("custody/{id}"))?;
+        let latest = kept.version;
+        let retired =
+            self.recent::<Event>(&format!("events?kind=custody.retired&object={object}"))?;
+        let is_enough = |event: &&Event| match exposed {
+            Some(exposed) => event.facts.number("version") >= Some(exposed),
+            None => event.time_ms >= case.discovered_ms,
         };
-        let retired = retired.iter().find(is_enough).map(|it| number(&it["facts"]["version"]));
+        let retired =
+            retired.iter().find(is_enough).and_then(|event| event.facts.number("version"));
         let version = retired.or(exposed).unwrap_or(latest);
         let step = |remedy, progress| Step::new(remedy, object, progress);
         if retired.is_some() {
             self.steps.push(step(Remedy::RetireKey, Progress::Before));
-        } else if (owner == self.organisation || self.is_regulator) && self.capacity != "staff" {
+        } else if (owner == self.organisation || self.is_regulator)
+            && self.capacity != Capacity::Staff
+        {
             self.take_later(Remedy::RetireKey, object, CustodyRetire { object: id, version })?;
         } else if latest <= version {
             let waits = step(Remedy::RetireKey, Progress::Waits).saying(
@@ -71,7 +83,7 @@ impl Responder<'_> {
         let waits = step(Remedy::Reseal, Progress::Waits);
         self.steps.push(if latest > version {
             step(Remedy::Reseal, Progress::Before)
-        } else if super::super::vault_reseal::is_release(&text(&kept["value"]["label"])) {
+        } else if super::super::vault_reseal::is_release(kept.value.label.as_str()) {
             waits.saying(
                 format!("for the custodian of {owner}, which does it by itself"),
                 format!("由 {owner} 的托管程序自动执行"),
@@ -96,11 +108,12 @@ impl Responder<'_> {
         if !affected.datasets.is_empty() || !affected.objects.is_empty() {
             releases.push(None);
         }
-        let given = self
-            .recent(&format!("events?kind=incident.notified&organisation={own}&object={about}"))?;
+        let given = self.recent::<Event>(&format!(
+            "events?kind=incident.notified&organisation={own}&object={about}"
+        ))?;
         for release in releases {
             let object = release.map_or(ObjectRef::organisation(own), ObjectRef::release);
-            if given.iter().any(|event| event["facts"]["release"] == json!(release)) {
+            if given.iter().any(|event| event.facts.parse("release") == release) {
                 self.steps.push(Step::new(Remedy::Notify, object, Progress::Before));
             } else {
                 self.take_later(Remedy::Notify, object, IncidentNotify { incident, release })?;
@@ -118,7 +131,7 @@ impl Responder<'_> {
     ) -> Result<(), Failure> {
         let action: Action = action.into();
         let needed = action.spec().edition();
-        if number(&self.get("parameters/current")?["value"]["rules"]) >= needed {
+        if self.get::<Record<Parameters>>("parameters/current")?.value.rules >= needed {
             return self.take(remedy, object, action).map(drop);
         }
         let step = Step::new(remedy, object, Progress::Waits)

@@ -7,16 +7,20 @@ use medveil_ledger::action::{
     AccountClose, AccountSetKeys, CertificateRevoke, ContractSetStanding, DestructionOrder,
 };
 use medveil_ledger::measure::{Cause, Freeze, Grounds, SuspendOrganisation};
-use medveil_ledger::state::account::KeySet;
-use medveil_ledger::state::contract::Standing;
-use medveil_ledger::state::destruction::DestructionCause;
+use medveil_ledger::role::Capacity;
+use medveil_ledger::state::account::{Account, KeySet};
+use medveil_ledger::state::certificate::Certificate;
+use medveil_ledger::state::contract::{Contract, Standing};
+use medveil_ledger::state::destruction::{Destruction, DestructionCause};
 use medveil_ledger::state::incident::IncidentCause;
-use medveil_ledger::{
-    AccountId, ContractId, ObjectRef, OrganisationId, PublicKey, ReleaseId, Suite,
-};
-use serde_json::{Value, json};
+use medveil_ledger::state::organisation::{Organisation, Status};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::state::proposal::{Outcome, Proposal};
+use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::Request;
+use medveil_ledger::{AccountId, ContractId, Measure, ObjectRef, OrganisationId, ReleaseId, Suite};
+use medveil_protocol::{Committee, Event, List, Record};
 
-use super::super::output::text;
 use super::responder::{Mode, Responder};
 use crate::failure::Failure;
 use crate::signer::Signer;
@@ -38,11 +42,11 @@ impl Responder<'_> {
 
     fn stolen_key(&mut self, case: &Case) -> Result<(), Failure> {
         let (object, id) = (case.object, AccountId(case.object.id));
-        let account = self.get(&format!("accounts/{id}"))?["value"].clone();
+        let account = self.get::<Record<Account>>(&format!("accounts/{id}"))?.value;
         self.open(case, IncidentCause::KeyFault, object)?;
         let is_own = id == self.signer.account();
-        let is_colleague = !is_own && self.administers(&account["organisation"]);
-        let capacity = text(&account["capacity"]);
+        let is_colleague = !is_own && self.administers(account.organisation);
+        let capacity = account.capacity;
         self.safe_from = self.replaced(case, &account)?.map(|(height, time_ms)| {
             let time = moment(time_ms);
             self.steps.push(Step::new(Remedy::ReplaceKeys, object, Progress::Before).saying(
@@ -54,20 +58,20 @@ impl Responder<'_> {
             ));
             height
         });
-        if !account["closed"].is_null() {
+        if account.closed.is_some() {
             self.steps.push(Step::new(Remedy::CloseAccount, object, Progress::Before));
         } else if self.safe_from.is_some() {
             // Nothing is left to do about the keys.
-        } else if (is_own && self.has_master_key && account["frozen"].is_null())
-            || (is_colleague && ["staff", "custodian"].contains(&capacity.as_str()))
+        } else if (is_own && self.has_master_key && account.frozen.is_none())
+            || (is_colleague && matches!(capacity, Capacity::Staff | Capacity::Custodian))
         {
             self.replace_keys(id, &account)?;
-        } else if is_colleague && capacity == "administrator" {
+        } else if is_colleague && capacity == Capacity::Administrator {
             // Its keys are replaced only by a vote. Until then the thief could close the other
             // administrators, and a freeze would leave the thief the organisation's vote.
             self.take(Remedy::CloseAccount, object, AccountClose { account: id })?;
         } else {
-            match account["frozen"].is_null() {
+            match account.frozen.is_none() {
                 true => self.freeze(Remedy::FreezeAccount, object, Cause::Compromise, case)?,
                 false => {
                     self.steps.push(Step::new(Remedy::FreezeAccount, object, Progress::Before))
@@ -75,29 +79,28 @@ impl Responder<'_> {
             }
             self.steps.push(others_replace(case, &account));
         }
-        self.hand_over(id, &capacity)?;
+        self.hand_over(id, capacity)?;
         self.revoke_certificates(id, &account, is_own || is_colleague)?;
         self.review(case)
     }
 
     /// The height and time at which the keys were replaced by somebody who is not the thief.
-    fn replaced(&self, case: &Case, account: &Value) -> Result<Option<(u64, u64)>, Failure> {
-        let key = self.papers.key(self.console)?.map(|key| key.public().to_string());
-        let has_ours = key.is_some_and(|key| !account["keys"][key].is_null());
-        let events = self.recent(&format!("events?object={}", case.object))?;
-        let is_change = |event: &&Value| {
-            ["account.keys-set", "account.reset"].contains(&text(&event["kind"]).as_str())
-        };
+    fn replaced(&self, case: &Case, account: &Account) -> Result<Option<(u64, u64)>, Failure> {
+        let key = self.papers.key(self.console)?.map(|key| key.public());
+        let has_ours = key.is_some_and(|key| account.keys.used_for(&key).is_some());
+        let events = self.recent::<Event>(&format!("events?object={}", case.object))?;
+        let is_change =
+            |event: &&Event| ["account.keys-set", "account.reset"].contains(&event.kind.as_str());
         let Some(last) = events.iter().find(is_change) else { return Ok(None) };
-        let (height, time_ms) = (number(&last["height"]), number(&last["time_ms"]));
+        let (height, time_ms) = (last.height, last.time_ms);
         // An account that changes its own keys may be the thief, unless the key is ours.
         let is_by_others =
-            last["kind"] == "account.reset" || last["actor"] != json!(AccountId(case.object.id));
+            last.kind == "account.reset" || last.actor != Some(AccountId(case.object.id));
         Ok((has_ours || (is_by_others && time_ms >= case.discovered_ms))
             .then_some((height, time_ms)))
     }
 
-    fn replace_keys(&mut self, id: AccountId, account: &Value) -> Result<(), Failure> {
+    fn replace_keys(&mut self, id: AccountId, account: &Account) -> Result<(), Failure> {
         let object = ObjectRef::account(id);
         if self.mode != Mode::Real {
             // No key is made for a trial, so there is none that could be taken for the real one.
@@ -106,15 +109,14 @@ impl Responder<'_> {
                 .take(Remedy::ReplaceKeys, object, AccountSetKeys { account: id, keys })
                 .map(drop);
         }
-        let old = account["keys"].as_object().into_iter().flatten();
-        let mut old = old.filter_map(|(key, _)| key.parse::<PublicKey>().ok());
+        let mut old = account.keys.iter().map(|(key, _)| key);
         let suite =
             if old.any(|key| key.suite() == Suite::Sm2) { Suite::Sm2 } else { Suite::Ed25519 };
         let key = self.papers.make_key(id, suite, self.console)?;
         let action = AccountSetKeys { account: id, keys: KeySet::of(key.public()) };
         let (step, answer) = self.sign(Remedy::ReplaceKeys, object, action)?;
         if step.progress == Progress::Done {
-            self.safe_from = answer["height"].as_u64();
+            self.safe_from = answer.and_then(|answer| answer.height());
             if id == self.signer.account() {
                 self.signer = Signer::of(self.client().clone(), self.signer.chain(), key, id);
             }
@@ -124,15 +126,16 @@ impl Responder<'_> {
     }
 
     /// A new key is handed over once it has signed something.
-    fn hand_over(&mut self, id: AccountId, capacity: &str) -> Result<(), Failure> {
+    fn hand_over(&mut self, id: AccountId, capacity: Capacity) -> Result<(), Failure> {
         let file = self.papers.key_file();
         let Some(safe_from) = self.safe_from.filter(|_| file.is_file()) else { return Ok(()) };
         let step = |progress| Step::new(Remedy::HandOverKey, ObjectRef::account(id), progress);
-        let newest = self.get(&format!("events?account={id}&limit=1"))?;
+        let newest = self.get::<List<Event>>(&format!("events?account={id}&limit=1"))?;
         let file = file.display();
-        self.steps.push(match (number(&newest["items"][0]["height"]) > safe_from, capacity) {
+        let has_signed = newest.items.first().is_some_and(|event| event.height > safe_from);
+        self.steps.push(match (has_signed, capacity) {
             (true, _) => step(Progress::Before),
-            (false, "custodian") => step(Progress::Waits).saying(
+            (false, Capacity::Custodian) => step(Progress::Waits).saying(
                 format!(
                     "for the operator: put {file} into the node's folder as keys/custodian.next.key"
                 ),
@@ -151,26 +154,24 @@ impl Responder<'_> {
     fn revoke_certificates(
         &mut self,
         id: AccountId,
-        account: &Value,
+        account: &Account,
         may: bool,
     ) -> Result<(), Failure> {
-        let organisation = text(&account["organisation"]);
-        let now = self.get(&format!("accounts/{id}"))?;
-        for item in self.recent(&format!("certificates?organisation={organisation}"))? {
-            let value = &item["value"];
+        let organisation = account.organisation;
+        let now = self.get::<Record<Account>>(&format!("accounts/{id}"))?;
+        for item in self
+            .recent::<Record<Certificate>>(&format!("certificates?organisation={organisation}"))?
+        {
+            let value = &item.value;
             // The certificate of a key that came after the theft is good.
-            let is_new =
-                self.safe_from.is_some() && !now["value"]["keys"][text(&value["key"])].is_null();
-            let (Ok(certificate), Ok(fingerprint)) =
-                (text(&item["id"]).parse(), text(&value["fingerprint"]).parse())
-            else {
-                continue;
-            };
-            if value["account"] != json!(id) || is_new {
+            let is_new = self.safe_from.is_some() && now.value.keys.used_for(&value.key).is_some();
+            let Ok(certificate) = item.id.parse() else { continue };
+            let fingerprint = value.fingerprint;
+            if value.account != id || is_new {
                 continue;
             }
             let (remedy, object) = (Remedy::RevokeCertificate, ObjectRef::certificate(certificate));
-            if !value["revoked"].is_null() {
+            if value.revoked.is_some() {
                 self.steps.push(Step::new(remedy, object, Progress::Before));
             } else if may && self.has_master_key {
                 let cause = Cause::Compromise;
@@ -190,10 +191,11 @@ impl Responder<'_> {
         let (id, from) = (AccountId(case.object.id), case.since_ms.unwrap_or(0));
         let mut count = 0;
         for kind in ["account.created", "account.keys-set"] {
-            let events = self.recent(&format!("events?account={id}&kind={kind}&from={from}"))?;
-            let is_suspect = |event: &&Value| {
-                event["object"] != json!(case.object)
-                    && self.safe_from.is_none_or(|safe| number(&event["height"]) <= safe)
+            let events =
+                self.recent::<Event>(&format!("events?account={id}&kind={kind}&from={from}"))?;
+            let is_suspect = |event: &&Event| {
+                event.object != case.object
+                    && self.safe_from.is_none_or(|safe| event.height <= safe)
             };
             count += events.iter().filter(is_suspect).count();
         }
@@ -216,22 +218,22 @@ impl Responder<'_> {
     fn breached_member(&mut self, case: &Case) -> Result<(), Failure> {
         let object = case.object;
         let organisation = object.as_organisation().ok_or_else(|| Failure::unusable(object))?;
-        let member = self.get(&format!("members/{organisation}"))?["value"].clone();
+        let member = self.get::<Record<Organisation>>(&format!("members/{organisation}"))?.value;
         // The ledger takes incidents about accounts, not about organisations.
         let account = self.first_account(organisation)?;
         self.open(case, IncidentCause::KeyFault, account)?;
         self.freeze_member(organisation, Cause::Compromise, case)?;
         let from = case.discovered_ms;
         let reinstated = format!("events?kind=organisation.reinstated&object={object}&from={from}");
-        if !self.recent(&reinstated)?.is_empty() {
+        if !self.recent::<Event>(&reinstated)?.is_empty() {
             let step = Step::new(Remedy::Suspend, object, Progress::Before);
             self.steps
                 .push(step.saying("the members have lifted it since", "此后已由成员表决解除"));
             return Ok(());
         }
-        let has_seat = self.voters.contains(&organisation.to_string());
-        let least = number(&self.get("parameters/current")?["value"]["min-validators"]);
-        if member["status"] != "active" {
+        let has_seat = self.voters.contains(&organisation);
+        let least = self.get::<Record<Parameters>>("parameters/current")?.value.min_validators;
+        if member.status != Status::Active {
             self.steps.push(Step::new(Remedy::Suspend, object, Progress::Before));
         } else if has_seat && self.voters.len() as u64 <= least {
             self.steps.push(Step::new(Remedy::Suspend, object, Progress::Waits).saying(
@@ -244,7 +246,7 @@ impl Responder<'_> {
             self.vote_for(Remedy::Suspend, object, measure, &again(case))?;
         }
         let committee = self.committee();
-        if has_seat || committee.contains(organisation.as_str()) {
+        if has_seat || committee.contains(&organisation) {
             self.steps.push(Step::new(Remedy::Reshare, object, Progress::Waits).saying(
                 "for the suspension and the end of its epoch; then the nodes do it by themselves",
                 "须待暂停生效且该纪元结束；届时各节点自动执行",
@@ -262,12 +264,11 @@ impl Responder<'_> {
         if let Some((.., id)) = accounts.iter().find(|(of, ..)| *of == organisation) {
             return Ok(ObjectRef::account(*id));
         }
-        let admitted = self.recent("proposals")?.into_iter().find_map(|item| {
-            let measure = &item["value"]["measure"];
-            let is_it = measure["type"] == "admit-organisation"
-                && measure["organisation"] == organisation.as_str()
-                && !item["value"]["outcome"]["enacted"].is_null();
-            text(&measure["administrators"][0]).parse::<PublicKey>().ok().filter(|_| is_it)
+        let admitted = self.recent::<Record<Proposal>>("proposals")?.into_iter().find_map(|item| {
+            let Measure::AdmitOrganisation(admit) = item.value.measure else { return None };
+            let is_admitted = admit.organisation == organisation
+                && matches!(item.value.outcome, Outcome::Enacted { .. });
+            admit.administrators.first().copied().filter(|_| is_admitted)
         });
         let id = admitted.map(|key| AccountId::derive(self.signer.chain(), &key));
         // Without one the ledger refuses the incident, and the remedies go on.
@@ -275,28 +276,22 @@ impl Responder<'_> {
     }
 
     /// The organisations that have shares of the committee's key; none if this node cannot tell.
-    fn committee(&self) -> BTreeSet<String> {
-        let committee = self.client().get("/api/v1/committee").unwrap_or_default();
-        committee["members"]
-            .as_object()
-            .into_iter()
-            .flatten()
-            .map(|(name, _)| name.clone())
-            .collect()
+    fn committee(&self) -> BTreeSet<OrganisationId> {
+        let committee = self.client().get_as::<Committee>("/api/v1/committee");
+        committee.map(|committee| committee.members.into_keys().collect()).unwrap_or_default()
     }
 
     fn leaked_release(&mut self, case: &Case, preserve: bool) -> Result<(), Failure> {
         let (object, id) = (case.object, ReleaseId(case.object.id));
-        let release = self.get(&format!("releases/{id}"))?["value"].clone();
-        let request =
-            self.get(&format!("requests/{}", text(&release["request"])))?["value"].clone();
-        let recipient: OrganisationId =
-            text(&request["organisation"]).parse().map_err(Failure::unusable)?;
+        let release = self.get::<Record<Release>>(&format!("releases/{id}"))?.value;
+        let request = self.get::<Record<Request>>(&format!("requests/{}", release.request))?.value;
+        let recipient = request.organisation;
         let is_recipient_s = case.leaked_by == Some(Holder::Recipient);
         if is_recipient_s {
-            let accesses = self.recent(&format!("events?kind=access.granted&about={object}"))?;
+            let accesses =
+                self.recent::<Event>(&format!("events?kind=access.granted&about={object}"))?;
             // The first one, which stays the same however many follow.
-            let first = accesses.last().and_then(|event| text(&event["object"]).parse().ok());
+            let first = accesses.last().map(|event| event.object);
             let first = first.ok_or_else(|| {
                 let message = self.console.text(
                     "the ledger shows this account no access of the recipient to the release: is \
@@ -310,10 +305,9 @@ impl Responder<'_> {
             self.open(case, IncidentCause::ReleaseFault, object)?;
         }
         if preserve || self.is_preserved(case)? {
-            let contract = text(&request["ask"]["contract"]).parse().map_err(Failure::unusable)?;
-            self.freeze_contract(contract, Cause::Leak, case)?;
+            self.freeze_contract(request.ask.contract, Cause::Leak, case)?;
         } else {
-            self.destroy(case, &release["organisation"], recipient)?;
+            self.destroy(case, release.organisation, recipient)?;
         }
         match is_recipient_s {
             true => self.freeze_member(recipient, Cause::Leak, case),
@@ -323,39 +317,39 @@ impl Responder<'_> {
 
     /// Whether an earlier run has kept the release. A forgotten `--keep` must not destroy evidence.
     fn is_preserved(&self, case: &Case) -> Result<bool, Failure> {
-        let ordered = self.find(&format!("destructions/{}", case.object))?.is_some();
+        let ordered =
+            self.find::<Record<Destruction>>(&format!("destructions/{}", case.object))?.is_some();
         Ok(!ordered && self.papers.forbids_destruction())
     }
 
     fn destroy(
         &mut self,
         case: &Case,
-        owner: &Value,
+        owner: OrganisationId,
         recipient: OrganisationId,
     ) -> Result<(), Failure> {
         let (object, remedy) = (case.object, Remedy::OrderDestruction);
         let path = format!("destructions/{object}");
-        let is_owner = owner == self.organisation.as_str();
-        if self.find(&path)?.is_some() {
+        let is_owner = owner == self.organisation;
+        if self.find::<Record<Destruction>>(&path)?.is_some() {
             self.steps.push(Step::new(remedy, object, Progress::Before));
-        } else if (is_owner || self.is_regulator) && self.capacity != "patient" {
+        } else if (is_owner || self.is_regulator) && self.capacity != Capacity::Patient {
             let cause =
                 if is_owner { DestructionCause::Owner } else { DestructionCause::Authority };
             self.take(remedy, object, DestructionOrder { object, cause })?;
         } else {
-            let owner = text(owner);
             let step = Step::new(remedy, object, Progress::Waits).saying(
                 format!("for {owner} or a regulator"),
                 format!("须由 {owner} 或监管机构下令"),
             );
             self.steps.push(step.then(again(case)));
         }
-        let Some(order) = self.find(&path)? else { return Ok(()) };
+        let Some(order) = self.find::<Record<Destruction>>(&path)? else { return Ok(()) };
         let mut silent = self.committee();
-        silent.extend([text(owner), recipient.to_string()]);
-        silent.retain(|member| order["value"]["attested"][member].is_null());
-        let silent: Vec<String> = silent.into_iter().collect();
-        let due = moment(number(&order["value"]["due_ms"]));
+        silent.extend([owner, recipient]);
+        silent.retain(|member| !order.value.attested.contains_key(member));
+        let silent: Vec<String> = silent.iter().map(ToString::to_string).collect();
+        let due = moment(order.value.due_ms);
         self.steps.push(match silent.is_empty() {
             true => Step::new(Remedy::Attest, object, Progress::Before),
             false => Step::new(Remedy::Attest, object, Progress::Waits)
@@ -370,18 +364,19 @@ impl Responder<'_> {
 
     fn faulty_contract(&mut self, case: &Case) -> Result<(), Failure> {
         let (object, id) = (case.object, ContractId(case.object.id));
-        let contract = self.get(&format!("contracts/{id}"))?["value"].clone();
+        let contract = self.get::<Record<Contract>>(&format!("contracts/{id}"))?.value;
         self.open(case, IncidentCause::ContractFault, object)?;
-        let published = self.recent(&format!("events?kind=contract.published&object={object}"))?;
-        let is_revised = number(&contract["revision"]) > 1
-            && published.first().is_some_and(|last| number(&last["time_ms"]) >= case.discovered_ms);
-        if is_revised || contract["standing"] == "closed" {
+        let published =
+            self.recent::<Event>(&format!("events?kind=contract.published&object={object}"))?;
+        let is_revised = contract.revision > 1
+            && published.first().is_some_and(|last| last.time_ms >= case.discovered_ms);
+        if is_revised || contract.standing == Standing::Closed {
             // A corrected contract that was opened again is not frozen by a later run.
             self.steps.push(Step::new(Remedy::CorrectContract, object, Progress::Before));
             return Ok(());
         }
         self.freeze_contract(id, Cause::Breach, case)?;
-        let publisher = text(&contract["organisation"]);
+        let publisher = contract.organisation;
         self.steps.push(Step::new(Remedy::CorrectContract, object, Progress::Waits).saying(
             format!(
                 "for {publisher}: `contract publish` and `contract reopen`, or `contract close`"
@@ -404,18 +399,17 @@ impl Responder<'_> {
         if self.mode == Mode::Real && case.emergency == Emergency::LeakedRelease {
             self.papers.forbid_destruction()?;
         }
-        let contract = self.get(&format!("contracts/{id}"))?["value"].clone();
-        let events = self.recent(&format!("events?object={object}"))?;
-        let voted = events.iter().find(|event| text(&event["kind"]).starts_with("freeze."));
-        let own = json!(self.organisation);
-        let is_party = contract["organisation"] == own
-            || contract["owners"].as_array().is_some_and(|owners| owners.contains(&own));
-        if contract["standing"] != "open"
-            || voted.is_some_and(|last| last["kind"] == "freeze.frozen")
+        let contract = self.get::<Record<Contract>>(&format!("contracts/{id}"))?.value;
+        let events = self.recent::<Event>(&format!("events?object={object}"))?;
+        let voted = events.iter().find(|event| event.kind.starts_with("freeze."));
+        let own = self.organisation;
+        let is_party = contract.organisation == own || contract.owners.contains(&own);
+        if contract.standing != Standing::Open
+            || voted.is_some_and(|last| last.kind == "freeze.frozen")
         {
             self.steps.push(Step::new(remedy, object, Progress::Before));
             Ok(())
-        } else if is_party && ["administrator", "staff"].contains(&self.capacity.as_str()) {
+        } else if is_party && matches!(self.capacity, Capacity::Administrator | Capacity::Staff) {
             let action = ContractSetStanding { contract: id, standing: Standing::Frozen };
             self.take(remedy, object, action).map(drop)
         } else {
@@ -430,8 +424,8 @@ impl Responder<'_> {
         case: &Case,
     ) -> Result<(), Failure> {
         let (object, remedy) = (ObjectRef::organisation(name), Remedy::FreezeOrganisation);
-        let member = self.get(&format!("members/{name}"))?;
-        if member["value"]["frozen"].is_null() && member["value"]["status"] == "active" {
+        let member = self.get::<Record<Organisation>>(&format!("members/{name}"))?;
+        if member.value.frozen.is_none() && member.value.status == Status::Active {
             return self.freeze(remedy, object, cause, case);
         }
         self.steps.push(Step::new(remedy, object, Progress::Before));
@@ -448,7 +442,7 @@ impl Responder<'_> {
     ) -> Result<(), Failure> {
         let from = case.discovered_ms;
         if !self
-            .recent(&format!("events?kind=freeze.unfrozen&object={object}&from={from}"))?
+            .recent::<Event>(&format!("events?kind=freeze.unfrozen&object={object}&from={from}"))?
             .is_empty()
         {
             let step = Step::new(remedy, object, Progress::Before);
@@ -463,11 +457,11 @@ impl Responder<'_> {
 }
 
 /// The step for keys that the signer may not replace.
-fn others_replace(case: &Case, account: &Value) -> Step {
+fn others_replace(case: &Case, account: &Account) -> Step {
     let step = Step::new(Remedy::ReplaceKeys, case.object, Progress::Waits);
-    let (id, organisation) = (AccountId(case.object.id), text(&account["organisation"]));
-    match text(&account["capacity"]).as_str() {
-        "staff" | "custodian" => step
+    let (id, organisation) = (AccountId(case.object.id), account.organisation);
+    match account.capacity {
+        Capacity::Staff | Capacity::Custodian => step
             .saying(
                 format!("for an administrator of {organisation}"),
                 format!("须由 {organisation} 的管理员办理"),
@@ -490,8 +484,4 @@ fn others_replace(case: &Case, account: &Value) -> Step {
 pub(super) fn again(case: &Case) -> String {
     let by = case.leaked_by.map(|by| format!(" --by {}", by.name())).unwrap_or_default();
     format!("medveil emergency {} {}{by}", case.emergency.name(), case.object)
-}
-
-pub(super) fn number(value: &Value) -> u64 {
-    value.as_u64().unwrap_or(0)
 }

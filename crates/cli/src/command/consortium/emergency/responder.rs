@@ -5,18 +5,24 @@
 use medveil_client::Client;
 use medveil_incidents::{Case, Progress, Remedy, Step};
 use medveil_ledger::action::{AuditNotarise, GovernancePropose, GovernanceVote, IncidentReport};
-use medveil_ledger::state::incident::IncidentCause;
+use medveil_ledger::role::{Capacity, KeyUse, Role};
+use medveil_ledger::state::account::Account;
+use medveil_ledger::state::incident::{Incident, IncidentCause};
+use medveil_ledger::state::organisation::Organisation;
+use medveil_ledger::state::proposal::{Outcome, Proposal};
 use medveil_ledger::state::trail;
+use medveil_ledger::state::validators::ValidatorSet;
 use medveil_ledger::{Action, Digest, IncidentId, Measure, ObjectRef, OrganisationId};
-use serde_json::{Value, json};
+use medveil_protocol::{Event, ProposalRecord, Record, Transaction};
+use serde::de::DeserializeOwned;
+use serde_json::json;
 
-use super::super::output::{get, text};
+use super::super::output::{find, get, text};
 use super::super::trail::pages;
 use super::papers::Papers;
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::node_failure::IntoFailure as _;
-use crate::signer::{Signer, refusal};
+use crate::signer::{Receipt, Signer, refusal};
 
 /// The number of newest incidents and proposals in which one for a case is looked for.
 pub(super) const RECENT: usize = 2000;
@@ -49,11 +55,11 @@ pub struct Responder<'a> {
     pub signed: usize,
     /// Of a stolen key: the height from which on the account is safe again.
     pub(super) safe_from: Option<u64>,
-    pub(super) capacity: String,
+    pub(super) capacity: Capacity,
     pub(super) has_master_key: bool,
     pub(super) is_regulator: bool,
     /// The organisations that have a seat.
-    pub(super) voters: Vec<String>,
+    pub(super) voters: Vec<OrganisationId>,
     pub(super) mode: Mode,
     pub(super) papers: &'a Papers,
     pub(super) console: &'a Console,
@@ -71,18 +77,18 @@ impl<'a> Responder<'a> {
         console: &'a Console,
     ) -> Result<Self, Failure> {
         let path = format!("/api/v1/accounts/{}", signer.account());
-        let use_of = |account: &Value, signer: &Signer| {
-            account["value"]["keys"][signer.public_key().to_string()].as_str().map(str::to_owned)
+        let use_of = |account: &Record<Account>, signer: &Signer| {
+            account.value.keys.used_for(&signer.public_key())
         };
         // An earlier run may have replaced the signer's own key.
         if let Some(key) = papers.key(console)? {
             let next = Signer::of(signer.client().clone(), signer.chain(), key, signer.account());
-            if next.client().get(&path).is_ok_and(|account| use_of(&account, &next).is_some()) {
+            if next.client().get_as(&path).is_ok_and(|account| use_of(&account, &next).is_some()) {
                 signer = next;
             }
         }
         let organisation = signer.state(console)?.organisation;
-        let account = get(signer.client(), &path, console)?;
+        let account = get::<Record<Account>>(signer.client(), &path, console)?;
         let Some(key_use) = use_of(&account, &signer) else {
             let message = console.text(
                 "the key that signs is none of the account's any more: ask an administrator",
@@ -90,19 +96,24 @@ impl<'a> Responder<'a> {
             );
             return Err(Failure::Refused(message.to_owned()));
         };
-        let member = get(signer.client(), &format!("/api/v1/members/{organisation}"), console)?;
-        let seats = get(signer.client(), "/api/v1/validators/current", console)?;
-        let seats = seats["value"]["validators"].as_array().into_iter().flatten();
+        let member = get::<Record<Organisation>>(
+            signer.client(),
+            &format!("/api/v1/members/{organisation}"),
+            console,
+        )?;
+        let seats =
+            get::<Record<ValidatorSet>>(signer.client(), "/api/v1/validators/current", console)?;
+        let seats = seats.value.validators.iter();
         Ok(Responder {
             organisation,
             steps: Vec::new(),
             incident: None,
             signed: 0,
             safe_from: None,
-            capacity: text(&account["value"]["capacity"]),
-            has_master_key: key_use == "master",
-            is_regulator: member["value"]["role"] == "regulator",
-            voters: seats.map(|seat| text(&seat["organisation"])).collect(),
+            capacity: account.value.capacity,
+            has_master_key: key_use == KeyUse::Master,
+            is_regulator: member.value.role == Role::Regulator,
+            voters: seats.map(|seat| seat.organisation).collect(),
             signer,
             mode,
             papers,
@@ -115,21 +126,17 @@ impl<'a> Responder<'a> {
     }
 
     /// Reads a path below `/api/v1/`.
-    pub(super) fn get(&self, path: &str) -> Result<Value, Failure> {
+    pub(super) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Failure> {
         get(self.client(), &format!("/api/v1/{path}"), self.console)
     }
 
     /// The same for what may not exist.
-    pub(super) fn find(&self, path: &str) -> Result<Option<Value>, Failure> {
-        match self.client().get(&format!("/api/v1/{path}")) {
-            Ok(found) => Ok(Some(found)),
-            Err(error) if error.is_not_found() => Ok(None),
-            Err(error) => Err(error.failure(self.console)),
-        }
+    pub(super) fn find<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>, Failure> {
+        find(self.client(), &format!("/api/v1/{path}"), self.console)
     }
 
     /// The newest items of a list; none if the account may not read it.
-    pub(super) fn recent(&self, path: &str) -> Result<Vec<Value>, Failure> {
+    pub(super) fn recent<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>, Failure> {
         match pages(self.client(), &format!("/api/v1/{path}"), RECENT, self.console) {
             Ok((items, _)) => Ok(items),
             Err(Failure::Refused(_)) => Ok(Vec::new()),
@@ -138,10 +145,10 @@ impl<'a> Responder<'a> {
     }
 
     /// Whether the signer administers this organisation, with a master key.
-    pub(super) fn administers(&self, organisation: &Value) -> bool {
-        self.capacity == "administrator"
+    pub(super) fn administers(&self, organisation: OrganisationId) -> bool {
+        self.capacity == Capacity::Administrator
             && self.has_master_key
-            && organisation == self.organisation.as_str()
+            && organisation == self.organisation
     }
 
     /// Takes a step, as the mode says. Also returns the ledger's answer, if it was asked.
@@ -152,11 +159,11 @@ impl<'a> Responder<'a> {
         remedy: Remedy,
         object: ObjectRef,
         action: impl Into<Action>,
-    ) -> Result<(Step, Value), Failure> {
+    ) -> Result<(Step, Option<Receipt>), Failure> {
         let action: Action = action.into();
         let (action, progress) = match (self.mode, action) {
             (Mode::Look, _) => {
-                return Ok((Step::new(remedy, object, Progress::Would), Value::Null));
+                return Ok((Step::new(remedy, object, Progress::Would), None));
             }
             (Mode::Real, action) => (action, Progress::Done),
             (Mode::Marked(drill), Action::AuditNotarise(note)) if note.object == drill => {
@@ -174,7 +181,7 @@ impl<'a> Responder<'a> {
             Some(reason) => Step::new(remedy, object, Progress::Refused).saying(&reason, &reason),
             None => Step::new(remedy, object, progress),
         };
-        Ok((step, answer))
+        Ok((step, Some(answer)))
     }
 
     /// Takes a step and records it.
@@ -209,14 +216,15 @@ impl<'a> Responder<'a> {
             self.take(Remedy::NoteCase, drill, drill_note(drill, details))?;
             return self.take(Remedy::OpenIncident, object, report).map(drop);
         }
-        if self.capacity == "patient" {
+        if self.capacity == Capacity::Patient {
             let step = Step::new(Remedy::OpenIncident, object, Progress::Waits);
             self.steps.push(step.saying("for the hospital", "须由医院办理"));
             return Ok(());
         }
         let Some((id, found)) = self.earlier(case, cause, object)? else {
             let (mut step, answer) = self.sign(Remedy::OpenIncident, object, report)?;
-            self.incident = text(&answer["id"]).parse().ok().filter(|_| step.progress.is_done());
+            self.incident =
+                answer.map(|answer| IncidentId(answer.id.0)).filter(|_| step.progress.is_done());
             step.object = self.incident.map_or(object, ObjectRef::incident);
             self.steps.push(step);
             return Ok(());
@@ -225,9 +233,9 @@ impl<'a> Responder<'a> {
         let object = ObjectRef::incident(id);
         self.steps.push(Step::new(Remedy::OpenIncident, object, Progress::Before));
         let own = self.organisation;
-        let notes = self.recent(&format!("events?organisation={own}&object={object}"))?;
-        let digest = json!(details);
-        if found["details"] != digest && notes.iter().all(|note| note["facts"]["details"] != digest)
+        let notes = self.recent::<Event>(&format!("events?organisation={own}&object={object}"))?;
+        if found.details != details
+            && notes.iter().all(|note| note.facts.parse("details") != Some(details))
         {
             let (step, reason) = (trail::Step::Incident, trail::Reason::Emergency);
             self.take(Remedy::NoteCase, object, AuditNotarise { object, step, reason, details })?;
@@ -241,12 +249,13 @@ impl<'a> Responder<'a> {
         case: &Case,
         cause: IncidentCause,
         object: ObjectRef,
-    ) -> Result<Option<(IncidentId, Value)>, Failure> {
+    ) -> Result<Option<(IncidentId, Incident)>, Failure> {
         let from = case.discovered_ms.saturating_sub(JOINS_MS);
-        let found = self.recent(&format!("incidents?from={from}"))?.into_iter().find(|item| {
-            item["value"]["cause"] == cause.name() && item["value"]["object"] == json!(object)
-        });
-        Ok(found.and_then(|item| Some((text(&item["id"]).parse().ok()?, item["value"].clone()))))
+        let found = self
+            .recent::<Record<Incident>>(&format!("incidents?from={from}"))?
+            .into_iter()
+            .find(|item| item.value.cause == cause && item.value.object == object);
+        Ok(found.and_then(|item| Some((item.id.parse().ok()?, item.value))))
     }
 
     /// Puts a measure to the vote, or votes for it if another member has. `again` is the command
@@ -259,14 +268,11 @@ impl<'a> Responder<'a> {
         again: &str,
     ) -> Result<(), Failure> {
         let measure: Measure = measure.into();
-        let own = json!(self.organisation);
-        let may_vote = self.administers(&own) && self.voters.contains(&text(&own));
+        let own = self.organisation;
+        let may_vote = self.administers(own) && self.voters.contains(&own);
         let open = self.proposal(measure.name(), object)?;
-        let has_voted = open.as_ref().is_some_and(|open| {
-            let mut votes = open["value"]["votes"].as_array().into_iter().flatten();
-            votes.any(|vote| vote["organisation"] == own)
-        });
-        let mut number: Option<u64> = open.and_then(|open| text(&open["id"]).parse().ok());
+        let has_voted = open.as_ref().is_some_and(|open| open.value.ballot(own).is_some());
+        let mut number: Option<u64> = open.and_then(|open| open.id.parse().ok());
         if may_vote && !has_voted {
             let action: Action = match number {
                 Some(proposal) => GovernanceVote { proposal, approve: true }.into(),
@@ -283,8 +289,8 @@ impl<'a> Responder<'a> {
                 });
                 return Ok(());
             }
-            if number.is_none() {
-                let proposed = self.get(&format!("transactions/{}", text(&answer["id"])))?;
+            if let (None, Some(answer)) = (number, answer) {
+                let proposed = self.get::<Transaction>(&format!("transactions/{}", answer.id))?;
                 number = super::super::governance::number_of(&proposed);
             }
         }
@@ -302,15 +308,19 @@ impl<'a> Responder<'a> {
     }
 
     /// The open proposal of this measure about this object.
-    fn proposal(&self, measure: &str, object: ObjectRef) -> Result<Option<Value>, Failure> {
-        for item in self.recent("proposals")? {
-            let value = &item["value"];
-            if value["outcome"] == "open"
-                && value["measure"]["type"] == measure
-                && target(&value["measure"]) == Some(object)
+    fn proposal(
+        &self,
+        measure: &str,
+        object: ObjectRef,
+    ) -> Result<Option<ProposalRecord>, Failure> {
+        for item in self.recent::<Record<Proposal>>("proposals")? {
+            let value = &item.value;
+            if value.outcome == Outcome::Open
+                && value.measure.name() == measure
+                && target(&value.measure) == Some(object)
             {
-                let found = self.get(&format!("proposals/{}", text(&item["id"])))?;
-                if found["status"] == "open" {
+                let found = self.get::<ProposalRecord>(&format!("proposals/{}", item.id))?;
+                if found.extra.status == "open" {
                     return Ok(Some(found));
                 }
             }
@@ -321,8 +331,8 @@ impl<'a> Responder<'a> {
     /// The step with the state of its proposal.
     fn tally(&self, step: Step, number: u64) -> Result<Step, Failure> {
         let step = Step { proposal: Some(number), ..step };
-        let found = self.get(&format!("proposals/{number}"))?;
-        match text(&found["status"]).as_str() {
+        let found = self.get::<ProposalRecord>(&format!("proposals/{number}"))?;
+        match found.extra.status.as_str() {
             "open" => {}
             "enacted" => return Ok(Step { progress: Progress::Done, ..step }),
             status => {
@@ -332,13 +342,13 @@ impl<'a> Responder<'a> {
                 ));
             }
         }
-        let votes = found["value"]["votes"].as_array().cloned().unwrap_or_default();
-        let approvals = votes.iter().filter(|vote| vote["approve"] == true).count();
-        let silent = |voter: &&String| votes.iter().all(|vote| vote["organisation"] != **voter);
-        let silent: Vec<&str> = self.voters.iter().filter(silent).map(String::as_str).collect();
-        let counted =
-            self.recent(&format!("events?kind=governance.voted&object=proposal/{number}"))?;
-        let needed = counted.first().map_or("?".to_owned(), |last| text(&last["facts"]["needed"]));
+        let votes = &found.value.votes;
+        let approvals = votes.iter().filter(|vote| vote.approve).count();
+        let silent = self.voters.iter().filter(|voter| found.value.ballot(**voter).is_none());
+        let silent: Vec<String> = silent.map(ToString::to_string).collect();
+        let counted = self
+            .recent::<Event>(&format!("events?kind=governance.voted&object=proposal/{number}"))?;
+        let needed = counted.first().map_or("?".to_owned(), |last| text(last.facts.get("needed")));
         let (en, zh) = (silent.join(", "), silent.join("、"));
         let step = step.saying(
             format!(
@@ -361,8 +371,17 @@ pub fn drill_note(drill: ObjectRef, details: Digest) -> AuditNotarise {
 }
 
 /// The object that a measure is about.
-pub(super) fn target(measure: &Value) -> Option<ObjectRef> {
-    let named = |kind: &str| measure[kind].as_str().map(|id| format!("{kind}/{id}"));
-    let object = measure["object"].as_str().map(str::to_owned);
-    object.or_else(|| named("organisation")).or_else(|| named("account"))?.parse().ok()
+pub(super) fn target(measure: &Measure) -> Option<ObjectRef> {
+    Some(match measure {
+        Measure::Freeze(freeze) => freeze.object,
+        Measure::Unfreeze(unfreeze) => unfreeze.object,
+        Measure::AdmitOrganisation(admit) => ObjectRef::organisation(admit.organisation),
+        Measure::SuspendOrganisation(suspend) => ObjectRef::organisation(suspend.organisation),
+        Measure::ReinstateOrganisation(back) => ObjectRef::organisation(back.organisation),
+        Measure::RemoveOrganisation(remove) => ObjectRef::organisation(remove.organisation),
+        Measure::SeatValidator(seat) => ObjectRef::organisation(seat.organisation),
+        Measure::UnseatValidator(unseat) => ObjectRef::organisation(unseat.organisation),
+        Measure::ResetAccount(reset) => ObjectRef::account(reset.account),
+        _ => return None,
+    })
 }

@@ -10,12 +10,14 @@ use medveil_custodian::joint::{Parcel, ParcelError};
 use medveil_deid::report::html::say;
 use medveil_ledger::RequestId;
 use medveil_ledger::answer_rules::Circumstance;
-use medveil_ledger::state::job::Answered;
-use serde_json::{Value, json};
+use medveil_ledger::state::job::{Answered, Job, JobEnd};
+use medveil_ledger::state::request::Request;
+use medveil_protocol::Record;
+use serde_json::json;
 
 use super::super::arguments::parse_span;
-use super::super::output::{self, get};
-use super::super::request::{reason, status};
+use super::super::output::get;
+use super::super::request::reason;
 use super::super::secret_file;
 use super::submit::secret_of;
 use super::{SECRET, in_words, names, stage};
@@ -60,15 +62,23 @@ pub(super) fn run(args: &FetchJobArgs, console: &Console) -> Result<(), Failure>
     let within = Duration::from_millis(args.wait.unwrap_or(0));
     let found = answered(&client, id, within, console)?;
     fetch(&client, &found, &secret, &args.out, args.overwrite, console)?;
-    let job = &found["value"];
+    let job = &found.value;
     if args.json {
         return console.json(&json!({
-            "job": id, "out": args.out, "height": found["height"], "rounds": job["round"],
-            "hospitals": names(&job["hospitals"]), "dropped": job["dropped"],
-            "output": job["end"]["answered"]["output"],
+            "job": id, "out": args.out, "height": found.height, "rounds": job.round,
+            "hospitals": names(&job.hospitals), "dropped": job.dropped,
+            "output": recorded(job, console)?.output,
         }));
     }
     console.print(format_args!("{}: {}", args.out.display(), in_words(job, console)))
+}
+
+/// The ledger's record of a job's answer.
+fn recorded<'a>(job: &'a Job, console: &Console) -> Result<&'a Answered, Failure> {
+    match &job.end {
+        Some(JobEnd::Answered(answered)) => Ok(answered),
+        _ => Err(Failure::unusable(in_words(job, console))),
+    }
 }
 
 /// Waits for the answer of a job. Returns its record as the node shows it.
@@ -80,14 +90,14 @@ pub fn answered(
     id: RequestId,
     within: Duration,
     console: &Console,
-) -> Result<Value, Failure> {
+) -> Result<Record<Job>, Failure> {
     let start = Instant::now();
     loop {
         // The request is read first, since it ends with the answer.
-        let request = get(client, &format!("/api/v1/requests/{id}"), console)?;
-        let found = get(client, &format!("/api/v1/jobs/{id}"), console)?;
-        let (decision, job) = (&request["value"]["status"], &found["value"]);
-        let why = match (stage(job), status(decision)) {
+        let request = get::<Record<Request>>(client, &format!("/api/v1/requests/{id}"), console)?;
+        let found = get::<Record<Job>>(client, &format!("/api/v1/jobs/{id}"), console)?;
+        let (decision, job) = (&request.value.status, &found.value);
+        let why = match (stage(job), decision.name()) {
             ("answered", _) => return Ok(found),
             ("failed", _) => in_words(job, console),
             (_, "pending" | "granted") if start.elapsed() < within => {
@@ -110,18 +120,17 @@ pub fn answered(
 /// The combiner does not hand it out, it is not the recorded one, or the folder cannot be written.
 pub fn fetch(
     client: &Client,
-    found: &Value,
+    found: &Record<Job>,
     secret: &Path,
     out: &Path,
     overwrite: bool,
     console: &Console,
 ) -> Result<Parcel, Failure> {
-    let id: RequestId = output::text(&found["id"]).parse().map_err(Failure::unusable)?;
-    let recorded: Answered = serde_json::from_value(found["value"]["end"]["answered"].clone())
-        .map_err(Failure::unusable)?;
+    let id: RequestId = found.id.parse().map_err(Failure::unusable)?;
+    let recorded = recorded(&found.value, console)?;
     let sealed = client.get_bytes(&format!("/api/v1/jobs/{id}/answer"));
     let sealed = sealed.map_err(|error| error.failure(console))?;
-    let parcel = Parcel::open(&sealed, id, &recorded, &secret_file::read(secret, SECRET)?);
+    let parcel = Parcel::open(&sealed, id, recorded, &secret_file::read(secret, SECRET)?);
     let parcel = parcel.map_err(|error| {
         let zh = match error {
             ParcelError::NotRecorded => "结果与账本的记录不符",
@@ -135,7 +144,7 @@ pub fn fetch(
         { "job": id, "salt": parcel.salt, "output": recorded.output, "check": recorded.check }
     );
     let report = if console.lang() == Lang::Zh { &parcel.report_zh } else { &parcel.report_en };
-    let report = with_consortium(report, found, &recorded);
+    let report = with_consortium(report, found, recorded);
     let digests = format!("{digests:#}\n");
     let stage = Stage::new(out, &[secret.to_owned()], overwrite).map_err(Failure::unusable)?;
     for (name, bytes) in [
@@ -153,9 +162,9 @@ pub fn fetch(
 }
 
 /// The report, with what the ledger has recorded of the job. `say` escapes the texts.
-fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
-    let (id, height, job) = (output::text(&found["id"]), &found["height"], &found["value"]);
-    let (hospitals, output) = (names(&job["hospitals"]).join(", "), recorded.output);
+fn with_consortium(report: &str, found: &Record<Job>, recorded: &Answered) -> String {
+    let (id, height, job) = (&found.id, found.height, &found.value);
+    let (hospitals, output) = (names(&job.hospitals).join(", "), recorded.output);
     let mut lines = vec![
         say(
             &format!(
@@ -175,13 +184,11 @@ fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
             ),
         ),
     ];
-    let circumstances = serde_json::from_value::<Vec<Circumstance>>(job["circumstances"].clone());
-    if let Some(all) = circumstances.ok().filter(|all| !all.is_empty()) {
+    if !job.circumstances.is_empty() {
         let list = |word: fn(Circumstance) -> &'static str| {
-            all.iter().copied().map(word).collect::<Vec<_>>().join(", ")
+            job.circumstances.iter().copied().map(word).collect::<Vec<_>>().join(", ")
         };
-        let (fewest, en, zh) =
-            (&job["fewest"], list(Circumstance::name), list(Circumstance::chinese));
+        let (fewest, en, zh) = (&job.fewest, list(Circumstance::name), list(Circumstance::chinese));
         lines.push(say(
             &format!(
                 "This case needs at least {fewest} patients behind a figure, more than the \
@@ -192,7 +199,7 @@ fn with_consortium(report: &str, found: &Value, recorded: &Answered) -> String {
             ),
         ));
     }
-    let dropped = names(&job["dropped"]).join(", ");
+    let dropped = names(&job.dropped).join(", ");
     if !dropped.is_empty() {
         lines.push(say(&format!("Dropped out: {dropped}."), &format!("已退出：{dropped}。")));
     }

@@ -4,20 +4,23 @@ pub mod fetch;
 pub mod question;
 pub mod submit;
 
+use std::collections::BTreeMap;
+
 use clap::Subcommand;
 use medveil_client::Client;
-use medveil_ledger::RequestId;
-use medveil_ledger::state::job::JobFault;
+use medveil_ledger::state::destruction::Destruction;
+use medveil_ledger::state::job::{Job, JobEnd, JobFault, JobQuestion};
+use medveil_ledger::state::request::Request;
+use medveil_ledger::{OrganisationId, RequestId};
+use medveil_protocol::Record;
 use serde_json::{Value, json};
 
 use self::question::AnyQuestion;
 use super::arguments::ListArgs;
-use super::output::{self, get};
-use super::request::status;
+use super::output::{self, decode, find, get};
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
-use crate::node_failure::IntoFailure as _;
 
 /// The commands for jobs of a consortium.
 #[derive(Subcommand, Debug)]
@@ -68,12 +71,12 @@ pub fn run(command: &Command, console: &Console) -> Result<(), Failure> {
         Command::Show { job, node, json } => show(&node.client()?, *job, *json, console),
         Command::List(args) => {
             let columns = ["organisation", "stage", "hospitals", "id"];
-            output::list("jobs", args, &columns, console, |item| {
+            output::list("jobs", args, &columns, console, |item: &Record<Job>| {
                 vec![
-                    output::text(&item["organisation"]),
-                    stage(&item["value"]).to_owned(),
-                    names(&item["value"]["hospitals"]).len().to_string(),
-                    output::text(&item["id"]),
+                    output::text(item.organisation()),
+                    stage(&item.value).to_owned(),
+                    item.value.hospitals.len().to_string(),
+                    item.id.clone(),
                 ]
             })
         }
@@ -81,42 +84,49 @@ pub fn run(command: &Command, console: &Console) -> Result<(), Failure> {
 }
 
 /// How far the record of a job has come: `waiting`, `running`, `answered` or `failed`.
-pub fn stage(job: &Value) -> &str {
-    match &job["end"] {
-        Value::Null if job["due_ms"].is_null() => "waiting",
-        Value::Null => "running",
-        end => status(end),
+pub fn stage(job: &Job) -> &str {
+    match &job.end {
+        None if job.due_ms.is_none() => "waiting",
+        None => "running",
+        Some(JobEnd::Answered(_)) => "answered",
+        Some(JobEnd::Failed(_)) => "failed",
     }
 }
 
 /// The names in a map by organisation.
-fn names(map: &Value) -> Vec<&str> {
-    map.as_object().into_iter().flatten().map(|(name, _)| name.as_str()).collect()
+fn names<T>(map: &BTreeMap<OrganisationId, T>) -> Vec<&str> {
+    map.keys().map(OrganisationId::as_str).collect()
 }
 
 /// A reason of the ledger in the user's language.
-fn fault(name: &Value, console: &Console) -> String {
-    match (console.lang(), serde_json::from_value::<JobFault>(name.clone())) {
-        (Lang::Zh, Ok(fault)) => format!("{}（{fault}）", fault.chinese()),
-        _ => output::text(name),
+fn fault(fault: JobFault, console: &Console) -> String {
+    match console.lang() {
+        Lang::Zh => format!("{}（{fault}）", fault.chinese()),
+        Lang::En => fault.to_string(),
     }
 }
 
 /// How far a job has come, and who has left it and why.
-pub fn in_words(job: &Value, console: &Console) -> String {
-    let (attempt, round) = (&job["attempt"], &job["round"]);
-    let why = fault(&job["end"]["failed"], console);
-    let (en, zh) = match stage(job) {
-        "waiting" => ("no hospital has joined yet".to_owned(), "尚无医院加入".to_owned()),
-        "running" => (
+pub fn in_words(job: &Job, console: &Console) -> String {
+    let (attempt, round) = (&job.attempt, &job.round);
+    let (en, zh) = match job.end {
+        None if job.due_ms.is_none() => {
+            ("no hospital has joined yet".to_owned(), "尚无医院加入".to_owned())
+        }
+        None => (
             format!("round {round} of attempt {attempt}"),
             format!("第 {attempt} 次尝试的第 {round} 轮"),
         ),
-        "answered" => (format!("answered after {round} rounds"), format!("经 {round} 轮得出结果")),
-        _ => (format!("no answer: {why}"), format!("没有结果：{why}")),
+        Some(JobEnd::Answered(_)) => {
+            (format!("answered after {round} rounds"), format!("经 {round} 轮得出结果"))
+        }
+        Some(JobEnd::Failed(why)) => {
+            let why = fault(why, console);
+            (format!("no answer: {why}"), format!("没有结果：{why}"))
+        }
     };
     let mut said = console.text(&en, &zh).to_owned();
-    for (hospital, why) in job["dropped"].as_object().into_iter().flatten() {
+    for (hospital, &why) in &job.dropped {
         let why = fault(why, console);
         said += console
             .text(&format!("; without {hospital}: {why}"), &format!("；{hospital} 退出：{why}"));
@@ -125,19 +135,22 @@ pub fn in_words(job: &Value, console: &Console) -> String {
 }
 
 fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Result<(), Failure> {
-    let mut found = get(client, &format!("/api/v1/jobs/{id}"), console)?;
-    let text = get(client, &format!("/api/v1/jobs/{id}/question"), console)?;
-    let text = output::text(&text["value"]["text"]);
-    let request = get(client, &format!("/api/v1/requests/{id}"), console)?;
-    let attested = match client.get(&format!("/api/v1/destructions/request/{id}")) {
-        Err(error) if error.is_not_found() => json!({}),
-        order => order.map_err(|error| error.failure(console))?["value"]["attested"].take(),
-    };
-    let (job, status) = (found["value"].clone(), status(&request["value"]["status"]));
+    let mut found = get::<Value>(client, &format!("/api/v1/jobs/{id}"), console)?;
+    let text = get::<Record<JobQuestion>>(client, &format!("/api/v1/jobs/{id}/question"), console)?;
+    let text = text.value.text;
+    let request = get::<Record<Request>>(client, &format!("/api/v1/requests/{id}"), console)?;
+    let order = find::<Record<Destruction>>(
+        client,
+        &format!("/api/v1/destructions/request/{id}"),
+        console,
+    )?;
+    let attested = order.map(|order| order.value.attested).unwrap_or_default();
+    let job = decode::<Record<Job>>(&found, console)?.value;
+    let status = request.value.status.name();
     if as_json {
         found["stage"] = json!(stage(&job));
         (found["question"], found["request"]) = (json!(text), json!(status));
-        found["destroyed"] = attested;
+        found["destroyed"] = json!(attested);
         return console.json(&found);
     }
     let asks = match AnyQuestion::parse(&text) {
@@ -149,23 +162,16 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
     };
     // Another member wrote the question, so it must not steer the terminal.
     let asks = asks.replace(char::is_control, " ");
-    let list = |values: &Value| {
-        values.as_array().into_iter().flatten().map(output::text).collect::<Vec<_>>().join(", ")
-    };
-    let because = Some(list(&job["circumstances"])).filter(|all| !all.is_empty());
+    let because = Some(output::join(&job.circumstances, ", ")).filter(|all| !all.is_empty());
     let because = because.map(|all| format!(" ({all})")).unwrap_or_default();
     let lines = [
         ("asks", "问题", asks),
-        ("recipient", "接收方", output::text(&request["value"]["organisation"])),
+        ("recipient", "接收方", request.value.organisation.to_string()),
         ("request", "申请状态", status.to_owned()),
-        ("preset", "披露规则", output::text(&job["rules"]["preset"])),
-        (
-            "fewest patients by risk",
-            "按风险所需的最少患者数",
-            format!("{}{because}", job["fewest"]),
-        ),
-        ("hospitals", "参与医院", names(&job["hospitals"]).join(", ")),
-        ("combiner", "汇总方", output::text(&job["combiner"])),
+        ("preset", "披露规则", job.rules.preset.to_string()),
+        ("fewest patients by risk", "按风险所需的最少患者数", format!("{}{because}", job.fewest)),
+        ("hospitals", "参与医院", names(&job.hospitals).join(", ")),
+        ("combiner", "汇总方", output::text(job.combiner)),
         ("working data destroyed by", "已销毁工作数据", names(&attested).join(", ")),
     ];
     console.print(format_args!("job/{id}: {}", in_words(&job, console)))?;

@@ -13,19 +13,20 @@ use medveil_ledger::state::request::Ask;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId};
 use medveil_vault::committee::OneTimeSecret;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::super::arguments::TransactionArgs;
 use super::super::audit_challenge::erase;
 use super::super::references::IdOrLabel;
 use super::super::request::{UseArgs, status};
-use super::super::{output, secret_file};
+use super::super::secret_file;
 use super::SECRET;
 use super::question::AnyQuestion;
+use crate::command::consortium::request::decision;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
-use crate::signer::{Signer, done};
+use crate::signer::{Receipt, Signer, done};
 
 /// `medveil job submit`.
 #[derive(Args, Debug)]
@@ -53,7 +54,7 @@ pub struct Submitted {
     /// The file with the one-time secret.
     pub secret: PathBuf,
     /// The outcome of the transaction.
-    pub answer: Value,
+    pub answer: Receipt,
 }
 
 pub(super) fn run(args: &SubmitJobArgs, console: &Console) -> Result<(), Failure> {
@@ -65,8 +66,7 @@ pub(super) fn run(args: &SubmitJobArgs, console: &Console) -> Result<(), Failure
         AnyQuestion::Tables(it) => submit(&signer, ask, it, file, here, console)?,
         AnyQuestion::Association(it) => submit_association(&signer, ask, it, file, here, console)?,
     };
-    let found = signer.client().get(&format!("/api/v1/requests/{id}")).unwrap_or(Value::Null);
-    let (status, file) = (status(&found["value"]["status"]), secret.display());
+    let (status, file) = (status(decision(&signer, id).as_ref()), secret.display());
     let said = match console.lang() {
         Lang::En => format!("job/{id}: its request is {status}; {file} alone opens the answer"),
         Lang::Zh => format!("job/{id}：申请状态为 {status}；结果只能用 {file} 打开，请妥善保管"),
@@ -145,7 +145,7 @@ fn submit_text(
         // The job may still become final, and then the secret is needed.
         answer => answer?,
     };
-    let id = output::text(&answer["id"]).parse().map_err(Failure::unusable)?;
+    let id = RequestId(answer.id.0);
     let secret = file.map_or_else(|| secret_of(folder, id), Path::to_owned);
     std::fs::rename(&path, &secret)
         .map_err(|error| Failure::unusable(format!("{}: {error}", secret.display())))?;

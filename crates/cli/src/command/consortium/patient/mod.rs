@@ -1,6 +1,5 @@
 //! `medveil patient`: manages handles, enrolment, guardians and lost keys.
 
-pub mod code;
 mod record;
 
 use std::io::Read as _;
@@ -11,12 +10,13 @@ use medveil_custodian::patients::EnrolmentCode;
 use medveil_ledger::action::{
     PatientEnrol, PatientInvite, PatientObject, PatientReenrol, PatientSetGuardians,
 };
+use medveil_ledger::state::patient::{Enrolment, Patient};
 use medveil_ledger::{AccountId, PublicKey};
 use medveil_node::keys::{KeyFile, Kind};
+use medveil_protocol::enrolment::Code;
 use serde_json::json;
 use zeroize::Zeroizing;
 
-use self::code::Code;
 use self::record::Record;
 use super::account::SuiteArg;
 use super::arguments::{ListArgs, TransactionArgs, bounded, parse_span};
@@ -201,22 +201,27 @@ pub fn run(args: &PatientArgs, console: &Console) -> Result<(), Failure> {
         }
         PatientCommand::List(args) => {
             let columns = ["hospital", "wallet", "guardians", "consents", "in force", "handle"];
-            output::list("patients", args, &columns, console, |item| {
-                let value = &item["value"];
-                let count = |field: &str| value[field].as_array().map_or(0, Vec::len).to_string();
-                let bound = value["enrolment"] == json!("enrolled");
-                vec![
-                    output::text(&value["organisation"]),
-                    match bound {
-                        true => console.text("bound", "已绑定").to_owned(),
-                        false => console.text("invited", "已邀请").to_owned(),
-                    },
-                    count("guardians"),
-                    output::text(&value["consents"]),
-                    count("open"),
-                    output::text(&item["id"]),
-                ]
-            })
+            output::list(
+                "patients",
+                args,
+                &columns,
+                console,
+                |item: &medveil_protocol::Record<Patient>| {
+                    let value = &item.value;
+                    let bound = value.enrolment == Enrolment::Enrolled;
+                    vec![
+                        value.organisation.to_string(),
+                        match bound {
+                            true => console.text("bound", "已绑定").to_owned(),
+                            false => console.text("invited", "已邀请").to_owned(),
+                        },
+                        value.guardians.len().to_string(),
+                        value.consents.to_string(),
+                        value.open.len().to_string(),
+                        item.id.clone(),
+                    ]
+                },
+            )
         }
         PatientCommand::Show { patient, node, json } => {
             let found = get(&node.client()?, &format!("/api/v1/patients/{patient}"), console)?;
@@ -235,7 +240,7 @@ fn invite(args: &InviteArgs, console: &Console) -> Result<(), Failure> {
     let record = record.transpose()?;
     let derived = record.as_ref().and_then(|record| record.code.as_ref());
     let seed = derived.map_or_else(random, |code| Ok(Zeroizing::new(*code.seed())))?;
-    let code = Code::of(seed.clone());
+    let code = Code::from_seed(seed.clone());
     let now_ms = signer.client().status().map_err(|error| error.failure(console))?.time_ms;
     let until_ms = now_ms.saturating_add(args.lasting);
     let guardians = bounded("guardian", args.guardian.iter().copied())?;
@@ -342,8 +347,12 @@ fn reenrol(
 ) -> Result<(), Failure> {
     let signer = Signer::new(&common.sign, console)?;
     let answer = signer.act(PatientReenrol { patient, wallet }, console)?;
-    let found = get(signer.client(), &format!("/api/v1/patients/{patient}"), console)?;
-    let ready_ms = found["value"]["recovery"]["ready_ms"].as_u64();
+    let found = get::<medveil_protocol::Record<Patient>>(
+        signer.client(),
+        &format!("/api/v1/patients/{patient}"),
+        console,
+    )?;
+    let ready_ms = found.value.recovery.map(|recovery| recovery.ready_ms);
     let said = match (console.lang(), ready_ms) {
         (Lang::En, None) => format!("patient/{patient} has the wallet {wallet}"),
         (Lang::En, Some(ready)) => format!(

@@ -6,6 +6,7 @@ use medveil_client::ClientError;
 use medveil_custodian::Settings;
 use medveil_custodian::patients::{CodeKey, EnrolmentCode, tie};
 use medveil_custodian::store::Store;
+use medveil_ledger::state::patient::{Enrolment, Patient};
 use medveil_ledger::{AccountId, ChainId, OrganisationId};
 use medveil_node::Folder;
 
@@ -38,9 +39,9 @@ impl Record {
         // Another handle would leave the patient's consents without effect.
         let is_invited = |handle: AccountId| match signer
             .client()
-            .get(&format!("/api/v1/patients/{handle}"))
+            .get_as::<medveil_protocol::Record<Patient>>(&format!("/api/v1/patients/{handle}"))
         {
-            Ok(found) if found["value"]["enrolment"] == "enrolled" => {
+            Ok(found) if found.value.enrolment == Enrolment::Enrolled => {
                 let has = console.text(
                     "this patient has a wallet; replace a lost one with `patient reenrol`",
                     "该患者已绑定钱包；如有遗失请用 `patient reenrol` 更换",

@@ -14,12 +14,13 @@ use medveil_ledger::state::offer::{Offer, OfferTerms};
 use medveil_ledger::vocabulary::Purpose;
 use medveil_ledger::{Digest, Genesis, OrganisationId};
 use medveil_node::clock;
-use serde_json::{Value, json};
+use medveil_protocol::Record;
+use serde_json::json;
 
 use super::super::arguments::{TransactionArgs, parse_span, vocabulary};
 use super::super::evidence;
 use super::super::linkage::check_free;
-use super::super::output::{get, text};
+use super::super::output::get;
 use super::files::{OfferFile, Paper as _};
 use super::hospital::whole_key;
 use super::{patient_number, report, say};
@@ -28,7 +29,7 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
-use crate::signer::{SignArgs, Signer, done, refusal};
+use crate::signer::{Receipt, SignArgs, Signer, done, refusal};
 
 /// The files of a result.
 const EVIDENCE: &str = "offer.evidence";
@@ -139,7 +140,11 @@ pub struct Ask<'a> {
 
 impl Ask<'_> {
     /// Makes the offer. Returns the outcome of its transaction, and the file for the patient.
-    pub fn offer(&self, signer: &Signer, console: &Console) -> Result<(Value, OfferFile), Failure> {
+    pub fn offer(
+        &self,
+        signer: &Signer,
+        console: &Console,
+    ) -> Result<(Receipt, OfferFile), Failure> {
         let texts = self.facts.iter().map(|fact| BoundedText::new(fact.to_string()));
         let texts = texts.collect::<Result<_, _>>().map_err(Failure::unusable)?;
         let question = BoundedList::new(texts).map_err(|_| {
@@ -158,7 +163,7 @@ impl Ask<'_> {
             proven: None,
         };
         let answer = signer.act(ProofOffer { terms }, console)?;
-        let (chain, id) = (signer.chain(), text(&answer["id"]).parse().map_err(Failure::unusable)?);
+        let (chain, id) = (signer.chain(), answer.id);
         let patient = patient.to_owned();
         Ok((answer, OfferFile { chain, id, offer, patient, salt, key_version, key }))
     }
@@ -169,8 +174,9 @@ pub fn hand_in(
     signer: &Signer,
     proof: &ProofVerify,
     console: &Console,
-) -> Result<(Value, bool), Failure> {
-    let is_refused = |answer: &Value, name| answer["outcome"]["refused"]["name"] == json!(name);
+) -> Result<(Receipt, bool), Failure> {
+    let is_refused =
+        |answer: &Receipt, name: &str| answer.refused().is_some_and(|refused| refused.name == name);
     let mut answer = signer.ask(proof.clone(), console)?;
     for _ in 1..ATTEMPTS {
         if !is_refused(&answer, "proof.busy") {
@@ -189,9 +195,10 @@ pub fn hand_in(
     if let Some(refused) = refusal(&answer, console) {
         return Err(refused);
     }
-    signer.client().saw(answer["height"].as_u64().unwrap_or(0));
-    let found = get(signer.client(), &format!("/api/v1/offers/{}", proof.offer), console)?;
-    let is_accepted = found["value"]["proven"]["transaction"] == answer["id"];
+    signer.client().saw(answer.height().unwrap_or(0));
+    let found =
+        get::<Record<Offer>>(signer.client(), &format!("/api/v1/offers/{}", proof.offer), console)?;
+    let is_accepted = found.value.proven.is_some_and(|proven| proven.transaction == answer.id);
     Ok((answer, is_accepted))
 }
 
@@ -214,14 +221,12 @@ impl Outcome {
     ) -> Result<Self, Failure> {
         let path = format!("/api/v1/offers/{}", file.id);
         // The evidence is asked for last, so that it is never older than the value.
-        let mut found = get(client, &path, console)?;
+        let found: Record<Offer> = get(client, &path, console)?;
         let evidence = client.get_evidence(&path).map_err(|error| error.failure(console))?;
         if let Some(genesis) = genesis {
             return Outcome::read(evidence, file, genesis, console);
         }
-        let offer = serde_json::from_value(found["value"].take()).map_err(Failure::unusable)?;
-        Outcome { offer, height: found["height"].as_u64().unwrap_or(0), evidence }
-            .about(file, console)
+        Outcome { offer: found.value, height: found.height, evidence }.about(file, console)
     }
 
     fn read(
@@ -353,7 +358,7 @@ pub(super) fn verify(args: &VerifyArgs, console: &Console) -> Result<(), Failure
     let signer = Signer::new(&SignArgs { no_wait: false, ..args.common.sign.clone() }, console)?;
     let (answer, is_accepted) = hand_in(&signer, &proof, console)?;
     if !is_accepted {
-        let (height, id) = (&answer["height"], text(&answer["id"]));
+        let (height, id) = (answer.height().unwrap_or(0), answer.id);
         if args.common.json {
             console.json(&json!({ "holds": false, "offer": file.id, "height": height }))?;
         }

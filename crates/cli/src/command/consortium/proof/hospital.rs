@@ -19,7 +19,7 @@ use zeroize::Zeroizing;
 use super::super::arguments::TransactionArgs;
 use super::super::evidence::time;
 use super::super::linkage::check_free;
-use super::super::output::get;
+use super::super::output::{find, get};
 use super::files::{CredentialsFile, Paper as _, RequestFile};
 use super::records::{Columns, Found};
 use super::{patient_number, say};
@@ -28,8 +28,7 @@ use crate::command::{job, random, write_new};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
-use crate::node_failure::IntoFailure as _;
-use crate::signer::{SignArgs, Signer, done};
+use crate::signer::{Receipt, SignArgs, Signer, done};
 
 /// The first line of a key's file.
 const TITLE: &str = "medveil credential key 1";
@@ -122,7 +121,7 @@ impl Hospital {
         key: &Path,
         replace: bool,
         console: &Console,
-    ) -> Result<Value, Failure> {
+    ) -> Result<Receipt, Failure> {
         let name = signer.state(console)?.organisation;
         let before = latest(signer.client(), name, console)?.map_or(0, |(version, _)| version);
         if before > 0 && !replace {
@@ -244,7 +243,7 @@ pub(super) fn whole_key(
     })?;
     let page = |version| {
         let path = format!("/api/v1/members/{hospital}/credential-key?version={version}");
-        Ok(version_of(get(client, &path, console)?)?.1.revoked)
+        Ok(get::<medveil_protocol::Record<CredentialKey>>(client, &path, console)?.value.revoked)
     };
     key.revoked = all_pages(key.published, (version, key.revoked), &page)?;
     Ok((version, key))
@@ -270,16 +269,9 @@ fn latest(
     hospital: OrganisationId,
     console: &Console,
 ) -> Result<Option<(u64, CredentialKey)>, Failure> {
-    match client.get(&format!("/api/v1/members/{hospital}/credential-key")) {
-        Ok(found) => version_of(found).map(Some),
-        Err(error) if error.is_not_found() => Ok(None),
-        Err(error) => Err(error.failure(console)),
-    }
-}
-
-fn version_of(mut found: Value) -> Result<(u64, CredentialKey), Failure> {
-    let key = serde_json::from_value(found["value"].take()).map_err(Failure::unusable)?;
-    Ok((found["version"].as_u64().unwrap_or(0), key))
+    let path = format!("/api/v1/members/{hospital}/credential-key");
+    Ok(find::<medveil_protocol::Record<CredentialKey>>(client, &path, console)?
+        .map(|found| (found.version, found.value)))
 }
 
 pub(super) fn publish_key(args: &PublishArgs, console: &Console) -> Result<(), Failure> {

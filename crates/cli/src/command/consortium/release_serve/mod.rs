@@ -32,6 +32,8 @@ use chrono::{DateTime, SecondsFormat};
 use clap::Args;
 use medveil_clinical::fhir::model::Model;
 use medveil_ledger::ReleaseId;
+use medveil_ledger::state::release::Release;
+use medveil_protocol::Record;
 use resources::{Counts, split};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -72,8 +74,8 @@ pub fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
         let client = custody_client(&sign, &console)?;
         let taken = take(&client, id, out, &console)?;
         let path = format!("/api/v1/releases/{id}?version={}", taken.version);
-        let found = output::get(client.signer().client(), &path, &console)?;
-        Ok(found["time_ms"].as_u64().unwrap_or(0))
+        let found = output::get::<Record<Release>>(client.signer().client(), &path, &console)?;
+        Ok(found.time_ms.unwrap_or(0))
     };
     let mut secret = [0; 16];
     getrandom::fill(&mut secret).map_err(Failure::unusable)?;

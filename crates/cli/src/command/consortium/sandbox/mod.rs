@@ -7,11 +7,12 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use medveil_ledger::OrganisationId;
 use medveil_ledger::action::{SandboxEnd, SandboxEnrol, SandboxOpen};
-use medveil_ledger::state::sandbox::Finding;
+use medveil_ledger::state::sandbox::{Finding, Supervision};
+use medveil_protocol::{Record, SandboxRecord};
 
 use self::report::Report;
 use super::arguments::{ListArgs, TransactionArgs, digest_of, vocabulary};
-use super::output::{self, get, text};
+use super::output::{self, decode, get, text};
 use super::references::IdOrLabel;
 use crate::command::write_new;
 use crate::console::Console;
@@ -140,9 +141,10 @@ pub fn run(args: &SandboxArgs, console: &Console) -> Result<(), Failure> {
             args,
             &["contract", "regulator", "finding"],
             console,
-            |item| {
-                let value = &item["value"];
-                [&item["id"], &value["regulator"], &value["end"]["finding"]].map(text).to_vec()
+            |item: &Record<Supervision>| {
+                let value = &item.value;
+                let finding = text(value.end.as_ref().map(|end| end.finding));
+                vec![item.id.clone(), value.regulator.to_string(), finding]
             },
         ),
         SandboxCommand::Show { contract, node, json } => {
@@ -154,7 +156,8 @@ pub fn run(args: &SandboxArgs, console: &Console) -> Result<(), Failure> {
             }
             output::show(&found, console)?;
             let released = console.text("records released:", "已发布记录：");
-            console.print(format_args!("  {released} {}", found["records"]))
+            let records = decode::<SandboxRecord>(&found, console)?.extra.records;
+            console.print(format_args!("  {released} {records}"))
         }
         SandboxCommand::Report { contract, out, node, json } => {
             let client = node.client()?;

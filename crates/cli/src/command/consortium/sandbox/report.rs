@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_client::Client;
+use medveil_ledger::state::contract::Contract;
 use medveil_ledger::{ContractId, event};
+use medveil_protocol::{Event, List, Record, SandboxRecord};
 use serde::Serialize;
-use serde_json::Value;
 
 use super::super::evidence::time;
 use super::super::output::{get, text};
@@ -36,11 +37,11 @@ pub(super) struct Report {
     contract: String,
     /// The height of the chain when the report was begun.
     height: u64,
-    sandbox: Value,
+    sandbox: SandboxRecord,
     /// The number of events of each kind.
     counts: BTreeMap<String, u64>,
     /// The notable events, the oldest first.
-    notable: Vec<Value>,
+    notable: Vec<Event>,
 }
 
 impl Report {
@@ -52,21 +53,25 @@ impl Report {
     ) -> Result<Self, Failure> {
         let height = client.status().map_err(|error| error.failure(console))?.height;
         client.saw(height);
-        let sandbox = get(client, &format!("/api/v1/sandboxes/{id}"), console)?;
-        let found = &get(client, &format!("/api/v1/contracts/{id}"), console)?["value"];
-        let contract = format!("{}/{}", text(&found["organisation"]), text(&found["label"]));
+        let sandbox = get::<SandboxRecord>(client, &format!("/api/v1/sandboxes/{id}"), console)?;
+        let found =
+            &get::<Record<Contract>>(client, &format!("/api/v1/contracts/{id}"), console)?.value;
+        let contract = format!("{}/{}", found.organisation, found.label);
         let mut report =
             Report { contract, height, sandbox, counts: BTreeMap::new(), notable: Vec::new() };
         // Objects whose events are wanted, each with the cursor of its next page.
         let mut open = vec![(format!("contract/{id}"), String::new())];
         let (mut objects, mut events) = (BTreeSet::new(), BTreeSet::new());
         while let Some((object, cursor)) = open.pop() {
-            let page =
-                get(client, &format!("/api/v1/events?about={object}&limit=500{cursor}"), console)?;
-            open.extend(page["next"].as_str().map(|next| (object, format!("&cursor={next}"))));
-            let items = page["items"].as_array().into_iter().flatten();
-            for event in items.filter(|event| events.insert(text(&event["id"]))) {
-                let (kind, object) = (text(&event["kind"]), text(&event["object"]));
+            let page = get::<List<Event>>(
+                client,
+                &format!("/api/v1/events?about={object}&limit=500{cursor}"),
+                console,
+            )?;
+            open.extend(page.next.as_deref().map(|next| (object, format!("&cursor={next}"))));
+            let items = page.items.iter();
+            for event in items.filter(|event| events.insert(event.id.clone())) {
+                let (kind, object) = (event.kind.clone(), event.object.to_string());
                 let leads_on =
                     ["request.submitted", "release.posted", "audit.challenged"].contains(&&*kind);
                 if leads_on && objects.insert(object.clone()) {
@@ -76,39 +81,45 @@ impl Report {
                 *report.counts.entry(kind).or_default() += 1;
             }
         }
-        report.notable.sort_by_key(|event| event["height"].as_u64());
+        report.notable.sort_by_key(|event| event.height);
         Ok(report)
     }
 
     /// The report for people. It holds only slugs, digests, numbers and the ledger's own words.
     pub(super) fn markdown(&self, console: &Console) -> String {
         let say = |en, zh| console.text(en, zh).to_owned();
-        let at = |ms: &Value| ms.as_u64().map(time).unwrap_or_default();
         let means = |kind: &str| {
             event::kind(kind).map_or("", |kind| kind.doc.in_language(console.language())).to_owned()
         };
-        let (value, bounds) = (&self.sandbox["value"], &self.sandbox["value"]["bounds"]);
-        let participants = || value["participants"].as_object().into_iter().flatten();
-        let taken = participants().filter(|(_, it)| it["enrolled"] == true || it["grants"] != 0);
+        let (value, bounds) = (&self.sandbox.value, &self.sandbox.value.bounds);
+        let participants = || value.participants.iter();
+        let taken = participants().filter(|(_, it)| it.enrolled || it.grants != 0);
         let facts = [
-            [say("regulator", "监管机构"), text(&value["regulator"])],
-            [say("digest of the plan", "试行方案摘要"), text(&value["plan"])],
+            [say("regulator", "监管机构"), value.regulator.to_string()],
+            [say("digest of the plan", "试行方案摘要"), value.plan.to_string()],
             [
                 say("places taken", "已用名额"),
-                format!("{} / {}", taken.count(), bounds["participants"]),
+                format!("{} / {}", taken.count(), bounds.participants),
             ],
             [
                 say("records released", "已发布记录"),
-                format!("{} / {}", self.sandbox["records"], bounds["records"]),
+                format!("{} / {}", self.sandbox.extra.records, bounds.records),
             ],
-            [say("until", "截止时间"), at(&bounds["until-ms"])],
-            [say("finding", "结论"), value["end"]["finding"].as_str().unwrap_or("-").to_owned()],
+            [say("until", "截止时间"), time(bounds.until_ms)],
+            [
+                say("finding", "结论"),
+                value.end.as_ref().map_or("-", |end| end.finding.name()).to_owned(),
+            ],
             [say("height of this report", "报告时的区块高度"), self.height.to_string()],
         ];
         let participants = participants().map(|(name, one)| {
-            let [enrolled, grants, releases, accesses] =
-                ["enrolled", "grants", "releases", "accesses"].map(|it| text(&one[it]));
-            [name.clone(), enrolled, grants, releases, accesses]
+            [
+                name.to_string(),
+                one.enrolled.to_string(),
+                one.grants.to_string(),
+                one.releases.to_string(),
+                one.accesses.to_string(),
+            ]
         });
         let counts = self
             .counts
@@ -117,12 +128,12 @@ impl Report {
         let notable = self.notable.iter().map(|event| {
             let why = ["reason", "verdict", "cause", "standing", "member", "finding"]
                 .iter()
-                .find_map(|name| event["facts"][name].as_str());
+                .find_map(|name| event.facts.text(name));
             [
-                at(&event["time_ms"]),
-                text(&event["id"]),
-                text(&event["organisation"]),
-                means(&text(&event["kind"])),
+                time(event.time_ms),
+                event.id.clone(),
+                text(event.organisation),
+                means(&event.kind),
                 why.unwrap_or_default().to_owned(),
             ]
         });

@@ -4,8 +4,8 @@
 use medveil_custodian::payroll::Payroll;
 use medveil_ledger::Digest;
 use medveil_ledger::fen::yuan;
+use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::state::tariff::Reward;
-use serde_json::Value;
 
 use crate::failure::Failure;
 
@@ -61,31 +61,25 @@ impl Csv {
     }
 }
 
-/// The form of the patients' reward in a settlement, as a node tells it.
-pub(super) fn reward(settlement: &Value) -> Reward {
-    let is_discount = settlement["reward"] == Reward::PremiumDiscount.name();
-    if is_discount { Reward::PremiumDiscount } else { Reward::Payment }
-}
-
 /// The transfers of a settlement, as a node tells it. `name_of` gives the name of a payee.
 pub fn bank(
     id: Digest,
-    settlement: &Value,
+    settlement: &Settlement,
     name_of: impl Fn(&str) -> Result<String, Failure>,
 ) -> Result<Csv, Failure> {
-    let parts = |name: &str| settlement[name].as_object().into_iter().flatten();
-    let own = parts("organisations").map(|(payee, fen)| (payee, "share", fen));
-    let theirs = match reward(settlement) {
+    let own = settlement.organisations.iter().map(|(payee, fen)| (payee.as_str(), "share", *fen));
+    let theirs = match settlement.reward {
         Reward::Payment => "patients",
         Reward::PremiumDiscount => "vouchers",
     };
-    let patients = parts("patients").map(|(payee, part)| (payee, theirs, &part["fen"]));
+    let patients =
+        settlement.patients.iter().map(|(payee, part)| (payee.as_str(), theirs, part.fen));
     let mut file = Csv::new("reference,payee,name,for");
     for (payee, purpose, fen) in own.chain(patients) {
         let reference = format!("MV{}-{}", hex::encode_upper(&id.0[..10]), file.lines + 1);
-        file.push(&[&reference, payee, &name_of(payee)?, purpose], fen.as_u64().unwrap_or(0));
+        file.push(&[&reference, payee, &name_of(payee)?, purpose], fen);
     }
-    if settlement["fen"] != file.fen {
+    if settlement.fen != file.fen {
         return Err(Failure::unusable("the parts of the node's settlement are not its sum"));
     }
     Ok(file)
@@ -118,7 +112,12 @@ mod tests {
 
     #[test]
     fn no_name_and_no_id_becomes_a_formula() {
-        let mut settlement = json!({ "fen": 5, "organisations": { "hospital-1": 5 } });
+        let settlement = json!({
+            "fen": 5, "organisations": { "hospital-1": 5 }, "patients": {}, "payrolls": {},
+            "contract": Digest([2; 32]), "period": 1, "from_ms": 0, "until_ms": 1, "uses": 1,
+            "clearer": "hospital-1", "reward": "payment",
+        });
+        let mut settlement: Settlement = serde_json::from_value(settlement).unwrap();
         for formula in ["=1+1", "+1", "-1", "@SUM(A1)", " =1", "\t1", "＝1", "=\",\"x"] {
             let guarded = format!(",\"'{}\",", formula.replace('"', "\"\""));
             let file = bank(Digest([1; 32]), &settlement, |_| Ok(formula.to_owned())).unwrap();
@@ -132,7 +131,7 @@ mod tests {
             assert!(patients(&payroll, Form::Payroll, Reward::Payment).text.contains(&guarded));
             assert!(!patients(&payroll, Form::Vouchers, Reward::Payment).text.contains('\''));
         }
-        settlement["fen"] = json!(6);
+        settlement.fen = 6;
         assert!(bank(Digest([1; 32]), &settlement, |_| Ok(String::new())).is_err());
     }
 }

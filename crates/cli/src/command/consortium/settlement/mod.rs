@@ -10,16 +10,18 @@ use medveil_custodian::payroll::Payroll;
 use medveil_custodian::store::Store;
 use medveil_ledger::action::{SettlementClose, SettlementPay};
 use medveil_ledger::fen::yuan;
+use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::settlement::Settlement;
 use medveil_ledger::{AccountId, ChainId, Digest};
 use medveil_node::Folder;
+use medveil_protocol::{Earnings, Record, TariffRecord};
 use serde_json::{Value, json};
 
 use self::files::Form;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
-use super::output::{self, get, text};
+use super::output::{self, decode, get};
 use super::references::IdOrLabel;
-use super::tariff::{amount, digest_of_reference};
+use super::tariff::digest_of_reference;
 use crate::command::write_new;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -146,12 +148,13 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
             let client = node.client()?;
             let chain = output::chain(&client, console)?;
             let id = Settlement::id(contract.contract(chain), *period);
-            let found = get(&client, &format!("/api/v1/settlements/{id}"), console)?;
+            let found =
+                get::<Record<Settlement>>(&client, &format!("/api/v1/settlements/{id}"), console)?;
             let file = match (form, dir) {
-                (Form::Bank, _) => for_bank(&client, id, &found["value"], console)?,
+                (Form::Bank, _) => for_bank(&client, id, &found.value, console)?,
                 (_, Some(dir)) => {
-                    let payroll = payroll(dir, chain, id, &found["value"], console)?;
-                    files::patients(&payroll, *form, files::reward(&found["value"]))
+                    let payroll = payroll(dir, chain, id, &found.value, console)?;
+                    files::patients(&payroll, *form, found.value.reward)
                 }
                 (_, None) => {
                     return Err(Failure::unusable(console.text(
@@ -189,16 +192,14 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
             args,
             &["contract", "period", "uses", "yuan", "paid"],
             console,
-            |item| {
-                let value = &item["value"];
-                let [contract, period, uses] =
-                    ["contract", "period", "uses"].map(|it| text(&value[it]));
+            |item: &Record<Settlement>| {
+                let value = &item.value;
                 vec![
-                    contract,
-                    period,
-                    uses,
-                    amount(&value["fen"]),
-                    value["paid"].is_string().to_string(),
+                    value.contract.to_string(),
+                    value.period.to_string(),
+                    value.uses.to_string(),
+                    yuan(value.fen),
+                    value.paid.is_some().to_string(),
                 ]
             },
         ),
@@ -209,9 +210,13 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
             if *json { console.json(&found) } else { output::show(&found, console) }
         }
         SettlementCommand::Earnings { patient, node, json } => {
-            let found =
-                get(&node.client()?, &format!("/api/v1/patients/{patient}/earnings"), console)?;
-            if found["known"] != true {
+            let found = get::<Value>(
+                &node.client()?,
+                &format!("/api/v1/patients/{patient}/earnings"),
+                console,
+            )?;
+            let earnings: Earnings = decode(&found, console)?;
+            if !earnings.known {
                 let said = console.text(
                     "this node has no record of the patient: ask that of the hospital",
                     "本节点没有该患者的记录：请访问其医院的节点",
@@ -221,12 +226,15 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
             if *json {
                 return console.json(&found);
             }
-            let rows = found["items"].as_array().into_iter().flatten().map(|item| {
-                let mut row = ["contract", "period", "reward", "paid", "reference"]
-                    .map(|it| text(&item[it]))
-                    .to_vec();
-                row.push(amount(&item["fen"]));
-                row
+            let rows = earnings.items.into_iter().map(|item| {
+                vec![
+                    item.contract.to_string(),
+                    item.period.to_string(),
+                    item.reward.to_string(),
+                    item.paid.to_string(),
+                    item.reference,
+                    yuan(item.fen),
+                ]
             });
             output::table(
                 &["contract", "period", "reward", "paid", "reference", "yuan"],
@@ -241,17 +249,17 @@ pub fn run(args: &SettlementArgs, console: &Console) -> Result<(), Failure> {
 fn for_bank(
     client: &Client,
     id: Digest,
-    settlement: &Value,
+    settlement: &Settlement,
     console: &Console,
 ) -> Result<files::Csv, Failure> {
     let refuse =
         |name: &str, en, zh| Err(Failure::Refused(format!("{} [{name}]", console.text(en, zh))));
-    if !settlement["paid"].is_null() {
+    if settlement.paid.is_some() {
         return refuse("settlement.paid", "the settlement is paid already", "该结算已支付");
     }
     let tariff =
-        get(client, &format!("/api/v1/tariffs/{}", text(&settlement["contract"])), console)?;
-    if tariff["book"]["payable"].as_u64() < settlement["fen"].as_u64() {
+        get::<TariffRecord>(client, &format!("/api/v1/tariffs/{}", settlement.contract), console)?;
+    if tariff.extra.book.payable < settlement.fen {
         return refuse(
             "settlement.unfunded",
             "recipients have not paid for these uses yet",
@@ -259,7 +267,9 @@ fn for_bank(
         );
     }
     files::bank(id, settlement, |payee| {
-        Ok(text(&get(client, &format!("/api/v1/members/{payee}"), console)?["value"]["name"]))
+        let member =
+            get::<Record<Organisation>>(client, &format!("/api/v1/members/{payee}"), console)?;
+        Ok(member.value.name.to_string())
     })
 }
 
@@ -268,7 +278,7 @@ fn payroll(
     member: &Path,
     chain: ChainId,
     id: Digest,
-    settlement: &Value,
+    settlement: &Settlement,
     console: &Console,
 ) -> Result<Payroll, Failure> {
     let settings = Folder::new(member).settings().map_err(|refusal| unusable(&refusal, console))?;
@@ -276,11 +286,11 @@ fn payroll(
     let open = |path: PathBuf| Store::open(&path, chain, settings.organisation)?.payroll(id);
     let kept =
         path.filter(|path| path.is_file()).map(open).transpose().map_err(Failure::unusable)?;
-    let posted = &settlement["payrolls"][settings.organisation.as_str()];
+    let posted = settlement.payrolls.get(&settings.organisation);
     let refuse =
         |en, zh| Failure::Refused(format!("{}: {}", member.display(), console.text(en, zh)));
-    match kept.flatten().filter(|_| !posted.is_null()) {
-        Some(payroll) if *posted == json!(payroll.digest()) => Ok(payroll),
+    match kept.flatten().filter(|_| posted.is_some()) {
+        Some(payroll) if posted == Some(&payroll.digest()) => Ok(payroll),
         Some(_) => {
             Err(refuse("its payroll is not the one on the ledger", "其发放清单与账本登记的不符"))
         }

@@ -6,8 +6,10 @@ mod watch;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use medveil_ledger::state::patient::Patient;
 use medveil_ledger::{AccountId, Slug};
 use medveil_node::clock;
+use medveil_protocol::Record;
 use medveil_vitals::device::Device;
 use medveil_vitals::sealing::Batch;
 use medveil_vitals::store::{Standing, Store};
@@ -130,9 +132,13 @@ pub fn refused(console: &Console, en: &str, zh: &str) -> Failure {
 fn pair(args: &PairArgs, console: &Console) -> Result<(), Failure> {
     // A mistyped handle would send the readings to nobody.
     let client = args.node.client()?;
-    let found = output::get(&client, &format!("/api/v1/patients/{}", args.patient), console)?;
+    let found = output::get::<Record<Patient>>(
+        &client,
+        &format!("/api/v1/patients/{}", args.patient),
+        console,
+    )?;
     let hospital = client.status().map_err(|error| error.failure(console))?.organisation;
-    if found["value"]["organisation"] != json!(hospital) {
+    if Some(found.value.organisation) != hospital {
         let text = ("the patient is none of this node's hospital", "该患者不属于本节点所在的医院");
         return Err(refused(console, text.0, text.1));
     }

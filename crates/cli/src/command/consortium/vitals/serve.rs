@@ -9,9 +9,11 @@ use clap::Args;
 use medveil_api::Tls;
 use medveil_client::{Client, HttpLedger};
 use medveil_custodian::Reader as _;
+use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::{ChainId, CustodyId, Digest, Key, Slug};
 use medveil_node::clock;
 use medveil_node::custodian::deposit_folder;
+use medveil_protocol::Record;
 use medveil_vitals::gateway::{Gateway, Settings};
 use medveil_vitals::mqtt::Broker;
 use medveil_vitals::permit::Ledger;
@@ -130,8 +132,9 @@ fn settings(
     let signer = Signer::new(&args.sign, console)?;
     let (client, chain) = (signer.client().clone(), signer.chain());
     let dataset = args.dataset.dataset(chain);
-    let found = output::get(&client, &format!("/api/v1/datasets/{dataset}"), console)?;
-    if found["value"]["organisation"] != signer.state(console)?.organisation.as_str() {
+    let found =
+        output::get::<Record<Dataset>>(&client, &format!("/api/v1/datasets/{dataset}"), console)?;
+    if found.value.organisation != signer.state(console)?.organisation {
         return Err(refused(
             console,
             "the dataset is another organisation's",

@@ -8,14 +8,17 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_client::Client;
 use medveil_ledger::action::AccessRequest;
+use medveil_ledger::state::release::Release;
+use medveil_ledger::state::request::{Request, Subject};
+use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{AccessId, DatasetId, ReleaseId, RequestId};
 use medveil_node::clock;
+use medveil_protocol::Record;
 use medveil_vitals::permit::ViewingRefusal;
 use medveil_vitals::ticket::Ticket;
 use serde_json::{Value, json};
 
 use super::super::output::{get, text};
-use super::super::request;
 use super::refused;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -59,7 +62,7 @@ pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
     }
     let signer = Signer::new(&SignArgs { no_wait: false, ..args.sign.clone() }, console)?;
     // All possible checks come before the access, since the patient sees each one as a viewing.
-    let about = get(&gateway, "/about", console)?;
+    let about = get::<Value>(&gateway, "/about", console)?;
     let dataset = about["dataset"].as_str().and_then(|dataset| dataset.parse().ok());
     let dataset = dataset.filter(|_| about["chain"] == json!(signer.chain())).ok_or_else(|| {
         refused(console, "this is no gateway of this consortium", "这不是本联盟的网关")
@@ -67,7 +70,7 @@ pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
     let (release, version) = release(&signer, args.request, dataset, console)?;
     let granted =
         signer.act(AccessRequest { release, version, keys: Default::default() }, console)?;
-    let access: AccessId = text(&granted["id"]).parse().map_err(Failure::unusable)?;
+    let access = AccessId(granted.id.0);
     let until_ms = clock::now_ms() + TICKET_MS;
     let signature = signer.sign_digest(Ticket::digest(signer.chain(), access, until_ms));
     let signature = signature.map_err(|refusal| unusable(&refusal, console))?;
@@ -102,17 +105,19 @@ fn release(
 ) -> Result<(ReleaseId, u64), Failure> {
     let (release, start) = (ReleaseId::derive(id, dataset), Instant::now());
     loop {
-        let found = get(signer.client(), &format!("/api/v1/requests/{id}"), console)?;
-        let (ask, status) = (&found["value"]["ask"], request::status(&found["value"]["status"]));
-        let has =
-            |list: &str, item: Value| ask[list].as_array().is_some_and(|it| it.contains(&item));
-        let is_of_one = ask["subject"]["patient"].is_object();
-        if !(is_of_one && has("classes", json!("vital-signs")) && has("datasets", json!(dataset))) {
+        let found =
+            get::<Record<Request>>(signer.client(), &format!("/api/v1/requests/{id}"), console)?;
+        let (ask, status) = (&found.value.ask, found.value.status.name());
+        let is_of_one = matches!(ask.subject, Subject::Patient { .. });
+        if !(is_of_one
+            && ask.classes.contains(&DataClass::VitalSigns)
+            && ask.datasets.contains(&dataset))
+        {
             let words = ViewingRefusal::Scope {}.words();
             return Err(refused(console, &words.en, &words.zh));
         }
-        match signer.client().get(&format!("/api/v1/releases/{release}")) {
-            Ok(found) => return Ok((release, found["version"].as_u64().unwrap_or(0))),
+        match signer.client().get_as::<Record<Release>>(&format!("/api/v1/releases/{release}")) {
+            Ok(found) => return Ok((release, found.version)),
             Err(error) if !error.is_not_found() => return Err(error.failure(console)),
             Err(_) if status == "granted" && start.elapsed() < PATIENCE => {
                 std::thread::sleep(Duration::from_millis(200));
@@ -151,7 +156,7 @@ fn stream(gateway: Client, ticket: String, console: &Console) -> Result<(), Fail
             return Ok(());
         }
         if line["type"] == "end" {
-            let said = |field: &str| text(&line[field]).replace(char::is_control, " ");
+            let said = |field: &str| text(line[field].as_str()).replace(char::is_control, " ");
             return Err(Failure::Refused(format!(
                 "{} ({})",
                 said(console.text("en", "zh")),

@@ -3,10 +3,12 @@
 use std::time::Instant;
 
 use medveil_evidence::Reading;
+use medveil_protocol::{List, Transaction};
 use serde_json::{Value, json};
 
 use super::figures::quantile;
 use super::members::Network;
+use crate::command::consortium::output::{self, get};
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
@@ -20,12 +22,12 @@ const ROUNDS: usize = 100;
 /// Evidence that cannot be fetched or is invalid.
 pub fn measure(network: &Network, console: &Console) -> Result<(Value, String), Failure> {
     let client = network.client(0)?;
-    let get = |path: &str| client.get(path).map_err(|error| error.failure(console));
-    let newest = get("/api/v1/transactions?limit=1")?;
-    let transaction = newest["items"][0]["id"].as_str().unwrap_or_default().to_owned();
-    let height = newest["items"][0]["height"].as_u64().unwrap_or(1);
-    let details = get(&format!("/api/v1/transactions/{transaction}"))?;
-    let object = details["events"][0]["object"].as_str().unwrap_or_default().to_owned();
+    let newest = get::<List<Transaction>>(&client, "/api/v1/transactions?limit=1", console)?;
+    let newest = newest.items.first().ok_or_else(|| Failure::unusable("no transactions"))?;
+    let (transaction, height) = (newest.id, newest.height);
+    let details =
+        get::<Transaction>(&client, &format!("/api/v1/transactions/{transaction}"), console)?;
+    let object = output::text(details.events.iter().flatten().next().map(|event| event.object));
     let nothing = format!("datasets/{}", "00".repeat(32));
     let trail = format!("audits/{object}");
     let cases = [

@@ -7,6 +7,8 @@ use medveil_ledger::action::{AuditNotarise, GovernancePropose, GovernanceVote};
 use medveil_ledger::measure::SeatValidator;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{AccountId, Action, Body, Digest, ObjectRef, OrganisationId, SigningKey};
+use medveil_protocol::{BlockSummary, Included, List, NodeStatus, ProposalRecord};
+use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::figures::quantile;
@@ -17,6 +19,7 @@ use crate::command::consortium::seat_claim::seat_claim;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_failure::IntoFailure as _;
+use crate::signer::Receipt;
 
 /// The number of transactions in the idle scenario.
 const IDLE: usize = 100;
@@ -60,6 +63,15 @@ impl Administrator {
     }
 }
 
+/// The outcome in a node's answer about a transaction; `None` while it waits.
+fn outcome_in(answer: &Value) -> Option<medveil_protocol::Outcome> {
+    Some(Included::deserialize(answer).ok()?.outcome)
+}
+
+pub(super) fn is_applied(answer: &Value) -> bool {
+    outcome_in(answer).is_some_and(|outcome| outcome.refused().is_none())
+}
+
 fn note(number: u64) -> AuditNotarise {
     let digest = |domain| Digest::of(domain, &[&number.to_le_bytes()]);
     AuditNotarise {
@@ -89,7 +101,7 @@ pub fn idle(args: &LedgerArgs, console: &Console) -> Result<(Value, String), Fai
         let through = number % count;
         let (answer, took) =
             administrator.act(&network, through, note(number as u64), Duration::from_secs(20))?;
-        if answer["outcome"] != "applied" {
+        if !is_applied(&answer) {
             return Err(Failure::Refused(format!("a note was not applied: {answer}")));
         }
         latencies.push(took.as_secs_f64() * 1e3);
@@ -207,7 +219,7 @@ fn down_in(
     let mut slowest: f64 = 0.0;
     for number in 0..10 {
         let (answer, took) = administrator.act(network, 0, note(number), wait)?;
-        if answer["outcome"] != "applied" {
+        if !is_applied(&answer) {
             return Err(Failure::Refused(format!(
                 "no progress with {tolerated} of {count} down: {answer}"
             )));
@@ -224,11 +236,11 @@ fn down_in(
     std::thread::sleep(Duration::from_secs(2));
     let before = network.height();
     let (answer, _) = administrator.act(network, 0, note(100), Duration::ZERO)?;
-    let id = answer["id"].as_str().unwrap_or_default().to_owned();
+    let id = Receipt::new(answer, console)?.id.to_string();
     std::thread::sleep(Duration::from_secs(15));
     let after = network.height();
     let waiting = network.client(0)?.transaction(&id, Duration::from_secs(1));
-    let is_final = waiting.is_ok_and(|answer| answer["height"].is_u64());
+    let is_final = waiting.is_ok_and(|answer| outcome_in(&answer).is_some());
     if after != before || is_final {
         return Err(Failure::Refused(format!(
             "{} of {count} down, and the chain went from height {before} to {after}",
@@ -243,7 +255,7 @@ fn down_in(
     let start = Instant::now();
     let answer =
         network.client(0)?.transaction(&id, wait).map_err(|error| error.failure(console))?;
-    if answer["outcome"] != "applied" {
+    if !is_applied(&answer) {
         return Err(Failure::Refused(format!("no recovery when one returned: {answer}")));
     }
     let recovery = start.elapsed().as_secs_f64();
@@ -279,7 +291,7 @@ fn down_in(
         &format!("\nthe one that was down is back at the tip after {:.2} s", back.as_secs_f64());
     value["replacement"]["missing_one_back_seconds"] = json!(back.as_secs_f64());
     let (answer, _) = administrator.act(network, new, note(200), wait)?;
-    if answer["outcome"] != "applied" {
+    if !is_applied(&answer) {
         return Err(Failure::Refused(format!("the new node does not take transactions: {answer}")));
     }
 
@@ -312,7 +324,7 @@ fn replace(
     let start = Instant::now();
     let measure = SeatValidator { organisation, seat }.into();
     let (answer, _) = administrator.act(network, 0, GovernancePropose { measure }, wait)?;
-    if answer["outcome"] != "applied" {
+    if !is_applied(&answer) {
         return Err(Failure::Refused(format!("the proposal was not taken: {answer}")));
     }
     let client = network.client(0)?;
@@ -320,8 +332,10 @@ fn replace(
     for member in 1..network.count {
         let mut voter = Administrator::of(network, member)?;
         voter.act(network, 0, GovernanceVote { proposal: 1, approve: true }, wait)?;
-        let proposal = client.get("/api/v1/proposals/1").map_err(|error| error.failure(console))?;
-        status = proposal["status"].as_str().unwrap_or_default().to_owned();
+        let proposal = client
+            .get_as::<ProposalRecord>("/api/v1/proposals/1")
+            .map_err(|error| error.failure(console))?;
+        status = proposal.extra.status;
         if status != "open" {
             break;
         }
@@ -334,8 +348,10 @@ fn replace(
     let public = second.key.public().to_string();
     let digits = public.trim_start_matches("ed25519:");
     loop {
-        let status = client.get("/api/v1/status").map_err(|error| error.failure(console))?;
-        if status["validators"].to_string().contains(digits) {
+        let status = client
+            .get_as::<NodeStatus>("/api/v1/status")
+            .map_err(|error| error.failure(console))?;
+        if status.report.validators.iter().any(|validator| validator.key.contains(digits)) {
             break;
         }
         if start.elapsed() > Duration::from_secs(120) {
@@ -358,17 +374,16 @@ pub(super) fn check_forks(network: &Network, console: &Console) -> Result<(usize
         let mut cursor = String::new();
         loop {
             let page = client
-                .get(&format!("/api/v1/blocks?limit=100{cursor}"))
+                .get_as::<List<BlockSummary>>(&format!("/api/v1/blocks?limit=100{cursor}"))
                 .map_err(|error| error.failure(console))?;
-            for block in page["items"].as_array().into_iter().flatten() {
-                let (height, digest) =
-                    (block["height"].as_u64().unwrap_or(0), block["digest"].to_string());
+            for block in &page.items {
+                let (height, digest) = (block.height, block.digest.to_string());
                 let known = digests.entry(height).or_default();
                 if !known.contains(&digest) {
                     known.push(digest);
                 }
             }
-            match page["next"].as_str() {
+            match page.next.as_deref() {
                 Some(next) => cursor = format!("&cursor={next}"),
                 None => break,
             }

@@ -11,8 +11,8 @@ use medveil_ledger::action::{AccountCreate, AuditNotarise};
 use medveil_ledger::role::Capacity;
 use medveil_ledger::state::trail::{Reason, Step};
 use medveil_ledger::{AccountId, Action, Body, ChainId, Digest, ObjectRef, SigningKey, Suite};
+use medveil_protocol::Block;
 use serde::Deserialize;
-use serde_json::Value;
 use ureq::Agent;
 
 use super::members::Network;
@@ -144,11 +144,8 @@ impl Senders {
             }
             let opened =
                 client.transaction(&last.to_string(), Duration::from_secs(30)).map_err(problem)?;
-            if opened["outcome"] != "applied" {
-                return Err(Failure::unusable(format!(
-                    "an account was not opened: {}",
-                    opened["outcome"]
-                )));
+            if !super::faults::is_applied(&opened) {
+                return Err(Failure::unusable(format!("an account was not opened: {opened}")));
             }
         }
         groups.retain(|(_, senders)| !senders.is_empty());
@@ -492,7 +489,7 @@ fn watch(
     let mut latencies = Vec::with_capacity(places.len());
     let (mut height, mut last, mut gap, mut block_at) = (from, 0.0, 0.0f64, shared.start.elapsed());
     while !shared.stop.load(Ordering::Relaxed) {
-        let Ok(block) = client.get(&format!("/api/v1/blocks/{height}")) else {
+        let Ok(block) = client.get_as::<Block>(&format!("/api/v1/blocks/{height}")) else {
             std::thread::sleep(Duration::from_millis(10));
             continue;
         };
@@ -500,8 +497,7 @@ fn watch(
         gap = gap.max((now - block_at).as_secs_f64());
         block_at = now;
         height += 1;
-        let ids = block["transactions"].as_array().map(Vec::as_slice).unwrap_or_default();
-        let seen = ids.iter().filter_map(Value::as_str).filter_map(|id| id.parse::<Digest>().ok());
+        let seen = block.transactions.into_iter();
         for (group, index) in seen.filter_map(|id| places.get(&first_bytes(&id))) {
             let times = &times[*group as usize][*index as usize];
             times.seen.store(now.as_micros() as u64, Ordering::Relaxed);

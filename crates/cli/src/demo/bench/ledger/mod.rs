@@ -19,6 +19,7 @@ pub mod soak;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use medveil_protocol::{List, Transaction};
 use serde_json::{Value, json};
 
 use self::figures::Figures;
@@ -229,9 +230,9 @@ fn under_load(args: &LedgerArgs, console: &Console) -> Result<(Value, String), F
     let index = disk_after.1.saturating_sub(disk_before.1) as f64 / all / replicas;
     let refused = network
         .client(0)?
-        .get("/api/v1/transactions?outcome=refused&limit=1")
+        .get_as::<List<Transaction>>("/api/v1/transactions?outcome=refused&limit=1")
         .map_err(|error| error.failure(console))?;
-    let by_rules = refused["items"].as_array().map_or(0, Vec::len);
+    let by_rules = refused.items.len();
     text += &format!(
         "\nprocessor a transaction and replica: {cpu_us:.0} us; disk a transaction and replica: \
          {engine:.0} B engine, {index:.0} B index; memory of the nodes at most: {}; refused by \

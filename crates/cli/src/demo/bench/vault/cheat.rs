@@ -12,9 +12,9 @@ use medveil_node::AccountKey;
 use medveil_node::custody::session::{
     Announcement, Post, Session, Sessions, announced, posts, round,
 };
+use medveil_protocol::{Event, List, StateValue};
 use medveil_vault::committee::ceremony::{Ceremony, Phase, Seat};
 use medveil_vault::committee::{KeyShare, MemberKey, OneTimeKeys};
-use serde_json::Value;
 
 use crate::console::Console;
 use crate::demo::bench::ledger::members::Network;
@@ -100,32 +100,33 @@ impl<'c> Cheat<'c> {
         let client = self.signer.client();
         // The list read afterwards contains all posts up to this height.
         let height = client.status().map_err(unusable)?.indexed;
-        let mut new: Vec<((u64, u64), Value)> = Vec::new();
+        let mut new: Vec<((u64, u64), Event)> = Vec::new();
         let mut cursor = String::new();
         loop {
-            let page =
-                client.get(&format!("/api/v1/events?kind=committee.posted&limit=100{cursor}"));
+            let page = client.get_as::<List<Event>>(&format!(
+                "/api/v1/events?kind=committee.posted&limit=100{cursor}"
+            ));
             let page = page.map_err(unusable)?;
-            for event in page["items"].as_array().into_iter().flatten() {
-                let place =
-                    (event["height"].as_u64().unwrap_or(0), event["index"].as_u64().unwrap_or(0));
+            for event in &page.items {
+                let place = (event.height, u64::from(event.index));
                 if place > self.after {
                     new.push((place, event.clone()));
                 }
             }
-            match page["next"].as_str() {
+            match page.next.as_deref() {
                 Some(next) => cursor = format!("&cursor={next}"),
                 None => break,
             }
         }
         new.sort_by_key(|(place, _)| *place);
         for (place, event) in new {
-            let number = |name: &str| event["facts"][name].as_u64().unwrap_or(0);
+            let number = |name: &str| event.facts.number(name).unwrap_or(0);
             let (session, round) = (number("session"), number("round") as u8);
-            let organisation = event["organisation"].as_str().unwrap_or_default();
-            let organisation = OrganisationId::new(organisation).map_err(failed)?;
+            let organisation = event
+                .organisation
+                .ok_or_else(|| Failure::unusable("a post has no organisation"))?;
             let payload = self.payload(session, round, organisation, number("message"))?;
-            let time_ms = event["time_ms"].as_u64().unwrap_or(0);
+            let time_ms = event.time_ms;
             let post = Post { height: place.0, time_ms, session, round, organisation, payload };
             self.sessions.take(&post, &self.seats);
             self.after = place;
@@ -144,10 +145,12 @@ impl<'c> Cheat<'c> {
     ) -> Result<Vec<u8>, Failure> {
         let id = message_id(session, round, organisation);
         for key in [CommitteeMessage::head_key(&id), CommitteeMessage::version_key(&id, message)] {
-            let answer =
-                self.signer.client().get(&format!("/api/v1/state/{}", hex::encode(key.as_ref())));
+            let answer = self
+                .signer
+                .client()
+                .get_as::<StateValue>(&format!("/api/v1/state/{}", hex::encode(key.as_ref())));
             let answer = answer.map_err(|error| Failure::unusable(format!("{error:?}")))?;
-            let Some(bytes) = answer["value"].as_str() else { continue };
+            let Some(bytes) = answer.value else { continue };
             let bytes = hex::decode(bytes).map_err(failed)?;
             let found: Versioned<CommitteeMessage> = Canonical::decode(&bytes).map_err(failed)?;
             if found.version == message {

@@ -11,8 +11,9 @@ use std::time::{Duration, Instant};
 use medveil_ledger::action::CustodyRequestKey;
 use medveil_ledger::{AccountId, Action, Digest, Slug};
 use medveil_node::custody::{self, Deposit, Fetch};
+use medveil_protocol::{Block, Committee, Event, List};
 use medveil_vault::envelope::Suite;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::cheat::Cheat;
 use super::meter::{Compare, SampleBytes};
@@ -171,14 +172,14 @@ fn ceremony(
     results: &mut Results,
 ) -> Result<(), Failure> {
     let start = Instant::now();
-    let mut over = Value::Null;
+    let (mut seated, mut height) = (0, 0);
     for index in 0..nodes {
         let client = network.client(index)?;
         loop {
-            if let Ok(committee) = client.get("/api/v1/committee") {
-                let there = committee["session"].as_u64().unwrap_or(0);
-                if there == session && committee["has_share"] == true {
-                    over = committee;
+            if let Ok(committee) = client.get_as::<Committee>("/api/v1/committee") {
+                let there = committee.session;
+                if there == session && committee.has_share {
+                    (seated, height) = (committee.members.len(), committee.height);
                     break;
                 }
                 if there > session {
@@ -197,19 +198,17 @@ fn ceremony(
             std::thread::sleep(Duration::from_millis(20));
         }
     }
-    let seated = over["members"].as_object().map_or(0, serde_json::Map::len);
     if seated != members {
         return Err(Failure::Refused(format!(
             "{text}: {seated} members have a share, not {members}"
         )));
     }
-    let height = over["height"].as_u64().unwrap_or(0);
     let (first, posts) = announcement(network, session)?;
     let client = network.client(0)?;
     let time = |height: u64| -> Result<u64, Failure> {
-        let block = client.get(&format!("/api/v1/blocks/{height}"));
+        let block = client.get_as::<Block>(&format!("/api/v1/blocks/{height}"));
         let block = block.map_err(|error| Failure::unusable(format!("{error:?}")))?;
-        block["time_ms"].as_u64().ok_or_else(|| Failure::unusable("a block has no time"))
+        Ok(block.time_ms)
     };
     let seconds = time(height)?.saturating_sub(time(first)?) as f64 / 1e3;
     let heights = height - first;
@@ -229,16 +228,18 @@ fn announcement(network: &Network, session: u64) -> Result<(u64, usize), Failure
     let client = network.client(0)?;
     let (mut first, mut posts, mut cursor) = (None, 0, String::new());
     loop {
-        let page = client.get(&format!("/api/v1/events?kind=committee.posted&limit=100{cursor}"));
+        let page = client.get_as::<List<Event>>(&format!(
+            "/api/v1/events?kind=committee.posted&limit=100{cursor}"
+        ));
         let page = page.map_err(|error| Failure::unusable(format!("{error:?}")))?;
-        for event in page["items"].as_array().into_iter().flatten() {
-            if event["facts"]["session"].as_u64() == Some(session) {
+        for event in &page.items {
+            if event.facts.number("session") == Some(session) {
                 // The newest events come first.
-                first = event["height"].as_u64();
+                first = Some(event.height);
                 posts += 1;
             }
         }
-        match page["next"].as_str() {
+        match page.next.as_deref() {
             Some(next) => cursor = format!("&cursor={next}"),
             None => break,
         }

@@ -22,6 +22,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_ledger::OrganisationId;
+use medveil_protocol::{NodeStatus, Readiness};
 use serde_json::{Value, json};
 
 use self::chance::Chance;
@@ -276,8 +277,9 @@ fn recovery_time(network: &mut Network, victim: usize) -> Result<Option<f64>, Fa
     let (start, agent) = (Instant::now(), agent(Duration::from_secs(5)));
     let urls: Vec<String> = network.members().iter().map(|member| member.url()).collect();
     let height = |member: usize| {
-        let status = workload::get(&agent, &format!("{}/api/v1/status", urls[member]))?;
-        status["tip"]["height"].as_u64()
+        let status =
+            workload::get::<NodeStatus>(&agent, &format!("{}/api/v1/status", urls[member]))?;
+        Some(status.report.tip?.height)
     };
     while start.elapsed() < TIMEOUT {
         if network.has_ended(victim)? {
@@ -287,10 +289,10 @@ fn recovery_time(network: &mut Network, victim: usize) -> Result<Option<f64>, Fa
         let tip = height((victim + 1) % urls.len()).unwrap_or(u64::MAX);
         let is_there = height(victim).is_some_and(|height| height + 1 >= tip);
         // The next fault must wait until a restored member votes again.
-        let is_whole = |health: Value| {
-            let mut warnings = health["warnings"].as_array().into_iter().flatten();
-            health["status"] == "ready"
-                && warnings.all(|warning| warning["reason"] != "node.votes_missing")
+        let is_whole = |health: Readiness| {
+            let mut warnings = health.warnings.iter();
+            health.status == "ready"
+                && warnings.all(|warning| warning.reason != "node.votes_missing")
         };
         if is_there
             && workload::get(&agent, &format!("{}/readyz", urls[victim])).is_some_and(is_whole)

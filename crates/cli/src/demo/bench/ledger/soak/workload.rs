@@ -12,7 +12,8 @@ use medveil_ledger::{
     AccountId, Action, Body, ChainId, Digest, OrganisationId, RequestId, SigningKey,
 };
 use medveil_node::OperatorToken;
-use serde_json::Value;
+use medveil_protocol::Block;
+use serde::de::DeserializeOwned;
 use ureq::Agent;
 
 use super::super::load::{agent, frame, post};
@@ -164,7 +165,8 @@ impl Workload {
         let (mut node, mut block_at) = (0, Instant::now());
         while !done.load(Relaxed) {
             let height = self.height() + 1;
-            let Some(block) = get(&agent, &format!("{}/api/v1/blocks/{height}", self.urls[node]))
+            let Some(block) =
+                get::<Block>(&agent, &format!("{}/api/v1/blocks/{height}", self.urls[node]))
             else {
                 // The block does not exist yet, or this node does not answer.
                 node = (node + 1) % self.urls.len();
@@ -175,13 +177,10 @@ impl Workload {
             self.longest_gap_ms.fetch_max(gap, Relaxed);
             block_at = Instant::now();
             // The height comes first, since the next action refers to it.
-            self.time_ms.store(block["time_ms"].as_u64().unwrap_or(0), Relaxed);
+            self.time_ms.store(block.time_ms, Relaxed);
             self.height.store(height, Relaxed);
-            let ids = block["transactions"].as_array().map_or(&[][..], Vec::as_slice);
             let mut open = lock(&self.open);
-            for id in
-                ids.iter().filter_map(Value::as_str).filter_map(|id| id.parse::<Digest>().ok())
-            {
+            for id in block.transactions {
                 open.remove(&id);
             }
         }
@@ -262,7 +261,7 @@ impl<'a> Submitter<'a> {
 
 /// The JSON of a successful answer of one of the soak's own nodes. Unlike a `Client`, this does not
 /// wait for a node that is behind.
-pub(super) fn get(agent: &Agent, url: &str) -> Option<Value> {
+pub(super) fn get<T: DeserializeOwned>(agent: &Agent, url: &str) -> Option<T> {
     let mut answer = agent.get(url).call().ok()?;
     if let Some(hint) = answer.headers().get(OperatorToken::HEADER) {
         let token = OperatorToken::from_hint(hint.to_str().ok()?)?;
