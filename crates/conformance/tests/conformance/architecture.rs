@@ -53,6 +53,7 @@ const ORDER: &[&str] = &[
     "medveil-incidents",
     "medveil-vitals",
     "medveil-vault",
+    "medveil-protocol",
     "medveil-custodian",
     "medveil-engine",
     "medveil-simulation",
