@@ -3,7 +3,7 @@
 use medveil_ledger::{Text, action, event::KINDS};
 use serde_json::{Map, Value, json};
 
-use super::schema::{count, digest, either, matching, name, named, one_of, time};
+use super::schema::{count, digest, either, matching, name, named, one_of, text, time};
 
 /// A parameter of queries. Several may share a name in requests, such as cursors of different
 /// lists.
@@ -133,24 +133,18 @@ fn all() -> Vec<Parameter> {
             "The format; only JSON",
             "格式，仅支持 JSON",
         ),
-        parameter(
-            "fhir-pretty",
-            "_pretty",
-            one_of(&["true", "false"]),
-            "Accepted and ignored",
-            "可传入，但不影响结果",
-        ),
+        parameter("fhir-pretty", "_pretty", text(), "Accepted and ignored", "可传入，但不影响结果"),
         parameter(
             "fhir-mode",
             "mode",
-            one_of(&["full", "normative", "terminology"]),
+            text(),
             "Accepted; the full statement is always returned",
             "可传入，但始终返回完整的能力声明",
         ),
         parameter(
             "fhir-id",
             "_id",
-            matching("^[A-Za-z0-9.-]{1,64}$"),
+            text(),
             "The id of one resource; cannot be combined with other filters",
             "单个资源的 ID；不可与其他筛选条件同用",
         ),

@@ -208,7 +208,16 @@ fn hostile_text_in_any_endpoint_gets_a_problem() {
                 let parameter = named.unwrap_or(parameter);
                 if parameter["in"] == "query" {
                     let name = encoded(parameter["name"].as_str().unwrap());
-                    refuses(method, &format!("{address}?{name}={text}"), "");
+                    let address = format!("{address}?{name}={text}");
+                    // FHIR ignores the first two, and an unknown id matches nothing.
+                    if method == "GET"
+                        && ["_pretty", "mode", "_id"].iter().any(|free| parameter["name"] == *free)
+                    {
+                        let answer = server.get(&address);
+                        assert!(answer.status < 500 && answer.json().is_object(), "{address}");
+                    } else {
+                        refuses(method, &address, "");
+                    }
                 }
             }
         }

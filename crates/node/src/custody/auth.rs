@@ -296,7 +296,7 @@ impl Nonces {
 
 #[cfg(test)]
 mod tests {
-    use medveil_ledger::SigningKey;
+    use medveil_ledger::{ChainId, SigningKey};
 
     use std::convert::Infallible;
 
