@@ -133,6 +133,20 @@ fn the_desk_builds_without_the_ledger() {
 }
 
 #[test]
+fn the_client_never_reaches_the_node() {
+    let output = Command::new(env!("CARGO"))
+        .args(["tree", "--offline", "--package", "medveil-client", "--edges", "normal,build"])
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .output()
+        .expect("cargo runs");
+    let tree = String::from_utf8_lossy(&output.stdout);
+    assert!(tree.contains("medveil-protocol"), "{}", String::from_utf8_lossy(&output.stderr));
+    for name in ["medveil-node", "medveil-deid", "commonware-consensus", "object_store"] {
+        assert!(!tree.contains(name), "the client depends on {name}");
+    }
+}
+
+#[test]
 fn commands_do_not_use_the_demo() {
     for (path, text) in sources("cli/src/command") {
         let uses_demo = text.contains("::demo") || text.contains("demo::");
