@@ -6,13 +6,12 @@ pub mod consortium;
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
-
-use crate::args::{
+use medveil_commands::args::{
     AnonymizeArgs, AssessArgs, CleanTextArgs, DeidArgs, KeyArgs, PlanArgs, ReidentifyArgs,
     ScanArgs, SynthArgs, VerifyArgs,
 };
-use crate::console::Lang;
-use crate::demo::bench::args::BenchArgs;
+use medveil_commands::console::Lang;
+use medveil_demo::bench::args::BenchArgs;
 
 /// Share medical data that stays private: de-identification by purpose, and a consortium ledger
 /// that holds everybody to it.
@@ -112,7 +111,7 @@ quasi-identifiers are `*`.")]
     /// De-identify files on pages in a browser, on this machine alone
     #[cfg(feature = "desk")]
     #[command(after_help = "Example:\n  medveil desk --open")]
-    Desk(crate::args::DeskArgs),
+    Desk(medveil_commands::args::DeskArgs),
     /// The commands that need a ledger.
     #[cfg(feature = "node")]
     #[command(flatten)]
@@ -120,14 +119,14 @@ quasi-identifiers are `*`.")]
     /// Answer questions where the data are: tables, regressions, survival and trained models
     #[cfg(feature = "node")]
     #[command(subcommand)]
-    Job(crate::command::job::JobCommand),
+    Job(medveil_commands::command::job::JobCommand),
     /// Find signals of outbreaks in counts by district and syndrome
     #[cfg(feature = "node")]
     #[command(after_help = "Examples:\n  medveil outbreaks counts.csv --out signals\
                             \n  medveil outbreaks counts.csv --known outbreaks.csv\n\n\
                             A row of the table is a count (date, district, syndrome, cases), or a \
                             case.")]
-    Outbreaks(Box<crate::command::outbreaks::OutbreaksArgs>),
+    Outbreaks(Box<medveil_commands::command::outbreaks::OutbreaksArgs>),
     /// Count syndromes in the messages of a hospital, for the public-health office
     #[cfg(feature = "node")]
     #[command(
@@ -135,7 +134,7 @@ quasi-identifiers are `*`.")]
                       The folder syndromes/office may be handed over; syndromes/hospital stays at \
                       the hospital."
     )]
-    Syndromes(crate::command::syndromes::SyndromesArgs),
+    Syndromes(medveil_commands::command::syndromes::SyndromesArgs),
     /// Make a synthetic Chinese hospital
     #[command(after_help = "Example:\
                             \n  medveil synth --patients 1000 --seed 1 --out hospital --formats \

@@ -1,10 +1,10 @@
 //! Reads the databases and PACS among the inputs of a command, before the command runs.
 
-use crate::command;
+use medveil_commands::console::Console;
+use medveil_commands::failure::Failure;
+use medveil_commands::{command, database};
+
 use crate::command_line::Command;
-use crate::console::Console;
-use crate::database;
-use crate::failure::Failure;
 
 /// Runs the queries of a command. Afterwards their results are among its inputs, and the database
 /// is not.

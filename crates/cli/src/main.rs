@@ -1,47 +1,25 @@
-//! The program `medveil`, which shares medical data and keeps it private.
+//! The program `medveil`: parses the command line, and calls `medveil-commands` or `medveil-demo`.
 //!
 //! | module | subject |
 //! |---|---|
-//! | `command_line`, `args`, `node_args` | the commands with their arguments |
-//! | `parser`, `help` | parsing them in the user's language; the Chinese help |
-//! | `command` | the commands, one file each |
-//! | `demo` | the demo, its tour, drills and benchmarks, which are built on the commands |
-//! | `console`, `logging` | output; the log of a node |
-//! | `failure`, `node_failure` | failures and exit codes; errors of nodes as failures |
-//! | `inputs`, `database`, `pacs` | a database or a PACS among the inputs |
+//! | `command_line` | the list of commands |
+//! | `parser`, `help`, `manual` | parsing in the user's language; Chinese help; manual pages |
+//! | `inputs` | reads a database or a PACS among the inputs |
 //! | `overwrite` | the files that `--overwrite` must not replace |
-//! | `signer`, `custody_client` | `medveil-client` with a command's options and messages |
-//! | `processor`, `resources` | a check of the processor; the resources that a run used |
+//! | `processor` | a check of the processor |
 
-mod args;
-mod command;
 mod command_line;
-mod console;
-#[cfg(feature = "node")]
-mod custody_client;
-mod database;
-mod demo;
-mod failure;
 mod help;
 mod inputs;
-#[cfg(feature = "node")]
-mod logging;
-#[cfg(feature = "node")]
-mod node_args;
-#[cfg(feature = "node")]
-mod node_failure;
+mod manual;
 mod overwrite;
-#[cfg(feature = "node")]
-mod pacs;
 mod parser;
 mod processor;
-mod resources;
-#[cfg(feature = "node")]
-mod signer;
 
 use std::process::ExitCode;
 
 use command_line::Command;
+use medveil_commands::{command, console, database, failure};
 
 /// The memory of a node that runs for years stays level with jemalloc. The allocator of glibc keeps
 /// what restarts and prunings leave free, and doubles it.
@@ -92,10 +70,10 @@ fn main() -> ExitCode {
         Command::Outbreaks(args) => command::outbreaks::run(&args, &console),
         #[cfg(feature = "node")]
         Command::Syndromes(args) => command::syndromes::run(&args, &console),
-        Command::Completions { shell } => command::manual::complete(shell, &console),
-        Command::Manual { out } => command::manual::write(&out, &console),
+        Command::Completions { shell } => manual::complete(shell, &console),
+        Command::Manual { out } => manual::write(&out, &console),
         Command::Synth(args) => command::synth::run(&args, &console),
-        Command::Bench(args) => demo::bench::run(&args, &console),
+        Command::Bench(args) => medveil_demo::bench::run(&args, &console),
     });
     match result {
         Ok(()) => ExitCode::SUCCESS,

@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 
 use clap::ArgMatches;
 use medveil_clinical::key_file;
+use medveil_commands::failure::Failure;
 use medveil_errors::{message, phrase};
-
-use crate::failure::Failure;
 
 /// The options that name a file to write.
 const OUTPUTS: [&str; 6] =

@@ -7,9 +7,8 @@
 
 use std::process::{Command, Stdio};
 
+use medveil_commands::console::Console;
 use medveil_lanes::Alone;
-
-use crate::console::Console;
 
 /// A user may set it to `avx2`, which leaves out AVX-512, or to `off`: then nothing is tried and no
 /// vectors are used. For a process that tries the vectors, it names them.

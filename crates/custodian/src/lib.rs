@@ -52,6 +52,7 @@
 //! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `recovery` | links and releases that are newer than a restored backup |
 //! | `renewal` | posted releases whose consents or term end |
+//! | [`credential_records`] | the diagnoses and results that a hospital signs as credentials |
 //! | [`payroll`] | what each patient gets from a settlement |
 //! | `destroy`, `prune` | destruction of releases and private copies; removal of old files |
 //! | `reason`, `temporary_refusals`, `error` | why a job ends, waits or fails |
@@ -67,6 +68,7 @@ mod case;
 mod challenge_answer;
 pub mod classes;
 mod cohort;
+pub mod credential_records;
 mod custodian;
 mod database_source;
 pub mod delivery;

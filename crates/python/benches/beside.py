@@ -20,7 +20,7 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
-PLAN = Path(__file__).parents[2] / "cli/src/demo/bench/visits.toml"
+PLAN = Path(__file__).parents[2] / "demo/src/bench/visits.toml"
 KEY = b"a key of the study"
 REMOVED = ["name", "phone"]
 PSEUDONYMS = ["visit_id", "patient_id"]

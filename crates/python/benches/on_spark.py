@@ -26,7 +26,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PLAN = Path(__file__).parents[2] / "cli/src/demo/bench/visits.toml"
+PLAN = Path(__file__).parents[2] / "demo/src/bench/visits.toml"
 # The same for the plan and for Spark alone.
 JAVA = [
     "-XX:+UseParallelGC",

@@ -1,15 +1,14 @@
 //! The commands that need a ledger, and the function that runs each.
 
 use clap::Subcommand;
-
-use crate::command::consortium::{
+use medveil_commands::command::consortium::{
     account, alert, audit, budget, consent, contract, dataset, destruction, emergency, export,
     genomics, governance, incident, linkage, network, node, patient, proof, release, request,
     sandbox, settlement, study, tariff, vault, vitals,
 };
-use crate::console::Console;
-use crate::demo::{self, drill};
-use crate::failure::Failure;
+use medveil_commands::console::Console;
+use medveil_commands::failure::Failure;
+use medveil_demo::drill;
 
 /// The commands that need a ledger.
 #[derive(Subcommand, Debug)]
@@ -19,7 +18,7 @@ pub enum Command {
                             \n  medveil demo --dir trial --port 9000 --exit\n\n\
                             Ctrl-C stops it. The next start continues the same chain; remove DIR \
                             to begin anew.")]
-    Demo(demo::consortium::DemoArgs),
+    Demo(medveil_demo::consortium::DemoArgs),
     /// Make the genesis of a consortium, and a folder for each member
     Network(network::NetworkArgs),
     /// Run a member's node, ask how it is, take and restore snapshots
@@ -99,7 +98,7 @@ impl Command {
     /// Runs the command.
     pub fn run(&self, console: &Console) -> Result<(), Failure> {
         match self {
-            Command::Demo(args) => demo::consortium::run(args, console),
+            Command::Demo(args) => medveil_demo::consortium::run(args, console),
             Command::Network(args) => network::run(args, console),
             Command::Node(args) => node::run(args, console),
             Command::Account(args) => account::run(args, console),

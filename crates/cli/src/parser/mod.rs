@@ -6,14 +6,14 @@ mod chinese_help;
 use std::ffi::OsString;
 use std::io::Write as _;
 
+use chinese_errors::explain;
+use chinese_help::in_chinese;
 use clap::{Command, CommandFactory, FromArgMatches, ValueEnum};
+use medveil_commands::console::{Console, Lang};
+use medveil_commands::failure::Failure;
 use medveil_errors::Message;
 
 use crate::command_line::Cli;
-use crate::console::{Console, Lang};
-use crate::failure::Failure;
-use chinese_errors::explain;
-use chinese_help::in_chinese;
 
 /// Parses the command line. Help and errors are in the user's language. Ends the process on
 /// `--help` and on wrong usage.

@@ -61,6 +61,9 @@ const ORDER: &[&str] = &[
     "medveil-client",
     "medveil-console",
     "medveil-api",
+    "medveil-bulk-export",
+    "medveil-commands",
+    "medveil-demo",
     "medveil",
     "medveil-conformance",
 ];
@@ -143,14 +146,6 @@ fn the_client_never_reaches_the_node() {
     assert!(tree.contains("medveil-protocol"), "{}", String::from_utf8_lossy(&output.stderr));
     for name in ["medveil-node", "medveil-deid", "commonware-consensus", "object_store"] {
         assert!(!tree.contains(name), "the client depends on {name}");
-    }
-}
-
-#[test]
-fn commands_do_not_use_the_demo() {
-    for (path, text) in sources("cli/src/command") {
-        let uses_demo = text.contains("::demo") || text.contains("demo::");
-        assert!(!uses_demo, "{} uses the demo, which is built on the commands", path.display());
     }
 }
 

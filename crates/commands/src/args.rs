@@ -1,0 +1,757 @@
+//! Arguments of the commands, except those of the consortium.
+
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand, ValueEnum};
+use medveil_deid::assess::Recipient;
+use medveil_deid::code::calendar::Order;
+use medveil_deid::metric::Metric;
+use medveil_deid::model::Model;
+use medveil_deid::table::{Encoding, Hints};
+use medveil_deid::utility::Task;
+use medveil_errors::term;
+
+/// Settings of a run that do not change the output.
+#[derive(Args, Debug, Clone)]
+pub struct RunArgs {
+    /// Worker threads [default: all cores]
+    #[arg(long, value_name = "N")]
+    pub threads: Option<NonZeroUsize>,
+    /// Memory for data in flight, such as 200MB
+    #[arg(long, value_name = "SIZE", default_value = "128MB", value_parser = parse_size)]
+    pub memory: usize,
+    /// The longest record that is read
+    #[arg(long, value_name = "SIZE", default_value = "4MB", value_parser = parse_size)]
+    pub max_record: usize,
+    /// Encoding of CSV files, such as gb18030, windows-1252, big5, shift_jis, utf-16 [default:
+    /// detected]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub encoding: Option<Encoding>,
+    /// Delimiter of CSV files, such as ';' or '\t' [default: detected]
+    #[arg(long, value_parser = parse_delimiter)]
+    pub delimiter: Option<u8>,
+    /// CSV files have no header row; columns are called column1, column2, ...
+    #[arg(long)]
+    pub no_header: bool,
+    /// Rows above the header of CSV files, such as titles [default: detected]
+    #[arg(long, value_name = "N")]
+    pub skip_rows: Option<u32>,
+    /// The order of day and month in dates such as 03/04/2024 [default: as in the other dates of
+    /// the column]
+    #[arg(long, value_enum)]
+    pub date_order: Option<DateOrderArg>,
+}
+
+impl RunArgs {
+    /// Facts about CSV files that the user states.
+    pub fn hints(&self) -> Hints {
+        Hints {
+            encoding: self.encoding,
+            delimiter: self.delimiter,
+            header: self.no_header.then_some(false),
+            skip_rows: self.skip_rows,
+            dates: match self.date_order {
+                None => Order::Undeclared,
+                Some(DateOrderArg::DayFirst) => Order::DayFirst,
+                Some(DateOrderArg::MonthFirst) => Order::MonthFirst,
+                Some(DateOrderArg::YearFirst) => Order::YearFirst,
+            },
+            clean: false,
+        }
+    }
+}
+
+/// What is read from the inputs: the formats of files, and the tables of a database.
+#[derive(Args, Debug, Clone, Default)]
+pub struct DatabaseArgs {
+    /// The format of all files, or of those that match, as in '*.txt=text': csv, parquet,
+    /// fhir-json, fhir-ndjson, hl7, dicom, text, auto (by content) or skip [default: detected]
+    #[arg(long = "format", value_name = "[PATTERN=]FORMAT")]
+    pub input_formats: Vec<medveil_clinical::dataset::FormatRule>,
+    /// A query to the database that INPUT names (odbc:DSN=..): a file of SQL, or a folder of such
+    /// files. Each file gives one table
+    #[arg(long, value_name = "FILE.sql")]
+    pub query: Vec<PathBuf>,
+    /// A table of that database, whole
+    #[arg(long, value_name = "NAME")]
+    pub table: Vec<String>,
+    /// Keep the tables of the database, or the images of the PACS, in this folder, so that the run
+    /// can be repeated. They are patients' data
+    #[arg(long, value_name = "DIR")]
+    pub save_extract: Option<PathBuf>,
+}
+
+/// Orders of day and month on the command line.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum DateOrderArg {
+    /// 3 April
+    DayFirst,
+    /// 4 March
+    MonthFirst,
+    /// Of years of two digits: 03/04/05 is 5 April 2003
+    YearFirst,
+}
+
+/// `medveil scan`.
+#[derive(Args, Debug)]
+pub struct ScanArgs {
+    /// Files or folders; `-` or --stdin for standard input; odbc:DSN=.. for a database;
+    /// dicomweb:URL for a PACS
+    #[arg(required = true)]
+    pub inputs: Vec<PathBuf>,
+    /// Write a draft of a plan
+    #[arg(long, value_name = "FILE")]
+    pub write_plan: Option<PathBuf>,
+    /// Write the inferred schema, to correct it and pass it to `deid --schema`
+    #[arg(long, value_name = "FILE")]
+    pub write_schema: Option<PathBuf>,
+    /// A schema file; what it leaves out is inferred
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
+    /// Write a hierarchy of generalisation for each quasi-identifier, as ARX reads them; they hold
+    /// values of the data
+    #[arg(long, value_name = "DIR")]
+    pub write_hierarchies: Option<PathBuf>,
+    /// The columns that hierarchies are written for [default: those that are found to be
+    /// quasi-identifiers]
+    #[arg(long, value_delimiter = ',', value_name = "A,B,..", requires = "write_hierarchies")]
+    pub quasi_identifiers: Vec<String>,
+    /// Read every value with every pattern, not a sample
+    #[arg(long)]
+    pub full: bool,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+/// `medveil deid`.
+#[derive(Args, Debug)]
+pub struct DeidArgs {
+    /// Files or folders; `-` or --stdin for standard input; odbc:DSN=.. for a database;
+    /// dicomweb:URL for a PACS
+    #[arg(required = true)]
+    pub inputs: Vec<PathBuf>,
+    /// A plan file, or the name of a built-in plan
+    #[arg(long)]
+    pub plan: String,
+    /// The folder of the release
+    #[arg(long)]
+    pub out: PathBuf,
+    /// Write the released tables into a database, too: odbc:DSN=..
+    #[arg(long, value_name = "DATABASE")]
+    pub into: Option<String>,
+    /// Write the released data to standard output, too: for one file
+    #[arg(long, conflicts_with = "json")]
+    pub stdout: bool,
+    /// The key file [default: a key that is used once and forgotten]
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// The study: pseudonyms and date shifts agree within it and nowhere else [default: the plan's
+    /// name]
+    #[arg(long, value_name = "ID")]
+    pub study: Option<String>,
+    /// The column that tells the patients, in every table [default: what the plan says, else found
+    /// by what it holds]
+    #[arg(long, value_name = "COLUMN")]
+    pub subject: Option<String>,
+    /// A schema file from `scan --write-schema`; what it leaves out is inferred
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
+    /// Columns that the study needs, by name or kind; the others give way to them
+    #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
+    pub need: Vec<String>,
+    /// 64 hexadecimal digits that vary the noise [default: from key and study]
+    #[arg(long, value_name = "HEX", value_parser = parse_seed)]
+    pub seed: Option<Seed>,
+    /// Folders of earlier releases to the same recipient, made with the same key: checked together
+    /// with this one
+    #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
+    pub earlier: Vec<PathBuf>,
+    /// A file of names, numbers and addresses to look for in free text, one a line: staff
+    #[arg(long, value_name = "FILE")]
+    pub known: Option<PathBuf>,
+    /// Write the place, kind, layer and reason of each decision on free text into this file
+    #[arg(long, value_name = "FILE")]
+    pub explain: Option<PathBuf>,
+    /// With --explain: add the words themselves. The file then identifies patients
+    #[arg(long, requires = "explain")]
+    pub quote: bool,
+    /// Facts about the recipient for the GB/T 42460 level, such as
+    /// controls=high,motive=low,prevalence=0.001 [default: the worst case]
+    #[arg(long, value_name = "FACTS")]
+    pub recipient: Option<Recipient>,
+    /// Measure what an analysis loses, for the steward's report: target=COLUMN, associations,
+    /// regression=OUTCOME~A+B or survival=TIME:EVENT=VALUE:GROUP; several may be given
+    #[arg(long, value_name = "TASK")]
+    pub workload: Vec<Task>,
+    /// The file for the report if the release is refused for its risk
+    #[arg(long, value_name = "FILE")]
+    pub refused_report: Option<PathBuf>,
+    /// The file for the report with exact figures about the raw data, for the steward alone
+    /// [default: OUT.steward.html]
+    #[arg(long, value_name = "FILE")]
+    pub steward_report: Option<PathBuf>,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+    /// The way to the members, for a plan that links.
+    #[cfg(feature = "node")]
+    #[command(flatten)]
+    pub linkage: LinkArgs,
+}
+
+/// `medveil anonymize`.
+#[derive(Args, Debug)]
+pub struct AnonymizeArgs {
+    /// A table: CSV, a workbook or Parquet; `-` or --stdin for standard input
+    pub input: PathBuf,
+    /// A folder of hierarchy files, NAME_hierarchy_COLUMN.csv or COLUMN.csv (see `medveil scan
+    /// --write-hierarchies`)
+    #[arg(long, value_name = "DIR")]
+    pub hierarchies: Option<PathBuf>,
+    /// Columns that an attacker may know
+    #[arg(long, value_delimiter = ',', required = true, value_name = "A,B,..")]
+    pub quasi_identifiers: Vec<String>,
+    /// Columns that an attacker wants to learn
+    #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
+    pub sensitive: Vec<String>,
+    /// Columns that are left out
+    #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
+    pub drop: Vec<String>,
+    /// Columns that are released as they are although they look like direct identifiers
+    #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
+    pub keep: Vec<String>,
+    /// The column that tells the patients, of whom each class must have enough [default: found by
+    /// what it holds]
+    #[arg(long, value_name = "COLUMN")]
+    pub subject: Option<String>,
+    /// A condition for every class, such as k=5; several may be given
+    #[arg(long, required = true, value_name = "MODEL")]
+    pub model: Vec<Model>,
+    /// The largest share of records that may be suppressed
+    #[arg(long, value_name = "SHARE", default_value = "0", value_parser = parse_share)]
+    pub suppression: f64,
+    /// The cost that the search keeps low
+    #[arg(long, default_value = "loss")]
+    pub metric: Metric,
+    /// The weight of a quasi-identifier in the cost, such as age=2; 1 unless given
+    #[arg(long, value_name = "COLUMN=WEIGHT", value_parser = parse_weight)]
+    pub weight: Vec<(String, f64)>,
+    /// Generalise each record only as far as its class needs, instead of each column to one level
+    #[arg(long, conflicts_with_all = ["explain", "frontier"])]
+    pub local: bool,
+    /// A table of the population of which INPUT is a part, with the same quasi-identifiers, for
+    /// k-map and delta-presence
+    #[arg(long, value_name = "FILE")]
+    pub population_table: Option<PathBuf>,
+    /// Stop searching after so many seconds, with the best found and how far it may be from the
+    /// optimum
+    #[arg(long, value_name = "SECONDS", value_parser = parse_seconds)]
+    pub deadline: Option<f64>,
+    /// Say why this generalisation won, and what each quasi-identifier costs
+    #[arg(long)]
+    pub explain: bool,
+    /// Say what other k and suppression limits would cost
+    #[arg(long)]
+    pub frontier: bool,
+    /// Measure what an analysis loses, such as target=COLUMN, associations, regression=OUTCOME~A+B
+    /// or survival=TIME:EVENT=VALUE:GROUP; several may be given
+    #[arg(long, value_name = "TASK")]
+    pub workload: Vec<Task>,
+    /// The file to write, in the input's format; `-` for standard output
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+    /// Write a report on it too: one HTML page in Chinese and English, with --explain and
+    /// --frontier in it if they are asked for
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+/// `medveil assess`.
+#[derive(Args, Debug)]
+pub struct AssessArgs {
+    /// A table; `-` or --stdin for standard input
+    pub input: PathBuf,
+    /// Columns that an attacker may know
+    #[arg(long, value_delimiter = ',', required = true, value_name = "A,B,..")]
+    pub quasi_identifiers: Vec<String>,
+    /// Columns that an attacker wants to learn
+    #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
+    pub sensitive: Vec<String>,
+    /// The column that tells the patients [default: found by what it holds]
+    #[arg(long, value_name = "COLUMN")]
+    pub subject: Option<String>,
+    /// The people who will see the table
+    #[arg(long, value_enum, default_value = "controlled")]
+    pub release_model: ReleaseModelArg,
+    /// Persons of the population that the records are a random sample of: estimates who is unique
+    /// in it
+    #[arg(
+        long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
+        group = "background"
+    )]
+    pub population: Option<u64>,
+    /// The same, as the share of the population that the records are
+    #[arg(long, value_name = "SHARE", value_parser = parse_fraction, group = "background")]
+    pub sampling_fraction: Option<f64>,
+    /// A table of the population with the same columns, written alike: counts in it instead of
+    /// estimating
+    #[arg(long, value_name = "FILE", group = "background")]
+    pub population_table: Option<PathBuf>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+/// Release models on the command line.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum ReleaseModelArg {
+    /// Anybody.
+    Public,
+    /// Named recipients under contract.
+    Controlled,
+    /// Nobody: only results leave.
+    Enclave,
+}
+
+/// `medveil plan`.
+#[derive(Args, Debug)]
+pub struct PlanArgs {
+    /// The command on plans.
+    #[command(subcommand)]
+    pub command: PlanCommand,
+}
+
+/// The commands of `medveil plan`.
+#[derive(Subcommand, Debug)]
+pub enum PlanCommand {
+    /// List the built-in plans
+    List {
+        /// Print one JSON object
+        #[arg(long)]
+        json: bool,
+    },
+    /// Print a built-in plan
+    #[command(after_help = "Example:\n  medveil plan show hipaa-safe-harbor > mine.toml")]
+    Show {
+        /// The plan's name
+        name: String,
+        /// Print the canonical JSON form
+        #[arg(long)]
+        json: bool,
+    },
+    /// Check a plan file
+    #[command(after_help = "Example:\n  medveil plan check mine.toml")]
+    Check {
+        /// The plan file
+        file: PathBuf,
+        /// Print one JSON object
+        #[arg(long)]
+        json: bool,
+    },
+    /// Turn another tool's configuration into a plan
+    #[command(after_help = "Example:\
+                            \n  medveil plan import --from microsoft configuration.json > \
+                            plan.toml")]
+    Import {
+        /// The other tool
+        #[arg(long, value_enum)]
+        from: ImportFrom,
+        /// Its configuration file
+        file: PathBuf,
+    },
+    /// Print the JSON Schema of plans
+    Schema,
+    /// Describe the actions that rules can name
+    Actions {
+        /// One action [default: all]
+        name: Option<String>,
+    },
+}
+
+/// Tools whose configurations are read.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub enum ImportFrom {
+    /// Microsoft's FHIR anonymizer (Tools for Health Data Anonymization).
+    Microsoft,
+}
+
+/// `medveil key`.
+#[derive(Args, Debug)]
+pub struct KeyArgs {
+    /// The command on keys.
+    #[command(subcommand)]
+    pub command: KeyCommand,
+}
+
+/// The commands of `medveil key`.
+#[derive(Subcommand, Debug)]
+pub enum KeyCommand {
+    /// Make a new key file, readable by you alone
+    #[command(after_help = "Example:\n  medveil key new --out hospital.key\n\n\
+                            Who has the key can undo pseudonyms, date shifts and noise: keep it as \
+                            you keep the raw data.")]
+    New {
+        /// The key file
+        #[arg(long, value_name = "FILE")]
+        out: PathBuf,
+        /// Replace what exists: releases made with the old key can then no longer be extended,
+        /// restored or proven
+        #[arg(long)]
+        overwrite: bool,
+    },
+}
+
+/// `medveil reidentify`.
+#[derive(Args, Debug)]
+pub struct ReidentifyArgs {
+    /// A file of a release
+    pub input: PathBuf,
+    /// The key file
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    /// The new file or folder
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+    /// The study [default: that of receipt.json beside INPUT]
+    #[arg(long, value_name = "ID")]
+    pub study: Option<String>,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// `medveil verify`.
+#[derive(Args, Debug)]
+pub struct VerifyArgs {
+    /// A receipt, or an evidence file of a ledger
+    pub file: PathBuf,
+    /// The genesis of the evidence's chain: all that it is checked against
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["raw", "key"])]
+    pub genesis: Option<PathBuf>,
+    /// The raw data, as they were given to the run
+    #[arg(long, value_name = "INPUT", requires = "key", num_args = 1..)]
+    pub raw: Vec<PathBuf>,
+    /// The key file
+    #[arg(long, value_name = "FILE", requires = "raw")]
+    pub key: Option<PathBuf>,
+    /// The seed, if the run was given one
+    #[arg(long, value_name = "HEX", value_parser = parse_seed)]
+    pub seed: Option<Seed>,
+    /// The folder of the plan's hierarchy files, if it names any
+    #[arg(long, value_name = "DIR", requires = "raw")]
+    pub hierarchies: Option<PathBuf>,
+    /// The list of known people, if the run was given one
+    #[arg(long, value_name = "FILE", requires = "raw")]
+    pub known: Option<PathBuf>,
+    /// The earlier releases that the run was given
+    #[arg(long, value_name = "RELEASE", requires = "raw", num_args = 1..)]
+    pub earlier: Vec<PathBuf>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+/// `medveil clean-text`.
+#[derive(Args, Debug)]
+pub struct CleanTextArgs {
+    /// Files or folders: plain text, DOCX, RTF, HTML, PDF, CDA, JSON lines
+    #[arg(required = true, value_name = "INPUT")]
+    pub inputs: Vec<PathBuf>,
+    /// The folder for the cleaned texts
+    #[arg(long)]
+    pub out: PathBuf,
+    /// A file of names, numbers and addresses to look for, one a line: patients, staff. It may
+    /// also have `keep: WORDS`, `pattern: REGEX` and `misspellings: yes`
+    #[arg(long, value_name = "FILE")]
+    pub known: Option<PathBuf>,
+    /// The readiness to remove doubtful words, from 0 to 100
+    #[arg(
+        long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,
+        value_parser = clap::value_parser!(u8).range(0..=100)
+    )]
+    pub caution: u8,
+    /// Find more Chinese names with bert-base-chinese, which must be installed. Slow
+    #[arg(long)]
+    pub language_model: bool,
+    /// Find more English names with an installed BERT token classifier, such as
+    /// dslim/bert-base-NER. Slow
+    #[arg(long, value_name = "NAME|FOLDER")]
+    pub english_model: Option<String>,
+    /// Encoding of text files, such as gb18030, windows-1252, big5 [default: detected]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub encoding: Option<Encoding>,
+    /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
+    #[arg(long, value_name = "FILE")]
+    pub explain: Option<PathBuf>,
+    /// With --explain: add the words themselves. The file then identifies patients
+    #[arg(long, requires = "explain")]
+    pub quote: bool,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// `medveil desk`.
+#[cfg(feature = "desk")]
+#[derive(Args, Debug)]
+pub struct DeskArgs {
+    /// The port on 127.0.0.1 [default: any free port]
+    #[arg(long, value_name = "N")]
+    pub port: Option<u16>,
+    /// Open the pages in the browser
+    #[arg(long)]
+    pub open: bool,
+}
+
+/// `medveil synth`.
+#[derive(Args, Debug)]
+pub struct SynthArgs {
+    /// The number of patients
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
+    pub patients: u64,
+    /// The same seed gives the same hospital
+    #[arg(long)]
+    pub seed: u64,
+    /// The folder
+    #[arg(long)]
+    pub out: PathBuf,
+    /// csv, fhir, hl7v2, dicom (CT), ultrasound (with burnt-in text), notes (labelled free text)
+    #[arg(long, value_delimiter = ',', default_value = "csv,fhir")]
+    pub formats: Vec<String>,
+    /// Replace what exists
+    #[arg(long)]
+    pub overwrite: bool,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+}
+
+/// The arguments of `medveil deid` for a plan that links.
+#[cfg(feature = "node")]
+#[derive(Args, Debug)]
+pub struct LinkArgs {
+    /// The node that is asked, and the account that signs.
+    #[command(flatten)]
+    pub node: crate::node_args::NodeArgs,
+    /// For a plan that links: check the study's key against this genesis, whatever the node says
+    #[arg(long, value_name = "FILE")]
+    pub genesis: Option<PathBuf>,
+}
+
+/// The benchmarks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum BenchName {
+    /// `deid` of synthetic visits with a plan of every kind of action.
+    Csv,
+    /// `deid` of FHIR NDJSON under the Safe Harbor plan.
+    Fhir,
+    /// `deid` of HL7 v2 messages under the Safe Harbor plan.
+    Hl7,
+    /// `deid` of DICOM images under the Safe Harbor plan.
+    Dicom,
+    /// `scan` of synthetic visits.
+    Scan,
+    /// `synth` of 50,000 patients.
+    Synth,
+    /// `anonymize` of synthetic visits by seven quasi-identifiers, with drafted hierarchies.
+    Anonymize,
+    /// The share of people found in releases of a synthetic hospital, by built-in plan, and the use
+    /// of these releases.
+    Privacy,
+    /// The diagnoses, ages, patients and regression results that releases keep, by plan and size.
+    Utility,
+    /// Identifiers that are found in labelled notes: yours with `--corpus`, or generated ones.
+    Text,
+    /// Questions: a cohort among `--size` / 100 rows, a regression on a tenth of them, and a round
+    /// of learning at five hospitals.
+    #[cfg(feature = "node")]
+    Jobs,
+    /// The time from a message to the chart of `syndromes`, at 200 messages a second.
+    #[cfg(feature = "node")]
+    Syndromes,
+}
+
+/// A seed: 32 bytes.
+#[derive(Clone)]
+pub struct Seed(pub [u8; 32]);
+
+impl std::fmt::Debug for Seed {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Seed(..)")
+    }
+}
+
+/// A share from 0 to 1.
+fn parse_share(text: &str) -> Result<f64, String> {
+    let share = text.parse().ok().filter(|share: &f64| (0.0..=1.0).contains(share));
+    share.ok_or_else(|| "a share is a number from 0 to 1, such as 0.02".to_owned())
+}
+
+fn parse_weight(text: &str) -> Result<(String, f64), String> {
+    let weight = text.rsplit_once('=').and_then(|(column, weight)| {
+        let weight =
+            weight.parse().ok().filter(|weight: &f64| weight.is_finite() && *weight > 0.0)?;
+        Some((column.to_owned(), weight))
+    });
+    weight.ok_or_else(|| "a weight is a column and a number above 0, such as age=2".to_owned())
+}
+
+fn parse_seconds(text: &str) -> Result<f64, String> {
+    let seconds = text.parse().ok().filter(|seconds: &f64| (0.0..=1e9).contains(seconds));
+    seconds.ok_or_else(|| "a deadline is a number of seconds, such as 30".to_owned())
+}
+
+fn parse_seed(text: &str) -> Result<Seed, String> {
+    let mut bytes = [0; 32];
+    let digits = text.as_bytes();
+    if digits.len() != 64 {
+        return Err(
+            term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字").to_owned()
+        );
+    }
+    for (byte, pair) in bytes.iter_mut().zip(digits.chunks(2)) {
+        let pair = std::str::from_utf8(pair)
+            .map_err(|_| term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字"))?;
+        *byte = u8::from_str_radix(pair, 16)
+            .map_err(|_| term("a seed has 64 hexadecimal digits", "种子须为 64 位十六进制数字"))?;
+    }
+    Ok(Seed(bytes))
+}
+
+/// Reads `300MB`, `64KiB`, `1GB`, or bytes.
+pub fn parse_size(text: &str) -> Result<usize, String> {
+    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
+    let number: usize = text[..digits].parse().map_err(|_| {
+        term("a size is a number with a unit, such as 300MB", "大小须为带单位的数字，如 300MB")
+    })?;
+    let unit = match text[digits..].trim().to_ascii_uppercase().as_str() {
+        "" | "B" => 1,
+        "K" | "KB" => 1000,
+        "KIB" => 1 << 10,
+        "M" | "MB" => 1_000_000,
+        "MIB" => 1 << 20,
+        "G" | "GB" => 1_000_000_000,
+        "GIB" => 1 << 30,
+        _ => {
+            return Err(term(
+                "units are KB, MB, GB (and KiB, MiB, GiB)",
+                "可用的单位有 KB、MB、GB（以及 KiB、MiB、GiB）",
+            )
+            .to_owned());
+        }
+    };
+    number
+        .checked_mul(unit)
+        .filter(|size| *size > 0)
+        .ok_or_else(|| term("the size is zero or too large", "大小为零或过大").to_owned())
+}
+
+fn parse_fraction(text: &str) -> Result<f64, String> {
+    let fraction: Option<f64> = text.parse().ok();
+    fraction
+        .filter(|fraction| *fraction > 0.0 && *fraction <= 1.0)
+        .ok_or_else(|| "a share is a number greater than 0 and at most 1, such as 0.05".to_owned())
+}
+
+fn parse_encoding(name: &str) -> Result<Encoding, String> {
+    Encoding::from_label(name).ok_or_else(|| {
+        term(
+            "not a name of the WHATWG Encoding Standard, such as gb18030 or windows-1252",
+            "未知的编码；请使用 gb18030、windows-1252 等 WHATWG 编码名称",
+        )
+        .to_owned()
+    })
+}
+
+fn parse_delimiter(text: &str) -> Result<u8, String> {
+    match text {
+        "\\t" | "tab" => Ok(b'\t'),
+        _ => match text.as_bytes() {
+            [byte] if byte.is_ascii() && !matches!(byte, b'"' | b'\n' | b'\r') => Ok(*byte),
+            _ => Err(term(
+                "a delimiter is one ASCII letter, such as ';'",
+                "分隔符须为单个 ASCII 字符，如 ';'",
+            )
+            .to_owned()),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_have_units() {
+        assert_eq!(parse_size("300MB"), Ok(300_000_000));
+        assert_eq!(parse_size("64KiB"), Ok(65536));
+        assert!(
+            parse_size("many").is_err() && parse_size("1TB").is_err() && parse_size("0").is_err()
+        );
+    }
+
+    #[test]
+    fn fractions_are_shares() {
+        assert_eq!(parse_fraction("0.05"), Ok(0.05));
+        for wrong in ["0", "-0.1", "1.5", "NaN", "inf", "5%", ""] {
+            assert!(parse_fraction(wrong).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn delimiters_are_one_letter() {
+        assert_eq!(parse_delimiter("\\t"), Ok(b'\t'));
+        assert_eq!(parse_delimiter(";"), Ok(b';'));
+        assert!(parse_delimiter("::").is_err() && parse_delimiter("\"").is_err());
+    }
+}

@@ -1,0 +1,76 @@
+//! The arguments that name the columns of diagnoses and results.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use medveil_custodian::credential_records::{self, Found, ReadError};
+use medveil_deid::table::Job;
+
+use crate::console::{Console, Lang};
+use crate::failure::Failure;
+
+/// The columns of tables. Those that are not named are recognised.
+#[derive(Args, Clone, Debug, Default)]
+pub struct Columns {
+    /// The column with the hospital's own numbers of patients [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub subject: Option<String>,
+    /// A column with codes of ICD-10; repeat it for several [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub code: Vec<String>,
+    /// A column that names each row's test; repeat it for name and code [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub test: Vec<String>,
+    /// The column with each row's result [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub value: Option<String>,
+    /// The column with each row's unit [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub unit: Option<String>,
+    /// A column with the results of the test that its header names, and their unit
+    #[arg(long, value_name = "COLUMN=UNIT", value_parser = parse_measure)]
+    pub measure: Vec<(String, String)>,
+    /// The column with each row's date [default: recognised]
+    #[arg(long, value_name = "COLUMN")]
+    pub date: Option<String>,
+}
+
+impl Columns {
+    /// Reads the records of the patients whose numbers are `wanted`.
+    pub fn read(
+        &self,
+        inputs: &[PathBuf],
+        wanted: &dyn Fn(&str) -> bool,
+        job: &Job<'_>,
+        console: &Console,
+    ) -> Result<Found, Failure> {
+        let mut named = credential_records::Columns::default();
+        Columns {
+            subject: named.subject,
+            code: named.code,
+            test: named.test,
+            value: named.value,
+            unit: named.unit,
+            measure: named.measure,
+            date: named.date,
+        } = self.clone();
+        Found::read(inputs, &named, wanted, job).map_err(|error| match (error, console.lang()) {
+            (ReadError::Dataset(error), _) => error.into(),
+            (ReadError::MissingColumn(name), Lang::Zh) => {
+                Failure::unusable(format!("各表均无 `{name}` 列"))
+            }
+            (ReadError::NoRecords, _) => Failure::unusable(console.text(
+                "no table has patients with diagnoses or results; name the columns with --subject, \
+                 and --code, --measure or --test and --value",
+                "没有同时含患者与诊断或结果的表；请用 --subject 以及 --code、\
+                 --measure 或 --test 和 --value 指定列",
+            )),
+            (error, _) => Failure::unusable(error),
+        })
+    }
+}
+
+fn parse_measure(text: &str) -> Result<(String, String), String> {
+    let (column, unit) = text.rsplit_once('=').ok_or("expected a column and its unit: hba1c=%")?;
+    Ok((column.to_owned(), unit.trim().to_owned()))
+}

@@ -1,0 +1,248 @@
+//! Reads diagnoses and results out of a hospital's tables, for credentials.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::path::PathBuf;
+
+use medveil_clinical::dataset::{self, DatasetError, TableColumns};
+use medveil_deid::cell;
+use medveil_deid::code::calendar::{Date, Local, Order, Orders, Precision};
+use medveil_deid::detect::ColumnFinding;
+use medveil_deid::kind::Kind;
+use medveil_deid::table::{Job, subject_of};
+use medveil_deid::utility::Column;
+use medveil_facts::{Day, Record};
+use medveil_identifiers::number::{Dressed, Mark};
+use serde::Serialize;
+
+/// Headers by which columns are recognised. Of each list, the first that a table has is taken.
+const TEST_NAMES: &[&str] = &["item", "test", "test_name", "检验项目", "项目名称", "项目"];
+const TEST_CODES: &[&str] = &["loinc", "test_code", "项目代码", "项目编码"];
+const VALUES: &[&str] = &["value", "result", "检验结果", "结果值", "结果"];
+const UNITS: &[&str] = &["unit", "units", "单位"];
+const DATES: &[&str] = &["collected_date", "recorded_date", "采样时间", "采样日期", "诊断日期"];
+
+/// The columns of tables. Those that are not named are recognised.
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct Columns {
+    /// The column with the hospital's own numbers of patients.
+    pub subject: Option<String>,
+    /// Columns with codes of ICD-10.
+    pub code: Vec<String>,
+    /// Columns that name each row's test.
+    pub test: Vec<String>,
+    /// The column with each row's result.
+    pub value: Option<String>,
+    /// The column with each row's unit.
+    pub unit: Option<String>,
+    /// Columns with the results of the test that their header names, and their unit.
+    pub measure: Vec<(String, String)>,
+    /// The column with each row's date.
+    pub date: Option<String>,
+}
+
+/// The records of some patients.
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Found {
+    /// The different records, by the patient's number.
+    pub records: BTreeMap<String, BTreeSet<Record>>,
+    /// The number of their cells that are not empty, and are no code or number.
+    pub skipped: usize,
+    /// The number of their rows with a record whose date is not empty, and is no day.
+    pub undated: usize,
+    /// The tables that were read.
+    pub tables: Vec<Table>,
+}
+
+/// A table, and its columns that were read.
+#[derive(Serialize)]
+pub struct Table {
+    name: String,
+    columns: Columns,
+}
+
+/// The reasons why no records can be read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ReadError {
+    /// An input is unreadable.
+    #[error(transparent)]
+    Dataset(#[from] DatasetError),
+    /// A named column is in none of the tables.
+    #[error("no table has a column `{0}`")]
+    MissingColumn(String),
+    /// No table has both a patient column and diagnoses or results.
+    #[error("no table has patients with diagnoses or results")]
+    NoRecords,
+}
+
+impl Found {
+    /// Reads the records of the patients whose numbers are `wanted`.
+    pub fn read(
+        inputs: &[PathBuf],
+        named: &Columns,
+        wanted: &dyn Fn(&str) -> bool,
+        job: &Job<'_>,
+    ) -> Result<Self, ReadError> {
+        let names = |_: &str, findings: &[ColumnFinding]| {
+            let names: BTreeSet<String> = named.among(findings).names().cloned().collect();
+            names.into_iter().collect()
+        };
+        let tables = dataset::columns(inputs, &names, job)?;
+        let headers = || tables.iter().flat_map(|table| &table.findings);
+        let is_missing = |name: &&String| !headers().any(|it| cell::same_header(&it.name, name));
+        if let Some(name) = named.names().find(is_missing) {
+            return Err(ReadError::MissingColumn(name.clone()));
+        }
+        let mut found = Found::default();
+        for table in &tables {
+            let columns = named.among(&table.findings);
+            let has_results = !columns.test.is_empty() && columns.value.is_some();
+            let has_facts = has_results || !columns.code.is_empty() || !columns.measure.is_empty();
+            if columns.subject.is_some() && has_facts {
+                found.add(table, &columns, wanted, job.hints.dates);
+                found.tables.push(Table { name: table.name.clone(), columns });
+            }
+        }
+        if found.tables.is_empty() {
+            return Err(ReadError::NoRecords);
+        }
+        Ok(found)
+    }
+
+    fn add(
+        &mut self,
+        table: &TableColumns,
+        named: &Columns,
+        wanted: &dyn Fn(&str) -> bool,
+        order: Order,
+    ) {
+        let find = |name: &String| table.columns.iter().find(|it| it.0 == *name).map(|it| &it.1);
+        let one = |name: &Option<String>| name.as_ref().and_then(find);
+        let Some(subjects) = one(&named.subject) else { return };
+        let (units, dates) = (one(&named.unit), one(&named.date));
+        let order = dates.and_then(|dates| order_of(dates, order));
+        let values = one(&named.value).map(|values| (values, mark_of(values)));
+        let measures = named.measure.iter().filter_map(|(name, unit)| {
+            find(name).map(|values| (cell::header(name), unit, values, mark_of(values)))
+        });
+        let measures: Vec<_> = measures.collect();
+        let patients = subjects.labels.iter().map(|label| cell::identity(label));
+        let patients: Vec<_> = patients.map(|it| wanted(&it).then_some(it)).collect();
+
+        for row in 0..subjects.rows() {
+            let Some(patient) = &patients[subjects.codes[row] as usize] else { continue };
+            let text = |column: &Column| {
+                cell::text(&column.labels[column.codes[row] as usize]).trim().to_owned()
+            };
+            let filled = |column: &Column| Some(text(column)).filter(|it| !cell::is_missing(it));
+            let date = dates.and_then(filled).map(|date| day(&date, order));
+            let day = date.flatten().unwrap_or(Day::UNKNOWN);
+            let mut read = Vec::new();
+            for codes in named.code.iter().filter_map(find).filter_map(filled) {
+                let codes = codes.split([',', ';', '|', '+', '，', '；', '、']);
+                let codes = codes.filter(|code| !code.trim().is_empty());
+                read.extend(codes.map(|code| Record::diagnosis(code, day)));
+            }
+            if let Some((value, mark)) = values.and_then(|(it, mark)| Some((filled(it)?, mark))) {
+                let unit = units.and_then(filled).unwrap_or_default();
+                let tests =
+                    named.test.iter().filter_map(find).map(text).filter(|it| !it.is_empty());
+                read.extend(tests.map(|test| result(&test, &unit, &value, mark, day)));
+            }
+            for (test, unit, values, mark) in &measures {
+                read.extend(filled(values).map(|value| result(test, unit, &value, *mark, day)));
+            }
+            self.undated += usize::from(date == Some(None) && read.iter().any(Option::is_some));
+            self.skipped += read.iter().filter(|record| record.is_none()).count();
+            self.records.entry(patient.to_string()).or_default().extend(read.into_iter().flatten());
+        }
+    }
+}
+
+impl Columns {
+    /// The columns that a table has: the named ones, or else those that are recognised.
+    fn among(&self, findings: &[ColumnFinding]) -> Columns {
+        let header = |name: &str| {
+            let same = |it: &&ColumnFinding| {
+                cell::same_header(&it.name, name) || it.name.trim().eq_ignore_ascii_case(name)
+            };
+            findings.iter().find(same).map(|it| it.name.clone())
+        };
+        let named = |name: &Option<String>| name.as_deref().and_then(header);
+        let usual = |names: &[&str]| names.iter().find_map(|name| header(name));
+        let of_kind = |kind| {
+            findings.iter().filter(move |it| it.kind == Some(kind)).map(|it| it.name.clone())
+        };
+        let several = |names: &[String], recognised: Vec<String>| match names {
+            [] => recognised,
+            names => names.iter().filter_map(|name| header(name)).collect(),
+        };
+        let measure = |(name, unit): &(String, String)| Some((header(name)?, unit.clone()));
+        Columns {
+            // Another column may number patients in another way, so a named one has no stand-in.
+            subject: match &self.subject {
+                Some(name) => header(name),
+                None => subject_of(findings).map(str::to_owned),
+            },
+            code: several(&self.code, of_kind(Kind::DiagnosisCode).collect()),
+            test: several(
+                &self.test,
+                [TEST_NAMES, TEST_CODES].into_iter().filter_map(usual).collect(),
+            ),
+            value: named(&self.value).or_else(|| usual(VALUES)),
+            unit: named(&self.unit).or_else(|| usual(UNITS)),
+            measure: self.measure.iter().filter_map(measure).collect(),
+            date: named(&self.date)
+                .or_else(|| usual(DATES))
+                .or_else(|| of_kind(Kind::EventDate).next()),
+        }
+    }
+
+    fn names(&self) -> impl Iterator<Item = &String> {
+        let single = [&self.value, &self.unit, &self.date].into_iter().flatten();
+        let measures = self.measure.iter().map(|(name, _)| name);
+        self.subject.iter().chain(&self.code).chain(&self.test).chain(measures).chain(single)
+    }
+}
+
+impl fmt::Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let names: Vec<&str> = self.columns.names().map(String::as_str).collect();
+        write!(f, "{}: {}", self.name, names.join(", "))
+    }
+}
+
+/// A result. A unit in the cell counts where there is no other, and must not contradict one.
+fn result(test: &str, unit: &str, value: &str, mark: Mark, day: Day) -> Option<Record> {
+    let (number, mut dressed) = (Dressed::read(value, mark)?, String::new());
+    number.write("", &mut dressed);
+    let unit = match (unit, dressed.trim()) {
+        (unit, "") | ("", unit) => unit,
+        (unit, own) => unit.eq_ignore_ascii_case(own).then_some(unit)?,
+    };
+    Record::result(test, unit, number.plain(), day)
+}
+
+/// The decimal mark of a column, if all its numbers agree.
+fn mark_of(column: &Column) -> Mark {
+    let mut marks = column.labels.iter().map(|it| Mark::of(it)).filter(|it| *it != Mark::Unknown);
+    marks.next().filter(|first| marks.all(|it| it == *first)).unwrap_or_default()
+}
+
+/// The declared reading of `03/04/2026`, or the only one that fits the whole column.
+fn order_of(column: &Column, declared: Order) -> Option<Order> {
+    let each = column.labels.iter().filter_map(|label| Orders::of(&cell::text(label)));
+    Orders::declared(declared).or_else(|| each.reduce(Orders::and)).and_then(Orders::only)
+}
+
+fn day(text: &str, order: Option<Order>) -> Option<Day> {
+    let whole = |text: &str| {
+        Date::parse(text).filter(|it| it.precision >= Precision::Day).map(|it| it.date)
+    };
+    let year = || chrono::Datelike::year(&chrono::Utc::now());
+    let date = whole(text).or_else(|| whole(Local::read(text, order?, year())?.plain()))?;
+    Day::new(date.year().try_into().ok()?, date.month().into(), date.day().into())
+}
