@@ -1,6 +1,7 @@
-//! Checks that the crates depend on each other only downwards. `docs/architecture.md` shows the
-//! order, and `cargo metadata` lists the real dependencies.
+//! Checks that the crates depend on each other only downwards. `docs/architecture.md` has the
+//! rules, and `cargo metadata` lists the real dependencies.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -68,6 +69,8 @@ const ORDER: &[&str] = &[
     "medveil-conformance",
 ];
 
+const README: &str = include_str!("../../../README.md");
+
 /// The crates that do not forbid `unsafe`: one asks for vector instructions, the other takes
 /// pointers from Python. Each stands with the number of its calls.
 const WITH_UNSAFE: &[(&str, usize)] = &[("lanes", 2), ("python", 1)];
@@ -89,6 +92,34 @@ fn dependencies_point_down_only() {
                 ORDER.join(" < ")
             );
         }
+    }
+}
+
+#[test]
+fn de_identification_never_reaches_the_ledger() {
+    let metadata = metadata();
+    assert!(reachable(&metadata, "medveil-api").contains("medveil-policy"));
+    let groups = ["Foundations", "De-identification", "Formats", "Sources", "Analysis"];
+    for name in groups.into_iter().flat_map(group) {
+        assert!(!reachable(&metadata, &name).contains("medveil-ledger"), "{name} reaches it");
+    }
+}
+
+#[test]
+fn no_format_reaches_another() {
+    let (metadata, formats) = (metadata(), group("Formats"));
+    for name in &formats {
+        let reached = reachable(&metadata, name);
+        assert!(reached.contains("medveil-deid-core"), "{name} does not use the core");
+        assert_eq!(formats.iter().find(|other| reached.contains(*other)), None, "from {name}");
+    }
+}
+
+#[test]
+fn the_readme_lists_every_crate() {
+    for name in ORDER {
+        let folder = name.strip_prefix("medveil-").unwrap_or("cli");
+        assert!(README.contains(&format!("| [`{folder}`]")), "add {folder} to crates/README.md");
     }
 }
 
@@ -190,6 +221,32 @@ pub(crate) fn sources(folder: &str) -> Vec<(PathBuf, String)> {
         }
     }
     found
+}
+
+/// The packages under a heading of `crates/README.md`.
+fn group(heading: &str) -> Vec<String> {
+    let section = README.split("\n## ").find(|section| section.starts_with(heading));
+    let rows = section.expect("the heading exists").lines();
+    let folders = rows.filter_map(|row| row.strip_prefix("| [`")?.split('`').next());
+    folders.map(|folder| format!("medveil-{folder}")).collect()
+}
+
+/// What a package and its tests depend on, directly or through other packages of the workspace.
+fn reachable(metadata: &Value, start: &str) -> BTreeSet<String> {
+    let packages = metadata["packages"].as_array().expect("cargo lists packages");
+    let (mut reached, mut pending) = (BTreeSet::new(), vec![start]);
+    while let Some(name) = pending.pop() {
+        let Some(package) = packages.iter().find(|package| package["name"] == name) else {
+            continue;
+        };
+        for dependency in package["dependencies"].as_array().expect("cargo lists dependencies") {
+            let lower = dependency["name"].as_str().expect("a dependency has a name");
+            if (name == start || dependency["kind"] != "dev") && reached.insert(lower.to_owned()) {
+                pending.push(lower);
+            }
+        }
+    }
+    reached
 }
 
 fn place(name: &str) -> Option<usize> {

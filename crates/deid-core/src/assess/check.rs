@@ -125,7 +125,7 @@ pub struct Evaluation {
     /// Whether the plan sets the threshold. Otherwise it is the usual one for the release model.
     pub threshold_from_plan: bool,
     /// The level of GB/T 42460-2023, 4 by the [overall risk](OverallRisk), for an unknown
-    /// recipient. A written [report](medveil_report::Document) uses the study's recipient.
+    /// recipient. A written report uses the study's recipient.
     pub level: Level,
     /// Whether the journalist's highest risk meets the threshold. `None` unless the table was
     /// measured against a population.
