@@ -157,6 +157,8 @@ fn metadata(more: &[&str]) -> Result<Value, String> {
 fn tree(selection: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--locked", "--offline", "--prefix", "none", "--format", "{p} {f}"])
+        // Without an explicit target, the copy of a package that macros use may hide the program's.
+        .args(["--target", &host()])
         .args(selection)
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
         .output()
