@@ -1,5 +1,5 @@
-//! Converts a table to tuples of hierarchy codes for the [search](medveil_deid_core::search), and writes the
-//! generalised table.
+//! Converts a table to tuples of hierarchy codes for the [search](medveil_deid_core::search), and
+//! writes the generalised table.
 //!
 //! The table is read twice: a [survey](crate::survey) counts its distinct tuples, and a second pass
 //! writes each record. Between the two passes, only the tuples are held.
@@ -58,7 +58,7 @@ pub struct Recoded {
     /// The SHA-256 digest of the file.
     #[serde(with = "medveil_deid_core::merkle::hex_hash")]
     pub output_sha256: [u8; 32],
-    /// The dialect of the input, in the words of [`Dialect::describe`](medveil_deid_core::csv::dialect::Dialect::describe).
+    /// The dialect of the input, in the words of [`Dialect::describe`](crate::Dialect::describe).
     /// It is empty for Parquet.
     #[serde(skip)]
     pub format: String,
