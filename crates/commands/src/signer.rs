@@ -145,6 +145,7 @@ impl Signer {
 
 /// A node's answer about a submitted transaction.
 pub struct Receipt {
+    /// The identifier of the transaction.
     pub id: Digest,
     /// `None` while the transaction waits for a block.
     pub included: Option<Included>,
@@ -153,6 +154,7 @@ pub struct Receipt {
 }
 
 impl Receipt {
+    /// Parses the response for a waiting or a final transaction.
     pub fn new(json: Value, console: &Console) -> Result<Self, Failure> {
         let (id, included) = match decode::<TransactionState<Included>>(&json, console)? {
             TransactionState::Final(included) => (included.id, Some(included)),
@@ -161,10 +163,12 @@ impl Receipt {
         Ok(Self { id, included, json })
     }
 
+    /// The height of the block that includes the transaction, once there is one.
     pub fn height(&self) -> Option<u64> {
         self.included.as_ref().map(|included| included.height)
     }
 
+    /// Why the ledger refused the transaction, if it did.
     pub fn refused(&self) -> Option<&Refused> {
         self.included.as_ref()?.outcome.refused()
     }
