@@ -6,6 +6,7 @@ use medveil_deid::hierarchy::HierarchySpec;
 use medveil_deid::plan::{Plan, builtin};
 use medveil_ledger::Digest;
 
+use crate::layout::SchemaFile;
 use crate::reason::Reason;
 
 /// The plan with this digest, from the files in a folder or the built-in plans, including those of
@@ -54,6 +55,20 @@ pub(crate) fn suppression_limit(plan: &Plan, tables: usize, records: u64) -> u64
         .and_then(|privacy| privacy.suppression);
     let share = share.unwrap_or(0.0) * if tables > 1 { 2.0 } else { 1.0 };
     (share * records as f64).floor() as u64
+}
+
+/// Whether a file lists the diagnoses or procedures of visits, and the plan may omit entries. Such
+/// rows do not count towards the [`suppression_limit`].
+pub(crate) fn omits_entries(plan: &Plan, file: &SchemaFile) -> bool {
+    file.model(plan).is_some_and(|model| medveil_deid::table::may_omit_rows(plan, model))
+}
+
+/// Whether the plan may leave out a row of one of `tables` tables for the sake of other rows.
+pub(crate) fn may_suppress(plan: &Plan, file: &SchemaFile, tables: usize) -> bool {
+    if plan.recodes_locally() && !plan.rules.iter().any(|rule| rule.action.drops_records()) {
+        return omits_entries(plan, file);
+    }
+    looks_at_table(plan) || tables > 1
 }
 
 /// Whether the plan's treatment of a record depends on the whole table.

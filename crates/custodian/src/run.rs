@@ -20,7 +20,7 @@ use crate::keys::ReleaseKeys;
 use crate::layout::Layout;
 use crate::linked_codes::Codes;
 use crate::models::Models;
-use crate::plans::suppression_limit;
+use crate::plans::{omits_entries, suppression_limit};
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
 use crate::records::{MAX_RECORD, Records, positions};
@@ -155,8 +155,12 @@ pub(crate) fn run(
         || dataset.files.iter().filter(|file| file.layout.format().facts().counts_for_suppression);
     let given = counted().filter_map(|file| result.private.given.get(&file.name));
     let (tables, given) = (counted().count(), given.map(|given| given.len() as u64).sum::<u64>());
+    let lists = dataset.schema.iter().filter(|file| omits_entries(purpose.plan, file));
+    let omitted: usize =
+        lists.filter_map(|file| result.private.dropped.get(&file.path)).map(Vec::len).sum();
+    let allowed = suppression_limit(purpose.plan, tables, given) + omitted as u64;
     // With a single table, the search respects the limit.
-    if tables > 1 && !drops && result.suppressed > suppression_limit(purpose.plan, tables, given) {
+    if tables > 1 && !drops && result.suppressed > allowed {
         let fault = format!("{} of {given} records would be left out", result.suppressed);
         return Err(Reason::PlanRefused { fault });
     }

@@ -16,13 +16,15 @@ impl<'a> LocalRecoding<'a> {
              patient's own value, and means understate the variance. Rare values are generalised \
              first, so their counts are too low. A suppressed cell is an asterisk; it is empty in \
              numeric columns and in classes with a missing value, so an empty cell need not have \
-             been missing in the source. The stated risk is too low for a recipient who knows \
-             how many diagnoses a visit has, or who weighs all dates of a patient.",
+             been missing in the source. Further diagnoses and procedures are omitted where their \
+             number would identify a visit, so comorbidities are undercounted. The stated chance \
+             of a right guess is too low for a recipient who weighs all dates of a patient.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
              类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
              被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
              因此空单元格不一定表示原始数据缺失。\
-             若接收方知道一次就诊的诊断个数，或综合利用患者的所有日期，实际风险高于所列数值。",
+             若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
+             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。",
     };
 
     /// `None` if the search generalised whole columns.
@@ -50,7 +52,11 @@ impl<'a> LocalRecoding<'a> {
                 format!("{}（{}）", names.join("、"), text.zh),
             )
         };
-        let (en, zh): (Vec<_>, Vec<_>) = groups.iter().map(describe).unzip();
+        let (mut en, mut zh): (Vec<_>, Vec<_>) = groups.iter().map(describe).unzip();
+        if self.0.suppressed > 0 {
+            en.push("further entries omitted where their number would identify a visit".to_owned());
+            zh.push("条目个数足以识别就诊时，省略多出的条目".to_owned());
+        }
         (!groups.is_empty()).then(|| Words {
             en: format!("recoded class by class: {}", en.join("; ")),
             zh: format!("已按等价类局部重编码：{}", zh.join("；")),

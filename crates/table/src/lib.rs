@@ -71,7 +71,7 @@ pub use crate::execute::Attributes;
 pub use crate::format::{TableFormat, Written};
 pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
-pub use crate::local::{LabelCheck, LocalRecoding, Observations};
+pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::outcome::{Protection, TableOutcome};
 pub use crate::parquet::format::Parquet;
 pub use crate::parquet::loan::{Lender, Loan};

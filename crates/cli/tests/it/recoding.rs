@@ -72,14 +72,14 @@ fn assert_hidden(home: &Home) {
         let patient = patients.iter().find(|row| row["patient_id"] == visit["patient_id"]).unwrap();
         assert_eq!(patient["sex"], visit["sex"]);
         let own = diagnoses.iter().filter(|row| row["visit_id"] == visit["visit_id"]);
-        let codes: BTreeSet<_> =
-            own.map(|row| &row["diagnosis_code"]).filter(|c| *c != "*").collect();
+        let mut codes: Vec<_> = own.map(|row| &row["diagnosis_code"]).collect();
+        codes.sort();
         let shown = ["sex", "age", "diagnosis_code", "diagnosis"].map(|name| visit[name].clone());
         let is_day_case = visit["admit_date"] == visit["discharge_date"];
         views.insert(((shown, &patient["ethnicity"], is_day_case), codes, &patient["patient_id"]));
     }
     for (class, codes, _) in &views {
-        let fitting = views.iter().filter(|view| view.0 == *class && view.1.is_superset(codes));
+        let fitting = views.iter().filter(|view| view.0 == *class && view.1 == *codes);
         assert!(fitting.map(|view| view.2).collect::<BTreeSet<_>>().len() >= 5);
     }
 }
@@ -98,6 +98,25 @@ fn linked_tables_keep_common_diagnoses_and_hide_each_visit() {
     assert_eq!(ages.len(), 300, "each patient has one age");
     let text = read(&home, "out/visits.csv") + &read(&home, "out/diagnoses.csv");
     assert!(!text.contains("B20.") && !text.contains("HIV"));
+}
+
+#[test]
+fn a_rare_number_of_diagnoses_is_hidden_and_prescriptions_stay() {
+    let home = hospital(300);
+    let mut diagnoses = read(&home, "diagnoses.csv").replace("V000090,P00009,N17.9\n", "");
+    let mut drugs = String::from("visit_id,patient_id,drug,diagnosis_code\n");
+    for code in ["M10.9", "F32.9", "G47.0"] {
+        diagnoses += &format!("V000080,P00008,{code}\n");
+        drugs += &format!("V000080,P00008,aspirin,{code}\n");
+    }
+    home.write("diagnoses.csv", diagnoses);
+    home.write("drugs.csv", drugs + "V000100,P00010,metformin,E11.9\n");
+    let said = deid(&home, "drugs.csv");
+    assert_eq!(said.code, Some(0), "{}", said.stderr);
+    assert_hidden(&home);
+    assert!((1150..1200).contains(&rows(&home, "diagnoses").len()));
+    assert_eq!((rows(&home, "visits").len(), rows(&home, "drugs").len()), (600, 4));
+    assert!((said.stdout + &said.stderr).contains("further entries omitted"));
 }
 
 #[test]

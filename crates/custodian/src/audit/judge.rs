@@ -31,7 +31,9 @@ use crate::linkage::study_of;
 use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::openings::{Fate, IMAGE_BYTES, OpenedFile, OpenedRow, Openings, digest};
-use crate::plans::{agreed, by_record, looks_at_table, suppression_limit};
+use crate::plans::{
+    agreed, by_record, looks_at_table, may_suppress, omits_entries, suppression_limit,
+};
 use crate::run::Purpose;
 use crate::source::{place, root};
 
@@ -441,7 +443,16 @@ impl Audit<'_> {
         let output = context.openings.output.iter();
         let output = output.filter(|file| counted.contains(&file.path.as_str()));
         let records = output.fold(figures.suppressed, |sum, file| sum.saturating_add(file.records));
-        let allowed = suppression_limit(&context.plan, counted.len(), records);
+        let lists = context.schema.iter().zip(&context.openings.source);
+        let omitted = lists.filter(|(file, _)| omits_entries(&context.plan, file)).filter_map(
+            |(file, source)| {
+                let output =
+                    context.openings.output.iter().find(|output| output.path == file.path)?;
+                Some(source.records.saturating_sub(output.records))
+            },
+        );
+        let allowed = omitted
+            .fold(suppression_limit(&context.plan, counted.len(), records), u64::saturating_add);
         if !drops && figures.suppressed > allowed {
             self.find(Verdict::DroppedRows, Fault::Suppressed, None, None, None);
         }
@@ -654,7 +665,7 @@ impl Audit<'_> {
                     // other tables are left out too.
                     (Fate::Dropped, Some(_))
                         if layout.is_table()
-                            && (looks_at_table(&context.plan) || context.schema.len() > 1) =>
+                            && may_suppress(&context.plan, schema, context.schema.len()) =>
                     {
                         self.checked.suppressed += 1;
                     }

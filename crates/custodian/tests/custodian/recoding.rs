@@ -82,6 +82,15 @@ fn the_linked_tables_of_a_hospital_pass_an_audit() {
 }
 
 #[test]
+fn local_recoding_is_no_excuse_for_a_missing_visit() {
+    let (world, request) = cheated(ward(), "visits.csv", |output, private| {
+        output.lines.pop();
+        private["dropped"]["visits.csv"] = vec![59].into();
+    });
+    caught(&world, request, 200, Verdict::DroppedRows, Fault::LeftOut);
+}
+
+#[test]
 fn labels_that_cannot_stand_for_their_values_are_caught() {
     const FORGED: [(&str, &str); 7] = [
         ("sex", "未说明"),

@@ -160,8 +160,13 @@ pub fn check(
                 .map(|column| Breach::DirectIdentifier { column: column.clone() }),
         );
     }
+    // The entries that local recoding omits from a list are suppressed cells, not lost persons.
+    let omitted = match search {
+        Some(SearchResult::Found(found)) if found.metric == crate::plan::LOCAL => found.suppressed,
+        _ => 0,
+    };
     if let Some(limit) = privacy.suppression
-        && assessment.suppressed() > limit
+        && assessment.suppressed() > limit + omitted as f64 / assessment.records.max(1) as f64
     {
         breaches.push(Breach::Suppression { measured: assessment.suppressed(), limit });
     }

@@ -90,7 +90,12 @@ impl Attribute {
 
     /// The main value of an owner.
     pub(super) fn main(&self, owner: u32) -> u32 {
-        self.items_of(owner).next().map_or(Domain::ABSENT, |item| self.items[item])
+        self.nth(owner, 0)
+    }
+
+    /// The value of this rank, where the main value has rank 0.
+    pub(super) fn nth(&self, owner: u32, rank: usize) -> u32 {
+        self.items_of(owner).nth(rank).map_or(Domain::ABSENT, |item| self.items[item])
     }
 
     /// The main value of each patient; `None` if it differs between the events of one.

@@ -14,7 +14,9 @@ use medveil_deid_core::plan::LOCAL;
 use medveil_deid_core::search::{Comparison, Searched, SearchedColumn, SearchedModel};
 
 use super::attributes::Attribute;
+use super::companions::family;
 use super::labels::{ColumnLabels, Labels, UNCHANGED};
+use super::lists::is_list;
 use super::observe::{Observations, Observed, Role};
 use super::scale::Form;
 use super::solve::{Problem, Recoded, Solution};
@@ -31,6 +33,8 @@ struct Column<'a> {
     index: HashMap<&'a str, u32>,
     /// The text and the loss of each record.
     cells: Vec<(u32, f32)>,
+    /// The records whose value must not even be counted, in ascending order.
+    omitted: Vec<u32>,
 }
 
 struct Table<'a> {
@@ -60,16 +64,20 @@ pub(super) fn table(
     let observed = &problem.tables[at];
     let mut rows: Vec<u32> = observed.rows().map(|row| row as u32).collect();
     rows.sort_by_key(|row| problem.cohort.events[at][*row as usize]);
-    let table = Table { problem, requirement, at, observed, rows };
+    let mut table = Table { problem, requirement, at, observed, rows };
     let mut columns = Vec::new();
     for (attribute, recoded) in problem.attributes.iter().zip(&solution.recoded) {
         let own = attribute.columns.iter().filter(|(table, _)| *table == at);
         for (rank, (_, column)) in own.enumerate() {
-            let column = table.labelled(&observed.columns[*column], attribute, recoded);
+            let mut column = table.labelled(&observed.columns[*column], attribute, recoded);
+            if rank > 0 {
+                column.clear_omitted();
+            }
             let is_key = rank == 0 && column.observed.role != Role::Stay;
             columns.push(Column { is_key, ..column });
         }
     }
+    let omitted = table.omit_rows(&columns);
     let classes = table.enforce(&mut columns);
     let same_person = |a: &u32, b: &u32| {
         table.person(table.rows[*a as usize]) == table.person(table.rows[*b as usize])
@@ -111,8 +119,8 @@ pub(super) fn table(
     let searched = Searched {
         metric: LOCAL.to_owned(),
         score: figures.iter().map(|column| column.loss).sum::<f64>() / figures.len().max(1) as f64,
-        suppressed: 0,
-        allowed: 0,
+        suppressed: omitted.len() as u64,
+        allowed: omitted.len() as u64,
         classes: sizes.len() as u64,
         columns: figures,
         models: models.collect(),
@@ -123,6 +131,7 @@ pub(super) fn table(
     let labels = Labels {
         quasi_identifiers: keys.collect(),
         removes_dates: growth.is_none(),
+        omitted,
         columns: columns.into_iter().filter_map(Column::into_labels).collect(),
     };
     Finished { labels, figures: searched, growth: growth.unwrap_or(1.0) }
@@ -157,6 +166,9 @@ impl<'a> Table<'a> {
             if label == 0 && attribute.scale.is_missing(node) {
                 continue;
             }
+            if label == 0 && !attribute.of_patient && node != attribute.main(self.event(row)) {
+                column.omitted.push(row as u32);
+            }
             let (text, loss) = &recoded.labels[label];
             if texts[label] == NONE {
                 texts[label] = column.code(text);
@@ -164,6 +176,23 @@ impl<'a> Table<'a> {
             column.cells[row] = (texts[label], *loss as f32);
         }
         column
+    }
+
+    /// Takes the omitted entries out of a list of diagnoses or procedures, and returns their rows.
+    fn omit_rows(&mut self, columns: &[Column<'_>]) -> Vec<u32> {
+        let mut coded = columns.iter().filter(|column| {
+            matches!(family(column.observed), Some(Kind::Diagnosis | Kind::Procedure))
+        });
+        let (Some(column), None) = (coded.next(), coded.next()) else { return Vec::new() };
+        let visits = self.rows.chunk_by(|a, b| self.event(*a as usize) == self.event(*b as usize));
+        if !self.observed.may_omit
+            || column.omitted.len() == self.rows.len()
+            || !is_list(column.observed, visits)
+        {
+            return Vec::new();
+        }
+        self.rows.retain(|row| column.omitted.binary_search(row).is_err());
+        column.omitted.clone()
     }
 
     /// Suppresses cells until every class of the table is acceptable: first those of events, then
@@ -284,7 +313,7 @@ impl<'a> Column<'a> {
         let texts: Vec<&str> = observed.values.iter().map(String::as_str).collect();
         let index = texts.iter().copied().zip(0..).collect();
         let cells = observed.codes.iter().map(|code| (*code, 0.0)).collect();
-        Column { observed, attribute, is_key: false, texts, index, cells }
+        Column { observed, attribute, is_key: false, texts, index, cells, omitted: Vec::new() }
     }
 
     fn code(&mut self, text: &'a str) -> u32 {
@@ -294,6 +323,12 @@ impl<'a> Column<'a> {
             self.texts.push(text);
             self.texts.len() as u32 - 1
         })
+    }
+
+    fn clear_omitted(&mut self) {
+        for row in std::mem::take(&mut self.omitted) {
+            self.cells[row as usize].0 = self.code("");
+        }
     }
 
     fn is_changed(&self) -> bool {

@@ -22,6 +22,8 @@ pub(crate) struct Labels {
     pub(super) columns: Vec<ColumnLabels>,
     /// Whether the table has too few patients to show even shifted dates.
     pub(super) removes_dates: bool,
+    /// The omitted records, in ascending order.
+    pub(super) omitted: Vec<u32>,
 }
 
 #[derive(BorshSerialize, BorshDeserialize)]
@@ -101,6 +103,9 @@ impl Labels {
                 done.overwrite(rows, at, cells.into_iter());
             }
         }
+        let from = self.omitted.partition_point(|record| u64::from(*record) < first);
+        let omitted = self.omitted[from..].iter().map(|record| *record as usize - first as usize);
+        omitted.take_while(|row| *row < rows.rows()).for_each(|row| done.dropped[row] = true);
         for at in dates::columns(binding).filter(|_| self.removes_dates) {
             let filled = (0..rows.rows()).filter(|row| {
                 !done.dropped[*row] && !done.released(binding, rows, *row, at).is_empty()

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A patient's attributes are recoded once, and appear alike in every row. Together with all that
-//! one visit shows, in whichever table, they fit at least k patients. No row is dropped.
+//! one visit shows, in whichever table, they fit at least k patients.
 //!
 //! | module | job |
 //! |---|---|
@@ -18,6 +18,7 @@
 //! | `sensitive` | prepare the models for sensitive columns |
 //! | `solve` | partition patients and visits |
 //! | `finish`, `labels` | label each table's cells and check its classes; write the labels |
+//! | `lists` | find the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `dates` | measure what shifted dates give away |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
@@ -30,6 +31,7 @@ mod dates;
 mod finish;
 mod icd9;
 mod labels;
+mod lists;
 mod need;
 mod observe;
 mod scale;
@@ -52,6 +54,7 @@ use medveil_words::Words;
 
 pub use self::check::LabelCheck;
 pub(super) use self::labels::Labels;
+pub use self::lists::may_omit_rows;
 pub use self::observe::Observations;
 pub(super) use self::observe::observe;
 use self::solve::Problem;

@@ -15,8 +15,9 @@ use medveil_deid_core::study::Record;
 use medveil_schema::ValueType;
 
 use super::dates::{self, Dates};
+use super::lists::may_omit_rows;
 use super::stay::Stay;
-use crate::alike::{Terms, Visitor, ids, left_out, visit};
+use crate::alike::{Grain, Terms, Visitor, ids, left_out, visit};
 use crate::bind::Binding;
 use crate::execute::{Rows, people, transform_some};
 use crate::generalise::protected;
@@ -37,6 +38,8 @@ pub struct Observations {
     /// Whether the table has dates of events, which tell the time between its records.
     pub(super) is_dated: bool,
     pub(super) dates: Dates,
+    /// Whether rows can be omitted without harm to other tables.
+    pub(super) may_omit: bool,
     left_out: Vec<u64>,
 }
 
@@ -137,6 +140,7 @@ impl Observations {
             };
             self.columns = part.columns.iter().map(cleared).collect();
             (self.headers, self.is_dated) = (part.headers, part.is_dated);
+            self.may_omit = part.may_omit;
         }
         for (column, part) in self.columns.iter_mut().zip(part.columns) {
             let codes: Vec<u32> = part.values.iter().map(|value| column.code(value)).collect();
@@ -307,6 +311,10 @@ impl Visitor for Observer<'_> {
             headers: headers(binding),
             left_out: left_out(terms, binding, rows, &done),
             is_dated: dates::columns(binding).next().is_some(),
+            may_omit: (terms.beside.alike.is_none() || terms.beside.grain == Grain::Part)
+                && binding.model.as_ref().is_some_and(|model| {
+                    may_omit_rows(terms.plan, &model.table) && !model.is_referenced()
+                }),
             ..Observations::default()
         };
         if !is_observed && date.is_none() {

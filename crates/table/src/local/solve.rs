@@ -1,6 +1,6 @@
 //! Partitions the patients, then their events, then the further values of each event.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_anonymity::fingerprint::both;
 use medveil_anonymity::partition::{Domain, NONE, Partitioner, Requirement, Units};
@@ -37,9 +37,12 @@ pub(super) struct Solution {
 pub(super) struct Recoded {
     /// The text of each label, and the mean loss of its cells. The first is the suppressed cell.
     pub(super) labels: Vec<(String, f64)>,
-    /// The label of each item.
+    /// The label of each item. A further value of an event is omitted if it has the first label.
     pub(super) items: Vec<u32>,
 }
+
+/// The weight of an event's second value, relative to its main value.
+const SECOND: f64 = 0.1;
 
 impl<'a> Problem<'a> {
     pub(super) fn new(
@@ -100,6 +103,15 @@ impl<'a> Problem<'a> {
             }
         }
 
+        // Second values are labelled later, but lesser attributes must leave room for them.
+        for attribute in of_events.iter().map(|at| &self.attributes[*at]) {
+            let values: Vec<u32> =
+                all_events.clone().map(|event| attribute.nth(event, 1)).collect();
+            if values.iter().any(|node| *node != Domain::ABSENT) {
+                events.add(&attribute.scale.domain, SECOND * attribute.weight, values);
+            }
+        }
+
         let mut solution = Solution::suppressed(self);
         let mut by_patient =
             Partitioner::new(&patients, requirement).with_dependents(&events, &cohort.starts);
@@ -139,8 +151,8 @@ impl<'a> Problem<'a> {
     }
 
     /// Recodes the second value of each event within its class, then the third within the classes
-    /// that result, and so on. So the whole set that an event shows fits k patients. Returns the
-    /// refined classes.
+    /// that result, and so on. So k patients show the same set, and no more. Returns the refined
+    /// classes.
     fn further_values(
         &self,
         requirement: &Requirement,
@@ -153,12 +165,12 @@ impl<'a> Problem<'a> {
             rank += 1;
             let (mut events, mut groups) = (Vec::new(), Vec::new());
             for class in open.drain(..) {
-                let (with, without): (Vec<u32>, Vec<u32>) =
-                    class.iter().partition(|event| attribute.items_of(**event).len() > rank);
+                let (with, without) =
+                    self.split_by_length(requirement.k(), attribute, &class, rank);
                 groups.push((events.len() as u32..(events.len() + with.len()) as u32, without));
                 events.extend(with);
             }
-            let node = |event: &u32| attribute.items[attribute.items_of(*event).start + rank];
+            let node = |event: &u32| attribute.nth(*event, rank);
             let persons = events.iter().map(|event| self.cohort.person_of_event(*event));
             let mut units = Units::new(persons.collect(), Vec::new());
             units.add(&attribute.scale.domain, 1.0, events.iter().map(node).collect());
@@ -179,6 +191,32 @@ impl<'a> Problem<'a> {
             }
         }
         done
+    }
+
+    /// The events that show a value of this rank, and those that end before it. If fewer than `k`
+    /// persons have the latter, events with the rarest next values are cut short to hide them.
+    fn split_by_length(
+        &self,
+        k: usize,
+        attribute: &Attribute,
+        class: &[u32],
+        rank: usize,
+    ) -> (Vec<u32>, Vec<u32>) {
+        let (mut with, mut without): (Vec<u32>, Vec<u32>) =
+            class.iter().partition(|event| attribute.items_of(**event).len() > rank);
+        if with.is_empty() || without.is_empty() {
+            return (with, without);
+        }
+        let person = |event: &u32| self.cohort.person_of_event(*event);
+        let mut persons: BTreeSet<u32> = without.iter().map(person).collect();
+        let share = |event: &u32| attribute.scale.domain.share(attribute.nth(*event, rank));
+        with.sort_by(|a, b| share(a).total_cmp(&share(b)));
+        without.extend(
+            with.extract_if(.., |event| persons.len() < k && persons.insert(person(event))),
+        );
+        with.sort_unstable();
+        without.sort_unstable();
+        (with, without)
     }
 
     fn sensitive_by_patient(&self) -> Vec<Vec<u32>> {

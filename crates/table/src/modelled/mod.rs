@@ -82,6 +82,13 @@ impl Modelled {
         self.link.into_iter().chain(0..self.table.columns.len()).find(is_episode)
     }
 
+    /// Whether a foreign key refers to this table's rows.
+    pub(super) fn is_referenced(&self) -> bool {
+        let mut own = self.table.columns.iter().filter(|c| c.primary && c.key.is_some());
+        let all = self.extract.schema().tables().iter().flat_map(|table| &table.columns);
+        own.any(|own| all.clone().any(|column| !column.primary && column.key == own.key))
+    }
+
     /// The rule for a column, given the first that matches it.
     pub(super) fn rule(&self, plan: &Plan, at: usize, matched: Option<usize>) -> Option<usize> {
         let column = &self.table.columns[at];

@@ -29,6 +29,8 @@ pub(super) enum Clue {
     /// No diagnosis, prescription or test is dated after the known discharge.
     EntryDates,
     OtherDiagnoses,
+    /// Neither rows nor ranks show more diagnoses than the known visit has.
+    NoMoreDiagnoses,
     DiagnosisCount,
     Cost,
     Drugs,
@@ -36,7 +38,7 @@ pub(super) enum Clue {
 }
 
 impl Clue {
-    pub(super) const ALL: [Clue; 15] = [
+    pub(super) const ALL: [Clue; 16] = [
         Clue::Demographics,
         Clue::MainDiagnosis,
         Clue::Birth,
@@ -48,6 +50,7 @@ impl Clue {
         Clue::Stay,
         Clue::EntryDates,
         Clue::OtherDiagnoses,
+        Clue::NoMoreDiagnoses,
         Clue::DiagnosisCount,
         Clue::Cost,
         Clue::Drugs,
@@ -148,6 +151,7 @@ impl<'a> Recipient<'a> {
                 narrow(shift, stay, shown.last_entry)
             }
             Clue::OtherDiagnoses => covered(&shown.joined, &known.joined),
+            Clue::NoMoreDiagnoses => shown.diagnoses <= known.diagnoses,
             Clue::DiagnosisCount => shown.diagnoses == known.diagnoses,
             Clue::Cost => {
                 known.cost.zip(shown.cost).is_none_or(|(cost, shown)| rounds_to(cost, shown))

@@ -16,7 +16,7 @@ pub(super) struct Visit<'a> {
     pub(super) clinical: Vec<usize>,
     /// The departments and diagnoses in the visit's rows of other tables.
     pub(super) joined: Vec<usize>,
-    /// The number of the visit's rows in the table of diagnoses.
+    /// The number of the visit's rows in the table of diagnoses, or their highest rank.
     pub(super) diagnoses: usize,
     pub(super) birth: Option<Span>,
     pub(super) age: Option<Span>,
@@ -82,7 +82,9 @@ pub(super) fn join(tables: &Tables) -> (Vec<Visit<'_>>, Vocabulary<'_>) {
             demographics: vocabulary.add(&DEMOGRAPHICS, &person),
             clinical: vocabulary.add(&CLINICAL, &own),
             joined: vocabulary.add(&CLINICAL, &[&diagnoses[..], &drugs].concat()),
-            diagnoses: diagnoses.len(),
+            diagnoses: cells(&diagnoses, "rank")
+                .filter_map(|rank| rank.parse().ok())
+                .fold(diagnoses.len(), usize::max),
             birth: cells(&person, "birth_date")
                 .filter_map(label::period)
                 .min_by_key(|(from, to)| to - from),
