@@ -110,6 +110,14 @@ groups:
           summary: "{{ $value }} alerts of early warning wait on {{ $labels.instance }}"
           description: "Somebody may misuse the ledger: look at the page /alerts of the node, or `medveil alert list --status open`."
 
+      - alert: MedveilReleasesStuck
+        expr: medveil_releases_waiting + medveil_releases_failed > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} releases are waiting or have failed on {{ $labels.instance }}"
+          description: "`medveil request list` gives the reasons, and the node's log the details."
+
       - alert: MedveilClockDrifts
         expr: abs(node_timex_offset_seconds) > 1
         for: 10m

@@ -76,6 +76,7 @@ mod destroy;
 mod durable;
 mod eligibility;
 mod error;
+mod failed_grants;
 mod files;
 mod grant;
 mod interrupt;

@@ -71,17 +71,21 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
-    /// Counts the releases that wait or have failed, while their grants are in force.
+    /// Counts the releases that wait or have failed, while their grants are in force. A failure that
+    /// ended its grant counts for a week.
     ///
     /// # Errors
     /// [`CustodianError`].
     pub fn backlog(&self) -> Result<Backlog, CustodianError> {
         let mut backlog = Backlog::default();
         for job in self.store.jobs("WHERE kind = 'release' AND coalesce(ended, waits) <> 'done'")? {
-            match self.grant(Progress::of(&job)?.request) {
+            let request = Progress::of(&job)?.request;
+            match self.grant(request) {
                 Ok(_) if job.ended.is_some() => backlog.failed += 1,
                 Ok(_) => backlog.waiting += 1,
-                Err(JobError::Reason(_)) => {}
+                Err(JobError::Reason(_)) => {
+                    backlog.failed += u64::from(self.grant_failed_recently(request)?);
+                }
                 Err(JobError::Error(error)) => return Err(error),
             }
         }
@@ -165,7 +169,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Err(JobError::Error(error)) => return Err(error),
             Err(JobError::Reason(reason)) => {
                 let name = reason.name().to_owned();
-                if job.waits.as_ref() != Some(&name) {
+                // After a crash, the end of the grant must not replace the reason that caused it.
+                let is_explained = job.kind == JobKind::Release
+                    && self.grant_failed_recently(Progress::of(&job)?.request)?;
+                if job.waits.as_ref() != Some(&name) && !is_explained {
                     tracing::warn!(job = ?job.kind, %id, version, reason = name, "{reason}");
                     self.record(&job, &reason)?;
                 }
@@ -173,6 +180,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     job.waits = Some(name.clone());
                     self.turn.waiting.push((job.kind, id, version, name));
                 } else {
+                    if job.kind == JobKind::Release {
+                        self.end_failed_grant(&job)?;
+                    }
                     job.ended = Some(name.clone());
                     self.turn.ended.push((job.kind, id, version, name));
                 }

@@ -24,13 +24,14 @@ impl Node {
         (waiting + failed > 0).then_some(("custodian.releases", text))
     }
 
-    /// The progress of a request; `None` if it is not granted, or is a job.
+    /// The progress of a request; `None` for a job, and unless it is granted or has failed.
     ///
     /// # Errors
     /// [`ReadError`] if the state cannot be read.
     pub async fn delivery(&self, id: RequestId) -> Result<Option<Delivery>, ReadError> {
         let Some(request) = self.latest::<Request>(&id).await? else { return Ok(None) };
-        if !matches!(request.value.status, RequestStatus::Granted(_))
+        let status = &request.value.status;
+        if !matches!(status, RequestStatus::Granted(_)) && status.failed_at().is_none()
             || self.latest::<Job>(&id).await?.is_some()
         {
             return Ok(None);

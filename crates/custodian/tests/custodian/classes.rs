@@ -195,6 +195,18 @@ fn a_failed_release_is_counted_until_its_request_is_cancelled() {
 }
 
 #[test]
+fn a_failed_release_ends_its_grant_after_the_vote_and_warns_for_a_week() {
+    let world = hospital("");
+    world.chain().adopt_newest_rules();
+    let request = request(&world, &[Imaging], ConsentMode::OptOut);
+    assert_eq!(refused(&world, request), "custodian.empty");
+    assert!(world.chain().decided(request).status.failed_at().is_some());
+    assert_eq!(world.keeper().backlog().unwrap().failed, 1);
+    world.chain().wait_ms(8 * crate::scene::DAY_MS);
+    assert_eq!(world.keeper().backlog().unwrap().failed, 0);
+}
+
+#[test]
 fn a_plan_cannot_filter_by_a_class_that_is_not_granted() {
     let world = hospital("[[rule]]\nmatch = { column = 'hba1c' }\naction = 'drop-row'");
     let request = request(&world, &[Demographics], ConsentMode::OptOut);

@@ -1,4 +1,4 @@
-//! `request.cancel`: the requester cancels a request.
+//! `request.cancel`: the requester cancels a request, or the owner ends a failed grant.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -9,19 +9,22 @@ use crate::Text;
 use crate::call::{Call, Halt};
 use crate::decision::refund;
 use crate::id::{ChainId, ObjectRef, RequestId};
-use crate::refusal::fact;
+use crate::refusal::{Refusal, fact};
 use crate::role::{Authority, Capacity, KeyUse, Role};
 use crate::state::Record;
+use crate::state::dataset::Dataset;
 use crate::state::job::Job;
 use crate::state::key::Key;
-use crate::state::request::{Request, RequestRefusal, RequestStatus};
+use crate::state::parameters::Parameters;
+use crate::state::request::{RELEASE_FAILED, Request, RequestRefusal, RequestStatus};
 use crate::transaction::Body;
 
 /// Cancels a request.
 ///
 /// # Rules
 /// > REQ-4: the requester takes back what is pending or granted. What a grant took of the budgets
-/// > is given back only if nothing was released.
+/// > is given back only if nothing was released. From rules 3 on, the owner of all its datasets
+/// > may end a grant under which nothing was released.
 ///
 /// See `docs/spec/requests.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
@@ -29,6 +32,32 @@ use crate::transaction::Body;
 pub struct RequestCancel {
     /// The request.
     pub request: RequestId,
+}
+
+impl RequestCancel {
+    /// The first edition of the rules in which the datasets' owner may end a failed grant.
+    pub const OWNER_RULES: u64 = 3;
+
+    fn owner_may_end(&self, call: &mut Call<'_, '_>, request: &Request) -> Result<bool, Halt> {
+        let rules = call.state.latest::<Parameters>(&())?.map_or(1, |found| found.value.rules);
+        if rules < Self::OWNER_RULES
+            || call.caller.account.capacity == Capacity::Staff
+            || !matches!(request.status, RequestStatus::Granted(_))
+            || !request.released.is_empty()
+            || call.state.has(&Job::head_key(&self.request))?
+        {
+            return Ok(false);
+        }
+        call.state.request_keys(request.ask.datasets.iter().map(Dataset::head_key))?;
+        for dataset in request.ask.datasets.iter() {
+            let owner =
+                call.state.latest::<Dataset>(dataset)?.map(|found| found.value.organisation);
+            if owner != Some(call.caller.account.organisation) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
 }
 
 impl Execute for RequestCancel {
@@ -52,7 +81,12 @@ impl Execute for RequestCancel {
     fn execute(&self, call: &mut Call<'_, '_>) -> Result<(), Halt> {
         let before = call.state.request(&self.request)?;
         if before.value.requester != call.caller.id {
-            return Err(RequestRefusal::NotYours { request: self.request }.into());
+            if !self.owner_may_end(call, &before.value)? {
+                return Err(RequestRefusal::NotYours { request: self.request }.into());
+            }
+            close(call, self.request, &before.value)?;
+            let reason = Refusal { name: RELEASE_FAILED.into(), facts: Vec::new() };
+            return call.end_request(self.request, before, reason);
         }
         let unreleased = before.value.released.is_empty();
         match &before.value.status {

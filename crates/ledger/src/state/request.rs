@@ -123,7 +123,18 @@ pub enum RequestStatus {
     },
 }
 
+/// The reason of a grant that its datasets' owner ended (REQ-4).
+pub(crate) const RELEASE_FAILED: &str = "request.release_failed";
+
 impl RequestStatus {
+    /// The height at which the grant ended because its releases had failed.
+    pub fn failed_at(&self) -> Option<u64> {
+        match self {
+            RequestStatus::Ended { reason, at } if reason == RELEASE_FAILED => Some(*at),
+            _ => None,
+        }
+    }
+
     /// The name in events and refusals.
     pub const fn name(&self) -> &'static str {
         match self {

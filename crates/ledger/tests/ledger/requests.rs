@@ -293,6 +293,25 @@ fn a_request_is_taken_back_by_who_made_it() {
 }
 
 #[test]
+fn the_owner_ends_an_unreleased_grant_only_after_the_vote() {
+    let mut scene = granted();
+    let cancel = RequestCancel { request: scene.request };
+    assert_eq!(scene.chain.refused(&key(1), cancel.clone()).name, "request.not_yours");
+    scene.chain.adopt_newest_rules();
+    assert_eq!(scene.chain.refused(&key(4), cancel.clone()).name, "request.not_yours");
+    scene.chain.apply_action(&key(1), cancel.clone());
+    assert_eq!(scene.chain.decided(scene.request).status.failed_at(), Some(scene.chain.height));
+    assert_eq!(spent(&scene.chain, ObjectRef::contract(scene.contract)), 0);
+    assert_eq!(scene.chain.refused(&key(RESEARCHER), cancel).name, "request.status");
+    scene.chain.request(RESEARCHER, ask(scene.contract, [scene.dataset]));
+
+    let mut scene = granted().released();
+    scene.chain.adopt_newest_rules();
+    let cancel = RequestCancel { request: scene.request };
+    assert_eq!(scene.chain.refused(&key(1), cancel).name, "request.not_yours");
+}
+
+#[test]
 fn budgets_are_those_of_the_whole_consortium() {
     // Two hospitals have contracts for one dataset, and there is one contract for another dataset.
     let mut chain = Chain::new();
