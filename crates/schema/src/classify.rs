@@ -204,7 +204,9 @@ impl Judge<'_> {
         let is_refuted = match kind {
             _ if profile.all(text::is_flag) => !header.has("initial name mi middle"),
             Kind::Address => self.distinct <= 8 && profile.all(text::is_common),
-            Kind::PersonName if !self.is_named => profile.rough_percent(text::is_name) < 30,
+            Kind::PersonName if !self.is_named => {
+                self.tells_origin() || profile.rough_percent(text::is_name) < 30
+            }
             Kind::PersonName => {
                 header.is_key() || header.is_number() || self.has_fractions() && !header.has("name")
             }
@@ -288,7 +290,37 @@ impl Judge<'_> {
             Kind::Employer | Kind::Institution => !is_small && !self.profile.all(text::is_flag),
             kind => kind.class() != Class::DirectIdentifier,
         };
-        self.proposed.filter(holds).or(clinical)
+        // "Disease Free (Months)" and "num_procedures" measure something; they name nothing.
+        let is_quantity = |kind: &Kind| {
+            matches!(kind, Kind::Diagnosis | Kind::DiagnosisCode | Kind::Procedure)
+                && is_number
+                && !self.header.is_code()
+                && (self.header.has("days weeks months years duration 天数 月数 次数 个数")
+                    || is_small && self.header.has("count num number"))
+        };
+        let kind = self.proposed.filter(holds).or(clinical).filter(|kind| !is_quantity(kind));
+        if matches!(kind, None | Some(Kind::Measure)) && self.tells_origin() {
+            Some(Kind::Ethnicity)
+        } else {
+            kind
+        }
+    }
+
+    /// Whether the column is a flag for a race, or names a language or religion. Acquaintances know
+    /// these as they know an ethnicity.
+    fn tells_origin(&self) -> bool {
+        let header = self.header;
+        if self.profile.all(text::is_flag) {
+            return header.has("race hispanic latino caucasian")
+                || matches!(header.stem(), "white" | "black" | "asian");
+        }
+        header.ends("language religion 母语 宗教 宗教信仰")
+            && self
+                .profile
+                .percent(|value| text::count_digits(value) == 0 && value.chars().count() <= 40)
+                == 100
+            && self.distinct <= 100
+            && !self.profile.is_unique()
     }
 
     /// Whether a "state" or "location" is on a map, and not in a body or a hospital.

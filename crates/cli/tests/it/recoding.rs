@@ -68,11 +68,13 @@ fn rows(home: &Home, table: &str) -> Vec<Row> {
 fn assert_hidden(home: &Home) {
     let (patients, diagnoses) = (rows(home, "patients"), rows(home, "diagnoses"));
     let mut views = BTreeSet::new();
-    for visit in rows(home, "visits") {
+    let visits = rows(home, "visits");
+    for visit in &visits {
         let patient = patients.iter().find(|row| row["patient_id"] == visit["patient_id"]).unwrap();
         assert_eq!(patient["sex"], visit["sex"]);
         let own = diagnoses.iter().filter(|row| row["visit_id"] == visit["visit_id"]);
         let mut codes: Vec<_> = own.map(|row| &row["diagnosis_code"]).collect();
+        codes.extend(codes.is_empty().then(|| &visit["diagnosis_code"]));
         codes.sort();
         let shown = ["sex", "age", "diagnosis_code", "diagnosis"].map(|name| visit[name].clone());
         let is_day_case = visit["admit_date"] == visit["discharge_date"];
@@ -143,6 +145,23 @@ fn a_patient_with_many_visits_and_two_sexes_stays_hidden() {
     assert_eq!(said.code, Some(0), "{}", said.stderr);
     assert_hidden(&home);
     assert!(!read(&home, "out/visits.csv").contains("dialysis"));
+}
+
+#[test]
+fn race_flags_and_languages_are_hidden_and_durations_stay() {
+    let home = Home::new();
+    let row = |p: usize| {
+        let language = if p == 7 { "Amharic" } else { "English" };
+        format!("P{p:05},F,{},{language},{p}.25\n", u8::from(p == 9))
+    };
+    let table: String = (1..=60).map(row).collect();
+    home.write("t.csv", format!("patient_id,sex,hispanic,language,Disease Free (Months)\n{table}"));
+    let said = run(&home, "deid t.csv --plan gbt-37964-controlled --out out");
+    assert_eq!(said.code, Some(0), "{}", said.stderr);
+    let rows = rows(&home, "t");
+    assert!(rows.iter().all(|row| row["hispanic"] != "1" && row["language"] != "Amharic"));
+    assert!(rows.iter().filter(|row| row["language"] == "English").count() >= 50);
+    assert!(rows.iter().all(|row| row["Disease Free (Months)"].ends_with(".25")));
 }
 
 #[test]
