@@ -198,6 +198,28 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
         shutil.rmtree(tmp_path / "copy")
 
 
+@pytest.mark.parametrize(
+    "name",
+    [
+        "diabetes-research",
+        "gbt-37964-controlled",
+        "gbt-37964-enclave",
+        "gbt-37964-public",
+        "hipaa-limited-data-set",
+        "hipaa-safe-harbor",
+        "public-health-report",
+        "tele-consultation",
+    ],
+)
+def test_built_in_plans_release_the_records_of_a_single_machine(name, spread, years, key, tmp_path):
+    parts = years.slice(0, 300), years.slice(3000, 300)
+    plan, out = medveil.Plan(name), tmp_path / "release"
+    single = plan.apply(pyarrow.concat_tables(parts), key=key, study="s")
+    medveil.spark.deidentify(spread(*parts), plan, key, study="s", out=out)
+    assert single.table.num_rows == 600
+    assert in_order(written(out / "table.parquet")) == in_order(single.table)
+
+
 def test_columns_are_recognised_once_for_all_partitions(spread, key, tmp_path):
     plan = medveil.Plan.from_text(
         """
