@@ -18,13 +18,15 @@ impl<'a> LocalRecoding<'a> {
              numeric columns and in classes with a missing value, so an empty cell need not have \
              been missing in the source. Further diagnoses and procedures are omitted where their \
              number would identify a visit, so comorbidities are undercounted. The stated chance \
-             of a right guess is too low for a recipient who weighs all dates of a patient.",
+             of a right guess is too low for a recipient who weighs all dates of a patient. The \
+             order and repeats of diagnoses are not hidden, and can identify a visit.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
              类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
              被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
              因此空单元格不一定表示原始数据缺失。\
              若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
-             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。",
+             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。\
+             诊断的顺序和重复次数未被隐藏，可能识别某次就诊。",
     };
 
     /// `None` if the search generalised whole columns.
