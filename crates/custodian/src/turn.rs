@@ -71,8 +71,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
     }
 
-    /// Counts the releases that wait or have failed, while their grants are in force. A failure that
-    /// ended its grant counts for a week.
+    /// Counts the releases that wait or have failed, while their grants are in force. A failure
+    /// that ended its grant counts for a week.
     ///
     /// # Errors
     /// [`CustodianError`].

@@ -100,7 +100,7 @@ mod tests {
                 "medveil scan x --date-order year",
                 "的值 `year` 无效，可选值：`day-first`、`month-first`、`year-first`",
             ),
-            ("medveil scan x --memory many", "的值 `many` 无效：a size"),
+            ("medveil scan x --memory many", "的值 `many` 无效：大小须为"),
             ("medveil scan x --memory", "`--memory <SIZE>` 缺少值"),
             ("medveil --lang zh", "缺少命令，可用的有：`scan`、"),
         ] {

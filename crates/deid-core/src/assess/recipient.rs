@@ -11,7 +11,7 @@ use crate::plan::ReleaseModel;
 /// What the steward states about the recipient. A fact that is left out gets a cautious default.
 ///
 /// ```
-/// use crate::assess::Recipient;
+/// use medveil_deid_core::assess::Recipient;
 ///
 /// assert!("controls=high,motive=low,prevalence=0.001,breach=0.1".parse::<Recipient>().is_ok());
 /// ```

@@ -13,7 +13,7 @@
 //! contract. `recoding` has the settings of local recoding.
 //!
 //! ```
-//! use crate::plan::Plan;
+//! use medveil_deid_core::plan::Plan;
 //!
 //! let plan = Plan::from_toml(r#"
 //!     [plan]

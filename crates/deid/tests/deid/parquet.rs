@@ -471,7 +471,7 @@ fn a_value_that_its_type_cannot_hold_is_named_by_record_and_column() {
     let rules = [rule("patient_id", "\"keep\""), rule("on", "\"shift-date\"")].concat();
     let input = parquet(dates);
     let error = error(&input, &plan("subject = \"patient_id\"", &rules));
-    assert!(error.to_string().starts_with("row 4712, column 2 `on`: not a date"), "{error}");
+    assert!(error.to_string().starts_with("row 4712, column 2 `on`: not a valid date"), "{error}");
     assert!(!error.to_string().contains("2147483647"));
     let redacted =
         deid(&input, &plan("subject = \"patient_id\"\ninvalid = \"redact\"", &rules)).unwrap();

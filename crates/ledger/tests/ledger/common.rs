@@ -91,6 +91,14 @@ impl Chain {
         Chain::of(genesis())
     }
 
+    /// A chain under rules 2. Pinned encodings depend on its id.
+    pub fn under_rules_2() -> Self {
+        Chain::of(genesis_of(
+            Parameters { rules: 2, ..Parameters::default() },
+            Thresholds::default(),
+        ))
+    }
+
     /// A chain under the newest rules.
     pub fn newest() -> Self {
         Chain::of(genesis_of(Parameters::newest(), Thresholds::default()))

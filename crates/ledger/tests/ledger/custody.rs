@@ -102,7 +102,7 @@ fn what_is_to_be_destroyed_is_not_opened() {
 
 #[test]
 fn versions_are_retired_by_their_owner_or_a_regulator_and_once() {
-    let mut chain = Chain::newest();
+    let mut chain = Chain::under_rules_2();
     chain.apply_action(&key(1), register(1));
     chain.apply_action(&key(1), register(2));
     let object = object(&chain);

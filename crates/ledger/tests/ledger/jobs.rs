@@ -41,7 +41,7 @@ struct Study {
 impl Study {
     /// Four hospitals with a contract for jobs, about all patients who have not objected.
     fn under(change: impl FnOnce(&mut Terms)) -> Study {
-        let mut chain = Chain::newest();
+        let mut chain = Chain::under_rules_2();
         let datasets: Vec<DatasetId> = (1..=4).map(|member| chain.dataset(member)).collect();
         let mut terms = research(&chain, datasets.clone());
         (terms.plan, terms.release) = (RULES.plan(), ReleaseModel::Enclave);

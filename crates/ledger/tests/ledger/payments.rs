@@ -36,7 +36,7 @@ fn price(fen: u64, owner: u16, platform: u16) -> Price {
 
 impl Market {
     pub fn with(change: impl FnOnce(&mut Terms)) -> Self {
-        let mut chain = Chain::newest();
+        let mut chain = Chain::under_rules_2();
         let dataset = chain.dataset(1);
         let mut terms = research(&chain, [dataset]);
         terms.consent = ConsentMode::OptOut;

@@ -61,7 +61,7 @@ struct Scene {
 
 impl Scene {
     fn new() -> Self {
-        let mut chain = Chain::newest();
+        let mut chain = Chain::under_rules_2();
         let issuer = Issuer::new(&[1; 32], key_context(chain.id, organisation(HOSPITAL), 1));
         let publish = CredentialPublishKey { version: 1, key: bytes(issuer.key().encode()) };
         chain.apply_action(&key(5), publish);

@@ -76,7 +76,7 @@ fn evaluate(study: Digest, batch: u8, count: u64) -> StudyEvaluate {
 
 /// A chain with a study of three hospitals that has its key.
 pub fn keyed() -> (Chain, Digest) {
-    let mut chain = Chain::newest();
+    let mut chain = Chain::under_rules_2();
     let study = grant(&mut chain, "diabetes", terms(&[1, 2, 3], 1000));
     play(&mut chain, study, &ALL.repeat(3));
     (chain, study)
@@ -84,7 +84,7 @@ pub fn keyed() -> (Chain, Digest) {
 
 #[test]
 fn quotas_are_granted_by_all_hospitals_whose_patients_they_reach() {
-    let mut chain = Chain::newest();
+    let mut chain = Chain::under_rules_2();
     let study = study_id(chain.id, name(1), Slug::new("diabetes").unwrap());
     let approve = |revision| StudyApprove { study, revision };
     assert_eq!(chain.refused(&key(2), approve(1)).name, "study.unknown");
@@ -150,7 +150,7 @@ fn evaluations_are_counted_and_end_with_the_quota_the_time_or_the_study() {
 
 #[test]
 fn a_ceremony_waits_for_missing_members_and_names_a_false_dealer() {
-    let mut chain = Chain::newest();
+    let mut chain = Chain::under_rules_2();
     let study = grant(&mut chain, "diabetes", terms(&[1, 2], 10));
     let (proceed, present) = (StudyPost { study, ceremony: 1, message: None }, &ALL[..6]);
     assert_eq!(chain.refused(&key(2), post(&chain, study, 1)).name, "study.message");
@@ -200,7 +200,7 @@ fn a_member_that_has_lost_its_seat_is_left_out_of_the_same_key() {
 
 #[test]
 fn open_studies_and_the_seats_of_a_ceremony_are_bounded() {
-    let mut chain = Chain::newest();
+    let mut chain = Chain::under_rules_2();
     for number in 0..MAX_OPEN {
         grant(&mut chain, &format!("s{number}"), terms(&[1, 2], 10));
     }
