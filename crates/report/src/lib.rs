@@ -41,7 +41,7 @@ mod recoding;
 mod search;
 mod warning;
 
-pub use contact_sheet::contact_sheet;
+pub use contact_sheet::{contact_sheet, image_preview};
 pub use document::Document;
 pub use grading::Grading;
 pub use lost::unmet_needs;

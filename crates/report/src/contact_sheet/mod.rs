@@ -84,7 +84,7 @@ fn card(image: &PendingImage, language: Language) -> Markup {
         fieldset {
             legend { (image.name) }
             @if let Some(preview) = &image.preview {
-                (picture(preview, &image.name))
+                (image_preview(preview, &image.name))
                 @if let [frame, frames @ (2..)] = preview.frame {
                     p { (text("Only one frame is shown: ", "仅显示一帧：")) (frame) " / " (frames) }
                 }
@@ -110,7 +110,9 @@ fn card(image: &PendingImage, language: Language) -> Markup {
     }
 }
 
-fn picture(preview: &Preview, name: &str) -> Markup {
+/// A frame as SVG, with the areas to cover as a `path`.
+#[doc(hidden)]
+pub fn image_preview(preview: &Preview, name: &str) -> Markup {
     let [width, height] = preview.size;
     let outline = |[x, y, wide, high]: &[usize; 4]| format!("M{x} {y}h{wide}v{high}h-{wide}z");
     html! {

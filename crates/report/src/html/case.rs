@@ -28,7 +28,7 @@ pub(super) fn section(report: &Report) -> Markup {
             ))
         } }
         table {
-            caption { (say("The class that this case demands", "本次情形要求的等价类大小")) }
+            caption { (say("Required class size", "本次情形要求的等价类大小")) }
             tbody {
                 tr {
                     th scope="row" { (say(
@@ -41,13 +41,13 @@ pub(super) fn section(report: &Report) -> Markup {
                     th scope="row" { (text(circumstance.title())) }
                     td .n { "+" (count(case.step())) }
                 } }
-                tr { th scope="row" { (say("Together", "合计")) } td
+                tr { th scope="row" { (say("Total", "合计")) } td
                     .n { (count(case.demanded())) } }
             }
         }
         p .note { (say(
             "Each circumstance adds half of the class that the contract's risk gives. This is a \
-             convention and no measurement.",
+             convention, not a measurement.",
             "每种情形在合同风险对应的等价类大小上再加一半。这是约定，而非测量结果。",
         )) }
     } }

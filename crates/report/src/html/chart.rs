@@ -11,6 +11,14 @@ const LINE: &str = "#d8dee4";
 const BEFORE: &str = "#9aa5b1";
 const AFTER: &str = "#0b6468";
 
+/// An axis title in both languages.
+fn axis_title(x: i32, y: i32, anchor: &str, en: &str, zh: &str) -> Markup {
+    html! {
+        text .en lang="en" x=(x) y=(y) text-anchor=(anchor) { (en) }
+        text .zh lang="zh-Hans" x=(x) y=(y) text-anchor=(anchor) { (zh) }
+    }
+}
+
 /// The highest risk before and after, with the threshold. The scale is logarithmic, from 1 in 1000
 /// to certainty.
 pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption: &str) -> Markup {
@@ -20,7 +28,9 @@ pub(super) fn gauge(before: Option<&Risk>, after: &Risk, threshold: f64, caption
     let ticks = [0.001, 0.01, 1.0].into_iter().chain(BENCHMARKS.iter().map(|b| b.threshold));
     let number = |x: f64| format!("{x:.1}");
     html! {
-        svg viewBox="0 28 800 74" role="img" aria-labelledby=(caption) {
+        svg viewBox="0 28 800 94" role="img" aria-labelledby=(caption) {
+            (axis_title(400, 116, "middle", "Re-identification risk (log scale)",
+                "重标识风险（对数刻度）"))
             rect x=(number(LEFT)) y="46" width=(number(at(threshold) - LEFT)) height="14"
                 fill="#dbe9e2" {}
             rect x=(number(at(threshold))) y="46" width=(number(at(1.0) - at(threshold)))
@@ -67,7 +77,9 @@ pub(super) fn histogram(before: Option<&[Bucket]>, after: &[Bucket], caption: &s
         }
     };
     html! {
-        svg viewBox="0 0 800 200" role="img" aria-labelledby=(caption) {
+        svg viewBox="0 0 800 218" role="img" aria-labelledby=(caption) {
+            (axis_title(0, 12, "start", "Share of records", "记录占比"))
+            (axis_title(400, 212, "middle", "Class size", "等价类大小"))
             @for (i, bucket) in after.iter().enumerate() {
                 @let middle = slot * (i as f64 + 0.5);
                 @if let Some(before) = before.and_then(|before| before.get(i)) {
@@ -137,7 +149,9 @@ pub(super) fn frontier(ks: &[u64], lines: &[(String, Vec<Option<f64>>)], caption
         lowest = *end;
     }
     html! {
-        svg viewBox="0 0 800 262" role="img" aria-labelledby=(caption) {
+        svg viewBox="0 -20 800 282" role="img" aria-labelledby=(caption) {
+            (axis_title(0, -6, "start", "Information loss", "信息损失"))
+            (axis_title(800, -6, "end", "Suppression limit", "抑制比例上限"))
             @for quarter in 0..=4 {
                 @let score = most * f64::from(quarter) / 4.0;
                 line x1=(number(LEFT)) x2=(number(RIGHT)) y1=(number(y(score)))

@@ -39,6 +39,11 @@ pub(super) fn percent(share: f64) -> String {
     }
 }
 
+/// A share that is rounded to a coarse step unless the report is `exact`.
+pub(super) fn stepped(share: f64, exact: bool) -> String {
+    if exact { percent(share) } else { format!("≈ {:.0} %", share.clamp(0.0, 1.0) * 100.0) }
+}
+
 /// A share in percent that may be an estimate.
 pub(super) fn share(estimate: Estimate) -> String {
     match (estimate.low, estimate.high) {

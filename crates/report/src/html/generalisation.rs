@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use medveil_deid_core::search::SearchedColumn;
 
-use super::figure::{count, percent};
+use super::figure::{count, stepped};
 use super::{name, say, text, words};
 use crate::{Generalised, LocalRecoding, Report};
 
@@ -19,19 +19,19 @@ pub(super) fn section(report: &Report) -> Markup {
                     ul { @for reason in &search.why { li { (words(reason)) } } }
                     @if search.found.changed() {
                         @match LocalRecoding::new(&search.found) {
-                            Some(local) => (recoded(search, local)),
-                            None => (levels(search)),
+                            Some(local) => (recoded(search, local, report.exact)),
+                            None => (levels(search, report.exact)),
                         }
                     }
-                    (models(search))
+                    (models(search, report.exact))
                 }
             }
         }
     }
 }
 
-fn recoded(search: &Generalised, local: LocalRecoding<'_>) -> Markup {
-    html! { div .scroll { table {
+fn recoded(search: &Generalised, local: LocalRecoding<'_>, exact: bool) -> Markup {
+    html! { div .scroll tabindex="0" { table {
         caption { (say("Recoding after the rules. A loss of 100 % means every cell is suppressed.",
             "规则处理后的重编码。损失 100% 表示全部单元格被抑制。")) }
         thead { tr {
@@ -42,13 +42,13 @@ fn recoded(search: &Generalised, local: LocalRecoding<'_>) -> Markup {
         tbody { @for column in &search.found.columns { tr {
             th scope="row" { (name(&column.column)) }
             td { (local.treatment(&column.column).map_or_else(|| say("unchanged", "未变"), text)) }
-            td .n { (percent(column.loss)) }
+            td .n { (stepped(column.loss, exact)) }
         } } }
     } } }
 }
 
-fn levels(search: &Generalised) -> Markup {
-    html! { div .scroll { table {
+fn levels(search: &Generalised, exact: bool) -> Markup {
+    html! { div .scroll tabindex="0" { table {
         caption { (say(
             "Levels and losses by column. Level 0 is what the rules release; the highest level \
              merges all values.",
@@ -58,40 +58,40 @@ fn levels(search: &Generalised) -> Markup {
             th scope="col" { (say("Column", "列")) }
             th scope="col" { (say("Hierarchy", "泛化层次")) }
             th .n scope="col" { (say("Level", "层级")) }
-            th .n scope="col" { (say("Distinct values", "不同取值数")) }
+            @if exact { th .n scope="col" { (say("Distinct values", "不同取值数")) } }
             th .n scope="col" { (say("Loss", "损失")) }
         } }
-        tbody { @for column in &search.found.columns { (level(column)) } }
+        tbody { @for column in &search.found.columns { (level(column, exact)) } }
     } } }
 }
 
-fn level(column: &SearchedColumn) -> Markup {
+fn level(column: &SearchedColumn, exact: bool) -> Markup {
     html! { tr {
         th scope="row" { (name(&column.column)) }
         td { @if column.hierarchy.is_empty() { "–" } @else { (name(&column.hierarchy)) } }
         td .n { (column.level) " / " (column.highest) }
-        td .n { (count(column.values)) " → " (count(column.labels)) }
-        td .n { (percent(column.loss)) }
+        @if exact { td .n { (count(column.values)) " → " (count(column.labels)) } }
+        td .n { (stepped(column.loss, exact)) }
     } }
 }
 
-fn models(search: &Generalised) -> Markup {
+fn models(search: &Generalised, exact: bool) -> Markup {
     let without = &search.found.without_attribute;
     html! {
         @if !search.found.models.is_empty() {
-            div .scroll { table {
-                caption { (say("Models: what was asked and what is achieved",
-                    "隐私模型：要求与达成")) }
+            div .scroll tabindex="0" { table {
+                caption { (say("Privacy models",
+                    "隐私模型")) }
                 thead { tr {
-                    th scope="col" { (say("Asked", "要求")) }
-                    th .n scope="col" { (say("Achieved", "达成")) }
-                    th .n scope="col" { (say("Records dropped for it", "因此丢弃的记录")) }
+                    th scope="col" { (say("Required", "要求")) }
+                    th .n scope="col" { (say("Achieved", "实测")) }
+                    @if exact { th .n scope="col" { (say("Records dropped", "剔除记录数")) } }
                 } }
                 tbody { @for model in &search.found.models { tr {
                     th scope="row" { (name(&model.model)) }
                     td .n { @match model.achieved { Some(figure) => (written(figure)), None =>
                         "–" } }
-                    td .n { (count(model.violating)) }
+                    @if exact { td .n { (count(model.violating)) } }
                 } } }
             } }
         }

@@ -28,7 +28,7 @@ pub(super) fn section(report: &Report, grading: &Grading) -> Markup {
              请对照标准原文核实。",
         )) }
         h3 { (say("2. Identifiers", "二、标识符识别")) }
-        div .scroll { table {
+        div .scroll tabindex="0" { table {
             caption { (say("Identifiers and their actions", "标识符及其处理方式")) }
             thead { tr {
                 th scope="col" { (say("File", "文件")) }
@@ -140,7 +140,7 @@ fn context(Grading { recipient, context, .. }: &Grading) -> Markup {
 
 fn calculation(grading: &Grading) -> Markup {
     html! {
-        div .scroll { table {
+        div .scroll tabindex="0" { table {
             caption { (say("Limit for the risk of a class: ", "等价类风险门限："))
                 "1/" (grading.class_size) }
             thead { tr {

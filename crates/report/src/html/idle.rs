@@ -12,8 +12,7 @@ pub(super) fn section(report: &Report) -> Markup {
             section {
                 h2 { (say("Rules that matched nothing", "未匹配任何数据的规则")) }
                 p { (say(
-                    "Nothing in these data is what these rules speak of. Where you expected it, \
-                     look for a misspelling in the plan.",
+                    "If you expected one of these rules to apply, check its spelling in the plan.",
                     "本次数据中没有这些规则所指的内容。如与预期不符，请检查方案中的拼写。",
                 )) }
                 details {

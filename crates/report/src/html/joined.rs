@@ -12,15 +12,13 @@ pub(super) fn section(report: &Report) -> Markup {
     html! {
         @if !report.linked.is_empty() || report.earlier.is_some() {
             section {
-                h2 { (say("Patients over tables and releases", "跨表与历次发布的患者")) }
+                h2 { (say("Risk across tables and releases", "跨表及跨发布包的风险")) }
                 p { (say(
-                    "Who holds several tables, or releases, that tell the same patients apart \
-                     joins them. A joined class are the patients whose released records agree in \
-                     all of them: the same quasi-identifiers, with as many records. It is the \
-                     worst case: the attacker knows every visit of his target.",
-                    "持有可区分同一患者的多个表或多次发布者可将其联合。\
-                     联合等价类由在所有表（或发布）中记录均一致的患者组成：准标识符相同，\
-                     记录数也相同。此为最坏情形：攻击者知道目标的每一次就诊。",
+                    "A recipient can join tables and releases that share patients. A joined class \
+                     is a group of patients who still look alike after that, given what the plan \
+                     assumes the recipient knows.",
+                    "接收方可以关联含有相同患者的多张表或多个发布包。\
+                     关联后，凭方案假定的背景知识仍无法区分的一组患者称为联合等价类。",
                 )) }
                 @for joined in &report.linked {
                     h3 { (name(&joined.parts.join(" + "))) }
@@ -34,7 +32,7 @@ pub(super) fn section(report: &Report) -> Markup {
 
 fn figures(joined: &Joined) -> Markup {
     html! { table {
-        caption { (say("Figures of the joined view", "联合视图的指标")) }
+        caption { (say("After joining", "关联后的指标")) }
         tbody {
             tr { th scope="row" { (say("Patients", "患者数")) } td .n { (count(joined.patients)) } }
             tr { th scope="row" { (say("Joined classes", "联合等价类数")) } td
@@ -56,7 +54,7 @@ fn releases(earlier: &Earlier) -> Markup {
     html! {
         h3 { (say("Together with earlier releases", "与历次发布联合")) }
         (figures(&earlier.joined))
-        div .scroll { table {
+        div .scroll tabindex="0" { table {
             caption { (say("Earlier releases to the same recipient", "此前向同一接收方的发布")) }
             thead { tr {
                 th scope="col" { (say("Output root", "输出根")) }

@@ -9,7 +9,7 @@
 //! direction around it.
 //!
 //! `section` has most sections of the page. `case`, `generalisation`, `idle`, `joined`,
-//! `grading`, `workload` and `linkage` have one each.
+//! `grading`, `risk`, `utility`, `workload` and `linkage` have one each.
 //! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
 
 mod case;
@@ -20,8 +20,10 @@ mod grading;
 mod idle;
 mod joined;
 mod linkage;
+mod risk;
 mod search;
 mod section;
+mod utility;
 mod workload;
 
 use base64::Engine;
@@ -47,10 +49,10 @@ pub(super) fn page(content: &Document, first: Language) -> String {
         (section::column_effects(report))
         (generalisation::section(report))
         (idle::section(report))
-        (section::risk(report))
+        (risk::section(report))
         (joined::section(report))
         (grading::section(report, &content.grading))
-        (section::utility(report))
+        (utility::section(report))
         (workload::section(content))
         (section::evidence(report))
         (section::sign(report))

@@ -24,7 +24,7 @@ pub(super) fn section(document: &Document) -> Markup {
 
 fn coefficients(regression: &Regression) -> Markup {
     let written = |fit: Fitted| format!("{:.4} ± {:.4}", fit.estimate, fit.standard_error);
-    html! { div .scroll { table {
+    html! { div .scroll tabindex="0" { table {
         caption {
             (name(&regression.outcome))
             (say(": coefficients ± standard error; categories are numbered by frequency",
