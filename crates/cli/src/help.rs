@@ -440,6 +440,10 @@ METRIC 可为：loss、loss-geometric、precision、entropy、discernibility、a
             ("after", "示例：\n  medveil desk --open"),
             ("port", "127.0.0.1 上的端口 [默认：任一空闲端口]"),
             ("open", "在浏览器中打开页面"),
+            ("home", "密钥文件 medveil.key 所在的目录 [默认：用户主目录]"),
+            ("dir", "本机运行中的节点的目录，用于登记数据集"),
+            ("node", "节点地址 [默认：取自其 node.toml]"),
+            ("account", "签名账户的密钥文件 [默认：MEDVEIL_ACCOUNT，或 --dir 中的管理员密钥]"),
         ],
     ),
     (

@@ -1,412 +1,303 @@
-//! The page of the files' columns: each column, its likely kind, and why that matters.
+//! The data page: the detected tables and columns, with controls to correct them.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::time::Duration;
 
 use axum::{
     Form, Router,
     extract::Path,
-    response::{Redirect, Response},
+    response::Response,
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_clinical::dataset::formats::{Format, Structure};
-use medveil_errors::phrase;
+use medveil_clinical::dataset::{notes_on_format, notes_on_hidden};
+use medveil_errors::recall;
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_schema::{Schema, table_name};
 use medveil_web::Look;
-use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{
-    Desk, Visitor,
-    failure::{self, FailurePage},
-    steps, waiting,
-    work::{Reading, Work},
-};
 use crate::{
+    Desk, Visitor,
+    corrections::Corrections,
+    failure::{self, FailurePage},
+    form::{self, Fields},
+    links,
     parts::{self, Tone, mark},
-    plan::{Column, Model},
+    plan::Column,
+    reading,
+    scan::{Scan, Table},
+    steps,
+    tools::Failed,
+    work::Work,
 };
 
 pub(super) fn routes() -> Router<Desk> {
-    Router::new()
-        .route("/data/{id}", get(columns))
-        .route("/data/{id}/rows/{table}", get(rows))
-        .route("/data/{id}/reading", post(reading))
+    Router::new().route("/data/{id}", get(show)).route("/data/{id}/schema", post(correct))
 }
 
-/// How long a page waits for a command before it shows that it waits.
+/// How long a page waits for a job before it shows the progress.
 pub(super) const PATIENCE: Duration = Duration::from_millis(1500);
 
-/// A file or sheet, as `scan` describes it.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Table {
-    pub(super) path: String,
-    pub(super) format: String,
-    pub(super) columns: Vec<Column>,
-    /// Its part of the schema of all files.
-    pub(super) model: Option<medveil_schema::Table>,
-}
+const CLASSES: [Class; 5] = [
+    Class::DirectIdentifier,
+    Class::QuasiIdentifier,
+    Class::Sensitive,
+    Class::FreeText,
+    Class::Other,
+];
 
-impl Table {
-    /// The tables that `scan` has found.
-    pub(super) fn all(scan: &Value) -> Vec<Table> {
-        let schema = Schema::new(Vec::deserialize(&scan["schema"]).unwrap_or_default());
-        let mut kinds: BTreeMap<&str, BTreeSet<Option<Kind>>> = BTreeMap::new();
-        for column in schema.tables().iter().flat_map(|table| &table.columns) {
-            kinds.entry(&column.name).or_default().insert(column.kind);
-        }
-        let table = |(number, file): (usize, &Value)| {
-            let path = parts::text(&file["path"]);
-            let model = schema.table(&path);
-            let column = |(at, column): (usize, &Value)| Column {
-                name: parts::text(&column["name"]),
-                kind: column["kind"].as_str().and_then(Kind::from_name),
-                confidence: column["confidence"].as_u64().unwrap_or_default(),
-                facts: column.clone(),
-                model: model.and_then(|model| model.columns.get(at)).map(|column| Model {
-                    table: table_name(&path).to_owned(),
-                    detected: scan["detected_kinds"][number][at].as_str().and_then(Kind::from_name),
-                    is_key: column.key.is_some(),
-                    is_ambiguous: kinds[column.name.as_str()].len() > 1,
-                }),
-            };
-            let columns = parts::items(&file["columns"]).iter().enumerate().map(column).collect();
-            Table { format: parts::text(&file["format"]), columns, model: model.cloned(), path }
-        };
-        parts::items(&scan["files"]).iter().enumerate().map(table).collect()
-    }
-
-    /// Whether it has columns of its own. FHIR, messages and images have places.
-    pub(super) fn has_columns(&self) -> bool {
-        Format::described(&self.format).is_none_or(|it| it.facts().structure == Structure::Columns)
-    }
-
-    fn rows(&self) -> u64 {
-        let rows = |column: &Column| column.facts["statistics"]["rows"].as_u64();
-        self.columns.iter().filter_map(rows).max().unwrap_or_default()
-    }
-}
-
-async fn columns(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
-    let work = visitor.work(id)?;
-    let look = &visitor.look;
-    let title = work.names.join(", ");
-    let scan = work.scan(&visitor.desk.0.backend);
-    let scan = match scan.outcome(PATIENCE).await {
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let (revision, draft) = work.draft();
+    let job = work.scan(&visitor.desk.0.backend);
+    let scan = match job.outcome(PATIENCE).await {
         None => {
-            let title = look.say("Reading what is in it", "正在读取内容");
-            return Ok(waiting(
-                &visitor,
-                title,
-                scan.seconds(),
-                html! {},
-                &format!("/data/{id}/stop"),
-            ));
+            return Ok(visitor.wait(&work, look.say("Reading the files", "正在读取文件"), &job));
         }
+        Some(Err(failed)) => return Ok(unreadable(&visitor, &work, &failed)),
         Some(Ok(scan)) => scan,
-        Some(Err(failed)) => {
-            // The way out is on this page: how the file is read.
-            let title = failure::title(look, &failed);
-            return Ok(visitor.page(title).status(422).body(html! {
-                h1 { (title) }
-                p { bdi { (work.names.join(", ")) } }
-                (failure::explained(look, &failed))
-                (reading_form(look, &work, true))
-                p { a href="/" { (look.say("Take another file", "选择其他文件")) } }
-            }));
-        }
     };
-    let tables = Table::all(&scan);
-    Ok(visitor.page(title.clone()).body(html! {
+    let at = visitor.number("table").min(scan.tables.len().saturating_sub(1));
+    let title = look.say("Check the data", "核对数据");
+    Ok(visitor.page(title).body(html! {
         (steps(look, &work, ""))
-        h1 { bdi { (title) } }
-        (summary(look, &tables))
-        @for (at, table) in tables.iter().enumerate() {
-            @if tables.len() > 1 { h2 { bdi { (table.path) } } }
-            p .note {
-                (parts::number(table.rows())) " "
-                (parts::noun(look, table.rows(), "row", "rows", "行")) " · " (table.format)
-            }
-            (of_table(look, table))
-            @if table.has_columns() && !table.columns.is_empty() {
-                p {
-                    a .button.quiet href={ "/data/" (id) "/rows/" (at) } {
-                        (look.say("Show five rows", "查看五行数据"))
+        h1 { (title) }
+        p .lead { bdi .name { (work.title()) } }
+        (summary(look, &scan))
+        @if scan.tables.len() > 1 { (links::overview(look, &work, &scan, at)) }
+        form method="post" action=(work.url(&format!("/schema?table={at}"))) {
+            (form::revision(revision))
+            @if let Some(table) = scan.tables.get(at) {
+                (heading(look, &work, &scan, at))
+                @if let Some(model) = &table.model { (links::fields(look, &scan, model)) }
+                (columns(look, table, &draft.corrections))
+                @if table.model.is_some() {
+                    p .rows {
+                        button .quiet { (look.say("Save corrections", "保存更正")) }
+                        @if !draft.corrections.is_empty() { (reset_button(look)) }
                     }
-                    " " span .note { (look.say("They hold patients' data.", "其中含患者数据。")) }
+                }
+            }
+            p .next {
+                button name="next" value="/purpose" { (look.say("Choose a purpose", "选择用途")) }
+                button .quiet name="next" value="/publish" {
+                    (look.say("Publish to the consortium", "登记到联盟"))
                 }
             }
         }
-        p .next {
-            a .button href={ "/data/" (id) "/purpose" } {
-                (look.say("Choose the purpose", "选择用途"))
-            }
-            a .button.quiet href={ "/data/" (id) "/publish" } {
-                (look.say("Publish as a dataset", "登记为数据集"))
-            }
-        }
-        (reading_form(look, &work, false))
+        @if scan.tables.iter().any(Table::has_columns) { (reading::form(look, &work, false)) }
     }))
 }
 
-/// The counts that matter first, and what to look for.
-fn summary(look: &Look, tables: &[Table]) -> Markup {
-    let count = |class: Option<Class>| {
-        let columns = tables.iter().flat_map(|table| &table.columns);
-        columns.filter(|column| column.class() == class).count()
+fn reset_button(look: &Look) -> Markup {
+    html! {
+        button .quiet name="undo" value="all" { (look.say("Reset corrections", "清除全部更正")) }
+    }
+}
+
+fn unreadable(visitor: &Visitor, work: &Work, failed: &Failed) -> Response {
+    let (look, draft) = (&visitor.look, work.draft().1);
+    let title = look.say("The data could not be read", "无法读取数据");
+    visitor.page(title).status(422).body(html! {
+        h1 { (title) }
+        p { bdi .name { (work.title()) } }
+        (failure::explained(look, failed))
+        @if !draft.corrections.is_empty() {
+            form .next method="post" action=(work.url("/schema")) {
+                button name="undo" value="last" {
+                    (look.say("Undo the last correction", "撤销上次更正"))
+                }
+                (reset_button(look))
+            }
+        }
+        (reading::form(look, work, failure::concerns_reading(failed)))
+        p { a href="/" { (look.say("Choose other files", "选择其他文件")) } }
+    })
+}
+
+fn summary(look: &Look, scan: &Scan) -> Markup {
+    let figure = |class: Class, remark: &str| {
+        let columns = scan.tables.iter().flat_map(|table| &table.columns);
+        let count = columns.filter(|column| column.class() == Some(class)).count();
+        (class_name(look, class), count.to_string(), html! { (remark) })
     };
-    let is_text = |table: &Table| table.has_columns() && table.columns.len() < 2;
+    let unreadable = scan.unreadable.iter().map(|(file, reason)| {
+        format!("{file}{}{}", look.say(": ", "："), recall(reason).in_language(look.language))
+    });
     html! {
         (parts::figures([
-            (
-                look.say("Identify a person", "可直接识别个人"),
-                count(Some(Class::DirectIdentifier)).to_string(),
-                html! { (look.say("on their own", "单独即可")) }
-            ),
-            (
-                look.say("May identify together", "合并可识别个人"),
-                count(Some(Class::QuasiIdentifier)).to_string(),
-                html! { (look.say("such as birthday and district", "如生日与地区")) }
-            ),
-            (
-                look.say("Sensitive", "敏感"), count(Some(Class::Sensitive)).to_string(),
-                html! { (look.say("what nobody should learn", "不应为他人所知")) }
-            ),
-            (
-                look.say("Not recognised", "未识别"), count(None).to_string(),
-                html! { (look.say("look at them yourself", "请自行查看")) }
-            ),
+            figure(Class::DirectIdentifier, look.say("such as names and IDs", "如姓名、证件号")),
+            figure(Class::QuasiIdentifier, look.say("such as age and district", "如年龄、地区")),
+            figure(Class::Sensitive, look.say("such as diagnoses", "如诊断、用药")),
+            figure(Class::FreeText, look.say("may mention people", "可能含有个人信息")),
         ]))
-        p {
-            (look.say(
-                "The program can be wrong. Read the list with somebody who knows where the data \
-                 come from.",
-                "识别可能有误。请与了解数据来源的人一起核对。"
-            ))
-        }
-        @if tables.iter().any(is_text) {
-            p .notice {
-                (look.say(
-                    "This file has a single column. It may be a text, not a table.",
-                    "该文件只有一列，可能是文本而不是表格。"
-                ))
+        p { (look.say(
+            "Detection is automatic and can be wrong. Check it with someone who knows the data.",
+            "以下为自动识别的结果，可能有误，建议请熟悉数据的同事一同核对。"
+        )) }
+        (parts::notices(
+            look.say("Unreadable files, which are left out", "无法读取、不会纳入的文件"),
+            &unreadable.collect::<Vec<_>>(), 10
+        ))
+        (parts::notices(look.say("Skipped files", "已跳过的文件"), &scan.skipped, 0))
+    }
+}
+
+fn heading(look: &Look, work: &Work, scan: &Scan, at: usize) -> Markup {
+    let (table, source) = (&scan.tables[at], scan.sources.get(at));
+    let hidden = source.map(|source| notes_on_hidden(&source.hidden)).unwrap_or_default();
+    let images = source.map_or(0, |source| source.images().len() as u64);
+    html! {
+        h2 #table {
+            @if images == 0 { bdi { (table.path) } } @else {
+                (images) " " (parts::noun(look, images, "image", "images", "幅图像"))
             }
+        }
+        @if table.has_columns() {
+            p {
+                (parts::number(table.rows())) " "
+                (parts::noun(look, table.rows(), "row", "rows", "行")) " · "
+                a href=(work.url(&format!("/rows/{at}"))) {
+                    (look.say("Show sample rows (patient data)", "查看样例（含患者数据）"))
+                }
+            }
+            @if table.columns.len() == 1 {
+                p .notice { (look.say(
+                    "This file has a single column. It may be text rather than a table.",
+                    "该文件只有一列，可能是文本而非表格。"
+                )) }
+            }
+        }
+        @for note in notes_on_format(&table.format).iter().chain(&hidden) {
+            p .note { (look.text(note)) }
         }
     }
 }
 
-fn of_table(look: &Look, table: &Table) -> Markup {
+fn columns(look: &Look, table: &Table, corrections: &Corrections) -> Markup {
     let heads = [
-        (look.say("Column", "列"), false),
-        (look.say("What it is", "内容"), false),
-        (look.say("Why it matters", "为何重要"), false),
-        (look.say("How sure", "把握"), false),
+        (look.say("Field", "字段"), false),
+        (look.say("Kind", "类型"), false),
+        (look.say("Category", "隐私类别"), false),
+        (look.say("Evidence", "识别依据"), false),
     ];
-    let rows = table.columns.iter().map(|column| {
+    let rows = table.columns.iter().enumerate().map(|(at, column)| {
+        let key = (table.path.clone(), column.name.clone());
         vec![
             html! { bdi .name { (column.name) } },
-            html! { span { (column.title(look)) (inside(look, column)) } },
-            danger(look, column.class()),
-            html! {
-                span { (sure(look, column)) small .reason { (reasons(look, &column.facts)) } }
+            kind_field(look, column, at),
+            class_mark(look, column.class()),
+            if corrections.columns.contains_key(&key) {
+                mark(Tone::Good, look.say("Corrected", "已更正"))
+            } else {
+                evidence(look, column)
             },
         ]
     });
-    parts::table(look, &table.path, &heads, rows)
+    html! { @if !table.columns.is_empty() { (parts::table(look, &table.path, &heads, rows)) } }
 }
 
-/// How a column endangers a person.
-fn danger(look: &Look, class: Option<Class>) -> Markup {
-    let (tone, word) = match class {
-        Some(Class::DirectIdentifier) => (Tone::Bad, look.say("Identifies directly", "直接识别")),
-        Some(Class::QuasiIdentifier) => {
-            (Tone::Waiting, look.say("May identify with others", "合并可识别"))
-        }
-        Some(Class::Sensitive) => (Tone::Waiting, look.say("Sensitive", "敏感")),
-        Some(Class::FreeText) => (Tone::Bad, look.say("Text: may name people", "文本：可能含姓名")),
-        Some(Class::Other) => (Tone::Good, look.say("Harmless", "无害")),
-        None => (Tone::Plain, look.say("Unknown: you decide", "未知：请自行判断")),
-    };
-    mark(tone, word)
-}
-
-/// The identifiers that some values of a column contain.
-fn inside(look: &Look, column: &Column) -> Markup {
-    let found = parts::items(&column.facts["also_contains"]).iter().filter_map(|pair| {
-        let kind = Kind::from_name(pair[0].as_str()?)?;
-        Some((look.say(kind.title().en, kind.title().zh), pair[1].as_f64()? * 100.0))
-    });
+fn kind_field(look: &Look, column: &Column, at: usize) -> Markup {
+    if column.model.is_none() {
+        return html! { (column.title(look)) };
+    }
+    let name = format!("kind{at}");
     html! {
-        @for (title, share) in found {
+        (form::was(&name, column.kind.map_or("", Kind::name)))
+        select .kind name=(name) aria-label=(column.name) {
+            option value="" { (look.say("Study variable", "一般研究变量")) }
+            @for class in CLASSES {
+                optgroup label=(class_name(look, class)) {
+                    @for kind in Kind::ALL.iter().filter(|kind| kind.class() == class) {
+                        option value=(kind.name()) selected[column.kind == Some(*kind)] {
+                            (kind.title().in_language(look.language))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn class_name(look: &Look, class: Class) -> &'static str {
+    match class {
+        Class::DirectIdentifier => look.say("Direct identifier", "直接标识符"),
+        Class::QuasiIdentifier => look.say("Indirect identifier", "准标识符"),
+        Class::Sensitive => look.say("Sensitive", "敏感信息"),
+        Class::FreeText => look.say("Free text", "自由文本"),
+        Class::Other => look.say("Other", "其他"),
+    }
+}
+
+fn class_mark(look: &Look, class: Option<Class>) -> Markup {
+    let Some(class) = class else {
+        return mark(Tone::Plain, look.say("Please check", "请核对"));
+    };
+    let tone = match class {
+        Class::DirectIdentifier | Class::FreeText => Tone::Bad,
+        Class::QuasiIdentifier | Class::Sensitive => Tone::Waiting,
+        Class::Other => Tone::Plain,
+    };
+    mark(tone, class_name(look, class))
+}
+
+/// Why the kind was detected, and which identifiers occur inside the values.
+fn evidence(look: &Look, column: &Column) -> Markup {
+    let reasons = parts::items(&column.facts["evidence"]).iter();
+    let reasons: Vec<_> = reasons.filter_map(|evidence| reason(look, evidence)).collect();
+    let embedded = parts::items(&column.facts["also_contains"]).iter();
+    html! {
+        @if column.kind.is_some() && column.confidence < 50 {
+            (mark(Tone::Waiting, look.say("Uncertain", "不确定")))
+        }
+        small { (reasons.join(look.say(", ", "，"))) }
+        @for kind in embedded.filter_map(|pair| Kind::from_name(pair[0].as_str()?)) {
             small .wrong {
-                (look.say("Some values contain: ", "部分值含有：")) (title)
-                (format!(" ({share:.0} %)"))
+                (look.say("Some values contain: ", "部分取值含有："))
+                (kind.title().in_language(look.language))
             }
         }
     }
 }
 
-fn sure<'a>(look: &'a Look, column: &Column) -> &'a str {
-    match (column.kind, column.confidence) {
-        (None, _) => "–",
-        (_, 80..) => look.say("Sure", "确定"),
-        (_, 50..) => look.say("Likely", "较可能"),
-        _ => look.say("A guess", "猜测"),
-    }
-}
-
-/// Why the program thinks so, without any value.
-fn reasons(look: &Look, column: &Value) -> String {
-    let reason = |evidence: &Value| {
-        let share = || {
-            let count = |name: &str| evidence[name].as_f64().unwrap_or_default();
-            format!("{:.0} %", 100.0 * count("matched") / count("examined").max(1.0))
-        };
-        Some(match evidence["evidence"].as_str()? {
-            "header" => look.say("its name says so", "列名如此").to_owned(),
-            "pattern" => format!("{} {}", share(), look.say("have this form", "符合该格式")),
-            "check-digit" => format!("{} {}", share(), look.say("pass its check", "通过校验")),
-            "dictionary" => format!("{} {}", share(), look.say("are known words", "为已知词语")),
-            "contradiction" => look.say("the values look different", "取值与列名不符").to_owned(),
-            _ => return None,
-        })
+fn reason(look: &Look, evidence: &Value) -> Option<String> {
+    let count = |name: &str| evidence[name].as_f64().unwrap_or_default();
+    let share = |text: &str| {
+        format!("{:.0} % {text}", 100.0 * count("matched") / count("examined").max(1.0))
     };
-    let reasons: Vec<_> = parts::items(&column["evidence"]).iter().filter_map(reason).collect();
-    reasons.join(look.say(", ", "，"))
+    Some(match evidence["evidence"].as_str()? {
+        "header" => look.say("column name", "列名匹配").to_owned(),
+        "pattern" => share(look.say("match the format", "格式相符")),
+        "check-digit" => share(look.say("have a valid check digit", "校验位正确")),
+        "dictionary" => share(look.say("are known terms", "与词典匹配")),
+        "contradiction" => look.say("values do not fit the name", "取值与列名不符").to_owned(),
+        _ => return None,
+    })
 }
 
-/// The settings for files that were not understood.
-fn reading_form(look: &Look, work: &Work, open: bool) -> Markup {
-    const ENCODINGS: [&str; 8] = [
-        "gb18030",
-        "big5",
-        "utf-16",
-        "windows-1252",
-        "windows-1251",
-        "shift_jis",
-        "euc-kr",
-        "koi8-r",
-    ];
-    let reading = work.choices(|choices| choices.reading.clone());
-    let orders = [
-        ("day-first", look.say("day first: 3 April", "先日：4 月 3 日")),
-        ("month-first", look.say("month first: 4 March", "先月：3 月 4 日")),
-    ];
-    let found = look.say("As found", "自动判断");
-    html! {
-        details .panel open[open] {
-            summary { (look.say("How the file is read", "文件读取方式")) }
-            form .filters method="post" action={ "/data/" (work.id) "/reading" } {
-                label {
-                    (look.say("Encoding", "编码"))
-                    select name="encoding" {
-                        option value="" { (found) }
-                        @for name in ENCODINGS {
-                            option selected[reading.encoding == name] { (name) }
-                        }
-                    }
-                }
-                label {
-                    (look.say("Rows above the column names", "列名上方的行数"))
-                    input name="skip_rows" inputmode="numeric" pattern="[0-9]{1,4}"
-                        value=(reading.skip_rows) placeholder=(found);
-                }
-                label {
-                    "03/04/2024"
-                    select name="date_order" {
-                        option value="" { (found) }
-                        @for (value, name) in orders {
-                            option value=(value) selected[reading.date_order == value] { (name) }
-                        }
-                    }
-                }
-                label .check {
-                    input type="checkbox" name="no_header" checked[reading.no_header];
-                    (look.say("There are no column names", "没有列名"))
-                }
-                button .quiet { (look.say("Read again", "重新读取")) }
-            }
-        }
-    }
-}
-
-async fn reading(
+async fn correct(
     visitor: Visitor,
     Path(id): Path<u64>,
-    Form(fields): Form<Vec<(String, String)>>,
-) -> Result<Redirect, FailurePage> {
-    let work = visitor.work(id)?;
-    let mut reading = Reading::default();
-    for (name, value) in fields {
-        match name.as_str() {
-            "encoding" => reading.encoding = value,
-            "skip_rows" => reading.skip_rows = value,
-            "date_order" => reading.date_order = value,
-            "no_header" => reading.no_header = true,
-            _ => {}
-        }
-    }
-    work.stop();
-    work.choices(|choices| choices.reading = reading);
-    Ok(Redirect::to(&format!("/data/{id}")))
-}
-
-/// The first rows of a table, for people who ask for them.
-async fn rows(
-    visitor: Visitor,
-    Path((id, table)): Path<(u64, usize)>,
+    Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let look = &visitor.look;
-    let failure = |failed| visitor.failure(failed, Some(&work));
-    let scan = work.scan(&visitor.desk.0.backend);
-    let scan = scan.outcome(PATIENCE * 9).await.and_then(Result::ok).unwrap_or_default();
-    let tables = Table::all(&scan);
-    let Some(found) = tables.get(table) else { return Err(FailurePage::gone(look.clone())) };
-    let job = work.rows(&visitor.desk.0.backend, table, found);
-    let rows = match job.outcome(PATIENCE).await {
-        Some(rows) => rows.map_err(failure)?,
-        None => {
-            let title = look.say("Reading the first rows", "正在读取前几行");
-            return Ok(waiting(
-                &visitor,
-                title,
-                job.seconds(),
-                html! {},
-                &format!("/data/{id}/stop"),
-            ));
-        }
-    };
-    let heads: Vec<(&str, bool)> = rows.columns.iter().map(|name| (name.as_str(), false)).collect();
-    let title = look.say("The first five rows", "前五行");
-    Ok(visitor.page(title).body(html! {
-        h1 { (title) }
-        p .notice {
-            (look.say(
-                "Patients' data: mind who sees your screen.", "患者数据：请注意屏幕旁是否有他人。"
-            ))
-        }
-        (parts::table(look, title, &heads, rows.rows.iter().take(5).map(|row| {
-            row.iter().map(|cell| html! { bdi { (cell) } }).collect()
-        })))
-        p .next { a .button href={ "/data/" (id) } { (look.say("Hide them", "隐藏")) } }
-    }))
-}
-
-/// The outcome of a scan that has ended well.
-pub(super) async fn tables(visitor: &Visitor, work: &Arc<Work>) -> Result<Vec<Table>, FailurePage> {
-    let scan = work.scan(&visitor.desk.0.backend);
-    match scan.outcome(Duration::from_secs(600)).await {
-        Some(Ok(scan)) => Ok(Table::all(&scan)),
-        Some(Err(failed)) => Err(visitor.failure(failed, Some(work))),
-        None => Err(visitor.failure(
-            super::Failed::coded(phrase!("the files take too long", "读取文件超时")),
-            Some(work),
-        )),
+    if let Some(extent) = fields.find("undo") {
+        let restored = work.previous_corrections().filter(|_| extent == "last").unwrap_or_default();
+        return Ok(visitor.save(&work, &fields, "", |draft| draft.corrections = restored));
     }
+    let (scan, at) = (visitor.scan(&work).await?, visitor.number("table"));
+    let next = match fields.get("next") {
+        page @ ("/purpose" | "/publish") => page.to_owned(),
+        _ => format!("?table={at}"),
+    };
+    Ok(visitor.save(&work, &fields, &next, |draft| {
+        let Some(table) = scan.tables.get(at).and_then(|it| it.model.as_ref()) else { return };
+        for (at, column) in table.columns.iter().enumerate() {
+            let Some(name) = fields.changed(&format!("kind{at}")) else { continue };
+            let kind = Kind::from_name(name);
+            if kind.is_some() || name.is_empty() {
+                draft.corrections.set_kind((table, column), kind);
+            }
+        }
+        links::apply(&mut draft.corrections, &scan, table, &fields);
+    }))
 }

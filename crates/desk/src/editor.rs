@@ -1,180 +1,177 @@
-//! The plan, column by column, with what it does to the first rows.
-
-use std::{collections::BTreeMap, time::Duration};
+//! The plan page: k, the needed columns and each column's action, beside the preview.
 
 use axum::{
     Form, Router,
     extract::Path,
     http::header,
-    response::{IntoResponse as _, Redirect, Response},
+    response::{IntoResponse as _, Response},
     routing::get,
 };
 use maud::{Markup, html};
+use medveil_errors::message;
 use medveil_web::Look;
 
-use super::{
-    Desk, Visitor, columns::tables, failure::FailurePage, purpose::distinct, sample::ROWS, steps,
-};
 use crate::{
-    parts,
-    plan::{
-        Plan, action,
-        effect::{Effect, SHOWN, named_people},
-    },
+    Desk, Visitor,
+    columns::PATIENCE,
+    corrections::is_identifier,
+    draft::Draft,
+    failure::FailurePage,
+    figures::Figures,
+    form::{self, Fields},
+    outcome,
+    plan::{Column, Plan, action},
+    purpose,
+    run::Run,
+    sample,
+    scan::{Scan, Table},
+    steps,
+    tools::Failed,
+    work::Work,
 };
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new()
-        .route("/data/{id}/plan", get(editor).post(change))
-        .route("/data/{id}/plan.toml", get(text))
+        .route("/data/{id}/plan", get(show).post(change))
+        .route("/data/{id}/plan.toml", get(download))
 }
 
-/// A trial takes less than a second as a rule.
-const LONG: Duration = Duration::from_secs(60);
+const MAX_K: u32 = 1000;
 
-async fn editor(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
-    let work = visitor.work(id)?;
-    let Some(plan) = work.choices(|choices| choices.plan.clone()) else {
-        return Ok(Redirect::to(&format!("/data/{id}/purpose")).into_response());
-    };
-    let look = &visitor.look;
-    let tables = tables(&visitor, &work).await?;
-    let number = |name: &str| visitor.parameters.get(name).and_then(|text| text.parse().ok());
-    let at = number("table").unwrap_or(0).min(tables.len().saturating_sub(1));
-    let from = number("row").filter(|row| (1..=ROWS).contains(row));
-    let backend = &visitor.desk.0.backend;
-    let (mut trial, mut rows) = (None, None);
-    if let Some(table) = tables.get(at) {
-        trial = work.trial(backend, at, table, &plan).outcome(LONG).await;
-        rows = work.rows(backend, at, table).outcome(LONG).await.and_then(Result::ok);
-    }
-    let shown = Effect {
-        look,
-        plan: &plan,
-        trial: trial.as_ref().and_then(|it| it.as_deref().ok()),
-        rows: rows.as_deref(),
-        from,
-    };
-    let columns = distinct(&tables);
-    let table = tables.get(at).filter(|table| table.has_columns());
-    let shown_columns = table.map_or(&[][..], |table| &table.columns);
-    let here = |row: Option<usize>| {
-        let row = row.map(|row| format!("&row={row}")).unwrap_or_default();
-        format!("/data/{id}/plan?table={at}{row}")
-    };
-    let kept: Vec<String> =
-        plan.kept_identifiers(&columns).iter().map(|column| column.name.clone()).collect();
-    let title = look.say("Decide column by column", "逐列决定");
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let scan = visitor.scan(&work).await?;
+    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let at = visitor.number("table").min(scan.tables.len().saturating_sub(1));
+    let result = run.job.outcome(PATIENCE).await;
+    let output = result.as_ref().and_then(|result| result.as_deref().ok());
+    let row = visitor.number("row");
+    let rows = sample::comparison(&visitor, &work, &scan, &run, at).await;
+    let title = look.say("Adjust the plan", "调整方案");
     Ok(visitor.page(title).script("plan.js").body(html! {
         (steps(look, &work, "/plan"))
         h1 { (title) }
-        p .lead { bdi { (title_of(look, &plan)) } }
-        form #plan .editor method="post" action=(here(from))
-            data-busy=(look.say("Trying…", "正在试算……"))
-                data-done=(look.say("The figures are up to date.", "指标已更新。")) {
-            div #outcome .outcome {
-                (shown.figures(trial.as_ref().and_then(|trial| trial.as_ref().err())))
-                (named_people(look, &kept))
+        p .lead { bdi { (purpose::title(look, &run.plan)) } }
+        form #plan .editor method="post" action=(work.url(&format!("/plan?table={at}&row={row}")))
+            data-busy=(look.say("Saving…", "正在保存…"))
+            data-done=(look.say("The preview is up to date.", "预览已更新。")) {
+            (form::revision(run.revision))
+            (group_size(look, &run))
+            div #outcome .outcome data-result {
+                (outcome::status(look, &work, &run, result.as_ref()))
             }
-            div {
-                @if tables.len() > 1 {
-                    p .tables {
-                        (look.say("Table: ", "表："))
-                        @for (other, table) in tables.iter().enumerate() {
-                            a href={ "/data/" (id) "/plan?table=" (other) }
-                            aria-current=[(other == at).then_some("true")] { bdi { (table.path) } }
-                            " "
-                        }
-                    }
-                }
-                (pager(look, &shown, here))
+            div #findings data-result {
+                @if let Some(output) = output { (outcome::findings(look, &work, output)) }
             }
-            @if shown_columns.is_empty() {
-                p .notice {
-                    (look.say(
-                        "These data have no columns. The plan's rules for their format decide; its \
-                         text below has them.",
-                        "此类数据没有列，由方案中针对该格式的规则决定，见下方文本。"
-                    ))
-                }
+            (tabs(look, &work, &scan, at))
+            @match scan.tables.get(at).filter(|table| table.has_columns()) {
+                Some(table) => (columns(look, &run.plan, table, output.map(|it| &it.figures))),
+                None => p .note { (look.say(
+                    "Images, notes, FHIR and HL7 follow the purpose's rules for their format. You \
+                     can change those rules in the plan file below.",
+                    "图像、文本、FHIR 和 HL7 数据按所选用途的规则处理，可在下方的方案文件中修改。"
+                )) },
             }
-            ol .columns {
-                @for (number, column) in shown_columns.iter().enumerate() {
-                    li {
-                        div .what {
-                            strong { bdi { (column.name) } }
-                            small { (column.title(look)) }
-                            @if plan.is_changed(column) {
-                                small .own { (look.say("changed by you", "已由您修改")) }
-                            }
-                        }
-                        div .how { (action::fields(look, number, column, &plan.action(column))) }
-                        div .then id={ "then" (number) } { (shown.column(column)) }
-                    }
-                }
-            }
-            (action::classes())
-            p .next {
-                button .quiet { (look.say("Try it", "试算")) }
-                " "
-                a .button href={ "/data/" (id) "/release" } {
-                    (look.say("Go on to the release", "继续发布"))
-                }
-            }
+            div #rows data-result { (rows) }
+            (action::classes(look))
+            p .next { button name="next" value="release" { (look.say("Continue", "下一步")) } }
             p .told role="status" {}
         }
-        details .panel {
-            summary { (look.say("The plan as a text", "方案文本")) }
-            p .note {
-                (look.say(
-                    "It holds no patient's data, and may be published. ",
-                    "其中不含患者数据，可以公开。"
-                ))
-                a href={ "/data/" (id) "/plan.toml" } { (look.say("Save it", "保存")) }
-            }
-            form method="post" action={ "/data/" (id) "/plan/text" } enctype="multipart/form-data" {
-                textarea .code name="text" rows="18" spellcheck="false"
-                    aria-label=(look.say("The plan as a text", "方案文本")) { "\n" (plan.text()) }
-                p { button .quiet { (look.say("Use the text as it is now", "采用当前文本")) } }
-            }
-        }
+        (plan_file(look, &work, &run))
     }))
 }
 
-fn title_of(look: &Look, plan: &Plan) -> String {
-    let title = parts::text(plan.head(look.say("title", "title-zh")));
-    if title.is_empty() { plan.name() } else { title }
+fn group_size(look: &Look, run: &Run) -> Markup {
+    let (k, usual) = (run.plan.group(), run.draft.base.as_deref().and_then(Plan::group));
+    html! {
+        div #group data-setting {
+            div .filters {
+                label {
+                    (look.say("Minimum group size (k)", "每组最少人数（k）"))
+                    input #k name="k" type="number" min="2" max=(MAX_K) value=[k]
+                        placeholder=(look.say("None", "不限"));
+                }
+                button #update .quiet { (look.say("Update preview", "更新预览")) }
+            }
+            p .note { (look.say(
+                "Values are generalised until at least k patients look alike. A higher k is safer \
+                 but less detailed. Columns that you mark as needed are generalised last.",
+                "数据会被泛化，直到每组特征相同的患者不少于 k 人。k 越大越安全，数据也越粗。\
+                 勾选“研究必需”的列会优先保持精度。"
+            )) }
+            @if let Some(usual) = usual.filter(|_| k < usual) {
+                p .notice {
+                    (look.say("This purpose normally requires k ≥ ", "该用途通常要求 k ≥ ")) (usual)
+                }
+            }
+        }
+    }
 }
 
-/// Shows and hides the values of rows.
-fn pager(look: &Look, shown: &Effect<'_>, here: impl Fn(Option<usize>) -> String) -> Markup {
-    let rows = shown.rows.map_or(0, |rows| rows.rows.len());
+fn tabs(look: &Look, work: &Work, scan: &Scan, current: usize) -> Markup {
     html! {
-        @if rows > 0 {
-            nav .rows aria-label=(look.say("Rows", "行")) {
-                @match shown.from {
-                    None => a href=(here(Some(1))) {
-                        (look.say("Show rows before and after", "查看前后对比"))
-                    },
-                    Some(from) => {
-                        span {
-                            (look.say("Rows ", "第 ")) (from) "–" ((from + SHOWN - 1).min(rows))
-                            (look.say("", " 行"))
+        @if scan.tables.len() > 1 {
+            nav .tables aria-label=(look.say("Tables", "数据表")) {
+                @for (at, table) in scan.tables.iter().enumerate() {
+                    @if table.has_columns() {
+                        a href=(work.url(&format!("/plan?table={at}")))
+                            aria-current=[(at == current).then_some("true")] {
+                            bdi { (table.path) }
                         }
-                        @if from > SHOWN {
-                            a rel="prev" href=(here(Some(from - SHOWN))) {
-                                (look.say("Previous", "上一组"))
-                            }
-                        }
-                        @if from + SHOWN <= rows {
-                            a rel="next" href=(here(Some(from + SHOWN))) {
-                                (look.say("Next", "下一组"))
-                            }
-                        }
-                        a href=(here(None)) { (look.say("Hide them", "隐藏")) }
                     }
                 }
             }
+        }
+    }
+}
+
+fn columns(look: &Look, plan: &Plan, table: &Table, figures: Option<&Figures>) -> Markup {
+    let files = figures.map(|figures| figures.files_of(table)).unwrap_or_default();
+    html! {
+        ol .columns {
+            @for (at, column) in table.columns.iter().enumerate() {
+                li {
+                    div .what {
+                        input type="hidden" name={ (at) ".column" } value=(column.name);
+                        strong { bdi { (column.name) } }
+                        small { (column.title(look)) }
+                        @if plan.is_changed(column) {
+                            small .own { (look.say("Adjusted", "已调整")) }
+                        }
+                        (needed_box(look, plan, column, at))
+                    }
+                    div .how { (action::fields(look, at, column, &plan.action(column))) }
+                    div .then id={ "then" (at) } data-result {
+                        @if let Some(figures) = figures {
+                            (outcome::column(look, figures, &files, at))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn needed_box(look: &Look, plan: &Plan, column: &Column, at: usize) -> Markup {
+    let (name, is_needed) = (format!("{at}.needed"), plan.needed().contains(&column.name));
+    html! {
+        @if plan.recodes_locally() && (is_needed || !is_identifier(column.kind)) {
+            (form::was(&name, if is_needed { "on" } else { "" }))
+            label .check {
+                input type="checkbox" id=(name) name=(name) checked[is_needed];
+                (look.say("Needed for the study", "研究必需"))
+            }
+        }
+    }
+}
+
+fn plan_file(look: &Look, work: &Work, run: &Run) -> Markup {
+    let title = look.say("Plan file", "方案文件");
+    html! {
+        details .panel {
+            summary { (title) }
+            p { a href=(work.url("/plan.toml")) { (look.say("Download the plan", "下载方案")) } }
+            (purpose::text_form(look, work, Some(run.revision), &run.plan.text()))
         }
     }
 }
@@ -182,34 +179,57 @@ fn pager(look: &Look, shown: &Effect<'_>, here: impl Fn(Option<usize>) -> String
 async fn change(
     visitor: Visitor,
     Path(id): Path<u64>,
-    Form(fields): Form<BTreeMap<String, String>>,
-) -> Result<Redirect, FailurePage> {
+    Form(fields): Form<Fields>,
+) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let tables = tables(&visitor, &work).await?;
-    work.choices(|choices| {
-        let Some(plan) = choices.plan.as_mut() else { return };
-        // The form has the columns of one table.
-        let table = visitor.parameters.get("table").and_then(|text| text.parse::<usize>().ok());
-        let Some(table) = tables.get(table.unwrap_or(0)) else { return };
-        for (at, column) in table.columns.iter().enumerate() {
-            let field = |name: &str| fields.get(&format!("{at}.{name}")).map(String::as_str);
-            if let Some(action) = action::read(column, field) {
-                plan.change(column, action);
-            }
-        }
-    });
-    let kept = |name: &str| {
-        let number: Option<usize> = visitor.parameters.get(name)?.parse().ok();
-        Some(format!("{name}={}", number?))
+    let scan = visitor.scan(&work).await?;
+    let k = fields.get("k").parse().ok().filter(|k| (2..=MAX_K).contains(k));
+    if k.is_none() && !fields.get("k").is_empty() {
+        let error = message!("usage.invalid", "k must be 2 to {}", "k 须在 2 到 {} 之间", MAX_K);
+        return Err(visitor.failure(Failed::coded(error), Some(&work)));
+    }
+    let at = visitor.number("table");
+    let next = match fields.get("next") {
+        "release" => "/release".to_owned(),
+        _ => format!("/plan?table={at}&row={}", visitor.number("row")),
     };
-    let query: Vec<String> = ["table", "row"].into_iter().filter_map(kept).collect();
-    Ok(Redirect::to(&format!("/data/{id}/plan?{}", query.join("&"))))
+    Ok(visitor.save(&work, &fields, &next, |draft| {
+        if fields.find("k").is_some() {
+            draft.k = k.filter(|_| k != draft.base.as_deref().and_then(Plan::group));
+        }
+        if let Some(table) = scan.tables.get(at) {
+            apply(draft, table, &fields);
+        }
+    }))
 }
 
-/// The plan as a file.
-async fn text(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
-    let plan = visitor.work(id)?.choices(|choices| choices.plan.clone());
-    let Some(plan) = plan else { return Err(FailurePage::gone(visitor.look)) };
+/// Applies only what the visitor changed. If another tab has corrected a column's kind, the action
+/// that this form still shows must not become an exception.
+fn apply(draft: &mut Draft, table: &Table, fields: &Fields) {
+    let Some(base) = draft.base.clone() else { return };
+    for (at, column) in table.columns.iter().enumerate() {
+        let field = |name: &str| fields.find(&format!("{at}.{name}"));
+        // Browsers rewrite the line breaks of a header.
+        let is_other = |name: &str| name.split_whitespace().ne(column.name.split_whitespace());
+        if field("column").is_some_and(is_other) {
+            continue;
+        }
+        if let Some(value) = fields.changed(&format!("{at}.needed")) {
+            draft.needed.insert(column.name.clone(), !value.is_empty());
+        }
+        let Some(action) = action::read_change(column, field) else { continue };
+        if base.is_exception(column, &action) {
+            draft.actions.insert(column.rule_name(), action);
+        } else {
+            draft.actions.remove(&column.rule_name());
+        }
+    }
+}
+
+async fn download(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let Ok(Some(plan)) = visitor.work(id)?.draft().1.plan() else {
+        return Err(FailurePage::gone(visitor.look));
+    };
     let headers = [
         (header::CONTENT_TYPE, "application/toml; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"plan.toml\""),

@@ -1,4 +1,4 @@
-//! The page for a failure: its cause, and the way out.
+//! The page for a failure: its cause, and what to do.
 
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
@@ -47,7 +47,7 @@ impl IntoResponse for FailurePage {
                     Some(id) => a .button href={ "/data/" (id) } {
                         (look.say("Back to the data", "返回数据"))
                     },
-                    None => a .button href="/" { (look.say("To your files", "返回文件列表")) },
+                    None => a .button href="/" { (look.say("Back to your files", "返回文件列表")) },
                 }
             }
         };
@@ -58,20 +58,20 @@ impl IntoResponse for FailurePage {
 /// A short title for a failure.
 pub fn title<'a>(look: &Look, failed: &Failed) -> &'a str {
     match code(failed) {
-        GONE => look.say("There is nothing here", "此处没有内容"),
-        NOT_YOURS => look.say("This release is for another account", "此数据发布给了另一账户"),
-        _ if failed.is_refusal() => look.say("There is no release", "未予发布"),
-        _ => look.say("This did not work", "操作未成功"),
+        GONE => look.say("Page not found", "页面不存在"),
+        NOT_YOURS => look.say("This release is for another account", "该发布包属于其他账户"),
+        _ if failed.is_refusal() => look.say("The release is refused", "无法生成发布包"),
+        _ => look.say("Something went wrong", "操作失败"),
     }
 }
 
-/// The way out, and the program's own message.
+/// Advice, and the program's own message.
 pub fn explained(look: &Look, failed: &Failed) -> Markup {
     html! {
         p { (look.text(&advice(failed))) }
         @if ![GONE, NOT_YOURS].contains(&code(failed)) {
             @let message = without_folders(failed.to_message().in_language(look.language));
-            p .note { (look.say("The program says:", "程序提示：")) }
+            p .note { (look.say("Details:", "详细原因：")) }
             @match reasons(failed, &message) {
                 Some(reasons) => ul { @for reason in reasons { li { (reason) } } },
                 None => pre .said { (message) },
@@ -81,7 +81,7 @@ pub fn explained(look: &Look, failed: &Failed) -> Markup {
 }
 
 /// The message with the names of private files, but not their folders, which tell people nothing.
-fn without_folders(message: &str) -> String {
+pub(crate) fn without_folders(message: &str) -> String {
     let name = |word: &str| match word.contains(PRIVATE) {
         true => word.rsplit('/').next().unwrap_or_default().to_owned(),
         false => word.to_owned(),
@@ -108,6 +108,12 @@ fn code(failed: &Failed) -> &'static str {
     }
 }
 
+/// Whether other reading options might help.
+pub(crate) fn concerns_reading(failed: &Failed) -> bool {
+    let prefixes = ["input.encoding", "table.", "csv.", "value.", "usage."];
+    prefixes.iter().any(|prefix| code(failed).starts_with(prefix))
+}
+
 /// The code, if there is advice for it.
 pub(crate) fn known_code(code: &str) -> Option<&'static str> {
     ADVICE.iter().map(|(known, ..)| *known).find(|known| *known == code)
@@ -120,17 +126,16 @@ fn advice(failed: &Failed) -> Text {
 }
 
 const OTHERWISE: Text = Text {
-    en: "Nothing was released, and nothing partial is left. Mend what the message names, and try \
-         again.",
-    zh: "未发布任何内容，也未留下残缺文件。请按提示修正后重试。",
+    en: "Fix the problem below and try again.",
+    zh: "请根据以下提示修正后重试。",
 };
 
 /// Error codes, each with advice in English and Chinese.
 const ADVICE: &[(&str, &str, &str)] = &[
     (
         GONE,
-        "The address is wrong, or the files were removed. Drop them again.",
-        "地址有误，或文件已被删除。请重新放入文件。",
+        "The link is out of date: the files were removed, or their settings have changed.",
+        "链接已失效：文件已被移除，或设置已更改。",
     ),
     (
         "io.disk_full",
@@ -140,8 +145,7 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         NOT_YOURS,
-        "Only the account that has asked for the data can open them. Name its key file, or ask for \
-         the data with your own account.",
+        "Only the applicant can open this release. Use that account's key file, or apply yourself.",
         "只有提交申请的账户才能打开。请填写该账户的密钥文件，或以您自己的账户提交申请。",
     ),
     (
@@ -170,21 +174,20 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "table.no_header",
-        "Say under \"How the file is read\" that there are no column names, or how many rows stand \
-         above them.",
-        "请在“文件读取方式”中说明没有列名，或列名上方有几行。",
+        "Under \"Reading options\", tick \"No header row\" or enter the rows above the header.",
+        "请在“读取选项”中说明没有列名，或列名上方有几行。",
     ),
     (
         "input.encoding",
-        "The letters cannot be read. Choose the encoding under \"How the file is read\", or save \
-         the file as UTF-8. It may also be no table at all.",
-        "无法识别文字编码。请在“文件读取方式”中选择编码，或另存为 UTF-8。该文件也可能不是表格。",
+        "The encoding is unknown. Choose the encoding under \"Reading options\", or save \
+         the file as UTF-8. The file may also not be a table.",
+        "无法识别文字编码。请在“读取选项”中选择编码，或另存为 UTF-8。该文件也可能不是表格。",
     ),
     (
         "value.date_order",
         "Nothing in the file tells whether 03/04 is in March or April. Choose the order of dates \
-         under \"How the file is read\".",
-        "文件中无从判断 03/04 是三月还是四月。请在“文件读取方式”中选择日期顺序。",
+         under \"Reading options\".",
+        "文件中无从判断 03/04 是三月还是四月。请在“读取选项”中选择日期顺序。",
     ),
     (
         "value.rounded",
@@ -211,20 +214,18 @@ const ADVICE: &[(&str, &str, &str)] = &[
     ),
     (
         "release.refused",
-        "The plan's promise cannot be kept with these data, so nothing is released. Remove or \
-         coarsen more of what describes people, or release fewer linked tables.",
-        "这些数据无法满足方案的要求，因此不予发布。请删除或进一步概括描述个人的列，\
-         或减少相互关联的表。",
+        "The data does not meet the plan's requirements. Adjust the plan, add more patients, or \
+         choose another purpose.",
+        "数据未达到方案的要求。请调整方案、增加患者数量或更换用途。",
     ),
     (
         "key.invalid",
-        "Name another file for the key. This one is something else, and was left as it is.",
+        "This is not a key file, and it was not changed. Choose another file.",
         "请为密钥指定其他文件。该文件不是密钥，未作改动。",
     ),
     (
         "io.denied",
-        "You may not read or write there. Choose another place, or ask who looks after this \
-         machine.",
+        "Permission denied. Choose another location, or ask your administrator.",
         "您没有该位置的读写权限。请选择其他位置，或联系本机管理员。",
     ),
     (

@@ -27,17 +27,22 @@ pub(super) struct Item {
 /// The files to save, below an address that ends with `/files/NUMBER` or `/zip`.
 pub(super) fn links(look: &Look, files: &[Item], at: &str) -> Markup {
     html! {
-        p { a .button href={ (at) "/zip" } { (look.say("All files as a ZIP", "下载全部（ZIP）")) } }
+        p { a .button href={ (at) "/zip" } { (look.say("Download all (ZIP)", "全部下载（ZIP）")) } }
         ul .works {
-            @for (number, file) in files.iter().enumerate() {
+            @for (number, file) in files.iter().enumerate().take(MAX_LISTED) {
                 li {
                     a href={ (at) "/files/" (number) } { bdi { (file.name) } }
                     span .note { (size(file.bytes)) }
                 }
             }
+            @if files.len() > MAX_LISTED {
+                li { (look.say("Files in the ZIP: ", "ZIP 内文件总数：")) (files.len()) }
+            }
         }
     }
 }
+
+const MAX_LISTED: usize = 100;
 
 /// The files of a folder, with their names in it.
 pub(super) fn list(folder: &Path) -> Vec<Item> {
@@ -57,8 +62,9 @@ pub(super) async fn send_one(files: &[Item], number: usize) -> Option<Result<Res
 
 /// Sends all files as one, which stays at `target` for the next visit.
 pub(super) async fn send_all(files: Vec<Item>, target: PathBuf) -> Result<Response, Failed> {
+    let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let packed = tokio::task::spawn_blocking(move || pack(&files, &target)).await;
-    send(&packed.map_err(Failed::new).flatten()?, "release.zip").await
+    send(&packed.map_err(Failed::new).flatten()?, &name).await
 }
 
 /// Packs files into one. A second request for it finds the file.

@@ -1,4 +1,4 @@
-//! The door: only who has the address that the program has printed comes in.
+//! Access control: only the URL that the program printed opens the pages.
 //!
 //! Other users of the machine can reach the port, and any web page can send requests to it. So a
 //! visitor needs a cookie, which the printed address gives; a request must be for this machine by
@@ -11,7 +11,7 @@ use axum::{
     extract::{Request, State},
     http::{HeaderMap, HeaderValue, Method, StatusCode, header},
     middleware::Next,
-    response::{IntoResponse as _, Redirect, Response},
+    response::{Html, IntoResponse as _, Redirect, Response},
 };
 use maud::html;
 use medveil_web::page::Page;
@@ -74,11 +74,16 @@ pub(super) async fn check(
 ) -> Response {
     let (headers, path) = (request.headers(), request.uri().path());
     if !guard.is_for_this_machine(headers) {
-        return (StatusCode::FORBIDDEN, "this address is not mine\n").into_response();
+        return (StatusCode::FORBIDDEN, "invalid Host header\n").into_response();
     }
     if let Some(token) = path.strip_prefix(ENTRY).filter(|token| guard.knows(token)) {
         let cookie = format!("{}={token}; Path=/; HttpOnly; SameSite=Strict", guard.cookie());
-        let mut response = Redirect::to("/").into_response();
+        // Browsers withhold a strict cookie from a redirect that began on another site.
+        let mut response = if headers.get("sec-fetch-site").is_some_and(|it| it == "cross-site") {
+            ([("refresh", "0; url=/")], Html("<a href=\"/\">Medveil</a>")).into_response()
+        } else {
+            Redirect::to("/").into_response()
+        };
         if let Ok(cookie) = HeaderValue::from_str(&cookie) {
             response.headers_mut().insert(header::SET_COOKIE, cookie);
         }
@@ -92,7 +97,7 @@ pub(super) async fn check(
     }
     let reads = matches!(*request.method(), Method::GET | Method::HEAD);
     if !reads && !guard.is_from_our_page(headers) {
-        return (StatusCode::FORBIDDEN, "this form is not mine\n").into_response();
+        return (StatusCode::FORBIDDEN, "cross-origin request refused\n").into_response();
     }
     next.run(request).await
 }

@@ -1,8 +1,11 @@
-//! A command that runs while a page waits for it, or while somebody looks at another page.
+//! Background work that continues when its page is closed.
 
 use std::{
     future::Future,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -13,9 +16,11 @@ use super::tools::Failed;
 /// The result of a job.
 pub(super) type Outcome<T> = Result<Arc<T>, Failed>;
 
-/// A job. Whoever drops it stops it.
+/// Dropping a job cancels it.
 pub(super) struct Job<T> {
     began: Instant,
+    /// The input bytes that are done.
+    progress: Arc<AtomicU64>,
     outcome: watch::Receiver<Option<Outcome<T>>>,
     task: AbortHandle,
 }
@@ -23,28 +28,56 @@ pub(super) struct Job<T> {
 impl<T: Send + Sync + 'static> Job<T> {
     /// Starts a job.
     pub(super) fn start(work: impl Future<Output = Result<T, Failed>> + Send + 'static) -> Self {
+        Self::tracked(Arc::default(), work)
+    }
+
+    /// Starts a job that counts its input bytes in `progress`.
+    pub(super) fn tracked(
+        progress: Arc<AtomicU64>,
+        work: impl Future<Output = Result<T, Failed>> + Send + 'static,
+    ) -> Self {
         let (tell, outcome) = watch::channel(None);
         let task = tokio::spawn(async move {
             let done = work.await.map(Arc::new);
             tell.send_replace(Some(done));
         });
-        Self { began: Instant::now(), outcome, task: task.abort_handle() }
+        Self { began: Instant::now(), progress, outcome, task: task.abort_handle() }
     }
 
     /// The outcome, if there is one within this time.
     pub(super) async fn outcome(&self, within: Duration) -> Option<Outcome<T>> {
-        let mut outcome = self.outcome.clone();
-        let done = timeout(within, outcome.wait_for(Option::is_some)).await.ok()?;
-        Some(match done.as_deref() {
-            Ok(Some(outcome)) => outcome.clone(),
-            // The task has ended without a word.
-            _ => Err(Failed::stopped()),
-        })
+        timeout(within, self.finished()).await.ok()
     }
 
-    /// Whether it has ended with a failure.
+    pub(super) async fn finished(&self) -> Outcome<T> {
+        let mut receiver = self.outcome.clone();
+        let outcome = receiver.wait_for(Option::is_some).await.ok().and_then(|it| (*it).clone());
+        outcome.unwrap_or_else(|| Err(Failed::stopped()))
+    }
+
+    /// The outcome, without waiting.
+    pub(super) fn peek(&self) -> Option<Outcome<T>> {
+        let has_ended = self.outcome.has_changed().is_err();
+        self.outcome.borrow().clone().or_else(|| has_ended.then(|| Err(Failed::stopped())))
+    }
+
+    /// `None` while it is running.
+    pub(super) fn succeeded(&self) -> Option<bool> {
+        self.peek().map(|outcome| outcome.is_ok())
+    }
+
     pub(super) fn has_failed(&self) -> bool {
-        matches!(*self.outcome.borrow(), Some(Err(_)))
+        matches!(self.peek(), Some(Err(_)))
+    }
+
+    pub(super) fn cancel(&self) {
+        self.task.abort();
+    }
+
+    /// The percentage of `total` bytes that is done; `None` in the phases that count no bytes.
+    pub(super) fn share(&self, total: u64) -> Option<u64> {
+        let done = self.progress.load(Ordering::Relaxed);
+        (done * 100).checked_div(total).filter(|percent| (1..99).contains(percent))
     }
 
     /// For how long it has been running.

@@ -1,50 +1,55 @@
-//! Pages for files on this machine, without a node: a data steward drops a table, reads what is in
-//! it, chooses a purpose, and gets the de-identified release with its report.
+//! A local web interface in which a data steward turns files into a de-identified release.
 //!
 //! The pages call the same library as the command line, so both make the same release. Only the
 //! consortium's commands run as a separate program, which keeps the ledger out of this crate.
 //!
 //! ```text
-//!  browser --a file--> upload --> private folder (0700, removed at the end)
-//!          <--HTML---- page   --> backend: scan, de-identify, verify
+//!  upload --> private folder --> scan --> draft --> run --> verify --> download
+//!                                           ^--preview--'
 //! ```
 //!
-//! No page shows a value of a patient unless its visitor asks for it, and no address contains one.
-//! A command that takes more than a moment is a `job`: its page reloads until it is done.
+//! Pages show patient values only on request, and no URL contains one.
 //!
-//! # Modules
 //! | module | subject |
 //! |---|---|
-//! | `backend` | the operations behind the pages |
-//! | [`tools`] | the program's commands |
-//! | `guard` | who may see the pages |
-//! | `work` | the files of a visitor, and what was decided about them |
-//! | `job` | a command that runs while pages wait |
-//! | `failure` | what went wrong, and the way out |
-//! | `upload`, `columns`, `purpose`, `editor`, `release` | the pages, in the order of the work |
-//! | `plan` | the plan editor: what a plan does, and changes to it |
-//! | `sample` | the first rows, before and after |
-//! | `publication` | the files as a dataset of a consortium |
-//! | `fetch` | a release that a consortium keeps for the visitor |
-//! | `files` | files that the visitor saves |
+//! | `upload`, `columns`, `purpose`, `editor`, `review`, `release` | the pages, in order |
+//! | `links`, `reading`, `outcome`, `sample`, `phrases`, `images` | their sections |
+//! | `work`, `draft`, `corrections`, `form` | inputs, settings and concurrent edits |
+//! | `scan`, `run`, `figures`, `job` | background work and its results |
+//! | `backend`, [`tools`] | calls of the library and of the program |
+//! | `plan` | the plan editor, shared with a node's console |
+//! | `publication`, `fetch` | datasets and releases of a consortium |
+//! | `guard`, `failure`, `files` | access, error pages and downloads |
 
 mod backend;
 mod columns;
+mod corrections;
+mod draft;
 mod editor;
 #[doc(hidden)]
 pub mod failure;
 mod fetch;
+mod figures;
 mod files;
+mod form;
 mod guard;
+mod images;
 mod job;
+mod links;
+mod outcome;
 mod parts;
+mod phrases;
 // A node's console embeds the plan editor.
 #[doc(hidden)]
 pub mod plan;
 mod publication;
 mod purpose;
+mod reading;
 mod release;
+mod review;
+mod run;
 mod sample;
+mod scan;
 mod site;
 pub mod tools;
 mod upload;
@@ -55,7 +60,8 @@ use std::{
     convert::Infallible,
     io,
     net::Ipv4Addr,
-    sync::{Arc, Mutex, PoisonError},
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError, atomic::AtomicU64},
 };
 
 use axum::{
@@ -76,20 +82,40 @@ use crate::site::SITE;
 use backend::Backend;
 use failure::FailurePage;
 use fetch::Fetch;
+use job::Job;
+use run::Run;
+use scan::Scan;
 use tools::{Failed, Tools};
 use work::Work;
 
-/// The pages. They let everybody in: [`serve`] adds the door.
-pub fn desk(tools: Arc<dyn Tools>) -> Router {
-    router(Backend { tools, in_process: false })
+/// Where a desk keeps its key, and the node that it publishes to. Paths must be absolute.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The folder of `medveil.key`; by default the user's home folder.
+    pub home: Option<PathBuf>,
+    /// The folder of a node on this machine.
+    pub node_folder: Option<PathBuf>,
+    /// The node's URL.
+    pub node: Option<String>,
+    /// The key file of the account that signs.
+    pub account: Option<PathBuf>,
 }
 
-fn router(backend: Backend) -> Router {
+/// The pages, without the access check that [`serve`] adds.
+pub fn desk(tools: Arc<dyn Tools>) -> Router {
+    router(Backend { tools, in_process: false }, Options::default())
+}
+
+fn router(backend: Backend, options: Options) -> Router {
     Router::new()
         .merge(upload::routes())
         .merge(columns::routes())
         .merge(purpose::routes())
         .merge(editor::routes())
+        .merge(reading::routes())
+        .merge(sample::routes())
+        .merge(review::routes())
         .merge(release::routes())
         .merge(publication::routes())
         .merge(fetch::routes())
@@ -100,6 +126,8 @@ fn router(backend: Backend) -> Router {
         .layer(from_fn(explain_refusals))
         .with_state(Desk(Arc::new(State {
             backend,
+            options,
+            next_id: AtomicU64::new(1),
             works: Mutex::default(),
             fetches: Mutex::default(),
         })))
@@ -111,7 +139,7 @@ fn router(backend: Backend) -> Router {
 /// # Errors
 /// The port is in use, or the system gives no threads or random numbers.
 pub fn serve(port: u16, tools: Arc<dyn Tools>, ready: impl FnOnce(&str)) -> io::Result<()> {
-    listen(port, Backend { tools, in_process: false }, ready)
+    listen(port, Backend { tools, in_process: false }, Options::default(), ready)
 }
 
 /// Like [`serve`], but the library scans, de-identifies and verifies in this process. `consortium`
@@ -122,18 +150,25 @@ pub fn serve(port: u16, tools: Arc<dyn Tools>, ready: impl FnOnce(&str)) -> io::
 pub fn serve_in_process(
     port: u16,
     consortium: Arc<dyn Tools>,
+    options: Options,
     ready: impl FnOnce(&str),
 ) -> io::Result<()> {
-    listen(port, Backend { tools: consortium, in_process: true }, ready)
+    listen(port, Backend { tools: consortium, in_process: true }, options, ready)
 }
 
-fn listen(port: u16, backend: Backend, ready: impl FnOnce(&str)) -> io::Result<()> {
+fn listen(
+    port: u16,
+    backend: Backend,
+    options: Options,
+    ready: impl FnOnce(&str),
+) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(async {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let guard = guard::Guard::new(listener.local_addr()?.port()).map_err(io::Error::other)?;
         let guard = Arc::new(guard);
-        let router = router(backend).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
+        let router =
+            router(backend, options).layer(from_fn_with_state(Arc::clone(&guard), guard::check));
         ready(&guard.address());
         // Pages that are still open must not keep the program from ending.
         tokio::select! {
@@ -170,6 +205,9 @@ struct Desk(Arc<State>);
 
 struct State {
     backend: Backend,
+    options: Options,
+    /// Ids are never reused, so that an old tab cannot edit other files.
+    next_id: AtomicU64,
     works: Mutex<BTreeMap<u64, Arc<Work>>>,
     fetches: Mutex<BTreeMap<u64, Arc<Fetch>>>,
 }
@@ -217,6 +255,27 @@ impl Visitor {
         found.ok_or_else(|| FailurePage::gone(self.look.clone()))
     }
 
+    /// A numeric parameter of the URL; 0 if it is missing.
+    fn number(&self, name: &str) -> usize {
+        self.parameters.get(name).and_then(|text| text.parse().ok()).unwrap_or(0)
+    }
+
+    async fn scan(&self, work: &Work) -> Result<Arc<Scan>, FailurePage> {
+        let job = work.scan(&self.desk.0.backend);
+        job.finished().await.map_err(|failed| self.failure(failed, Some(work)))
+    }
+
+    fn run(&self, work: &Work) -> Result<Option<Arc<Run>>, FailurePage> {
+        let run = work.run(&self.desk.0.backend, self.language);
+        run.map_err(|failed| self.failure(failed, Some(work)))
+    }
+
+    /// The progress page of a work's job.
+    fn wait<T: Send + Sync + 'static>(&self, work: &Work, title: &str, job: &Job<T>) -> Response {
+        let bar = parts::progress(self, job.seconds(), job.share(work.unpacked_bytes()));
+        reloading(self, title, &bar, &work.url("/stop"))
+    }
+
     fn page(&self, title: impl Into<String>) -> Page {
         Page::new(&SITE, self.look.clone(), title.into())
     }
@@ -227,15 +286,16 @@ impl Visitor {
     }
 }
 
-/// The steps of the work. The numbers are part of the addresses' order, not of the addresses.
+/// The navigation between a work's pages.
 fn steps(look: &Look, work: &Work, here: &str) -> Markup {
     let steps = [
-        ("", look.say("What is in it", "数据内容")),
+        ("", look.say("Data", "数据")),
         ("/purpose", look.say("Purpose", "用途")),
         ("/plan", look.say("Plan", "方案")),
-        ("/release", look.say("Release", "发布")),
+        ("/review", look.say("Review", "审核")),
+        ("/release", look.say("Release", "发布包")),
     ];
-    let has_plan = work.choices(|choices| choices.plan.is_some());
+    let has_plan = work.draft().1.base.is_some();
     html! {
         nav .steps aria-label=(look.say("Steps", "步骤")) {
             ol {
@@ -243,10 +303,10 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
                     li {
                         @if path == here {
                             a href={ "/data/" (work.id) (path) } aria-current="step" { (name) }
-                        } @else if has_plan || !matches!(path, "/plan" | "/release") {
+                        } @else if has_plan || matches!(path, "" | "/purpose") {
                             a href={ "/data/" (work.id) (path) } { (name) }
                         } @else {
-                            span { (name) }
+                            a role="link" aria-disabled="true" { (name) }
                         }
                     }
                 }
@@ -255,16 +315,16 @@ fn steps(look: &Look, work: &Work, here: &str) -> Markup {
     }
 }
 
-/// A page that loads itself again until its job is done.
-/// `stop` is the address that ends it.
+/// The progress page of a job of unknown size.
 fn waiting(visitor: &Visitor, title: &str, seconds: u64, more: Markup, stop: &str) -> Response {
+    reloading(visitor, title, &html! { (parts::progress(visitor, seconds, None)) (more) }, stop)
+}
+
+/// A page that reloads itself. Posting to `stop` cancels its job.
+fn reloading(visitor: &Visitor, title: &str, content: &Markup, stop: &str) -> Response {
     let mut response = visitor.page(title).body(html! {
         h1 { (title) }
-        p .busy role="status" {
-            progress aria-label=(title) {}
-            " " (seconds) " s"
-        }
-        (more)
+        (content)
         form method="post" action=(stop) {
             button .quiet { (visitor.say("Stop", "停止")) }
         }
@@ -310,7 +370,7 @@ mod tests {
         let (tell, told) = mpsc::channel();
         let ready = move |address: &str| tell.send(address.to_owned()).unwrap();
         std::thread::spawn(move || {
-            listen(0, Backend { tools: Arc::new(Broken), in_process }, ready)
+            listen(0, Backend { tools: Arc::new(Broken), in_process }, Options::default(), ready)
         });
         told.recv().unwrap()
     }
@@ -338,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn only_who_has_the_address_comes_in() {
+    fn access_needs_the_printed_address() {
         let address = start(false);
         let (site, _) = address.split_once("/enter/").unwrap();
         assert_eq!(ask(site, &[], None).0, 403);
@@ -349,7 +409,7 @@ mod tests {
         assert_eq!(ask(site, &[("cookie", &cookie), ("host", "evil.example")], None).0, 403);
         let send = |origin| {
             let headers = [("cookie", cookie.as_str()), ("origin", origin)];
-            ask(&format!("{site}/folder"), &headers, Some("/")).0
+            ask(&format!("{site}/folder"), &headers, Some("/dev/null")).0
         };
         assert_eq!((send("https://evil.example"), send(site)), (403, 303));
     }

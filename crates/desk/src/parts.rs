@@ -1,7 +1,49 @@
 //! Page components, and accessors for the JSON reports of commands.
 
+use maud::{Markup, html};
+use medveil_web::Look;
 pub(crate) use medveil_web::parts::*;
 use serde_json::Value;
+
+/// A progress bar with the elapsed time.
+pub(crate) fn progress(look: &Look, seconds: u64, percent: Option<u64>) -> Markup {
+    html! {
+        p .busy {
+            progress max="100" value=[percent] aria-label=(look.say("Progress", "进度")) {}
+            @if let Some(percent) = percent { " " (percent) " % ·" }
+            " " (seconds) (look.say(" s", " 秒"))
+        }
+        p .note { (look.say(
+            "You can close this tab. The work continues, and the start page leads back to it.",
+            "关闭此页不会中断处理，之后可从首页返回。"
+        )) }
+    }
+}
+
+/// A titled list, which is folded if it has more than `max_open` lines.
+pub(crate) fn notices(title: &str, lines: &[String], max_open: usize) -> Markup {
+    const MAX_LINES: usize = 500;
+    html! {
+        @if !lines.is_empty() {
+            details .notice[max_open > 0] .more[max_open == 0] open[lines.len() <= max_open] {
+                summary { (title) @if lines.len() > max_open { " (" (lines.len()) ")" } }
+                ul .notes.name {
+                    @for line in lines.iter().take(MAX_LINES) { li { bdi { (line) } } }
+                    @if lines.len() > MAX_LINES { li { "…" } }
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn patient_data_notice(look: &Look) -> Markup {
+    html! {
+        p .notice { (look.say(
+            "This page shows patient data. Make sure that no one else can see your screen.",
+            "本页含患者数据，请勿让无关人员看到屏幕。"
+        )) }
+    }
+}
 
 /// A text of a JSON value: a string without quotes, nothing for `null`.
 pub(crate) fn text(value: &Value) -> String {

@@ -1,64 +1,76 @@
-//! The purpose: each built-in plan as a card that says what it does with these data.
-
-use std::collections::BTreeSet;
+//! The purpose page: each built-in plan in plain words, with its effect on these columns.
 
 use axum::{
     Form, Router,
     extract::{Multipart, Path},
-    response::{Redirect, Response},
+    response::Response,
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_deid::action::Change;
-use medveil_deid::plan::builtin::{self, Builtin};
+use medveil_deid::{action::Change, plan::builtin};
 use medveil_web::Look;
-use serde_json::Value;
+use medveil_words::Text;
 
-use super::{
-    Desk, Visitor,
-    columns::{Table, tables},
-    failure::FailurePage,
-    steps,
-    tools::Failed,
-};
 use crate::{
+    Desk, Visitor,
+    failure::{self, FailurePage},
+    form::{self, Fields},
     parts::{self, Tone, mark},
     plan::{Column, Plan, name_of},
+    steps,
+    tools::Failed,
+    work::{Folder, Work},
 };
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new()
-        .route("/data/{id}/purpose", get(cards).post(choose))
-        .route("/data/{id}/plan/text", post(own))
+        .route("/data/{id}/purpose", get(show).post(choose))
+        .route("/data/{id}/plan/text", post(upload))
 }
 
-async fn cards(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
-    let work = visitor.work(id)?;
-    let look = &visitor.look;
-    let tables = tables(&visitor, &work).await?;
-    let columns = distinct(&tables);
-    let chosen = work.choices(|choices| choices.plan.as_ref().map(Plan::name));
-    let title = look.say("What are the data for?", "数据用于什么？");
+/// A built-in plan in plain words.
+struct Purpose {
+    plan: &'static str,
+    title: Text,
+    about: Text,
+}
+
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let scan = visitor.scan(&work).await?;
+    let columns = scan.columns();
+    let images = if scan.has_only_images() { IMAGES } else { &[] };
+    let groups = if look.is_chinese() {
+        [images, CHINA, SPECIFIC, HIPAA]
+    } else {
+        [images, HIPAA, CHINA, SPECIFIC]
+    };
+    let (revision, draft) = work.draft();
+    let title = look.say("What is the data for?", "这份数据的用途是什么？");
     Ok(visitor.page(title).body(html! {
         (steps(look, &work, "/purpose"))
         h1 { (title) }
-        p .lead {
-            (look.say(
-                "Each purpose has a plan that says what happens to each column. You can change it \
-                 in the next step.",
-                "每种用途对应一个方案，规定如何处理各列。下一步可以修改。"
-            ))
+        p .lead { (look.say(
+            "The purpose selects a de-identification plan. You can preview and adjust it next.",
+            "不同用途采用不同的去标识化方案，下一步可预览效果并调整。"
+        )) }
+        @if draft.k.is_some() || !draft.actions.is_empty() {
+            p .notice { (look.say(
+                "Choosing another purpose resets k and the column actions that you adjusted.",
+                "更换用途后，已调整的 k 值和各列处理方式将恢复默认。"
+            )) }
         }
         ul .cards {
-            @for built_in in builtin::list() {
-                li { (card(look, id, built_in, &columns, chosen.as_deref())) }
+            @for purpose in groups.into_iter().flatten() {
+                li { (card(look, &work, purpose, &columns)) }
             }
         }
         details .panel {
-            summary { (look.say("I have a plan of my own", "使用自己的方案")) }
-            form method="post" action={ "/data/" (id) "/plan/text" } enctype="multipart/form-data" {
+            summary { (look.say("Use your own plan", "使用自定义方案")) }
+            form method="post" action=(work.url("/plan/text")) enctype="multipart/form-data" {
+                (form::revision(revision))
                 label .field {
-                    (look.say("A plan file (TOML or JSON)", "方案文件（TOML 或 JSON）"))
+                    (look.say("Plan file (TOML or JSON)", "方案文件（TOML 或 JSON）"))
                     input type="file" name="file" accept=".toml,.json" required;
                 }
                 button { (look.say("Use this plan", "使用此方案")) }
@@ -67,144 +79,242 @@ async fn cards(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failur
     }))
 }
 
-fn card(
-    look: &Look,
-    id: u64,
-    built_in: &Builtin,
-    columns: &[Column],
-    chosen: Option<&str>,
-) -> Markup {
-    let plan = &Plan::built_in(built_in);
-    let is_chosen = chosen.is_some_and(|name| name == built_in.name);
+fn card(look: &Look, work: &Work, purpose: &Purpose, columns: &[Column]) -> Markup {
+    let Some(plan) = builtin::find(purpose.plan).map(Plan::built_in) else { return html! {} };
+    let (revision, draft) = work.draft();
     let basis: Vec<String> = parts::items(plan.head("basis")).iter().map(parts::text).collect();
     html! {
-        form .panel.card method="post" action={ "/data/" (id) "/purpose" } {
-            h2 { (look.say(built_in.title.en, built_in.title.zh)) }
-            p { (recipient(look, plan.head("release-model"))) }
-            @if !columns.is_empty() { (fates(look, plan, columns)) }
-            @if let Some(promise) = promise(look, plan) { p { (promise) } }
-            p .note { (look.say("Law: ", "依据：")) (basis.join(look.say("; ", "；"))) }
-            input type="hidden" name="plan" value=(built_in.name);
-            button .quiet[!is_chosen] {
-                (if is_chosen { look.say("Chosen", "已选择") } else { look.say("Choose", "选择") })
-                span .unseen { " " (look.say(built_in.title.en, built_in.title.zh)) }
-            }
-        }
-    }
-}
-
-/// A label for the audience that may see the release.
-fn recipient(look: &Look, model: &Value) -> Markup {
-    match model.as_str() {
-        Some("public") => mark(Tone::Waiting, look.say("For anybody", "可完全公开")),
-        Some("controlled") => {
-            mark(Tone::Plain, look.say("For named recipients under contract", "供签约的指定接收方"))
-        }
-        _ => {
-            mark(Tone::Plain, look.say("Stays in a protected environment", "仅在受保护环境内使用"))
-        }
-    }
-}
-
-/// Lists the columns that the plan keeps, changes and removes.
-fn fates(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
-    let named = |wanted: Fate| {
-        let names = columns.iter().filter(|column| Fate::of(&plan.action(column)) == wanted);
-        names.map(Column::rule_name).collect::<Vec<_>>()
-    };
-    let rows = [
-        (look.say("Keeps", "保留"), named(Fate::Kept)),
-        (look.say("Changes", "更改"), named(Fate::Changed)),
-        (look.say("Removes", "删除"), named(Fate::Removed)),
-    ];
-    html! {
-        dl .fates {
-            @for (what, names) in rows {
-                div {
-                    dt { (what) " " (names.len()) }
-                    dd {
-                        bdi { (if names.is_empty() { "–".to_owned() } else { names.join(", ") }) }
-                    }
+        form .panel.card method="post" action=(work.url("/purpose")) {
+            (form::revision(revision))
+            h2 { (look.text(&purpose.title)) }
+            p { (look.text(&purpose.about)) }
+            p {
+                @if let Some(k) = plan.group() {
+                    (mark(Tone::Plain, html! {
+                        (look.say("Groups of at least ", "每组至少 ")) (k)
+                        (look.say(" patients", " 名患者"))
+                    })) " "
+                }
+                @if draft.base.as_deref() == Some(&plan) {
+                    (mark(Tone::Good, look.say("Current", "当前用途")))
                 }
             }
+            details .more {
+                summary { (look.say("Details and legal basis", "处理方式与依据")) }
+                @if !columns.is_empty() { (effects(look, &plan, columns)) }
+                p .note { (basis.join(look.say("; ", "；"))) }
+            }
+            button .quiet name="plan" value=(purpose.plan) {
+                (look.say("Choose", "选择")) span .unseen { " " (look.text(&purpose.title)) }
+            }
         }
     }
 }
 
-/// The effect of a plan on a column, in one word.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Fate {
-    Kept,
-    Changed,
-    Removed,
-}
-
-impl Fate {
-    fn of(action: &Value) -> Fate {
-        match Change::of(name_of(action)) {
-            Change::Kept => Fate::Kept,
-            Change::Removed => Fate::Removed,
-            _ => Fate::Changed,
+/// Under privacy models, only a run can tell which columns stay unchanged.
+fn effects(look: &Look, plan: &Plan, columns: &[Column]) -> Markup {
+    let included = if plan.has_privacy_models() {
+        look.say("Included, but may be generalised", "纳入，但可能被泛化")
+    } else {
+        look.say("Included", "纳入")
+    };
+    let titles = [included, look.say("Transformed", "处理后纳入"), look.say("Removed", "删除")];
+    let mut groups = titles.map(|title| (title, Vec::new()));
+    for column in columns {
+        let group = match Change::of(name_of(&plan.action(column))) {
+            Change::Kept => 0,
+            Change::Removed => 2,
+            _ => 1,
+        };
+        groups[group].1.push(column.rule_name());
+    }
+    html! {
+        dl .fates {
+            @for (title, names) in groups.iter().filter(|(_, names)| !names.is_empty()) {
+                div { dt { (title) } dd { bdi { (names.join(look.say(", ", "、"))) } } }
+            }
         }
     }
 }
 
-/// The plan's guarantee for the release as a whole, in words.
-fn promise(look: &Look, plan: &Plan) -> Option<String> {
-    let k = plan.group()?;
-    Some(match look.say("en", "zh") {
-        "en" => format!(
-            "Hides each person among at least {k}. What is kept becomes coarser until that holds."
-        ),
-        _ => format!("每个人至少隐藏在 {k} 人之中；为此，保留的列会进一步概括。"),
-    })
-}
-
-/// The columns of all tables. Those that one rule names appear once.
-pub(super) fn distinct(tables: &[Table]) -> Vec<Column> {
-    let mut seen = BTreeSet::new();
-    let columns =
-        tables.iter().filter(|table| table.has_columns()).flat_map(|table| &table.columns);
-    columns.filter(|column| seen.insert(column.rule_name())).cloned().collect()
+/// The purpose of a built-in plan, or the title of another.
+pub(crate) fn title(look: &Look, plan: &Plan) -> String {
+    let name = plan.name();
+    let mut purposes = [CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten();
+    match purposes.find(|purpose| purpose.plan == name.trim_end_matches("-adapted")) {
+        Some(purpose) => look.text(&purpose.title).to_owned(),
+        None => plan.head(look.say("title", "title-zh")).as_str().unwrap_or(&name).to_owned(),
+    }
 }
 
 async fn choose(
     visitor: Visitor,
     Path(id): Path<u64>,
-    Form(fields): Form<Vec<(String, String)>>,
-) -> Result<Redirect, FailurePage> {
+    Form(fields): Form<Fields>,
+) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    let wanted = fields.into_iter().find(|(name, _)| name == "plan").unwrap_or_default().1;
-    let Some(found) = builtin::find(&wanted) else {
+    let Some(plan) = builtin::find(fields.get("plan")).map(Plan::built_in) else {
         return Err(FailurePage::gone(visitor.look));
     };
-    work.choices(|choices| {
-        // A visitor who chooses the same plan again keeps the changes.
-        if choices.plan.as_ref().is_none_or(|plan| plan.name() != wanted) {
-            choices.plan = Some(Plan::built_in(found));
+    Ok(visitor.save(&work, &fields, "/plan", |draft| {
+        // Choosing the same purpose again keeps the adjustments.
+        if draft.base.as_deref() != Some(&plan) {
+            draft.set_plan(plan);
         }
-    });
-    Ok(Redirect::to(&format!("/data/{id}/plan")))
+    }))
 }
 
-/// Takes a plan that the visitor has written, if the program finds it valid.
-async fn own(
+/// Takes the visitor's own plan. An invalid one is shown again for correction.
+async fn upload(
     visitor: Visitor,
     Path(id): Path<u64>,
     mut form: Multipart,
-) -> Result<Redirect, FailurePage> {
-    let work = visitor.work(id)?;
+) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let mut fields = Fields::default();
     let checked = async {
-        let mut text = String::new();
         while let Some(field) = form.next_field().await.map_err(Failed::new)? {
-            text = String::from_utf8_lossy(&field.bytes().await.map_err(Failed::new)?).into_owned();
+            let name = field.name().filter(|name| ["revision", "overwrite"].contains(name));
+            let name = name.unwrap_or("text").to_owned();
+            fields.0.insert(name, field.text().await.map_err(Failed::new)?);
         }
-        let aside = work.folder().aside();
-        tokio::fs::write(aside.join("plan.toml"), &text).await?;
-        visitor.desk.0.backend.check_plan(&aside).await?;
-        Plan::read(&text)
-    };
-    let plan = checked.await.map_err(|failed| visitor.failure(failed, Some(&work)))?;
-    work.choices(|choices| choices.plan = Some(plan));
-    Ok(Redirect::to(&format!("/data/{id}/plan")))
+        let (folder, text) = (Folder::new()?, fields.find("text").unwrap_or_default());
+        tokio::fs::write(folder.aside().join("plan.toml"), text).await?;
+        visitor.desk.0.backend.check_plan(&folder.aside()).await?;
+        Plan::read(text)
+    }
+    .await;
+    let title = look.say("The plan is invalid", "方案有误");
+    Ok(match checked {
+        Ok(plan) => visitor.save(&work, &fields, "/plan", |draft| {
+            draft.set_plan(plan);
+            draft.needed.clear();
+        }),
+        Err(failed) => visitor.page(title).status(422).body(html! {
+            (steps(look, &work, "/purpose"))
+            h1 { (title) }
+            (failure::explained(look, &failed))
+            (text_form(look, &work, fields.revision(), fields.find("text").unwrap_or_default()))
+        }),
+    })
+}
+
+/// The form for editing a plan as text.
+pub(crate) fn text_form(look: &Look, work: &Work, revision: Option<usize>, text: &str) -> Markup {
+    html! {
+        form #source method="post" action=(work.url("/plan/text")) enctype="multipart/form-data"
+            data-setting {
+            @if let Some(revision) = revision { (form::revision(revision)) }
+            textarea .code name="text" rows="18" spellcheck="false"
+                aria-label=(look.say("Plan file", "方案文件")) { "\n" (text) }
+            p { button .quiet { (look.say("Apply this text", "应用此文本")) } }
+        }
+    }
+}
+
+const CHINA: &[Purpose] = &[
+    Purpose {
+        plan: "gbt-37964-controlled",
+        title: Text { en: "Share with a research partner", zh: "提供给合作单位做研究" },
+        about: Text {
+            en: "For named recipients under contract. Follows China's GB/T 37964.",
+            zh: "接收方明确且已签订协议。对应 GB/T 37964 的受控公开共享。",
+        },
+    },
+    Purpose {
+        plan: "gbt-37964-enclave",
+        title: Text { en: "Analyse in a secure environment", zh: "在安全环境内分析" },
+        about: Text {
+            en: "Only results leave, so more detail can stay. Follows China's GB/T 37964.",
+            zh: "数据不出域，可保留更多细节。对应 GB/T 37964 的领地公开共享。",
+        },
+    },
+    Purpose {
+        plan: "gbt-37964-public",
+        title: Text { en: "Make available to the public", zh: "向社会公开" },
+        about: Text {
+            en: "For open data, with the strongest protection. Follows China's GB/T 37964.",
+            zh: "任何人都可获取，保护最严格。对应 GB/T 37964 的完全公开共享。",
+        },
+    },
+];
+
+const HIPAA: &[Purpose] = &[
+    Purpose {
+        plan: "hipaa-limited-data-set",
+        title: Text {
+            en: "Share under a US data use agreement", zh: "按美国法规签约共享"
+        },
+        about: Text {
+            en: "A HIPAA limited data set: no direct identifiers, and shifted dates.",
+            zh: "HIPAA 有限数据集：去除直接标识符，平移日期。",
+        },
+    },
+    Purpose {
+        plan: "hipaa-safe-harbor",
+        title: Text { en: "Share freely under US rules", zh: "按美国法规公开" },
+        about: Text {
+            en: "HIPAA Safe Harbor: removes 18 kinds of identifiers. Dates keep only the year.",
+            zh: "HIPAA 安全港方法：去除 18 类标识符，日期只保留年份。",
+        },
+    },
+];
+
+const SPECIFIC: &[Purpose] = &[
+    Purpose {
+        plan: "tele-consultation",
+        title: Text { en: "Consult a doctor elsewhere", zh: "远程会诊" },
+        about: Text {
+            en: "A medical history for a doctor at another hospital, during a consultation.",
+            zh: "供外院医生在会诊期间查阅病史。",
+        },
+    },
+    Purpose {
+        plan: "public-health-report",
+        title: Text { en: "Report to public health", zh: "公共卫生监测" },
+        about: Text {
+            en: "Case reports for tracking trends and detecting outbreaks.",
+            zh: "用于趋势分析和暴发预警的病例报告。",
+        },
+    },
+    Purpose {
+        plan: "diabetes-research",
+        title: Text { en: "Study diabetes", zh: "糖尿病研究" },
+        about: Text {
+            en: "For recipients under contract. Adds noise to glucose and medication values.",
+            zh: "提供给签约的接收方，血糖和用药数值会加入噪声。",
+        },
+    },
+];
+
+const IMAGES: &[Purpose] = &[
+    Purpose {
+        plan: "imaging-research",
+        title: Text { en: "Use images for research", zh: "影像科研" },
+        about: Text {
+            en: "Retains acquisition settings, shifts dates and covers burnt-in text.",
+            zh: "保留采集参数，平移日期，遮盖图像中的文字。",
+        },
+    },
+    Purpose {
+        plan: "dicom-basic",
+        title: Text { en: "Share images with minimal metadata", zh: "仅共享影像本身" },
+        about: Text {
+            en: "The DICOM Basic Profile. Images with burnt-in text are withheld.",
+            zh: "采用 DICOM 基本保密配置，带文字的图像默认不纳入。",
+        },
+    },
+];
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn every_built_in_plan_has_a_purpose() {
+        let offered = [CHINA, HIPAA, SPECIFIC, IMAGES].into_iter().flatten().map(|it| it.plan);
+        assert_eq!(offered.collect::<BTreeSet<_>>(), builtin::all().map(|it| it.name).collect());
+    }
 }

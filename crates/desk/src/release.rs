@@ -1,464 +1,256 @@
-//! The release: the key, the run, the verdict, and what to hand over.
+//! The release page: the study and key, the verdict, and the downloads.
 
-use std::{
-    fs, io,
-    path::{Path, PathBuf},
-    sync::Arc,
-    time::SystemTime,
-};
+use std::{path::PathBuf, sync::Arc};
 
 use axum::{
     Form, Router,
-    extract::Path as At,
+    extract::Path,
     http::header,
-    response::{IntoResponse as _, Redirect, Response},
+    response::{IntoResponse as _, Response},
     routing::get,
 };
 use maud::{Markup, html};
-use medveil_deid::report::Warning;
 use medveil_web::Look;
-use medveil_words::Language;
-use serde_json::Value;
 
-use super::{
-    Desk, Visitor,
-    backend::{Backend, Deid},
-    columns::{PATIENCE, tables},
-    failure::{self, FailurePage},
-    files::{Item, files_under, links, list, send_all, send_one, size},
-    job::Job,
-    purpose::distinct,
-    sample::written,
-    steps, waiting,
-    work::Work,
-};
 use crate::{
-    parts::{self, Tone, mark},
-    plan::{
-        Plan,
-        effect::{first, information_kept, named_people},
-    },
+    Desk, Visitor,
+    backend::{Deid, REFUSED_REPORT, SETTINGS, STEWARD_REPORT},
+    columns::PATIENCE,
+    draft::Draft,
+    failure::FailurePage,
+    files::{Item, links, list, send_all, send_one},
+    form::{self, Fields},
+    outcome,
+    parts::{Tone, mark},
+    purpose,
+    run::{Output, Run},
+    steps,
+    work::Work,
 };
 
 pub(super) fn routes() -> Router<Desk> {
     Router::new()
-        .route("/data/{id}/release", get(release).post(make))
+        .route("/data/{id}/release", get(show).post(create))
         .route("/data/{id}/release/{document}", get(document))
         .route("/data/{id}/release/files/{number}", get(file))
 }
 
-/// A release that was made and checked.
-pub(super) struct Release {
-    /// The output of `deid`.
-    figures: Value,
-    /// The output of `verify`.
-    checked: Value,
-    files: Vec<Item>,
-    key: PathBuf,
-}
-
-/// What a release was made from.
-pub(super) struct Basis {
-    plan: String,
-    inputs: Vec<Stamp>,
-}
-
-/// A file with its size and the time of its last change.
-type Stamp = (PathBuf, u64, Option<SystemTime>);
-
-/// The visitor's settings for a release.
-struct Order {
-    study: String,
-    key: PathBuf,
-    earlier: Vec<PathBuf>,
-    language: Language,
-}
-
-async fn release(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage> {
-    let work = visitor.work(id)?;
-    let look = &visitor.look;
-    let Some(plan) = work.choices(|choices| choices.plan.clone()) else {
-        return Ok(Redirect::to(&format!("/data/{id}/purpose")).into_response());
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
+    let Some(job) = run.release.get() else { return Ok(confirm(&visitor, &work, &run).await) };
+    let Some((files, output)) = job.outcome(PATIENCE).await.zip(run.job.peek()) else {
+        let title = look.say("Creating the release", "正在生成发布包");
+        return Ok(visitor.wait(&work, title, &run.job));
     };
-    // Data without columns have none to warn of.
-    let columns = tables(&visitor, &work).await.map(|tables| distinct(&tables)).unwrap_or_default();
-    let kept: Vec<String> =
-        plan.kept_identifiers(&columns).iter().map(|column| column.name.clone()).collect();
-    let Some(job) = work.current_release() else {
-        let title = look.say("Make the release", "生成发布数据");
-        return Ok(visitor.page(title).body(html! {
-            (steps(look, &work, "/release"))
-            h1 { (title) }
-            (order_form(look, &work, &plan, &kept))
-        }));
+    let (status, title, content) = match (files, output) {
+        (Ok(files), Ok(output)) => {
+            let title = look.say("The release is ready", "发布包已生成");
+            (200, title, ready(look, &work, &run, &output, &files))
+        }
+        (Err(failed), _) | (_, Err(failed)) => {
+            let title = look.say("No release was created", "未生成发布包");
+            (422, title, outcome::refusal(look, &work, &run, &failed))
+        }
     };
-    let title = look.say("Making the release", "正在生成发布数据");
-    match job.outcome(PATIENCE).await {
-        None => {
-            let progress = html! {
-                p {
-                    (look.say("Written so far: ", "已写入："))
-                    (size(written(&work.folder().aside()))) " · "
-                    (look.say("to be read: ", "待读取：")) (size(work.bytes))
-                }
-                p .note {
-                    (look.say("You can close this page and come back.", "可以关闭此页，稍后再来。"))
-                }
-            };
-            Ok(waiting(&visitor, title, job.seconds(), progress, &format!("/data/{id}/stop")))
+    Ok(visitor.page(title).status(status).body(html! {
+        (steps(look, &work, "/release"))
+        h1 { (title) }
+        (content)
+        details .panel open[status != 200] {
+            summary { (look.say("Create it again", "重新生成")) }
+            form method="post" action=(work.url("/release")) { (fields(look, &run)) }
         }
-        Some(Err(failed)) => {
-            let title = failure::title(look, &failed);
-            let has_report = work.folder().aside().join("refused.html").exists();
-            Ok(visitor.page(title).status(422).body(html! {
-                (steps(look, &work, "/release"))
-                h1 { (title) }
-                (failure::explained(look, &failed))
-                @if has_report {
-                    p {
-                        a href={ "/data/" (id) "/release/refused" }
-                        target="_blank" { (look.say("Where the risk lies", "风险所在")) }
-                    }
-                }
-                p .next {
-                    a .button href={ "/data/" (id) "/plan" } {
-                        (look.say("Change the plan", "修改方案"))
-                    }
-                }
-                details .panel {
-                    summary { (look.say("Try again", "重试")) }
-                    (order_form(look, &work, &plan, &kept))
-                }
-            }))
-        }
-        Some(Ok(release)) => Ok(visitor.page(look.say("The release", "发布数据")).body(html! {
-            (steps(look, &work, "/release"))
-            (made(look, id, &release))
-            details .panel {
-                summary { (look.say("Make it again", "重新生成")) }
-                (order_form(look, &work, &plan, &kept))
-            }
-        })),
-    }
+    }))
 }
 
-/// The release, with what to read and what to hand over.
-fn made(look: &Look, id: u64, release: &Release) -> Markup {
-    let holds = release.checked["holds"] == true;
-    let risk = first(&release.figures["risk"]);
-    let percent = |value: &Value| {
-        value.as_f64().map_or("–".to_owned(), |share| format!("{:.1} %", share * 100.0))
-    };
-    let average = |when: &str| percent(&risk[when]["prosecutor"]["average"]["value"]);
-    let before = |figure: String| html! { (look.say("before: ", "之前：")) (figure) };
-    let at = format!("/data/{id}/release");
-    let notes = release.figures["notes"].as_object().into_iter().flatten();
-    let notes: Vec<String> = notes
-        .flat_map(|(file, notes)| parts::items(notes).iter().map(move |note| (file, note)))
-        .map(|(file, note)| format!("{file}: {}", parts::text(&note[look.say("en", "zh")])))
-        .collect();
-    let files = release.figures["risk"].as_object().into_iter().flatten();
-    let mut identified: Vec<String> =
-        files.flat_map(|(_, risk)| parts::items(&risk["identified"])).map(parts::text).collect();
-    identified.sort_unstable();
-    identified.dedup();
-    // The measured risks are those of the quasi-identifiers alone.
-    let (after, certain) = if identified.is_empty() {
-        (average("after"), percent(&risk["found"]["certain"]))
-    } else {
-        ("100 %".to_owned(), "100 %".to_owned())
-    };
-    html! {
-        h1 { (look.say("The release is ready", "发布数据已生成")) }
-        p {
-            @if holds && !identified.is_empty() {
-                (mark(
-                    Tone::Bad,
-                    look.say("Not de-identified: it names people", "未去标识化：保留了直接标识符")
-                ))
-            } @else if holds {
-                (mark(
-                    Tone::Good,
-                    look.say("Checked: it is what the receipt says", "已核验：与回执一致")
-                ))
-            } @else {
-                (mark(
-                    Tone::Bad,
-                    look.say("The check has failed: do not hand it over", "核验未通过：请勿交付")
-                ))
-            }
+async fn confirm(visitor: &Visitor, work: &Work, run: &Run) -> Response {
+    let (look, result) = (&visitor.look, run.job.outcome(PATIENCE).await);
+    let title = look.say("Confirm the release", "确认并生成");
+    visitor.page(title).script("plan.js").body(html! {
+        (steps(look, work, "/release"))
+        h1 { (title) }
+        p .lead { bdi { (purpose::title(look, &run.plan)) } }
+        @if visitor.parameters.contains_key("changed") {
+            p .notice role="alert" { (look.say(
+                "The settings were changed in another tab. Check them before you continue.",
+                "设置已在其他标签页中修改，请核对后再生成。"
+            )) }
         }
-        @if !risk.is_null() {
-            (parts::figures([
-                (
-                    look.say("Average risk to be found", "平均重标识风险"), after,
-                    before(average("before"))
-                ),
-                (
-                    look.say("Found for certain", "可确定找到"), certain,
-                    html! { (look.say("by who knows a visit", "知晓一次就诊者")) }
-                ),
-                (
-                    look.say("Rows released", "发布行数"), parts::count(&risk["released"]),
-                    html! { (look.say("of ", "共 ")) (parts::count(&risk["records"])) }
-                ),
-                (
-                    look.say("Information kept", "保留信息"),
-                    information_kept(first(&release.figures["utility"])),
-                    html! { (look.say("of all columns", "全部列")) }
-                ),
-            ]))
+        form #outcome method="post" data-result {
+            (outcome::status(look, work, run, result.as_ref()))
+            @if let Some(Ok(output)) = &result { (outcome::findings(look, work, output)) }
         }
-        (named_people(look, &identified))
-        (review(look, &release.figures["review"]))
-        @for note in notes { p .notice { (note) } }
-        h2 { (look.say("Read it first", "请先阅读")) }
-        p {
-            a .button href={ (at) "/report" } target="_blank" { (look.say("The report", "报告")) }
-            " "
-            a .button.quiet href={ (at) "/steward" }
-            target="_blank" { (look.say("Exact figures, for you alone", "精确指标（仅供您本人）")) }
-        }
-        p {
-            (look.say(
-                "Is a column kept that you would not tell a stranger? Is one missing that the \
-                 purpose needs? Read twenty rows as well.",
-                "是否保留了不宜告诉陌生人的列？是否缺少用途所需的列？另请抽查二十行。"
-            ))
-        }
-        h2 { (look.say("Hand it over", "交付")) }
-        (links(look, &release.files, &at))
-        p .note {
-            (look.say(
-                "Check the file names. If one names a patient, rename the file and begin again.",
-                "请检查文件名。若文件名含患者姓名，请改名后重新开始。"
-            ))
-        }
-        h2 { (look.say("Keep", "留存")) }
-        p {
-            (look.say("Your key: ", "您的密钥：")) code { (release.key.display()) } ". "
-            (look.say(
-                "Who has it can link the pseudonyms to the patients. Keep it like the raw data, \
-                 and never hand it over. Without it no later release can be linked to this one.",
-                "持有者可将假名对应到患者。请与原始数据同等保管，切勿交付。缺少它，\
-                 日后的发布将无法与本次关联。"
-            ))
-        }
-    }
-}
-
-/// The warnings that need attention, the gravest first. `files` has them by file.
-fn review(look: &Look, files: &Value) -> Markup {
-    const SHOWN: usize = 10;
-    let mut lines = Vec::new();
-    for code in Warning::ATTENTION.iter().chain(&[Warning::COLUMNS_LOST, Warning::RECODED]) {
-        for (file, warnings) in files.as_object().into_iter().flatten() {
-            for warning in parts::items(warnings).iter().filter(|found| found["code"] == *code) {
-                lines.push(format!("{file}: {}", parts::text(&warning[look.say("en", "zh")])));
-            }
-        }
-    }
-    let (first, more) = lines.split_at(lines.len().min(SHOWN));
-    html! {
-        @for line in first { p .notice { bdi { (line) } } }
-        @if !more.is_empty() {
-            details .more {
-                summary { (look.say("More warnings", "更多警告")) " (" (more.len()) ")" }
-                @for line in more { p .notice { bdi { (line) } } }
-            }
-        }
-    }
-}
-
-/// The form that starts a run.
-fn order_form(look: &Look, work: &Work, plan: &Plan, kept: &[String]) -> Markup {
-    let key = home().join("medveil.key");
-    html! {
-        (named_people(look, kept))
-        form method="post" action={ "/data/" (work.id) "/release" } {
-            label .field {
-                strong { (look.say("The study", "研究名称")) }
-                input name="study" required maxlength="200" value=(plan.name());
-                small {
-                    (look.say(
-                        "Within a study a patient keeps the same pseudonym. Use another name for \
-                         every other recipient.",
-                        "同一研究内，同一患者的假名不变。不同接收方请使用不同名称。"
-                    ))
-                }
-            }
-            label .field {
-                strong { (look.say("The key file", "密钥文件")) }
-                input name="key" required value=(key.display());
-                small {
-                    @if key.exists() {
-                        (look.say("This key exists and will be used.", "该密钥已存在，将被使用。"))
-                    } @else {
-                        (look.say(
-                            "It will be made, and only you can read it.",
-                            "将自动生成，仅您本人可读。"
-                        ))
-                    }
-                    " "
-                    (look.say(
-                        "Who has the key can link the release to the patients: keep it like the \
-                         raw data, with a copy in a safe.",
-                        "持有密钥者可将发布数据对应到患者：请与原始数据同等保管，并另存一份备份。"
-                    ))
-                }
-            }
-            details .more {
-                summary {
-                    (look.say("The recipient has releases already", "接收方已持有以往发布的数据"))
-                }
-                label .field {
-                    (look.say("Their folders, one a line", "其文件夹，每行一个"))
-                    textarea name="earlier" rows="3" {}
-                    small { (look.say("All are checked together.", "将一并检查。")) }
-                }
-            }
-            button { (look.say("Make the release", "生成")) }
-        }
-    }
-}
-
-/// The folder for files that must outlast this program.
-fn home() -> PathBuf {
-    std::env::home_dir().filter(|home| home.is_absolute()).unwrap_or_else(std::env::temp_dir)
-}
-
-/// A path that a person has written: from the root, or from their own folder.
-pub(super) fn place(text: &str) -> PathBuf {
-    home().join(text.trim().trim_start_matches("~/"))
-}
-
-async fn make(
-    visitor: Visitor,
-    At(id): At<u64>,
-    Form(fields): Form<Vec<(String, String)>>,
-) -> Result<Redirect, FailurePage> {
-    let work = visitor.work(id)?;
-    let field = |wanted: &str| {
-        let found = fields.iter().find(|(name, _)| name == wanted);
-        found.map(|(_, value)| value.trim()).unwrap_or_default()
-    };
-    let order = Order {
-        study: field("study").to_owned(),
-        key: place(field("key")),
-        earlier: field("earlier").lines().filter(|it| !it.trim().is_empty()).map(place).collect(),
-        language: visitor.look.language,
-    };
-    work.start(&visitor.desk.0.backend, order);
-    Ok(Redirect::to(&format!("/data/{id}/release")))
-}
-
-impl Work {
-    /// The job of the release. It is discarded if the plan or an input has changed since it began.
-    fn current_release(&self) -> Option<Arc<Job<Release>>> {
-        let inputs = self.input_stamps();
-        self.choices(|choices| {
-            let plan = choices.plan.as_ref().map(Plan::text);
-            choices
-                .release
-                .take_if(|(basis, _)| Some(&basis.plan) != plan.as_ref() || basis.inputs != inputs);
-            choices.release.as_ref().map(|(_, job)| Arc::clone(job))
-        })
-    }
-
-    fn input_stamps(&self) -> Vec<Stamp> {
-        let paths = self.inputs.iter().map(|input| self.folder().inputs().join(input));
-        let files =
-            paths.flat_map(|path| if path.is_dir() { files_under(&path) } else { vec![path] });
-        // The run itself may create its key and table of codes beside the data.
-        let data =
-            files.filter(|path| path.extension().is_none_or(|end| end != "key" && end != "codes"));
-        data.filter_map(|path| {
-            let metadata = path.metadata().ok()?;
-            Some((path, metadata.len(), metadata.modified().ok()))
-        })
-        .collect()
-    }
-
-    /// Starts the run. The former release, if there is one, is replaced.
-    fn start(&self, backend: &Backend, order: Order) {
-        let (backend, aside, stamps) =
-            (backend.clone(), self.folder().aside(), self.input_stamps());
-        self.choices(|choices| {
-            let Some(plan) = choices.plan.as_ref().map(Plan::text) else { return };
-            let input = self.input(&choices.reading);
-            choices.release = None;
-            let basis = Basis { plan: plan.clone(), inputs: stamps };
-            let job = Job::start(async move {
-                // Files left by an earlier run must not pass for this one's.
-                for old in ["release", "refused.html", "release.zip"] {
-                    remove(&aside.join(old))?;
-                }
-                fs::write(aside.join("plan.toml"), plan)?;
-                let Order { study, key, earlier, language } = order;
-                backend.ensure_key(&aside, &key).await?;
-                let deid = Deid {
-                    plan: aside.join("plan.toml"),
-                    out: aside.join("release"),
-                    key: Some(key.clone()),
-                    study: Some(study),
-                    schema: None,
-                    earlier,
-                    reports: Some(language),
-                };
-                let figures = backend.deidentify(input, deid).await?;
-                let checked = backend.verify(&aside).await?;
-                let files = list(&aside.join("release"));
-                Ok(Release { figures, checked, files, key })
-            });
-            choices.release = Some((basis, Arc::new(job)));
-        });
-    }
-}
-
-/// Removes a file or a folder, if it is there.
-fn remove(path: &Path) -> io::Result<()> {
-    let removed = if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) };
-    removed.or_else(|error| match error.kind() {
-        io::ErrorKind::NotFound => Ok(()),
-        _ => Err(error),
+        form method="post" action=(work.url("/release")) { (fields(look, run)) }
     })
 }
 
-/// The finished release of a work.
-async fn finished(visitor: &Visitor, work: &Work) -> Result<Arc<Release>, FailurePage> {
-    let job = work.current_release();
-    let outcome = match job {
-        Some(job) => job.outcome(PATIENCE).await,
-        None => None,
+fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -> Markup {
+    let (at, totals) = (work.url("/release"), output.figures.totals());
+    let (tone, verdict) = if !output.figures.identifiers().is_empty() {
+        (Tone::Bad, look.say("Not de-identified: contains identifiers", "未去标识化：含直接标识符"))
+    } else if totals.records_out == 0 {
+        (Tone::Bad, look.say("The release contains no records", "发布包中没有任何记录"))
+    } else {
+        (Tone::Good, look.say("Verified against its receipt", "已核验，与回执一致"))
     };
-    outcome.and_then(Result::ok).ok_or_else(|| FailurePage::gone(visitor.look.clone()))
+    html! {
+        p { (mark(tone, verdict)) }
+        (outcome::totals(look, totals, None))
+        (outcome::findings(look, work, output))
+        h2 { (look.say("Check before sharing", "交付前检查")) }
+        p { (look.say(
+            "Read the report, look through some rows, and check that no file name identifies a \
+             patient. The internal report has exact figures about the input: do not share it.",
+            "请阅读报告、抽查数据，并确认文件名不含患者信息。\
+             内部报告含原始数据的精确指标，请勿外传。"
+        )) }
+        p .rows {
+            a .button.quiet href={ (at) "/report" } target="_blank" {
+                (look.say("Report for the recipient", "接收方报告"))
+            }
+            a .button.quiet href={ (at) "/steward" } target="_blank" {
+                (look.say("Internal report", "内部报告"))
+            }
+        }
+        h2 { (look.say("Files to share", "待交付的文件")) }
+        (links(look, files, &at))
+        h2 { (look.say("For your records", "本院留存")) }
+        p { (look.say("Key file: ", "密钥文件：")) code .name { (run.draft.key.display()) } }
+        p .note { (key_advice(look)) }
+        details {
+            summary { (look.say("Repeat on the command line", "在命令行中重现")) }
+            p { a href={ (at) "/settings" } { (look.say("Download settings", "下载设置文件")) } }
+            pre .said { (command_line(run)) }
+        }
+    }
 }
 
-/// A report, or all files as one.
-async fn document(
+/// The equivalent command for a POSIX shell, in the folder of the downloaded settings.
+fn command_line(run: &Run) -> String {
+    let quote = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
+    let Draft { key, earlier, reading, .. } = &*run.draft;
+    let mut words = vec!["medveil deid INPUT --out release".to_owned()];
+    let files = Deid::FILES.iter().filter(|(_, name)| run.path(SETTINGS).join(name).exists());
+    words.extend(files.map(|(flag, name)| format!("{flag} {name}")));
+    words.push(format!("--study={}", quote(&run.scope.study)));
+    let paths = earlier.iter().map(|path| ("--earlier", path)).chain([("--key", key)]);
+    words.extend(paths.map(|(flag, path)| format!("{flag} {}", quote(&path.to_string_lossy()))));
+    words.extend(reading.arguments().iter().map(|it| quote(&it.to_string_lossy())));
+    words.join(" ")
+}
+
+fn key_advice(look: &Look) -> &'static str {
+    look.say(
+        "Anyone with the key can link pseudonyms to patients, and you need it for follow-up \
+         releases. Back it up, protect it like the source data, and never share it.",
+        "凭密钥可将假名对应到患者，日后追加数据也需要它。请备份并与原始数据同等保管，切勿外传。",
+    )
+}
+
+fn fields(look: &Look, run: &Run) -> Markup {
+    html! {
+        (form::revision(run.revision))
+        label .field {
+            strong { (look.say("Study name", "研究名称")) }
+            input name="study" required maxlength="200" value=(run.scope.study);
+            small { (look.say(
+                "A patient has the same pseudonym throughout a study. Use a different name for \
+                 each recipient. A new name also changes date shifts, so figures can vary.",
+                "同一研究中，患者的假名保持不变，因此不同接收方应使用不同名称。\
+                 更换名称后日期平移量也会改变，各项指标可能略有出入。"
+            )) }
+        }
+        details .more {
+            summary { (look.say("Key and earlier releases", "密钥与既往发布包")) }
+            label .field {
+                (look.say("Key file (created if missing)", "密钥文件（不存在则自动生成）"))
+                input name="key" value=(run.draft.key.display());
+                small { (key_advice(look)) }
+            }
+            label .field {
+                (look.say("The recipient's earlier release folders", "已交付该接收方的发布包目录"))
+                textarea name="earlier" rows="3" {
+                    @for folder in &run.draft.earlier { (folder.display()) "\n" }
+                }
+                small { (look.say(
+                    "One per line. Their combined risk is checked.", "每行一个，将合并评估风险。"
+                )) }
+            }
+        }
+        p { button { (look.say("Create the release", "生成发布包")) } }
+    }
+}
+
+/// Resolves a typed path against the home folder.
+pub(super) fn place(text: &str) -> PathBuf {
+    let home = std::env::home_dir().filter(|home| home.is_absolute());
+    home.unwrap_or_else(std::env::temp_dir).join(text.trim().trim_start_matches("~/"))
+}
+
+async fn create(
     visitor: Visitor,
-    At((id, document)): At<(u64, String)>,
+    Path(id): Path<u64>,
+    Form(fields): Form<Fields>,
 ) -> Result<Response, FailurePage> {
     let work = visitor.work(id)?;
-    if work.current_release().is_none() {
-        return Err(FailurePage::gone(visitor.look));
-    }
-    let aside = work.folder().aside();
-    let failure = |failed| visitor.failure(failed, Some(&work));
-    let path = match document.as_str() {
-        "refused" => aside.join("refused.html"),
-        "report" => aside.join("release/report.html"),
-        "steward" => aside.join("steward.html"),
-        "zip" => {
-            let release = finished(&visitor, &work).await?;
-            let sent = send_all(release.files.clone(), aside.join("release.zip")).await;
-            return sent.map_err(failure);
+    let mut confirmed = Draft::default();
+    let response = visitor.save(&work, &fields, "/release", |draft| {
+        if !fields.get("study").is_empty() && fields.get("study") != draft.study() {
+            draft.study = Some(fields.get("study").to_owned());
         }
-        _ => return Err(FailurePage::gone(visitor.look)),
+        if !fields.get("key").is_empty() {
+            draft.key = place(fields.get("key"));
+        }
+        let folders = fields.get("earlier").lines().filter(|line| !line.trim().is_empty());
+        draft.earlier = folders.map(place).collect();
+        confirmed.clone_from(draft);
+    });
+    if !response.status().is_redirection() {
+        return Ok(response);
+    }
+    work.state().run.take_if(|run| {
+        let was_delivered = run.release.get().is_some_and(|job| job.peek().is_some());
+        was_delivered
+            || run.job.has_failed()
+            || run.language != visitor.language
+            || !run.draft.key.exists()
+    });
+    match visitor.run(&work)? {
+        Some(run) if *run.draft == confirmed => run.approve(&visitor.desk.0.backend),
+        _ => return Ok(work.redirect("/release?changed=1")),
+    }
+    Ok(response)
+}
+
+/// The files of the release, if it was created and verified.
+async fn verified(run: &Run) -> Option<Arc<Vec<Item>>> {
+    run.release.get()?.outcome(PATIENCE).await?.ok()
+}
+
+/// A report or an archive.
+async fn document(
+    visitor: Visitor,
+    Path((id, document)): Path<(u64, String)>,
+) -> Result<Response, FailurePage> {
+    let (work, gone) = (visitor.work(id)?, || FailurePage::gone(visitor.look.clone()));
+    let failure = |failed| visitor.failure(failed, Some(&work));
+    let run = work.current_run().ok_or_else(gone)?;
+    let name = match (document.as_str(), verified(&run).await) {
+        ("refused", _) => REFUSED_REPORT,
+        ("report", Some(_)) => "release/report.html",
+        ("steward", Some(_)) => STEWARD_REPORT,
+        ("zip", Some(files)) => {
+            return send_all(files.to_vec(), run.path("release.zip")).await.map_err(failure);
+        }
+        ("settings", Some(_)) => {
+            let files = list(&run.path(SETTINGS));
+            return send_all(files, run.path("settings.zip")).await.map_err(failure);
+        }
+        _ => return Err(gone()),
     };
-    let Ok(text) = tokio::fs::read(path).await else { return Err(FailurePage::gone(visitor.look)) };
-    // A report has a policy of its own, by which only its own script and style count. `sandbox`
-    // keeps that script from these pages.
+    let text = tokio::fs::read(run.path(name)).await.map_err(|_| gone())?;
+    // A report has its own content security policy. `sandbox` keeps its script from these pages.
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (
@@ -471,17 +263,15 @@ async fn document(
     Ok((headers, text).into_response())
 }
 
-/// A file of the release.
 async fn file(
     visitor: Visitor,
-    At((id, number)): At<(u64, usize)>,
+    Path((id, number)): Path<(u64, usize)>,
 ) -> Result<Response, FailurePage> {
-    let work = visitor.work(id)?;
-    let release = finished(&visitor, &work).await?;
-    match send_one(&release.files, number).await {
-        Some(sent) => sent.map_err(|failed| visitor.failure(failed, Some(&work))),
-        None => Err(FailurePage::gone(visitor.look)),
-    }
+    let (work, gone) = (visitor.work(id)?, || FailurePage::gone(visitor.look.clone()));
+    let run = work.current_run().ok_or_else(gone)?;
+    let files = verified(&run).await.ok_or_else(gone)?;
+    let sent = send_one(&files, number).await.ok_or_else(gone)?;
+    sent.map_err(|failed| visitor.failure(failed, Some(&work)))
 }
 
 #[cfg(test)]
@@ -489,8 +279,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_of_a_person_begins_at_home() {
-        assert_eq!(place(" ~/keys/a.key "), home().join("keys/a.key"));
-        assert_eq!(place("/safe/a.key"), Path::new("/safe/a.key"));
+    fn relative_paths_start_in_the_home_folder() {
+        assert_eq!(place(" ~/keys/a.key "), place("").join("keys/a.key"));
+        assert_eq!(place("/safe/a.key"), PathBuf::from("/safe/a.key"));
     }
 }

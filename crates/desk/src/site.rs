@@ -10,8 +10,8 @@ use medveil_words::Text;
 pub(crate) static SITE: Site = Site::new(
     header,
     Text {
-        en: "When the program ends, its copies of your files are removed.",
-        zh: "程序结束时，其保存的文件副本随即删除。",
+        en: "Closing the program deletes its working copies and drafts.",
+        zh: "退出程序后，临时副本和草稿将被删除。",
     },
 );
 
@@ -22,7 +22,7 @@ fn header(look: &Look) -> Markup {
                 aria-label=(look.say("Medveil, your files", "Medveil 首页：您的文件")) {
                 (emblem()) "Medveil"
             }
-            p .here { (look.say("Nothing leaves this machine", "数据不会离开本机")) }
+            p .here { (look.say("Processed on this machine", "数据仅在本机处理")) }
         }
     }
 }

@@ -1,8 +1,9 @@
 //! The first page: files are dropped, chosen, or named by their path.
 
 use std::{
+    collections::BTreeSet,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, Mutex, atomic::Ordering},
 };
 
 use axum::{
@@ -13,14 +14,18 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_errors::message;
+use medveil_web::Look;
 use tokio::{fs::File, io::AsyncWriteExt as _};
 
 use super::{
     Desk, Visitor,
     failure::FailurePage,
     files::{files_under, size},
+    job::Job,
+    parts::{Tone, mark},
+    release::place,
     tools::Failed,
-    work::{Folder, Work},
+    work::{self, Folder, Work},
 };
 
 pub(super) fn routes() -> Router<Desk> {
@@ -33,92 +38,109 @@ pub(super) fn routes() -> Router<Desk> {
 }
 
 /// The most bytes that are copied. A file that is named by its path has no limit.
-const MOST: u64 = 4_000_000_000;
+const MAX_BYTES: u64 = 4_000_000_000;
 
 async fn files(visitor: Visitor) -> Response {
-    let works = visitor.desk.works(|works| works.values().cloned().collect::<Vec<_>>());
+    let works = visitor.desk.works(|works| works.values().rev().cloned().collect::<Vec<_>>());
     let look = &visitor.look;
-    let title = look.say("De-identify a table", "表格去标识化");
+    let title = look.say("De-identify patient data", "患者数据去标识化");
     visitor.page(title).script("drop.js").body(html! {
         h1 { (title) }
-        p .lead {
-            (look.say(
-                "Drop a file with patients' data. You read what is in it, choose what it is for, \
-                 and get a file that you may hand over, with a report.",
-                "放入含患者数据的文件，查看其内容，选择用途，即可得到可交付的文件及报告。"
-            ))
-        }
-        form .drop method="post" action="/files" enctype="multipart/form-data" data-most=(MOST)
-            data-busy=(look.say("Copying…", "正在复制……"))
-            data-large=(
-                look.say(
-                    "This is larger than 4 GB. Give its path below.",
-                    "文件超过 4 GB，请在下方填写其路径。"
-                )
-            )
-            data-folder=(
-                look.say(
-                    "This is a folder. Give its path below.", "这是文件夹，请在下方填写其路径。"
-                )
-            ) {
-            label for="file" {
-                strong {
-                    (look.say("Drop files here, or choose them", "将文件拖到此处，或点击选择"))
-                }
-                span {
-                    (look.say(
-                        "CSV, Excel, OpenDocument, Parquet, FHIR, HL7 v2, DICOM; up to 4 GB \
-                         together",
-                        "CSV、Excel、OpenDocument、Parquet、FHIR、HL7 v2、DICOM；合计不超过 4 GB"
-                    ))
-                }
-            }
-            input #file type="file" name="file" multiple required;
-            button { (look.say("Read them", "读取")) }
-            p .told role="status" {}
+        p .lead { (look.say(
+            "Add an export, check what was detected, and choose a purpose. You get a \
+             de-identified release and a report.",
+            "添加导出的数据，核对识别结果并选择用途，即可生成去标识化的发布包和报告。"
+        )) }
+        (drop_zone(look))
+        @if !works.is_empty() {
+            h2 { (look.say("Your files", "已添加的数据")) }
+            ul .works { @for work in &works { li { (row(look, work)) } } }
         }
         details .panel {
-            summary {
-                (look.say(
-                    "Or give the path of a file or folder on this machine",
-                    "或填写本机文件或文件夹的路径"
-                ))
-            }
+            summary { (look.say("Open by path, with no size limit", "按本机路径打开（不限大小）")) }
             form .filters method="post" action="/folder" {
                 label {
-                    (look.say(
-                        "Path", "路径"
-                    )) input .wide name="path" required placeholder="/data/extract";
+                    (look.say("File or folder path", "文件或文件夹路径"))
+                    input .wide name="path" required placeholder="/data/extract";
                 }
-                button { (look.say("Read it", "读取")) }
-            }
-            p .note {
-                (look.say("It is read where it is. No copy is made.", "在原处读取，不产生副本。"))
+                button { (look.say("Open", "打开")) }
             }
         }
         p .links {
-            a href="/fetch" {
-                (look.say(
-                    "Open a release that a consortium keeps for you", "打开联盟为您保管的发布数据"
-                ))
+            a href="/fetch" { (look.say("Download a consortium release", "下载联盟交付的发布包")) }
+            @for id in visitor.desk.fetches(|all| all.keys().copied().collect::<Vec<_>>()) {
+                a href={ "/fetch/" (id) } { (look.say("Download ", "下载任务 ")) (id) }
             }
-        }
-        @if !works.is_empty() {
-            h2 { (look.say("Your files", "您的文件")) }
-            ul .works { @for work in &works { li { (row(look, work)) } } }
         }
     })
 }
 
-fn row(look: &medveil_web::Look, work: &Work) -> Markup {
+fn drop_zone(look: &Look) -> Markup {
     html! {
-        a href={ "/data/" (work.id) } { bdi { (work.names.join(", ")) } }
-        span .note { (size(work.bytes)) }
-        form method="post" action={ "/data/" (work.id) "/remove" } {
-            button .quiet aria-label={ (look.say("Close", "关闭")) " " (work.names.join(", ")) } {
-                (look.say("Close", "关闭"))
+        form .drop method="post" action="/files" enctype="multipart/form-data" data-most=(MAX_BYTES)
+            data-busy=(look.say("Copying. Keep this tab open: ", "正在复制，请勿关闭此页："))
+            data-large=(look.say(
+                "This is more than 4 GB. Open it by path below.", "超过 4 GB，请在下方按路径打开。"
+            ))
+            data-empty=(look.say("The folder is empty.", "文件夹是空的。"))
+            data-failed=(look.say(
+                "Copying failed. Check that the files are readable and the desk is running.",
+                "复制失败。请确认文件可以读取且工作台仍在运行，然后重试。"
+            )) {
+            strong { (look.say("Drop files, a folder or a zip here", "拖入文件、文件夹或 zip")) }
+            small { (look.say(
+                "CSV, Excel, Parquet, FHIR, HL7 v2, DICOM and notes, up to 4 GB in total",
+                "支持 CSV、Excel、Parquet、FHIR、HL7 v2、DICOM 和病历文本，合计不超过 4 GB"
+            )) }
+            p .rows {
+                label .button {
+                    (look.say("Choose files", "选择文件"))
+                    input .unseen type="file" name="file" multiple;
+                }
+                label .button.quiet {
+                    (look.say("Choose a folder", "选择文件夹"))
+                    input .unseen type="file" name="file" webkitdirectory;
+                }
             }
+            noscript { button { (look.say("Upload", "上传")) } }
+            p .busy hidden {
+                progress aria-label=(look.say("Progress", "进度")) {} " "
+                button .quiet type="reset" { (look.say("Cancel", "取消")) }
+            }
+            p .told role="status" {}
         }
+    }
+}
+
+fn row(look: &Look, work: &Work) -> Markup {
+    let (page, tone, status) = status(look, work);
+    html! {
+        a href=(work.url(page)) { bdi { (work.title()) } }
+        span .note { (size(work.bytes)) }
+        (mark(tone, status))
+        form method="post" action=(work.url("/remove")) {
+            button .quiet { (look.say("Remove", "移除")) span .unseen { " " (work.title()) } }
+        }
+    }
+}
+
+/// The page on which a work continues, and its state.
+fn status(look: &Look, work: &Work) -> (&'static str, Tone, &'static str) {
+    let (run, has_plan) = (work.current_run(), work.draft().1.base.is_some());
+    let state = work.state();
+    let release = run.as_ref().and_then(|run| run.release.get()).map(Job::succeeded);
+    let publication = state.publication.as_ref().map(|it| it.job.succeeded());
+    let draft = look.say("Draft", "草稿");
+    let (page, succeeded, done) = match (release, publication) {
+        (Some(succeeded), _) => ("/release", succeeded, look.say("Release ready", "已生成")),
+        (_, Some(succeeded)) => ("/publish", succeeded, look.say("Published", "已登记")),
+        _ if has_plan => ("/plan", run.map_or(Some(true), |run| run.job.succeeded()), draft),
+        _ => ("", state.scan.as_ref().map_or(Some(true), |scan| scan.job.succeeded()), draft),
+    };
+    match succeeded {
+        None => (page, Tone::Waiting, look.say("Running", "处理中")),
+        Some(false) => (page, Tone::Bad, look.say("Needs attention", "需要处理")),
+        Some(true) => (page, Tone::Plain, done),
     }
 }
 
@@ -129,17 +151,25 @@ async fn receive(visitor: Visitor, mut form: Multipart) -> Result<Redirect, Fail
     while let Ok(Some(mut field)) = form.next_field().await {
         while let Ok(Some(_)) = field.chunk().await {}
     }
-    let (folder, names, bytes) = taken.map_err(|failed| visitor.failure(failed, None))?;
-    let inputs = names.iter().map(PathBuf::from).collect();
+    let (folder, paths, bytes) = taken.map_err(|failed| visitor.failure(failed, None))?;
+    let roots: BTreeSet<&str> = paths.iter().filter_map(|path| path.split('/').next()).collect();
+    let names: Vec<String> = roots.into_iter().map(str::to_owned).collect();
+    // Several folders may have files of the same name, so their parent is the input.
+    let inputs = if names.len() > 1 && paths.iter().any(|path| path.contains('/')) {
+        vec![folder.inputs()]
+    } else {
+        names.iter().map(PathBuf::from).collect()
+    };
     Ok(visitor.desk.begin(names, bytes, inputs, folder))
 }
 
 async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed> {
     let folder = Folder::new()?;
-    let (mut names, mut bytes) = (Vec::new(), 0);
+    let (mut names, mut taken, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
     while let Some(mut field) = form.next_field().await.map_err(Failed::new)? {
         let Some(name) = field.file_name().filter(|name| !name.is_empty()) else { continue };
-        let name = free_name(&plain_name(name), &names);
+        let name = free_name(&relative_path(name), &taken);
+        taken.insert(name.to_lowercase());
         let written = write(&mut field, &folder.inputs().join(&name), &mut bytes).await;
         if let Err(failed) = written {
             while let Ok(Some(_)) = field.chunk().await {}
@@ -154,10 +184,11 @@ async fn take(form: &mut Multipart) -> Result<(Folder, Vec<String>, u64), Failed
 }
 
 async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<(), Failed> {
+    tokio::fs::create_dir_all(path.parent().unwrap_or(path)).await?;
     let mut file = File::create_new(path).await?;
     while let Some(chunk) = field.chunk().await.map_err(Failed::new)? {
         *bytes += chunk.len() as u64;
-        if *bytes > MOST {
+        if *bytes > MAX_BYTES {
             return Err(Failed::coded(message!(
                 "desk.upload_too_large",
                 "the files are larger than the limit of 4 GB",
@@ -169,19 +200,23 @@ async fn write(field: &mut Field<'_>, path: &Path, bytes: &mut u64) -> Result<()
     Ok(file.flush().await?)
 }
 
-/// The name of a file without folders and without what no name of a file should have.
-fn plain_name(name: &str) -> String {
-    let name = name.rsplit(['/', '\\']).next().unwrap_or_default();
-    let name: String = name.chars().filter(|letter| !letter.is_control()).collect();
-    // A name that begins with `-` would be an option, one with `.` would be hidden.
-    let name = name.trim().trim_start_matches(['-', '.']);
-    if name.is_empty() { "table".to_owned() } else { name.to_owned() }
+/// The relative path of an uploaded file. It cannot leave the upload folder.
+fn relative_path(name: &str) -> String {
+    let name = name.rsplit('\\').next().unwrap_or_default();
+    let name = name.replace(|c: char| c.is_control() || cfg!(windows) && c == ':', "");
+    let parts = name.split('/').filter(|part| !part.trim_matches(['.', ' ']).is_empty());
+    let path = parts.collect::<Vec<_>>().join("/");
+    // An input that begins with `-` would be an option, and one with `.` would be hidden.
+    let path = path.trim_start_matches(['-', '.', ' ', '/']).trim_end();
+    if path.is_empty() { "table".to_owned() } else { path.to_owned() }
 }
 
-/// The name, or `name-2` if there is such a file already.
-fn free_name(name: &str, taken: &[String]) -> String {
-    let is_free = |name: &String| !taken.iter().any(|taken| taken.eq_ignore_ascii_case(name));
-    let (stem, ending) = name.split_once('.').unwrap_or((name, ""));
+/// The path, or `name-2` if it is taken. `taken` is in lower case.
+fn free_name(name: &str, taken: &BTreeSet<String>) -> String {
+    let is_free = |name: &String| !taken.contains(&name.to_lowercase());
+    let start = name.rfind('/').unwrap_or(0);
+    let dot = name[start..].find('.').map(|at| start + at);
+    let (stem, ending) = dot.map_or((name, ""), |at| (&name[..at], &name[at + 1..]));
     let numbered = (2..).map(|number| match ending {
         "" => format!("{stem}-{number}"),
         _ => format!("{stem}-{number}.{ending}"),
@@ -220,11 +255,11 @@ impl Desk {
         inputs: Vec<PathBuf>,
         folder: Folder,
     ) -> Redirect {
-        let id = self.works(|works| {
-            let id = works.last_key_value().map_or(1, |(last, _)| last + 1);
-            works.insert(id, Arc::new(Work::new(id, names, bytes, inputs, folder)));
-            id
-        });
+        let id = self.0.next_id.fetch_add(1, Ordering::Relaxed);
+        let key = self.0.options.home.clone().unwrap_or_else(|| place("")).join("medveil.key");
+        let state = Mutex::new(work::State::new(key));
+        let work = Arc::new(Work { id, names, bytes, inputs, folder, state });
+        self.works(|works| works.insert(id, work));
         Redirect::to(&format!("/data/{id}"))
     }
 }
@@ -245,15 +280,16 @@ mod tests {
 
     #[test]
     fn names_stay_in_their_folder() {
-        assert_eq!(plain_name("../../etc/passwd"), "passwd");
-        assert_eq!(plain_name("C:\\data\\门诊 2024.csv"), "门诊 2024.csv");
-        assert_eq!(plain_name("--out"), "out");
-        assert_eq!(plain_name(".."), "table");
+        assert_eq!(relative_path("../../etc/passwd"), "etc/passwd");
+        assert_eq!(relative_path("-/a/../._b.csv"), "a/._b.csv");
+        assert_eq!(relative_path("C:\\data\\门诊 2024.csv"), "门诊 2024.csv");
+        assert_eq!(relative_path("--out"), "out");
+        assert_eq!(relative_path(".."), "table");
     }
 
     #[test]
     fn a_second_file_of_a_name_is_numbered() {
-        let taken = ["a.csv.gz".to_owned()];
+        let taken = BTreeSet::from(["a.csv.gz".to_owned()]);
         assert_eq!(free_name("A.csv.gz", &taken), "A-2.csv.gz");
         assert_eq!(free_name("b.csv", &taken), "b.csv");
     }

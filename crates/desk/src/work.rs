@@ -1,40 +1,211 @@
-//! The files of a visitor, and what was decided about them.
+//! A set of input files, with the revisions of its draft and its jobs.
 
 use std::{
-    ffi::OsString,
-    fs, io,
-    path::PathBuf,
+    collections::BTreeMap,
+    fs,
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    io,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use medveil_deid::code::calendar::Order;
-use medveil_deid::table::{Encoding, Hints};
-use medveil_errors::message;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use medveil_words::Language;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{
+use crate::{
     backend::{Backend, Input},
+    corrections::Corrections,
+    draft::Draft,
+    figures::Totals,
+    files::files_under,
+    images::ImageChoice,
     job::Job,
     publication::Publication,
-    release::{Basis, Release},
+    reading::Reading,
+    run::{Run, Setup},
+    scan::Scan,
     tools::Failed,
 };
-use crate::plan::{
-    Plan,
-    trial::{Rows, Trial},
-};
 
-/// A piece of work: some files, on their way to a release. Its folder goes with it.
+/// Files on their way to a release. Dropping it removes its private folder.
 pub(super) struct Work {
     pub(super) id: u64,
-    /// The files or the folder, as people know them.
+    /// The uploaded files and folders, for display.
     pub(super) names: Vec<String>,
     pub(super) bytes: u64,
-    /// The paths that are passed to commands.
+    /// Absolute, or relative to the folder's inputs.
     pub(super) inputs: Vec<PathBuf>,
-    folder: Folder,
-    choices: Mutex<Choices>,
+    pub(super) folder: Folder,
+    pub(super) state: Mutex<State>,
+}
+
+#[derive(Default)]
+pub(super) struct State {
+    draft: Arc<Draft>,
+    /// The earlier drafts. A revision is an index here, and the latest is the length.
+    history: Vec<Arc<Draft>>,
+    pub(super) scan: Option<Scanning>,
+    pub(super) run: Option<Arc<Run>>,
+    totals: Option<Totals>,
+    /// The images that review pages have shown, by id.
+    pub(super) shown_images: BTreeMap<String, ImageChoice>,
+    pub(super) publication: Option<Arc<Publication>>,
+}
+
+pub(super) struct Scanning {
+    basis: (Reading, Corrections, u64),
+    pub(super) job: Arc<Job<Scan>>,
+}
+
+impl State {
+    pub(super) fn new(key: PathBuf) -> Self {
+        Self { draft: Arc::new(Draft { key, ..Draft::default() }), ..Self::default() }
+    }
+
+    fn discard_run(&mut self) {
+        let output = self.run.take().and_then(|run| run.job.peek()?.ok());
+        self.totals = output.map(|output| output.figures.totals()).or(self.totals);
+    }
+}
+
+impl Work {
+    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn title(&self) -> String {
+        match &self.names[..] {
+            [first, second, _, _, ..] => format!("{first}, {second} (+{})", self.names.len() - 2),
+            names => names.join(", "),
+        }
+    }
+
+    pub(super) fn url(&self, page: &str) -> String {
+        format!("/data/{}{page}", self.id)
+    }
+
+    pub(super) fn redirect(&self, page: &str) -> Response {
+        Redirect::to(&self.url(page)).into_response()
+    }
+
+    /// The latest revision and its draft.
+    pub(super) fn draft(&self) -> (usize, Arc<Draft>) {
+        let state = self.state();
+        (state.history.len(), Arc::clone(&state.draft))
+    }
+
+    pub(super) fn previous_corrections(&self) -> Option<Corrections> {
+        let state = self.state();
+        let mut earlier = state.history.iter().map(|draft| &draft.corrections);
+        earlier.rfind(|corrections| **corrections != state.draft.corrections).cloned()
+    }
+
+    /// Applies an edit of `revision`, by default the latest. Returns false, and changes nothing, if
+    /// it conflicts with a later edit that it may not `overwrite`.
+    pub(super) fn edit(
+        &self,
+        revision: Option<usize>,
+        overwrite: bool,
+        edit: impl FnOnce(&mut Draft),
+    ) -> bool {
+        let mut state = self.state();
+        let old = revision.and_then(|at| state.history.get(at)).unwrap_or(&state.draft);
+        let (mut new, mut merged) = (Draft::clone(old), Draft::clone(&state.draft));
+        edit(&mut new);
+        if merged.merge(old, &new) && !overwrite {
+            return false;
+        }
+        if merged != *state.draft {
+            let replaced = std::mem::replace(&mut state.draft, Arc::new(merged));
+            state.history.push(replaced);
+            // INVARIANT: a run always belongs to the latest draft.
+            state.discard_run();
+        }
+        true
+    }
+
+    pub(super) fn input(&self, reading: &Reading) -> Input {
+        Input {
+            owner: self.folder.clone(),
+            base: self.folder.inputs(),
+            paths: self.inputs.clone(),
+            reading: reading.clone(),
+            progress: Arc::default(),
+        }
+    }
+
+    /// The scan for the latest draft, which starts if necessary.
+    pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Scan>> {
+        let (stamp, mut state) = (self.stamp(), self.state());
+        let basis = (state.draft.reading.clone(), state.draft.corrections.clone(), stamp);
+        state.scan.take_if(|scan| scan.basis != basis);
+        let scan = state.scan.get_or_insert_with(|| {
+            let (backend, input, schema) =
+                (backend.clone(), self.input(&basis.0), basis.1.schema());
+            let progress = Arc::clone(&input.progress);
+            let job = Job::tracked(progress, async move { backend.scan(input, schema).await });
+            Scanning { basis, job: Arc::new(job) }
+        });
+        Arc::clone(&scan.job)
+    }
+
+    /// The size that progress is measured against.
+    pub(super) fn unpacked_bytes(&self) -> u64 {
+        let scan = self.state().scan.as_ref().and_then(|scan| scan.job.peek()?.ok());
+        scan.map_or(self.bytes, |scan| scan.bytes())
+    }
+
+    /// The run for the latest draft, unless an input file has changed since it began.
+    pub(super) fn current_run(&self) -> Option<Arc<Run>> {
+        let stamp = self.stamp();
+        self.state().run.clone().filter(|run| run.scope.stamp == stamp)
+    }
+
+    /// The current run, which starts if necessary. `None` before a purpose is chosen.
+    pub(super) fn run(
+        &self,
+        backend: &Backend,
+        language: Language,
+    ) -> Result<Option<Arc<Run>>, Failed> {
+        let (stamp, mut state) = (self.stamp(), self.state());
+        if state.run.as_ref().is_none_or(|run| run.scope.stamp != stamp) {
+            state.discard_run();
+            let (revision, draft) = (state.history.len(), Arc::clone(&state.draft));
+            let Some(plan) = draft.plan()? else { return Ok(None) };
+            let (input, previous) = (self.input(&draft.reading), state.totals);
+            let setup = Setup { revision, draft, plan, input, stamp, language, previous };
+            state.run = Some(Arc::new(Run::start(backend, setup)?));
+        }
+        Ok(state.run.clone())
+    }
+
+    /// Cancels the running jobs. The draft and finished results stay.
+    pub(super) fn stop(&self) {
+        let mut state = self.state();
+        state.scan.take_if(|scan| scan.job.peek().is_none());
+        state.run.take_if(|run| run.is_busy());
+        if let Some(publication) = &state.publication {
+            publication.job.cancel();
+        }
+    }
+
+    /// A hash of the names, sizes and times of the files that are read in place.
+    fn stamp(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        let paths = self.inputs.iter().filter(|path| path.is_absolute());
+        for path in
+            paths.flat_map(|it| if it.is_dir() { files_under(it) } else { vec![it.clone()] })
+        {
+            // A run may create its key and code table beside the data.
+            if path.extension().is_none_or(|end| end != "key" && end != "codes") {
+                (path.metadata().ok().map(|it| (it.len(), it.modified().ok())), path)
+                    .hash(&mut hasher);
+            }
+        }
+        hasher.finish()
+    }
 }
 
 /// A folder that only this user can read, and that is removed when nobody needs it.
@@ -49,20 +220,14 @@ pub(crate) const PRIVATE: &str = "medveil-desk-";
 
 impl Folder {
     pub(super) fn new() -> io::Result<Self> {
-        let mut builder = tempfile::Builder::new();
-        builder.prefix(PRIVATE);
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::PermissionsExt as _;
-            builder.permissions(fs::Permissions::from_mode(0o700));
-        }
-        let folder = Self { directory: Arc::new(builder.tempdir()?), release: Arc::default() };
+        let directory = Arc::new(private_folder(PRIVATE, &std::env::temp_dir())?);
+        let folder = Self { directory, release: Arc::default() };
         fs::create_dir(folder.inputs())?;
         fs::create_dir(folder.aside())?;
         Ok(folder)
     }
 
-    /// Waits until no other release is being written here.
+    /// Waits until no other run reads these inputs.
     pub(super) fn lock(&self) -> MutexGuard<'_, ()> {
         self.release.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -78,130 +243,15 @@ impl Folder {
     }
 }
 
-/// A table, by its number, and the text of the plan that was tried on it.
-pub(super) type Tried = (usize, String);
-
-/// The visitor's choices, and their results.
-#[derive(Default)]
-pub(super) struct Choices {
-    pub(super) reading: Reading,
-    /// The output of `scan`.
-    pub(super) scan: Option<Arc<Job<Value>>>,
-    pub(super) plan: Option<Plan>,
-    /// The first rows of a table, by the table's number.
-    pub(super) rows: Option<(usize, Arc<Job<Rows>>)>,
-    /// The plan on these rows, by the plan's text.
-    pub(super) trial: Option<(Tried, Arc<Job<Trial>>)>,
-    pub(super) release: Option<(Basis, Arc<Job<Release>>)>,
-    pub(super) publication: Option<Arc<Publication>>,
-}
-
-impl Work {
-    pub(super) fn new(
-        id: u64,
-        names: Vec<String>,
-        bytes: u64,
-        inputs: Vec<PathBuf>,
-        folder: Folder,
-    ) -> Self {
-        Self { id, names, bytes, inputs, folder, choices: Mutex::default() }
+/// A temporary folder that only this user can read.
+pub(super) fn private_folder(prefix: &str, parent: &Path) -> io::Result<TempDir> {
+    let mut builder = tempfile::Builder::new();
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt as _;
+        builder.permissions(fs::Permissions::from_mode(0o700));
     }
-
-    pub(super) fn folder(&self) -> &Folder {
-        &self.folder
-    }
-
-    pub(super) fn input(&self, reading: &Reading) -> Input {
-        Input {
-            owner: self.folder.clone(),
-            base: self.folder.inputs(),
-            paths: self.inputs.clone(),
-            reading: reading.clone(),
-        }
-    }
-
-    /// Reads or changes what was decided.
-    pub(super) fn choices<T>(&self, change: impl FnOnce(&mut Choices) -> T) -> T {
-        change(&mut self.choices.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// The job that reads what is in the files. It begins with the first call.
-    pub(super) fn scan(&self, backend: &Backend) -> Arc<Job<Value>> {
-        self.choices(|choices| {
-            let (backend, input) = (backend.clone(), self.input(&choices.reading));
-            let start = || Arc::new(Job::start(async move { backend.scan(input).await }));
-            Arc::clone(choices.scan.get_or_insert_with(start))
-        })
-    }
-
-    /// Ends all jobs and forgets what they found.
-    pub(super) fn stop(&self) {
-        self.choices(|choices| {
-            let Choices { reading, plan, .. } = std::mem::take(choices);
-            *choices = Choices { reading, plan, ..Choices::default() };
-        });
-    }
-}
-
-/// How text files are read, where the person knows better than the program.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Reading {
-    pub(super) encoding: String,
-    pub(super) skip_rows: String,
-    pub(super) no_header: bool,
-    pub(super) date_order: String,
-}
-
-impl Reading {
-    pub(super) fn hints(&self) -> Result<Hints, Failed> {
-        let invalid = |value: &str| {
-            Failed::coded(message!(
-                "usage.invalid",
-                "invalid setting `{value}`",
-                "设置 `{value}` 无效"
-            ))
-        };
-        let encoding = match self.encoding.as_str() {
-            "" => None,
-            name => Some(Encoding::from_label(name).ok_or_else(|| invalid(name))?),
-        };
-        let skip_rows = match self.skip_rows.as_str() {
-            "" => None,
-            rows => Some(rows.parse().map_err(|_| invalid(rows))?),
-        };
-        let dates = match self.date_order.as_str() {
-            "" => Order::Undeclared,
-            "day-first" => Order::DayFirst,
-            "month-first" => Order::MonthFirst,
-            "year-first" => Order::YearFirst,
-            other => return Err(invalid(other)),
-        };
-        Ok(Hints {
-            encoding,
-            skip_rows,
-            dates,
-            header: self.no_header.then_some(false),
-            ..Hints::default()
-        })
-    }
-
-    /// The arguments for a command that reads the files.
-    pub(super) fn arguments(&self) -> Vec<OsString> {
-        let mut arguments = Vec::new();
-        let named = [
-            ("--encoding", &self.encoding),
-            ("--skip-rows", &self.skip_rows),
-            ("--date-order", &self.date_order),
-        ];
-        for (name, value) in named.into_iter().filter(|(_, value)| !value.is_empty()) {
-            // With `=`, a value that begins with `-` is no option.
-            arguments.push(format!("{name}={value}").into());
-        }
-        if self.no_header {
-            arguments.push("--no-header".into());
-        }
-        arguments
-    }
+    builder.prefix(prefix).tempdir_in(parent)
 }
 
 /// Reads what a command has printed.
@@ -215,18 +265,12 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn only_the_user_can_read_the_folder_and_it_goes_with_the_work() {
+    fn the_folder_is_private_and_temporary() {
         use std::os::unix::fs::PermissionsExt as _;
         let folder = Folder::new().unwrap();
         let path = folder.directory.path().to_owned();
         assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o700);
-        drop(Work::new(1, Vec::new(), 0, Vec::new(), folder));
+        drop(folder);
         assert!(!path.exists());
-    }
-
-    #[test]
-    fn settings_cannot_become_options() {
-        let reading = Reading { encoding: "--out".to_owned(), ..Reading::default() };
-        assert_eq!(reading.arguments(), [OsString::from("--encoding=--out")]);
     }
 }

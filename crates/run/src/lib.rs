@@ -43,6 +43,7 @@ mod recoding;
 mod records;
 mod residual;
 mod review;
+mod rows;
 mod scan;
 mod schema;
 mod setup;

@@ -1,62 +1,100 @@
 // @ts-check
-// Tries the plan again whenever a column changes. The form would do the same, with a click more.
+// Saves each change of a plan and refreshes its preview. Without scripts, a button does the same.
 
-/** @param {HTMLFormElement} form the plan */
-function follow(form) {
-  const told = form.querySelector("[role=status]");
-  const say = (/** @type {string | undefined} */ text) => told && (told.textContent = text ?? "");
-  /** @type {AbortController | undefined} */
-  let running;
+const SETTINGS = ".columns .what, .columns .how, [data-setting], #plan > [name=revision]";
+const RESULTS = "#outcome, .columns .then, [data-result]";
 
-  async function attempt() {
-    running?.abort();
-    const mine = (running = new AbortController());
-    say(form.dataset.busy);
-    form.setAttribute("aria-busy", "true");
-    const body = new URLSearchParams();
-    for (const [name, value] of new FormData(form)) body.append(name, String(value));
-    const answer = await fetch(form.action, { method: "POST", body, signal: mine.signal });
-    const page = new DOMParser().parseFromString(await answer.text(), "text/html");
-    // Text that the visitor types meanwhile belongs to the next attempt.
-    if (mine.signal.aborted) return;
-    const made = page.getElementById(form.id);
-    if (!made) return form.submit();
-    replace(made);
-    say(form.dataset.done);
-    form.removeAttribute("aria-busy");
-  }
+const form = /** @type {HTMLFormElement | null} */ (document.querySelector("form#plan"));
+/** @type {Set<Element>} Parts with input that has not been sent. They are never replaced. */
+const edited = new Set();
+/** Requests run in turn, so that each carries the revision that the previous one saved. */
+let queue = Promise.resolve();
+let unsaved = 0;
 
-  /**
-   * Puts the new parts into the page, and keeps the place of the keyboard and open details.
-   * @param {HTMLElement} made
-   */
-  function replace(made) {
-    const focus = document.activeElement?.id;
-    const outcome = made.querySelector("#outcome");
-    if (outcome) form.querySelector("#outcome")?.replaceWith(outcome);
-    const old = form.querySelectorAll(".columns > li");
-    made.querySelectorAll(".columns > li").forEach((item, at) => {
-      const details = old[at]?.querySelector("details");
-      if (details?.open) item.querySelector("details")?.setAttribute("open", "");
-      old[at]?.replaceWith(item);
-    });
-    const text = document.querySelector("textarea.code");
-    const next = made.ownerDocument.querySelector("textarea.code");
-    if (text instanceof HTMLTextAreaElement && next) text.value = next.textContent ?? "";
-    if (focus) document.getElementById(focus)?.focus({ preventScroll: true });
-  }
-
-  form.addEventListener("change", (event) => {
-    // A column with an empty setting cannot be tried yet.
-    const column = event.target instanceof HTMLInputElement ? event.target.closest("li") : null;
-    const needed = column?.querySelectorAll("input[aria-required]") ?? [];
-    if ([...needed].some((field) => field instanceof HTMLInputElement && !field.value)) return;
-    attempt().catch((error) => {
-      if (error instanceof DOMException && error.name === "AbortError") return;
-      form.submit();
-    });
-  });
+/** @param {Response} response */
+async function parse(response) {
+  return new DOMParser().parseFromString(await response.text(), "text/html");
 }
 
-const form = document.getElementById("plan");
-if (form instanceof HTMLFormElement) follow(form);
+/**
+ * Replaces the parts that differ, keeping the focus and open details.
+ * @param {Document} page
+ * @param {string} selector
+ */
+function refresh(page, selector) {
+  const focus = document.activeElement?.id;
+  const old = document.querySelectorAll(selector);
+  page.querySelectorAll(selector).forEach((part, at) => {
+    const current = old[at];
+    if (!current || edited.has(current)) return;
+    if (current.querySelector(".more[open]")) part.querySelector(".more")?.setAttribute("open", "");
+    if (!current.isEqualNode(part)) current.replaceWith(part);
+  });
+  if (focus) document.getElementById(focus)?.focus({ preventScroll: true });
+}
+
+const isPending = () => document.querySelector("[data-pending]") !== null;
+
+function showStatus() {
+  if (!form) return;
+  form.ariaBusy = unsaved > 0 ? "true" : null;
+  const text = unsaved > 0 ? form.dataset.busy : isPending() ? "" : form.dataset.done;
+  form.querySelector(".told")?.replaceChildren(text ?? "");
+}
+
+/** @param {HTMLFormElement} form */
+async function save(form) {
+  const body = new URLSearchParams();
+  for (const [name, value] of new FormData(form)) body.append(name, String(value));
+  for (const part of edited) if (form.contains(part)) edited.delete(part);
+  const page = await parse(await fetch(form.action, { method: "POST", body }));
+  if (!page.getElementById(form.id)) throw new Error("not saved");
+  refresh(page, `${SETTINGS}, ${RESULTS}`);
+}
+
+async function poll() {
+  if (!isPending() || unsaved > 0) return;
+  refresh(await parse(await fetch(location.href)), RESULTS);
+  showStatus();
+}
+
+/** Polls until the page is closed. A failed request is simply repeated. */
+function keepPolling() {
+  queue = queue.then(poll).catch(() => {});
+  queue.then(() => setTimeout(keepPolling, 500));
+}
+
+document.addEventListener("input", ({ target }) => {
+  const part = target instanceof Element && target.closest(SETTINGS);
+  if (part) edited.add(part);
+});
+
+form?.addEventListener("change", ({ target }) => {
+  const column = target instanceof HTMLInputElement ? target.closest("li") : null;
+  const required = [...(column?.querySelectorAll("input[aria-required]") ?? [])];
+  if (required.some((field) => field instanceof HTMLInputElement && !field.value)) return;
+  if (!form.reportValidity()) return;
+  unsaved += 1;
+  showStatus();
+  queue = queue.then(async () => {
+    // A plain submission shows the conflict or the error as a page.
+    await save(form).catch(() => new Promise(() => form.submit()));
+    unsaved -= 1;
+    showStatus();
+  });
+});
+
+// Leaving the page waits for the changes that are still being saved.
+document.addEventListener("click", (event) => {
+  const control = event.target instanceof Element && event.target.closest("a, button");
+  if (unsaved === 0 || !(control instanceof HTMLElement)) return;
+  event.preventDefault();
+  if (control.id !== "update") queue.then(() => control.click());
+});
+
+// A page that was left in the middle of saving is out of date.
+addEventListener("pageshow", ({ persisted }) => {
+  if (persisted && unsaved > 0) location.reload();
+});
+
+keepPolling();

@@ -1,9 +1,10 @@
 //! `medveil desk`.
 
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
-use medveil_desk::{serve_in_process, tools::Program};
+use medveil_desk::{Options, serve_in_process, tools::Program};
 
 use crate::args::DeskArgs;
 use crate::console::Console;
@@ -26,8 +27,56 @@ pub fn run(args: &DeskArgs, console: &Console) -> Result<(), Failure> {
         }
     };
     let port = args.port.unwrap_or(0);
-    serve_in_process(port, Arc::new(Program::new(program)), ready)
+    serve_in_process(port, Arc::new(Program::new(program)), options(args, console)?, ready)
         .map_err(|error| Failure::unusable(format!("127.0.0.1:{port}: {error}")))
+}
+
+fn options(args: &DeskArgs, console: &Console) -> Result<Options, Failure> {
+    // The desk runs commands in other folders.
+    let absolute = |path: Option<&PathBuf>| {
+        path.map(std::path::absolute).transpose().map_err(Failure::unusable)
+    };
+    let account = std::env::var_os("MEDVEIL_ACCOUNT").map(PathBuf::from);
+    let mut options = Options::default();
+    options.home = absolute(args.home.as_ref())?;
+    options.account = absolute(args.account.as_ref().or(account.as_ref()))?;
+    options.node.clone_from(&args.node);
+    options.home.iter().try_for_each(std::fs::create_dir_all).map_err(Failure::unusable)?;
+    match absolute(args.dir.as_ref())? {
+        Some(dir) => with_node(options, dir, console),
+        None => Ok(options),
+    }
+}
+
+/// Completes the options from a node's folder.
+#[cfg(feature = "node")]
+fn with_node(mut options: Options, dir: PathBuf, console: &Console) -> Result<Options, Failure> {
+    let folder = medveil_node::Folder::new(&dir);
+    let settings = folder.settings().map_err(|it| crate::node_failure::refused(&it, console))?;
+    let mut address = settings.http;
+    if address.ip().is_unspecified() {
+        address.set_ip(std::net::Ipv4Addr::LOCALHOST.into());
+    }
+    let scheme = if settings.tls.is_some() { "https" } else { "http" };
+    options.node.get_or_insert_with(|| format!("{scheme}://{address}"));
+    if !options.account.get_or_insert_with(|| folder.administrator_key_file()).is_file() {
+        return Err(Failure::unusable(console.text(
+            "publishing needs an account: pass its key file to --account",
+            "登记数据集需要账户：请用 --account 指定其密钥文件",
+        )));
+    }
+    options.node_folder = Some(dir);
+    Ok(options)
+}
+
+#[cfg(not(feature = "node"))]
+fn with_node(_: Options, _: PathBuf, console: &Console) -> Result<Options, Failure> {
+    Err(Failure::unusable(
+        console.text(
+            "--dir needs a build with the `node` feature",
+            "--dir 需要启用 `node` 特性的版本",
+        ),
+    ))
 }
 
 /// Opens an address in the browser of this user.

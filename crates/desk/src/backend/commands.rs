@@ -3,42 +3,53 @@
 use std::ffi::OsString;
 use std::path::Path;
 
+use medveil_clinical::dataset::discover;
+use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
 
-use super::{Deid, Input, REFUSED_REPORT, STEWARD_REPORT};
-use crate::sample::words;
+use super::{Deid, Input, REFUSED_REPORT, STEWARD_REPORT, library::spawn};
 use crate::tools::{Failed, Tools};
-use crate::work::json;
+use crate::{run::Output, sample::words, scan::Scan, work::json};
 
-pub(super) async fn scan(tools: &dyn Tools, input: Input) -> Result<Value, Failed> {
-    run(tools, words(&["scan", "--json"]), input).await
+pub(super) async fn scan(tools: &dyn Tools, input: Input, schema: &Schema) -> Result<Scan, Failed> {
+    let mut arguments = words(&["scan", "--json"]);
+    if !schema.tables().is_empty() {
+        let path = input.owner.aside().join("schema.toml");
+        tokio::fs::write(&path, schema.to_toml()).await?;
+        arguments.extend(["--schema".into(), path.into()]);
+    }
+    let paths = input.resolved();
+    let mut scan = Scan::from_json(&run(tools, arguments, input).await?);
+    // Here the sources only serve sample rows, which the pages can do without.
+    let found = spawn(move |_| Ok(discover(&paths).unwrap_or_default().files)).await?;
+    let tables = scan.tables.iter();
+    scan.sources =
+        tables.map_while(|table| found.iter().find(|it| it.name == table.path).cloned()).collect();
+    Ok(scan)
 }
 
 pub(super) async fn deidentify(
     tools: &dyn Tools,
     input: Input,
     deid: Deid,
-) -> Result<Value, Failed> {
-    let language = if deid.reports == Some(Language::Zh) { "zh" } else { "en" };
+) -> Result<Output, Failed> {
+    let language = if deid.language == Language::Zh { "zh" } else { "en" };
     let mut arguments = words(&["deid", "--json", "--overwrite", "--lang", language]);
-    let report = |name| deid.reports.map(|_| deid.out.with_file_name(name));
-    let paths = [
-        ("--steward-report", report(STEWARD_REPORT)),
-        ("--refused-report", report(REFUSED_REPORT)),
-        ("--plan", Some(deid.plan)),
-        ("--out", Some(deid.out)),
-        ("--key", deid.key),
-        ("--schema", deid.schema),
+    let mut paths = vec![
+        ("--steward-report", deid.path(STEWARD_REPORT)),
+        ("--refused-report", deid.path(REFUSED_REPORT)),
+        ("--out", deid.path("release")),
+        ("--key", deid.key.clone()),
     ];
-    let earlier = deid.earlier.into_iter().map(|folder| ("--earlier", Some(folder)));
-    for (name, path) in paths.into_iter().chain(earlier) {
-        if let Some(path) = path {
-            arguments.extend([name.into(), path.into()]);
-        }
+    paths.extend(Deid::FILES.into_iter().filter_map(|file| Some((file.0, deid.setting(file)?))));
+    paths.extend(deid.earlier.iter().map(|folder| ("--earlier", folder.clone())));
+    for (name, path) in paths {
+        arguments.extend([name.into(), path.into()]);
     }
-    arguments.extend(deid.study.map(|study| format!("--study={study}").into()));
-    run(tools, arguments, input).await
+    arguments.push(format!("--study={}", deid.study).into());
+    let figures = serde_json::from_value(run(tools, arguments, input).await?);
+    Ok(Output { figures: figures.map_err(Failed::new)?, ..Output::default() })
 }
 
 pub(super) async fn verify(tools: &dyn Tools, folder: &Path) -> Result<Value, Failed> {
@@ -60,8 +71,6 @@ async fn run(
     mut arguments: Vec<OsString>,
     input: Input,
 ) -> Result<Value, Failed> {
-    arguments.extend(input.reading.arguments());
-    arguments.push("--".into());
-    arguments.extend(input.paths.iter().map(Into::into));
+    arguments.extend(input.arguments());
     json(&tools.run(&input.base, arguments).await?)
 }

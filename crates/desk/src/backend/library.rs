@@ -5,13 +5,14 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::num::NonZeroUsize;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use medveil_clinical::dataset::{self, DatasetError, Run, RunOptions};
+use medveil_clinical::dataset::{self, DatasetError, Released, Run, RunOptions};
 use medveil_clinical::fhir::FhirExecutor;
 use medveil_clinical::{dicom, hl7};
 use medveil_deid::codes::CodeTable;
+use medveil_deid::decisions::Decisions;
 use medveil_deid::detect::Options;
 use medveil_deid::plan::Plan;
 use medveil_deid::report::{Document, Report};
@@ -19,12 +20,11 @@ use medveil_deid::study::{MasterKey, Study};
 use medveil_deid::table::{Hints, Job};
 use medveil_errors::Coded;
 use medveil_schema::Schema;
-use medveil_words::Language;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
-use super::{Deid, Input, REFUSED_REPORT, STEWARD_REPORT};
-use crate::tools::Failed;
+use super::{Deid, Input, REFUSED_REPORT, SETTINGS, STEWARD_REPORT};
+use crate::{figures::Figures, phrases::Tally, run::Output, scan::Scan, tools::Failed};
 
 /// Cancels a run when its caller stops waiting.
 #[derive(Default)]
@@ -37,7 +37,7 @@ impl Drop for CancelOnDrop {
 }
 
 /// Runs an operation on a blocking thread. Dropping the future cancels it.
-pub(super) async fn spawn<T: Send + 'static>(
+pub(crate) async fn spawn<T: Send + 'static>(
     operation: impl FnOnce(&AtomicBool) -> Result<T, Failed> + Send + 'static,
 ) -> Result<T, Failed> {
     let guard = CancelOnDrop::default();
@@ -48,41 +48,48 @@ pub(super) async fn spawn<T: Send + 'static>(
         .map_err(|_| Failed::stopped())?
 }
 
-pub(super) fn scan(input: &Input, cancelled: &AtomicBool) -> Result<Value, Failed> {
-    let job = job(input.reading.hints()?, cancelled);
-    let scan =
-        dataset::scan_extract(&input.resolved(), &Schema::default(), Options::default(), &job)
-            .map_err(|error| input.failure(&error))?;
+pub(super) fn scan(
+    input: &Input,
+    declared: &Schema,
+    cancelled: &AtomicBool,
+) -> Result<Scan, Failed> {
+    let progress = |bytes| _ = input.progress.fetch_add(bytes, Ordering::Relaxed);
+    let job = Job { progress: &progress, ..job(input.reading.hints()?, cancelled) };
+    let scan = dataset::scan_extract(&input.resolved(), declared, Options::default(), &job)
+        .map_err(|error| input.failure(&error))?;
     let (tables, kinds) = (scan.schema.tables(), &scan.detected_kinds);
-    Ok(json!({ "files": scan.files, "schema": tables, "detected_kinds": kinds }))
+    let described = json!({ "files": scan.files, "schema": tables, "detected_kinds": kinds });
+    Ok(Scan {
+        skipped: scan.inputs.skipped,
+        unreadable: scan.inputs.unreadable.into_iter().collect(),
+        joins: scan.joins,
+        sources: scan.inputs.sources,
+        ..Scan::from_json(&described)
+    })
 }
 
 pub(super) fn deidentify(
     input: &Input,
-    deid: Deid,
+    deid: &Deid,
     cancelled: &AtomicBool,
-) -> Result<Value, Failed> {
-    // A cancelled release may still be ending, and must not replace its successor.
-    let _turn = deid.reports.map(|_| input.owner.lock());
-    let job = job(input.reading.hints()?, cancelled);
-    job.check().map_err(|_| Failed::stopped())?;
-    let schema = deid.schema.map(fs::read_to_string).transpose()?;
-    let mut options = RunOptions::default();
-    options.schema = schema.as_deref().map(Schema::from_toml).transpose().map_err(Failed::coded)?;
-    options.plan_folder = deid.plan.parent().map(Path::to_owned);
-    (options.key, options.study, options.earlier) = (deid.key, deid.study, deid.earlier);
-    let run = Run::new(read_plan(&deid.plan)?, options).map_err(Failed::coded)?;
-    let paths = input.resolved();
-    let request =
-        run.request(&paths, deid.reports.unwrap_or(Language::En)).map_err(Failed::coded)?;
-    let write_report = |name: &str, report: &Report| {
-        let Some(language) = deid.reports else { return Ok(()) };
-        fs::write(
-            deid.out.with_file_name(name),
-            Document::new(report, request.study).to_html(language),
-        )
+) -> Result<Output, Failed> {
+    // A cancelled run may still hold its memory and the key's code table.
+    let _turn = input.owner.lock();
+    let (decisions, tally) = (Arc::new(Decisions::new(true)), Mutex::new(Tally::default()));
+    let progress = |bytes| {
+        input.progress.fetch_add(bytes, Ordering::Relaxed);
+        tally.lock().unwrap_or_else(PoisonError::into_inner).drain(&decisions);
     };
-    let outcome = dataset::deidentify(&request, &deid.out, true, &job);
+    let job = Job { progress: &progress, ..job(input.reading.hints()?, cancelled) };
+    job.check().map_err(|_| Failed::stopped())?;
+    input.progress.store(0, Ordering::Relaxed);
+    let (run, paths) = (set_up(deid, &decisions)?, input.resolved());
+    let request = run.request(&paths, deid.language).map_err(Failed::coded)?;
+    let write_report = |name: &str, report: &Report| {
+        let document = Document::new(report, request.study);
+        fs::write(deid.path(name), document.to_html(deid.language)).map(|()| document)
+    };
+    let outcome = dataset::deidentify(&request, &deid.path("release"), true, &job);
     // A report explains a breach of the privacy models, but not an identifier that was left over.
     if let Err(DatasetError::Refused { report, .. }) = &outcome
         && (!report.reasons.is_empty() || report.files.iter().any(|file| !file.reasons.is_empty()))
@@ -90,14 +97,43 @@ pub(super) fn deidentify(
         write_report(REFUSED_REPORT, report)?;
     }
     let released = outcome.map_err(|error| input.failure(&error))?;
-    write_report(STEWARD_REPORT, &released.report)?;
-    let (figures, files) = (released.figures, released.report.files.iter());
+    let figures = figures(&released, &write_report(STEWARD_REPORT, &released.report)?)?;
+    let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
+    let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+    tally.drain(&decisions);
+    Ok(Output {
+        removals: tally.most_frequent(&figures.files),
+        figures,
+        images: pending.images.into_iter().map(Arc::new).collect(),
+        omitted_images: pending.omitted,
+    })
+}
+
+fn set_up(deid: &Deid, decisions: &Arc<Decisions>) -> Result<Run, Failed> {
+    let mut plan = read_plan(&deid.path(SETTINGS).join(Deid::PLAN.1))?;
+    if let Some(path) = deid.setting(Deid::IMAGES) {
+        plan = plan.with_image_decisions(&fs::read(path)?).map_err(Failed::coded)?;
+    }
+    let schema = deid.setting(Deid::SCHEMA).map(fs::read_to_string).transpose()?;
+    let mut options = RunOptions::default();
+    options.schema = schema.as_deref().map(Schema::from_toml).transpose().map_err(Failed::coded)?;
+    (options.plan_folder, options.known) = (Some(deid.path(SETTINGS)), deid.setting(Deid::KNOWN));
+    (options.key, options.study) = (Some(deid.key.clone()), Some(deid.study.clone()));
+    (options.decisions, options.review_images) = (Some(Arc::clone(decisions)), true);
+    options.earlier.clone_from(&deid.earlier);
+    Run::new(plan, options).map_err(Failed::coded)
+}
+
+fn figures(released: &Released, document: &Document) -> Result<Figures, Failed> {
+    let (figures, files) = (&released.figures, released.report.files.iter());
     let review: BTreeMap<_, _> = files.map(|file| (&file.path, &file.warnings)).collect();
-    let notes: BTreeMap<_, _> = released.notes.into_iter().collect();
-    Ok(json!({
+    let notes: BTreeMap<_, _> = released.notes.iter().cloned().collect();
+    let described = json!({
         "files": figures.files, "risk": figures.risk, "utility": figures.utility,
-        "notes": notes, "review": review,
-    }))
+        "linked": released.receipt.linked, "lost_columns": document.lost_columns,
+        "notes": notes, "review": review, "skipped": released.skipped,
+    });
+    serde_json::from_value(described).map_err(Failed::new)
 }
 
 pub(super) fn verify(receipt: &Path, cancelled: &AtomicBool) -> Result<Value, Failed> {
@@ -134,7 +170,7 @@ fn read_plan(file: &Path) -> Result<Plan, Failed> {
     Plan::read(&fs::read(file)?).map_err(Failed::coded)
 }
 
-fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
+pub(crate) fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
     Job {
         threads: std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
         memory: 128_000_000,
@@ -146,7 +182,7 @@ fn job(hints: Hints, cancelled: &AtomicBool) -> Job<'_> {
 }
 
 impl Input {
-    fn resolved(&self) -> Vec<PathBuf> {
+    pub(super) fn resolved(&self) -> Vec<PathBuf> {
         self.paths.iter().map(|path| self.base.join(path)).collect()
     }
 

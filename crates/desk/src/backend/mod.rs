@@ -1,18 +1,20 @@
-//! The operations behind the pages. Their results have the form of the commands' `--json` output.
+//! The operations behind the pages.
 
 mod commands;
-mod library;
+pub(crate) mod library;
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, atomic::AtomicU64};
+use std::{ffi::OsString, fs, io};
 
 use medveil_errors::Coded;
+use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;
 
 pub(crate) use self::library::CancelOnDrop;
 use crate::tools::{Failed, Tools};
-use crate::work::{Folder, Reading};
+use crate::{reading::Reading, run::Output, scan::Scan, work::Folder};
 
 #[derive(Clone)]
 pub(crate) struct Backend {
@@ -24,6 +26,7 @@ pub(crate) struct Backend {
 }
 
 /// Files to read.
+#[derive(Clone)]
 pub(crate) struct Input {
     /// Keeps the private folder until the operation has ended, so that its removal is complete.
     pub(crate) owner: Folder,
@@ -31,37 +34,71 @@ pub(crate) struct Input {
     pub(crate) base: PathBuf,
     pub(crate) paths: Vec<PathBuf>,
     pub(crate) reading: Reading,
+    /// Receives the number of bytes that are done.
+    pub(crate) progress: Arc<AtomicU64>,
+}
+
+impl Input {
+    /// The last arguments of a command that reads the files.
+    pub(crate) fn arguments(&self) -> Vec<OsString> {
+        let paths = self.paths.iter().map(OsString::from);
+        self.reading.arguments().into_iter().chain([OsString::from("--")]).chain(paths).collect()
+    }
 }
 
 /// The options of a de-identification run.
-#[derive(Default)]
+#[derive(Clone)]
 pub(crate) struct Deid {
-    pub(crate) plan: PathBuf,
-    pub(crate) out: PathBuf,
-    pub(crate) key: Option<PathBuf>,
-    pub(crate) study: Option<String>,
-    pub(crate) schema: Option<PathBuf>,
+    /// Holds the settings files, and receives the release and the reports.
+    pub(crate) folder: Folder,
+    pub(crate) key: PathBuf,
+    pub(crate) study: String,
     pub(crate) earlier: Vec<PathBuf>,
-    /// The language of the reports that are written beside `out`. A trial has none.
-    pub(crate) reports: Option<Language>,
+    pub(crate) language: Language,
 }
 
-const STEWARD_REPORT: &str = "steward.html";
-const REFUSED_REPORT: &str = "refused.html";
+/// A flag of `medveil deid`, and the name of its file in [`SETTINGS`].
+type SettingsFile = (&'static str, &'static str);
 
-impl Backend {
-    pub(crate) async fn scan(&self, input: Input) -> Result<Value, Failed> {
-        if !self.in_process {
-            return commands::scan(&*self.tools, input).await;
-        }
-        library::spawn(move |cancelled| library::scan(&input, cancelled)).await
+impl Deid {
+    pub(crate) const PLAN: SettingsFile = ("--plan", "plan.toml");
+    pub(crate) const SCHEMA: SettingsFile = ("--schema", "schema.toml");
+    pub(crate) const KNOWN: SettingsFile = ("--known", "known.txt");
+    pub(crate) const IMAGES: SettingsFile = ("--image-decisions", "image-decisions.txt");
+    pub(crate) const FILES: [SettingsFile; 4] =
+        [Self::PLAN, Self::SCHEMA, Self::KNOWN, Self::IMAGES];
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folder.aside().join(name)
     }
 
-    pub(crate) async fn deidentify(&self, input: Input, deid: Deid) -> Result<Value, Failed> {
+    /// Writes a settings file, unless it would be empty.
+    pub(crate) fn write_setting(&self, (_, name): SettingsFile, text: &str) -> io::Result<()> {
+        if text.is_empty() { Ok(()) } else { fs::write(self.path(SETTINGS).join(name), text) }
+    }
+
+    fn setting(&self, (_, name): SettingsFile) -> Option<PathBuf> {
+        Some(self.path(SETTINGS).join(name)).filter(|path| path.exists())
+    }
+}
+
+pub(crate) const SETTINGS: &str = "settings";
+pub(crate) const STEWARD_REPORT: &str = "steward.html";
+pub(crate) const REFUSED_REPORT: &str = "refused.html";
+
+impl Backend {
+    pub(crate) async fn scan(&self, input: Input, schema: Schema) -> Result<Scan, Failed> {
+        if !self.in_process {
+            return commands::scan(&*self.tools, input, &schema).await;
+        }
+        library::spawn(move |cancelled| library::scan(&input, &schema, cancelled)).await
+    }
+
+    pub(crate) async fn deidentify(&self, input: Input, deid: Deid) -> Result<Output, Failed> {
         if !self.in_process {
             return commands::deidentify(&*self.tools, input, deid).await;
         }
-        library::spawn(move |cancelled| library::deidentify(&input, deid, cancelled)).await
+        library::spawn(move |cancelled| library::deidentify(&input, &deid, cancelled)).await
     }
 
     /// Checks `release` in this folder against its receipt. A mismatch is a failure.

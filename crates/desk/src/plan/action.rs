@@ -5,8 +5,10 @@ use medveil_deid::action::{CLASSES, METHODS, Parameter, Shape, method};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
 
-use super::{Column, INFER, name_of, settings_of};
+use super::{Column, INFER, labels, name_of, same, settings_of};
 use crate::parts;
+
+const NOT_FOR_COLUMNS: [&str; 3] = [INFER, "clean-pixels", "review-pixels"];
 
 /// A setting of the chosen action.
 struct Setting {
@@ -18,29 +20,30 @@ struct Setting {
 /// The fields of a column. Their names begin with the column's number.
 pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
     let chosen = name_of(action);
-    let titled = METHODS.iter().filter_map(|method| Some((method.name, method.title?)));
-    let others = METHODS.iter().filter(|method| method.title.is_none() && method.name != INFER);
+    let offered =
+        METHODS.iter().filter(|it| it.name == chosen || !NOT_FOR_COLUMNS.contains(&it.name));
+    let (common, others): (Vec<_>, Vec<_>) =
+        offered.partition(|it| it.title.is_some() || it.name == "round");
+    let option = |name: &str| {
+        let label = labels::action(look, name);
+        html! { option value=(name) selected[name == chosen] { (label) } }
+    };
     // Settings that are set or required are shown at once. The rest are one step away.
     let (near, far): (Vec<Setting>, Vec<Setting>) = settings(chosen, &settings_of(action))
         .into_iter()
         .partition(|setting| setting.is_required || setting.value.is_some());
     html! {
         input type="hidden" name={ (at) ".was" } value=(chosen);
+        input type="hidden" name={ (at) ".shown" } value=(action.to_string());
         label .act {
-            span .unseen { (look.say("What happens to ", "如何处理 ")) (column.name) }
+            span .unseen { (look.say("Action for ", "处理方式：")) (column.name) }
             select id={ "c" (at) } name={ (at) ".action" } {
                 @if chosen.is_empty() {
-                    option value="" selected { (look.say("Leave the column out", "不发布该列")) }
+                    option value="" selected { (look.say("Leave the column out", "不纳入该列")) }
                 }
-                @for (name, title) in titled {
-                    option value=(name) selected[name == chosen] { (look.text(&title)) }
-                }
-                optgroup label=(look.say("Others", "其他方法")) {
-                    @for method in others {
-                        option value=(method.name) selected[method.name == chosen] {
-                            (method.name) ": " (look.text(&method.summary))
-                        }
-                    }
+                @for method in common { (option(method.name)) }
+                optgroup label=(look.say("Advanced", "高级")) {
+                    @for method in others { (option(method.name)) }
                 }
             }
         }
@@ -79,29 +82,26 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
         Shape::Choice(words) => words,
         _ => &[],
     };
-    let word = |choice: &str| match choice {
-        "true" => look.say("yes", "是").to_owned(),
-        "false" => look.say("no", "否").to_owned(),
-        "" => "–".to_owned(),
-        other => other.to_owned(),
-    };
+    let text_or_label = if parameter.name == "to" { labels::class(look, &text) } else { &text };
     let is_number = matches!(parameter.shape, Shape::Integer(..) | Shape::Number(..));
     // Those that few people know are explained.
     let is_explained = !is_required && value.is_none();
     html! {
         label title=(look.text(&parameter.doc)) {
-            span { (label(look, parameter.name)) }
+            span { (labels::setting(look, parameter.name)) }
             @if choices.is_empty() {
-                input name=(name) id=(name) value=(text) placeholder=(usual) size="8"
+                input name=(name) id=(name) value=(text_or_label) placeholder=(usual) size="8"
                     inputmode=[is_number.then_some("decimal")]
                     list=[(parameter.name == "to").then_some("classes")]
                     aria-required=[is_required.then_some("true")];
             } @else {
                 select name=(name) id=(name) {
-                    @if !is_required { option value="" { (word(&usual)) } }
+                    @if !is_required { option value="" { (labels::choice(look, &usual)) } }
                     @for choice in choices.iter()
                         .filter(|choice| **choice != usual || **choice == text) {
-                        option value=(choice) selected[*choice == text] { (word(choice)) }
+                        option value=(choice) selected[*choice == text] {
+                            (labels::choice(look, choice))
+                        }
                     }
                 }
             }
@@ -110,25 +110,24 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
     }
 }
 
-/// The name of a frequent setting for people. Plans call the others as they are.
-fn label<'a>(look: &Look, name: &'a str) -> &'a str {
-    match name {
-        "to" => look.say("to", "概括为"),
-        "top" => look.say("oldest class from", "高龄归类自"),
-        "keep-time" => look.say("keep the time", "保留时刻"),
-        "with" => look.say("write instead", "改写为"),
-        "max-days" => look.say("at most days", "最多天数"),
-        _ => name,
+/// The levels of generalisation to choose from, and some interval widths.
+pub fn classes(look: &Look) -> Markup {
+    html! {
+        datalist #classes {
+            @for class in CLASSES.iter().chain(&["5", "10", "100"]) {
+                option value=(labels::class(look, class)) {}
+            }
+        }
     }
 }
 
-/// The classes to choose from, and some widths of intervals.
-pub fn classes() -> Markup {
-    html! {
-        datalist #classes {
-            @for class in CLASSES.iter().chain(&["5", "10", "100"]) { option value=(class) {} }
-        }
-    }
+/// Like [`read`], but `None` if the fields are as the page showed them.
+pub(crate) fn read_change<'a>(
+    column: &Column,
+    field: impl Fn(&str) -> Option<&'a str>,
+) -> Option<Value> {
+    let shown = field("shown").and_then(|text| serde_json::from_str::<Value>(text).ok());
+    read(column, field).filter(|action| shown.is_none_or(|shown| !same(action, &shown)))
 }
 
 /// Reads the action of a column from its fields. `None` if the form does not have them.
@@ -139,6 +138,7 @@ pub fn read<'a>(column: &Column, field: impl Fn(&str) -> Option<&'a str>) -> Opt
     let settings = if field("was") == Some(name) {
         let given = |parameter: &Parameter| {
             let text = field(parameter.name).unwrap_or_default().trim();
+            let text = if parameter.name == "to" { labels::class_name(text) } else { text };
             let value = || (parameter.name.to_owned(), value(&parameter.shape, text));
             (!text.is_empty()).then(value)
         };

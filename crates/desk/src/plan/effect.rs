@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use medveil_deid::action::Change;
 use medveil_web::Look;
 use serde_json::Value;
 
 use super::{
-    Column, Plan, name_of,
-    trial::{Rows, Trial, Tried},
+    Column, Plan,
+    trial::{Rows, Trial},
 };
 use crate::{failure, parts, tools::Failed};
 
@@ -44,7 +43,7 @@ impl Effect<'_> {
             return html! {
                 div .notice role="alert" {
                     strong {
-                        (look.say("With this plan there would be no release", "按此方案将不予发布"))
+                        (look.say("This plan would be refused", "按此方案无法生成发布包"))
                     }
                     (failure::explained(look, failed))
                     (part(look, trial))
@@ -64,27 +63,27 @@ impl Effect<'_> {
         let average = |when: &str| percent(&risk[when]["prosecutor"]["average"]["value"]);
         let is_identified = !parts::items(&risk["identified"]).is_empty();
         let after = if is_identified { "100 %".to_owned() } else { average("after") };
-        let before = |figure: String| html! { (look.say("before: ", "之前：")) (figure) };
+        let before = |figure: String| html! { (look.say("before: ", "处理前：")) (figure) };
         let (all, left) = (parts::count(&risk["records"]), parts::count(&risk["released"]));
         let share = information_kept(first(&trial.figures["utility"]));
         html! {
             (parts::figures([
                 (
-                    look.say("Average risk to be found", "平均重标识风险"), after,
+                    look.say("Average re-identification risk", "平均重标识风险"), after,
                     before(average("before"))
                 ),
                 (
-                    look.say("Smallest group", "最小群体"),
+                    look.say("Smallest group", "最小等价类"),
                     parts::count(&risk["after"]["min_class"]),
                     before(parts::count(&risk["before"]["min_class"]))
                 ),
                 (
-                    look.say("Rows released", "发布行数"), left,
+                    look.say("Rows released", "输出行数"), left,
                     html! { (look.say("of ", "共 ")) (all) }
                 ),
                 (
-                    look.say("Information kept", "保留信息"), share,
-                    html! { (look.say("of all columns", "全部列")) }
+                    look.say("Information retained", "信息保留率"), share,
+                    html! { (look.say("column average", "各列平均")) }
                 ),
             ]))
             (part(look, trial))
@@ -99,11 +98,7 @@ impl Effect<'_> {
         let found = utility.iter().find(|it| it["column"] == column.name.as_str());
         html! {
             @if let Some(found) = found {
-                p .effect {
-                    (treatment(
-                        look, found, Change::of(name_of(&self.plan.action(column))) == Change::Kept
-                    ))
-                }
+                p .effect { (treatment(look, found)) }
             }
             @if let (Some(from), Some(rows)) = (self.from, self.rows) {
                 @if let Some(at) = rows.columns.iter().position(|name| *name == column.name) {
@@ -130,8 +125,8 @@ pub fn named_people(look: &Look, columns: &[String]) -> Markup {
             p .notice {
                 strong {
                     (look.say(
-                        "These columns identify people, and stay as they are: ",
-                        "以下列可直接识别个人，却原样保留："
+                        "These direct identifiers are released unchanged: ",
+                        "以下直接标识符未经处理："
                     ))
                 }
                 bdi { (columns.join(look.say(", ", "、"))) } (look.say(". ", "。"))
@@ -148,25 +143,11 @@ pub fn named_people(look: &Look, columns: &[String]) -> Markup {
 fn part(look: &Look, trial: &Trial) -> Markup {
     html! {
         p .note {
-            @match trial.tried {
-                Tried::All => (look.say("Tried on all rows.", "已在全部数据上试算。")),
-                Tried::First(rows) => {
-                    (look.say("Tried on the first ", "仅在前 ")) (parts::number(rows as u64))
-                    (look.say(
-                        " rows only. All rows together usually need less coarsening, and the \
-                         release has figures of its own.",
-                        " 行上试算。全部数据通常无需如此概括；发布时另有准确指标。"
-                    ))
-                },
-                Tried::MadeUp(rows) => {
-                    (look.say("Tried on ", "在虚构患者的 ")) (parts::number(rows as u64))
-                    (look.say(
-                        " visits of people who do not exist. Your own data will give other \
-                         figures.",
-                        " 次就诊上试算，真实数据的指标会有所不同。"
-                    ))
-                },
-            }
+            (look.say("Previewed on ", "预览基于 ")) (parts::number(trial.tried as u64))
+            (look.say(
+                " synthetic visits. Figures for your own data will differ.",
+                " 条模拟就诊记录，真实数据的指标会有所不同。"
+            ))
         }
     }
 }
@@ -181,14 +162,14 @@ fn pair(
     let blank = |value: Option<&String>| match value.map(String::as_str) {
         Some("") => html! { i { (look.say("empty", "空")) } },
         Some(value) => html! { bdi { (value) } },
-        None => html! { i { (look.say("left out", "不发布")) } },
+        None => html! { i { (look.say("left out", "不纳入")) } },
     };
     html! {
         span .before { (blank(before)) }
         span aria-label=(look.say("becomes", "变为")) { " → " }
         span .after {
             @match after {
-                None => i { (look.say("row dropped", "整行舍弃")) },
+                None => i { (look.say("row dropped", "整行删除")) },
                 Some(row) => (blank(row.get(column))),
             }
         }
@@ -196,26 +177,38 @@ fn pair(
 }
 
 /// Shows how a column was treated, and how much of its information is left.
-fn treatment(look: &Look, column: &Value, is_kept: bool) -> Markup {
-    let word = match column["treatment"].as_str().unwrap_or_default() {
-        "kept" => look.say("kept", "保留"),
-        "removed" => look.say("removed", "删除"),
-        "replaced" => look.say("replaced", "替换"),
-        // Not the rule has done this, but what the plan promises about the whole.
-        "generalised" if is_kept => look.say("coarser, to hide people", "为隐藏个人而概括"),
-        "generalised" => look.say("coarser", "已概括"),
-        "shifted" => look.say("shifted", "已平移"),
-        "noised" => look.say("with noise", "已加噪"),
+fn treatment(look: &Look, column: &Value) -> Markup {
+    let treatment = match column["treatment"].as_str().unwrap_or_default() {
+        "kept" if column["changed"].as_f64() > Some(0.0) => "generalised",
         other => other,
     };
-    let share = share(column);
     html! {
-        span { (word) }
-        @if column["treatment"] != "removed" {
-            meter min="0" max="100" value=(format!("{:.0}", share * 100.0))
-                aria-label=(look.say("information kept", "保留信息")) {}
-            small { (format!("{:.0} %", share * 100.0)) }
-        }
+        span { (treatment_name(look, treatment)) }
+        @if treatment != "removed" { (meter(look, share(column))) }
+    }
+}
+
+pub(crate) fn treatment_name<'a>(look: &Look, treatment: &'a str) -> &'a str {
+    match treatment {
+        "kept" => look.say("Unchanged", "未改动"),
+        "screened" => look.say("Some cells changed or removed", "部分单元格已修改或删除"),
+        "cleaned" => look.say("Cleaned", "已清理"),
+        "removed" => look.say("Removed", "已删除"),
+        "replaced" => look.say("Replaced", "已替换"),
+        "generalised" => look.say("Generalised", "已泛化"),
+        "shifted" => look.say("Shifted", "已平移"),
+        "noised" => look.say("Noise added", "已加噪"),
+        other => other,
+    }
+}
+
+/// The share of information that a column retains.
+pub(crate) fn meter(look: &Look, share: f64) -> Markup {
+    let percent = format!("{:.0}", share.clamp(0.0, 1.0).abs() * 100.0);
+    html! {
+        meter min="0" max="100" value=(percent)
+            aria-label=(look.say("Information retained", "信息保留率")) {}
+        small { (percent) (look.say(" % of the information", " % 的信息量")) }
     }
 }
 

@@ -26,7 +26,7 @@ use tokio::{sync::Semaphore, time::timeout};
 
 use super::{
     Column, Plan,
-    trial::{NUMBER, Rows, Trial, Tried, numbered, parse},
+    trial::{NUMBER, Rows, Trial, numbered, parse},
 };
 use crate::{backend::CancelOnDrop, tools::Failed, work::PRIVATE};
 
@@ -92,7 +92,7 @@ impl MadeUp {
     }
 
     fn tried(&self) -> Tried {
-        Tried::MadeUp(self.rows.rows.len())
+        self.rows.rows.len()
     }
 
     /// The figures of a run, and the table that it leaves.

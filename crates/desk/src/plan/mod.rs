@@ -7,13 +7,16 @@
 //! | file | subject |
 //! |---|---|
 //! | `action` | an action as a form |
+//! | `privacy` | k and needed columns |
 //! | `trial` | rows, before and after a plan |
 //! | `made_up` | the rows of a hospital that does not exist |
 //! | `effect` | what a plan does, in figures and examples |
 
 pub mod action;
 pub mod effect;
+mod labels;
 pub mod made_up;
+mod privacy;
 pub mod trial;
 
 use std::collections::BTreeMap;
@@ -68,13 +71,14 @@ impl Column {
     pub fn title<'a>(&self, look: &'a Look) -> &'a str {
         match self.kind {
             Some(kind) => look.say(kind.title().en, kind.title().zh),
+            None if self.model.is_some() => look.say("Study variable", "一般研究变量"),
             None => look.say("Not recognised", "未识别"),
         }
     }
 }
 
 /// A plan, and what the visitor has decided otherwise.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Plan {
     text: String,
     parsed: Value,
@@ -132,8 +136,7 @@ impl Plan {
         let Some(before) = self.group().filter(|before| group > 0 && *before != group) else {
             return Ok(self);
         };
-        // Rounded up, so that a group of this size is within the limit.
-        let risk = f64::from(100_000_u32.div_ceil(group)) / 100_000.0;
+        let risk = max_risk(group);
         let line = |line: &str| match line {
             _ if line.starts_with("models = ") => {
                 let line = line.replace(&format!("\"k={before}\""), &format!("\"k={group}\""));
@@ -228,11 +231,23 @@ impl Plan {
     /// Decides about a column. `null` leaves the decision to the plan.
     pub fn change(&mut self, column: &Column, action: Value) {
         let subject = self.subject(column);
-        if action.is_null() || same(&action, &self.own_action(column)) {
-            self.changes.remove(&subject);
-        } else {
+        if self.is_exception(column, &action) {
             self.changes.insert(subject, action);
+        } else {
+            self.changes.remove(&subject);
         }
+    }
+
+    /// Whether an action differs from the plan's own for this column.
+    pub(crate) fn is_exception(&self, column: &Column, action: &Value) -> bool {
+        !action.is_null() && !same(action, &self.own_action(column))
+    }
+
+    /// Adds actions by [`Column::rule_name`].
+    pub(crate) fn with_actions(mut self, actions: &BTreeMap<String, Value>) -> Self {
+        let actions = actions.clone().into_iter();
+        self.changes.extend(actions.map(|(name, action)| (Subject::Column(name), action)));
+        self
     }
 
     /// The columns for which something else was decided.
@@ -284,6 +299,11 @@ impl Plan {
         }
         toml::to_string(&plan).map_err(Failed::new)
     }
+}
+
+/// The risk in a class of `k`, rounded up so that such a class is within the limit.
+fn max_risk(k: u32) -> f64 {
+    f64::from(100_000_u32.div_ceil(k)) / 100_000.0
 }
 
 /// Whether a name fits a pattern in which `*` stands for any letters.

@@ -27,21 +27,11 @@ pub struct Trial {
     pub figures: Value,
     /// The rows by their numbers, each by the names of its columns. Dropped ones are missing.
     pub rows: BTreeMap<usize, BTreeMap<String, String>>,
-    pub tried: Tried,
+    /// The number of input rows.
+    pub tried: usize,
     /// Why these rows would not be released. Then the rules alone were tried, so that people see
     /// what they do.
     pub refused: Option<Failed>,
-}
-
-/// The data that a plan was tried on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tried {
-    /// All data.
-    All,
-    /// So many rows at the beginning.
-    First(usize),
-    /// So many rows of people who do not exist.
-    MadeUp(usize),
 }
 
 impl Trial {
@@ -49,7 +39,7 @@ impl Trial {
     pub fn read(
         figures: Value,
         left: &[u8],
-        tried: Tried,
+        tried: usize,
         refused: Option<Failed>,
     ) -> Result<Self, Failed> {
         let left = parse(left, &parts::text(&figures["files"][0]["format"]));
@@ -98,15 +88,25 @@ pub fn parse(bytes: &[u8], format: &str) -> Vec<Vec<String>> {
 
 /// The rows as a table, each with its number from 1.
 pub fn numbered(rows: &Rows) -> String {
-    let quoted = |cell: &str| format!("\"{}\"", cell.replace('"', "\"\""));
     let line = |first: &str, row: &[String]| {
-        let cells: Vec<String> =
-            std::iter::once(first).chain(row.iter().map(String::as_str)).map(quoted).collect();
-        cells.join(",") + "\n"
+        csv_line(std::iter::once(first).chain(row.iter().map(String::as_str)))
     };
     let head = line(NUMBER, &rows.columns);
     let rows = rows.rows.iter().enumerate().map(|(at, row)| line(&(at + 1).to_string(), row));
     std::iter::once(head).chain(rows).collect()
+}
+
+/// A record in RFC 4180 syntax.
+pub(crate) fn csv_line<'a>(cells: impl Iterator<Item = &'a str>) -> String {
+    // Other separators are quoted too, so that they do not mislead dialect detection.
+    let field = |cell: &str| {
+        if cell.contains([',', ';', '|', '\t', '"', '\r', '\n']) {
+            format!("\"{}\"", cell.replace('"', "\"\""))
+        } else {
+            cell.to_owned()
+        }
+    };
+    cells.map(field).collect::<Vec<_>>().join(",") + "\n"
 }
 
 #[cfg(test)]

@@ -170,7 +170,7 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
                     }
                 }
             }
-            (action::classes())
+            (action::classes(look))
             p .next {
                 button .quiet { (look.say("Try it", "试算")) }
                 button name="step" value="terms" formaction="/contracts/new" {

@@ -1,0 +1,227 @@
+// @ts-check
+// The steward's tasks at the desk.
+
+import assert from "node:assert/strict";
+import { execFileSync, execSync } from "node:child_process";
+import fs from "node:fs";
+import { test } from "node:test";
+import * as data from "./exports.mjs";
+import { task } from "./harness.mjs";
+import { key, startDesk } from "./visitor.mjs";
+
+/** @typedef {import("./user.mjs").User} User */
+
+const { MEDVEIL = "", MEDVEIL_URL = "" } = process.env;
+const FILES = ["Choose files", "选择文件"];
+const FOLDER = ["Choose a folder", "选择文件夹"];
+const PARTNER = ["Share with a research partner", "提供给合作单位做研究"];
+const K = ["Minimum group size", "每组最少人数"];
+const NEEDED = ["Needed for the study", "研究必需"];
+const UPDATED = ["The preview is up to date.", "预览已更新。"];
+const NEXT = ["Continue", "下一步"];
+const CREATE = ["Create the release", "生成发布包"];
+const ZIP = ["Download all", "全部下载"];
+const SAVE = ["Save corrections", "保存更正"];
+
+/** @param {User} u */
+async function choose(u, purpose = PARTNER) {
+  await u.click(["Choose a purpose", "选择用途"]);
+  await u.click(purpose);
+  await u.see(["Records released", "输出记录数"]);
+}
+
+/** Creates, downloads and verifies the release. @param {User} u */
+async function release(u, study = "") {
+  await u.click(NEXT);
+  if (study) await u.fill(["Study name", "研究名称"], study);
+  await u.click(CREATE);
+  const folder = data.unzip(await u.download(ZIP));
+  execFileSync(MEDVEIL, ["verify", `${folder}/receipt.json`], { stdio: "pipe" });
+  return folder;
+}
+
+/** Runs the command that the page shows. @param {User} u @param {string} input */
+async function repeat(u, input) {
+  await u.click(["Repeat on the command line", "在命令行中重现"]);
+  const cwd = data.unzip(await u.download(["Download settings", "下载设置文件"]));
+  const options = (await u.text()).match(/medveil deid INPUT (.*)/)?.[1];
+  execSync(`'${MEDVEIL}' deid '${input}' ${options}`, { cwd, stdio: "pipe" });
+  return `${cwd}/release`;
+}
+
+/** @param {User} u */
+const smallestGroup = async (u) =>
+  Number((await u.text()).match(/(?:Smallest group|最小等价类)\s+(\d+)/)?.[1]);
+
+task(1, "a workbook is released with a corrected kind", async ({ actAs }) => {
+  const u = await actAs("desk");
+  await u.upload(FILES, data.workbook());
+  await u.select("X1", ["Postal address", "住址"]);
+  await choose(u);
+  const folder = await release(u);
+  const sheet = [...data.contents(data.unzip(`${folder}/出院记录.xlsx`), ".xml").values()].join();
+  assert.ok(sheet.includes("E11") && !sheet.includes("东片"));
+  for (const { id, name, phone } of data.PATIENTS) {
+    assert.doesNotMatch(sheet, new RegExp(`${id}|${name}|${phone}`));
+  }
+  assert.ok(fs.existsSync(`${folder}/report.html`));
+});
+
+task(2, "needed columns stay usable at a higher k", async ({ actAs, say }) => {
+  const u = await actAs("desk");
+  await u.upload(FOLDER, data.linkedFiles());
+  await choose(u);
+  assert.match(await u.within("科室").text(), say(/Generalised/, /已泛化/));
+  await u.within("科室").check(NEEDED);
+  await u.within("总费用").check(NEEDED);
+  await u.fill(K, "8");
+  await u.press("Enter");
+  await u.see(UPDATED);
+  assert.ok((await smallestGroup(u)) >= 8);
+  await u.shot("adjusted");
+  const file = `${await release(u)}/就诊.csv`;
+  assert.ok(data.column(file, "科室").filter((cell) => cell.endsWith("科")).length > 360);
+  assert.ok(new Set(data.column(file, "总费用").map(Number)).size > 50);
+});
+
+task(3, "linked GB18030 files are released as previewed", async ({ actAs }) => {
+  const u = await actAs("desk");
+  await u.upload(FOLDER, data.linkedFiles());
+  await u.see("病案号 → 患者.病案号");
+  await choose(u);
+  const previewed = await smallestGroup(u);
+  const folder = await release(u);
+  const { linked } = JSON.parse(fs.readFileSync(`${folder}/receipt.json`, "utf8"));
+  assert.ok(previewed >= 5 && previewed === linked[0].min_class);
+  const ids = (/** @type {string} */ name) => new Set(data.column(`${folder}/${name}`, "病案号"));
+  assert.deepEqual(ids("就诊.csv"), ids("患者.csv"));
+  assert.equal(ids("患者.csv").size, 300);
+});
+
+task(4, "image decisions apply, also under a new study name", async ({ actAs, unique }) => {
+  const images = `${data.scratch()}/images`;
+  const synth = ["synth", "--format", "ultrasound", "--patients", "2", "--out", images];
+  execFileSync(MEDVEIL, [...synth, "--seed", "7"], { stdio: "pipe" });
+  const u = await actAs("desk");
+  await u.upload(FILES, data.zip(images, "images.zip"));
+  await choose(u, ["Use images for research", "影像科研"]);
+  await u.click(["Review images", "审核图像"]);
+  await u.check(["Leave out", "不纳入发布包"]);
+  const released = data.contents(await release(u, unique), ".dcm");
+  assert.equal(released.size, data.contents(images, ".dcm").size - 1);
+});
+
+task(14, "a workbook is published without an address or a key", async ({ actAs, say, unique }) => {
+  const [u, title] = [await actAs("desk"), `${say("Discharges", "出院记录")} <b>${unique}`];
+  await u.upload(FILES, data.workbook());
+  await u.click(["Publish to the consortium", "登记到联盟"]);
+  await u.fill(["Title", "标题"], title);
+  await u.click(["Publish", "登记"]);
+  await u.see(["Patients: 300", "患者人数：300"]);
+  const search = ["dataset", "search", unique, "--json", "--node", MEDVEIL_URL];
+  assert.ok(execFileSync(MEDVEIL, search, { encoding: "utf8" }).includes(title));
+});
+
+task("links", "a corrected link gives the command line's release", async ({ actAs }) => {
+  const [u, input] = [await actAs("desk"), data.linkedFiles("F7")];
+  await u.upload(FOLDER, input);
+  await u.click("检验.csv");
+  await u.select(["Link this column", "本表关联列"], "F7");
+  await u.select(["To this column", "目标列"], "就诊.就诊号");
+  await u.click(SAVE);
+  await u.within("检验.csv").see(["via F7", "经 F7 关联"]);
+  await u.select(["Patient column", "患者标识列"], "F7");
+  await u.click(SAVE);
+  await u.within("检验.csv").see(/^F7$/);
+  assert.doesNotMatch(await u.within("检验.csv").text(), /via|经/);
+  await u.select(["Patient column", "患者标识列"], ["Look up via F7", "经关联查找：F7"]);
+  await choose(u);
+  const folder = await release(u, "it's $HOME");
+  const visits = new Set(data.column(`${folder}/就诊.csv`, "就诊号"));
+  assert.ok(data.column(`${folder}/检验.csv`, "F7").every((id) => id && visits.has(id)));
+  assert.deepEqual(data.contents(await repeat(u, input), ".csv"), data.contents(folder, ".csv"));
+});
+
+task("text", "a wrong removal is overruled", async ({ actAs }) => {
+  const note = (/** @type {number} */ day) =>
+    `Transferred to Mercy Hospital after ${day} days with chest pain. Seen by Dr. Novak. zorbix`;
+  const rows = data.PATIENTS.slice(0, 20).map(({ id }, at) => [id, note(at + 2)]);
+  const u = await actAs("desk");
+  await u.upload(FOLDER, data.folderOf({ "notes.csv": data.csv([["mrn", "note"], ...rows]) }));
+  await choose(u, ["Consult a doctor elsewhere", "远程会诊"]);
+  await u.click(["Show rows before and after", "查看处理前后的数据"]);
+  await u.see("[person-name]");
+  await u.click(["Review removed text", "审核被删除的文本"]);
+  await u.within("Mercy Hospital").see(/^20$/);
+  await u.within("Mercy Hospital").check(["Keep in the text", "不删除"]);
+  await u.fill(["Also remove", "另需删除"], "Zorbix");
+  const text = fs.readFileSync(`${await release(u)}/notes.csv`, "utf8");
+  assert.match(text, /Mercy Hospital/);
+  assert.doesNotMatch(text, /Novak|zorbix/);
+});
+
+task("tabs", "two people's edits merge, and a run outlives its tab", async ({ actAs }) => {
+  const first = await actAs("desk");
+  await first.upload(FILES, data.workbook());
+  await choose(first);
+  const second = await actAs("desk");
+  await second.click("出院记录.xlsx");
+  await second.fill(K, "7");
+  await first.within("科室").check(NEEDED);
+  await first.fill(K, "9");
+  await first.press("Enter");
+  await first.see(UPDATED);
+  await second.press("Enter");
+  await second.click(["Apply my changes", "采用我的修改"]);
+  await second.click(NEXT);
+  await second.click(CREATE);
+  await second.page.close();
+  const third = await actAs("desk");
+  await third.click("出院记录.xlsx");
+  const receipt = fs.readFileSync(await third.download("receipt.json"), "utf8");
+  const { models, need } = JSON.parse(receipt).plan.privacy;
+  assert.deepEqual([models, need], [["k=7"], ["科室"]]);
+});
+
+/** Opens a table at a desk without a node. @param {import("node:test").TestContext} t */
+async function openByPath(t) {
+  const [desk, folder] = [await startDesk(), data.linkedFiles()];
+  t.after(desk.stop);
+  const entry = await fetch(desk.address, { redirect: "manual" });
+  const { origin } = new URL(desk.address);
+  const headers = { origin, cookie: entry.headers.getSetCookie()[0].split(";")[0] };
+  /** @param {string} path @param {Record<string, string>} [form] */
+  async function ask(path, form, redirect = /** @type {RequestRedirect} */ ("follow")) {
+    const post = form && { method: "POST", body: new URLSearchParams(form) };
+    let response = await fetch(origin + path, { headers, redirect, ...post });
+    while (response.headers.has("refresh")) response = await fetch(response.url, { headers });
+    return response;
+  }
+  await ask("/folder", { path: `${folder}/就诊.csv` });
+  return { ask, folder };
+}
+
+test("a changed input or plan discards the release", async (t) => {
+  const { ask, folder } = await openByPath(t);
+  const setPlan = (/** @type {string} */ plan) => ask("/data/1/purpose", { plan }, "manual");
+  const status = async (/** @type {string} */ it) => (await ask(`/data/1/release/${it}`)).status;
+  const statuses = () => Promise.all(["zip", "report", "files/0"].map(status));
+  await setPlan("gbt-37964-public");
+  const append = () => fs.appendFileSync(`${folder}/就诊.csv`, "\n");
+  for (const change of [append, () => setPlan("hipaa-safe-harbor")]) {
+    await ask("/data/1/release", { study: "s", key: `${folder}/study.key` });
+    assert.deepEqual(await statuses(), [200, 200, 200]);
+    await change();
+    assert.deepEqual(await statuses(), [404, 404, 404]);
+  }
+});
+
+test("a desk without a node registers a fingerprint, once", async (t) => {
+  const { ask, folder } = await openByPath(t);
+  const form = { node: MEDVEIL_URL, account: key("hospital-5"), key: `${folder}/data.key` };
+  assert.equal((await ask("/data/1/publish", { ...form, label: "<b>" })).status, 422);
+  for (const label of Array(2).fill(`desk-${Date.now()}`)) {
+    const page = await (await ask("/data/1/publish", { ...form, label })).text();
+    assert.match(page, /Version<\/dt><dd>1<.*patient = &quot;病案号/s);
+  }
+});

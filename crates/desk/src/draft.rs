@@ -1,0 +1,144 @@
+//! The steward's settings, and the merging of edits from several tabs.
+//!
+//! Each form names the revision that it showed. An edit is applied to that revision and merged into
+//! the latest one, so only different changes of the same setting conflict.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
+
+use serde_json::Value;
+
+use crate::{
+    corrections::Corrections, images::ImageChoice, plan::Plan, reading::Reading, tools::Failed,
+};
+
+/// Everything that determines a release, apart from the input files.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Draft {
+    pub(crate) reading: Reading,
+    pub(crate) corrections: Corrections,
+    /// The chosen plan, before `actions`, `k` and `needed` are applied.
+    pub(crate) base: Option<Arc<Plan>>,
+    /// Actions by [`Column::rule_name`](crate::plan::Column::rule_name).
+    pub(crate) actions: BTreeMap<String, Value>,
+    pub(crate) k: Option<u32>,
+    pub(crate) needed: BTreeMap<String, bool>,
+    /// Whether to keep a phrase that text cleaning would remove.
+    pub(crate) phrases: BTreeMap<String, bool>,
+    /// Further lines of the `--known` list.
+    pub(crate) known: String,
+    /// By input file name.
+    pub(crate) images: BTreeMap<String, ImageChoice>,
+    pub(crate) study: Option<String>,
+    pub(crate) key: PathBuf,
+    pub(crate) earlier: Vec<PathBuf>,
+}
+
+impl Draft {
+    /// The plan with all adjustments; `None` before a purpose is chosen.
+    pub(crate) fn plan(&self) -> Result<Option<Plan>, Failed> {
+        let adjust = |base: &Plan| {
+            let plan = base.clone().with_k(self.k)?.with_needed(&self.needed)?;
+            Ok(plan.with_actions(&self.actions))
+        };
+        self.base.as_deref().map(adjust).transpose()
+    }
+
+    /// Replaces the plan. Exceptions that suited one audience must not carry over to another.
+    pub(crate) fn set_plan(&mut self, plan: Plan) {
+        (self.base, self.k) = (Some(Arc::new(plan)), None);
+        self.actions.clear();
+    }
+
+    pub(crate) fn study(&self) -> String {
+        self.study.clone().or_else(|| self.base.as_deref().map(Plan::name)).unwrap_or_default()
+    }
+
+    pub(crate) fn kept_phrases(&self) -> impl Iterator<Item = &String> {
+        self.phrases.iter().filter(|(_, is_kept)| **is_kept).map(|(phrase, _)| phrase)
+    }
+
+    /// The content of the `--known` file.
+    pub(crate) fn known_list(&self) -> String {
+        let rules = self.kept_phrases().flat_map(|phrase| ["keep: ", phrase.as_str(), "\n"]);
+        self.known.lines().flat_map(|line| [line, "\n"]).chain(rules).collect()
+    }
+
+    /// Applies the changes from `old` to `new`. Returns whether they overwrote other changes.
+    pub(crate) fn merge(&mut self, old: &Self, new: &Self) -> bool {
+        let adjusts = |draft: &Self| draft.actions != old.actions || draft.k != old.k;
+        let mut crosses_plans = self.base != old.base && self.base != new.base && adjusts(new);
+        if new.base != old.base && new.base != self.base {
+            crosses_plans |= adjusts(self);
+            (self.actions, self.k) = (old.actions.clone(), old.k);
+        }
+        let (ours, theirs) = (&mut self.corrections, (&old.corrections, &new.corrections));
+        [
+            crosses_plans,
+            merge_map(&mut ours.columns, &theirs.0.columns, &theirs.1.columns),
+            merge_map(&mut ours.tables, &theirs.0.tables, &theirs.1.tables),
+            merge_value(&mut self.reading, &old.reading, &new.reading),
+            merge_value(&mut self.base, &old.base, &new.base),
+            merge_map(&mut self.actions, &old.actions, &new.actions),
+            merge_value(&mut self.k, &old.k, &new.k),
+            merge_map(&mut self.needed, &old.needed, &new.needed),
+            merge_map(&mut self.phrases, &old.phrases, &new.phrases),
+            merge_value(&mut self.known, &old.known, &new.known),
+            merge_map(&mut self.images, &old.images, &new.images),
+            merge_value(&mut self.study, &old.study, &new.study),
+            merge_value(&mut self.key, &old.key, &new.key),
+            merge_value(&mut self.earlier, &old.earlier, &new.earlier),
+        ]
+        .contains(&true)
+    }
+}
+
+fn merge_value<T: Clone + PartialEq>(latest: &mut T, old: &T, new: &T) -> bool {
+    new != old && new != latest && std::mem::replace(latest, new.clone()) != *old
+}
+
+fn merge_map<K: Clone + Ord, V: Clone + PartialEq>(
+    latest: &mut BTreeMap<K, V>,
+    old: &BTreeMap<K, V>,
+    new: &BTreeMap<K, V>,
+) -> bool {
+    let mut conflicts = false;
+    for key in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
+        let mut value = latest.remove(key);
+        conflicts |= merge_value(&mut value, &old.get(key).cloned(), &new.get(key).cloned());
+        latest.extend(value.map(|value| (key.clone(), value)));
+    }
+    conflicts
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_deid::plan::builtin;
+
+    use super::*;
+
+    fn with_action(column: &str, action: &str) -> Draft {
+        Draft { actions: [(column.into(), action.into())].into(), ..Draft::default() }
+    }
+
+    #[test]
+    fn only_different_changes_of_one_setting_conflict() {
+        let (old, mut latest) = (Draft::default(), with_action("a", "redact"));
+        assert!(!latest.merge(&old, &with_action("b", "keep")));
+        assert!(!latest.merge(&old, &with_action("a", "redact")));
+        assert_eq!(latest.actions.len(), 2);
+        assert!(latest.merge(&old, &with_action("a", "keep")));
+    }
+
+    #[test]
+    fn an_exception_never_moves_to_another_plan_unnoticed() {
+        let (old, mut public) = (Draft::default(), Draft::default());
+        public.set_plan(Plan::built_in(builtin::find("gbt-37964-public").unwrap()));
+        let mut adjusted = with_action("name", "keep");
+        assert!(public.clone().merge(&old, &adjusted));
+        assert!(adjusted.merge(&old, &public) && adjusted.actions.is_empty());
+    }
+}

@@ -1,0 +1,140 @@
+//! The measurements of a run, in the form of `deid --json`, and their totals.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid::{assess::Joined, receipt::FileReceipt};
+use medveil_identifiers::kind::Kind;
+use medveil_web::Look;
+use serde::Deserialize;
+
+use crate::{corrections::is_identifier, scan::Table};
+
+/// The maps are keyed by the file's name in the release.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct Figures {
+    pub(crate) files: Vec<FileReceipt>,
+    risk: BTreeMap<String, FileRisk>,
+    pub(crate) utility: BTreeMap<String, Utility>,
+    linked: Vec<Joined>,
+    pub(crate) lost_columns: BTreeMap<String, Vec<String>>,
+    pub(crate) review: BTreeMap<String, Vec<Note>>,
+    pub(crate) notes: BTreeMap<String, Vec<Note>>,
+    pub(crate) skipped: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct FileRisk {
+    identified: Vec<String>,
+    after: Option<Risk>,
+    found: Option<Found>,
+}
+
+#[derive(Deserialize)]
+struct Risk {
+    min_class: u64,
+    prosecutor: Prosecutor,
+}
+
+#[derive(Deserialize)]
+struct Prosecutor {
+    average: Estimate,
+}
+
+#[derive(Deserialize)]
+struct Estimate {
+    value: f64,
+}
+
+#[derive(Deserialize)]
+struct Found {
+    guess: f64,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct Utility {
+    pub(crate) columns: Vec<ColumnUtility>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct ColumnUtility {
+    pub(crate) column: String,
+    pub(crate) kind: Option<Kind>,
+    pub(crate) treatment: String,
+    pub(crate) entropy_kept: Option<f64>,
+}
+
+/// A warning, or a note without a code.
+#[derive(Deserialize)]
+pub(crate) struct Note {
+    #[serde(default)]
+    pub(crate) code: String,
+    en: String,
+    zh: String,
+}
+
+impl Note {
+    pub(crate) fn text(&self, look: &Look) -> &str {
+        look.say(&self.en, &self.zh)
+    }
+}
+
+/// Risk and usefulness of the whole release. `None` means not measured.
+#[derive(Clone, Copy)]
+pub(crate) struct Totals {
+    /// The average risk or the chance of a best guess, whichever is higher in any table.
+    pub(crate) risk: Option<f64>,
+    /// The smallest class in any table, or over linked tables.
+    pub(crate) smallest_class: Option<u64>,
+    pub(crate) records_in: u64,
+    pub(crate) records_out: u64,
+    /// The mean share of entropy kept by the columns other than direct identifiers.
+    pub(crate) information: Option<f64>,
+}
+
+impl Figures {
+    pub(crate) fn totals(&self) -> Totals {
+        let measured = || self.risk.values().filter_map(|file| file.after.as_ref());
+        let guesses = self.risk.values().filter_map(|file| Some(file.found.as_ref()?.guess));
+        let risks = measured().map(|risk| risk.prosecutor.average.value).chain(guesses);
+        let linked = self.linked.iter().map(|joined| joined.min_class);
+        let classes = measured().map(|risk| risk.min_class).chain(linked);
+        let shares: Vec<f64> = (self.utility.values().flat_map(|file| &file.columns))
+            .filter(|column| !is_identifier(column.kind))
+            .filter_map(|column| Some(column.entropy_kept?.clamp(0.0, 1.0)))
+            .collect();
+        let identifies = !self.identifiers().is_empty();
+        Totals {
+            risk: if identifies { Some(1.0) } else { risks.reduce(f64::max) },
+            smallest_class: if identifies { Some(1) } else { classes.min() },
+            records_in: self.files.iter().map(|file| file.input.records).sum(),
+            records_out: self.files.iter().map(|file| file.output.records).sum(),
+            information: (!shares.is_empty())
+                .then(|| shares.iter().sum::<f64>() / shares.len() as f64),
+        }
+    }
+
+    /// The direct identifiers that are released unchanged.
+    pub(crate) fn identifiers(&self) -> Vec<String> {
+        let names = self.risk.values().flat_map(|file| &file.identified);
+        names.collect::<BTreeSet<_>>().into_iter().cloned().collect()
+    }
+
+    /// Whether several tables were measured, but not their combination.
+    pub(crate) fn lacks_linked_risk(&self) -> bool {
+        self.linked.is_empty() && self.risk.values().filter(|it| it.after.is_some()).count() > 1
+    }
+
+    /// The released file of a table. If the run renamed it, all files with the same columns.
+    pub(crate) fn files_of(&self, table: &Table) -> Vec<&FileReceipt> {
+        let has_same_columns = |file: &&FileReceipt| {
+            let columns = self.utility.get(&file.path).into_iter().flat_map(|it| &it.columns);
+            columns.map(|it| &it.column).eq(table.columns.iter().map(|column| &column.name))
+        };
+        match self.files.iter().find(|file| file.path == table.path) {
+            Some(file) => vec![file],
+            None if self.skipped.contains(&table.path) => Vec::new(),
+            None => self.files.iter().filter(has_same_columns).collect(),
+        }
+    }
+}

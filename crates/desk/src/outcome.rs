@@ -1,0 +1,185 @@
+//! Shows what a run did: to the whole release, and to each column.
+
+use maud::{Markup, html};
+use medveil_deid::{
+    receipt::FileReceipt,
+    report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning},
+};
+use medveil_web::Look;
+
+use crate::{
+    backend::REFUSED_REPORT,
+    corrections::is_identifier,
+    failure,
+    figures::{ColumnUtility, Figures, Note, Totals},
+    job::Outcome,
+    parts::{self, Tone, mark},
+    plan::effect::{meter, named_people, treatment_name},
+    run::{Output, Run},
+    tools::Failed,
+    work::Work,
+};
+
+/// The totals, or the progress or failure of the run.
+pub(crate) fn status(
+    look: &Look,
+    work: &Work,
+    run: &Run,
+    outcome: Option<&Outcome<Output>>,
+) -> Markup {
+    match outcome {
+        Some(Ok(output)) => totals(look, output.figures.totals(), run.previous),
+        Some(Err(failed)) => refusal(look, work, run, failed),
+        None => html! {
+            div .panel data-pending {
+                (look.say("Updating the preview of all files…", "正在更新全部文件的预览…"))
+                (parts::progress(look, run.job.seconds(), run.job.share(work.unpacked_bytes())))
+                button .quiet formaction=(work.url("/stop")) formnovalidate {
+                    (look.say("Stop", "停止"))
+                }
+            }
+        },
+    }
+}
+
+pub(crate) fn refusal(look: &Look, work: &Work, run: &Run, failed: &Failed) -> Markup {
+    html! {
+        div .notice role="alert" {
+            strong { (failure::title(look, failed)) }
+            (failure::explained(look, failed))
+            p .links {
+                a href=(work.url("/purpose")) { (look.say("Change the purpose", "更换用途")) }
+                @if run.path(REFUSED_REPORT).exists() {
+                    a href=(work.url("/release/refused")) target="_blank" {
+                        (look.say("Risk report", "风险报告"))
+                    }
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Markup {
+    let percent = |share: f64| format!("{:.1} %", share * 100.0);
+    let figure = |name: &'static str, remark: &str, value: &dyn Fn(Totals) -> Option<String>| {
+        let Some(shown) = value(now) else {
+            return (name, "–".to_owned(), html! { (look.say("not measured", "未评估")) });
+        };
+        let before = previous.and_then(value).filter(|before| *before != shown);
+        let remark = html! {
+            (remark)
+            @if let Some(before) = before { br; b { (look.say("was ", "调整前：")) (before) } }
+        };
+        (name, shown, remark)
+    };
+    let read = format!("{}{}", look.say("of ", "原始记录数："), parts::number(now.records_in));
+    parts::figures([
+        figure(
+            look.say("Re-identification risk", "重标识风险"),
+            look.say("average in the riskiest table", "风险最高的表的平均值"),
+            &|it| it.risk.map(percent),
+        ),
+        figure(
+            look.say("Smallest group", "最小等价类"),
+            look.say("patients who look alike", "特征相同的患者人数"),
+            &|it| it.smallest_class.map(parts::number),
+        ),
+        figure(look.say("Records released", "输出记录数"), &read, &|it| {
+            Some(parts::number(it.records_out))
+        }),
+        figure(
+            look.say("Information retained", "信息保留率"),
+            look.say("column average, without identifiers", "各列平均，不含直接标识符"),
+            &|it| it.information.map(percent),
+        ),
+    ])
+}
+
+/// What the steward must know before handing the release over.
+pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
+    let figures = &output.figures;
+    let line = |file: &str, text: &str| format!("{file}{}{text}", look.say(": ", "："));
+    let lost = figures.lost_columns.iter();
+    let lost = lost.map(|(file, columns)| line(file, &columns.join(look.say(", ", "、"))));
+    let (mut urgent, mut other) = (Vec::new(), Vec::new());
+    for (file, notes) in figures.review.iter().chain(&figures.notes) {
+        let repeats = ["note", "hidden", "join-checked", Warning::COLUMNS_LOST];
+        for note in notes.iter().filter(|note| !repeats.contains(&note.code.as_str())) {
+            let is_urgent = is_urgent(note) || figures.skipped.contains(file);
+            let list = if is_urgent { &mut urgent } else { &mut other };
+            list.push(line(file, &failure::without_folders(note.text(look))));
+        }
+    }
+    let images = output.images.len() as u64 + output.omitted_images;
+    html! {
+        (named_people(look, &figures.identifiers()))
+        @if figures.lacks_linked_risk() {
+            p .note { (look.say(
+                "Each table was measured separately, and joining them can raise the risk. Set k \
+                 to protect patients across linked tables.",
+                "各表的风险是分别评估的，关联后可能更高。设置 k 值可对关联的各表整体保护。"
+            )) }
+        }
+        (parts::notices(
+            look.say("Columns that lose most of their information", "丢失大部分信息的列"),
+            &lost.collect::<Vec<_>>(), 3
+        ))
+        (parts::notices(look.say("Warnings", "警告"), &urgent, 3))
+        (parts::notices(look.say("Processing notes", "处理说明"), &other, 0))
+        @if images > 0 || !output.removals.is_empty() {
+            p {
+                a .button.quiet href=(work.url("/review")) {
+                    @if images > 0 { (look.say("Review images", "审核图像")) " (" (images) ")" }
+                    @else { (look.say("Review removed text", "审核被删除的文本")) }
+                }
+                " " small { (look.say("Shows patient data", "将显示患者数据")) }
+            }
+        }
+    }
+}
+
+fn is_urgent(note: &Note) -> bool {
+    const OTHERS: &[&str] = &[
+        IDENTIFIERS_REMOVED,
+        Warning::INCOMPLETE_STUDY,
+        "identifiers-inside",
+        "identities-merged",
+        "noise-alone",
+        "pixels-uninspected",
+        "records-for-persons",
+        "withheld",
+    ];
+    Warning::ATTENTION.iter().chain(OTHERS).any(|code| *code == note.code)
+}
+
+/// What happened to the column at this position. Of several files, the worst one is shown.
+pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at: usize) -> Markup {
+    let measured = files.iter().filter_map(|file| {
+        Some((*file, figures.utility.get(&file.path)?.columns.get(at)?, file.rules.get(at)?.counts))
+    });
+    let share = |column: &ColumnUtility| column.entropy_kept.unwrap_or(1.0);
+    let Some((file, column, counts)) = measured.min_by(|a, b| share(a.1).total_cmp(&share(b.1)))
+    else {
+        return html! { p .effect { (look.say("No values released", "无输出")) } };
+    };
+    let (name, search) = (&column.column, file.search.as_ref());
+    let mut searched = search.into_iter().flat_map(|search| &search.columns);
+    let treatment = match column.treatment.as_str() {
+        "kept" if searched.any(|it| it.column == *name && it.level > 0) => "generalised",
+        "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",
+        "replaced" if file.rules[at].action == "clean-text" => "cleaned",
+        other => other,
+    };
+    let recoding = search.and_then(LocalRecoding::new).and_then(|local| local.treatment(name));
+    let is_lost = figures.lost_columns.get(&file.path).is_some_and(|lost| lost.contains(name));
+    html! {
+        p .effect {
+            span { (treatment_name(look, treatment)) }
+            @if treatment != "removed" && !is_identifier(column.kind) {
+                @if let Some(share) = column.entropy_kept { (meter(look, share)) }
+                @if is_lost { (mark(Tone::Bad, look.say("Mostly lost", "损失过半"))) }
+            }
+        }
+        @if let Some(recoding) = recoding { small { (look.text(&recoding)) } }
+    }
+}

@@ -1,0 +1,256 @@
+//! Publishes the input as a dataset of the consortium.
+//!
+//! A desk that knows its node's folder copies the data there and runs `dataset add`. Otherwise it
+//! can only `register` a fingerprint.
+
+mod register;
+mod snapshot;
+
+use std::{collections::BTreeSet, ffi::OsString, path::PathBuf, sync::Arc};
+
+use axum::{Form, Router, extract::Path, response::Response, routing::get};
+use maud::{Markup, html};
+use medveil_web::Look;
+use serde_json::Value;
+
+use self::snapshot::Snapshot;
+use crate::{
+    Desk, Visitor,
+    backend::library::spawn,
+    columns::PATIENCE,
+    failure::{self, FailurePage},
+    form::Fields,
+    job::Job,
+    parts,
+    sample::words,
+    scan::Scan,
+    steps,
+    work::{Work, json},
+};
+
+pub(super) fn routes() -> Router<Desk> {
+    Router::new().route("/data/{id}/publish", get(show).post(begin))
+}
+
+/// A running or finished registration.
+pub(super) struct Publication {
+    /// Kept for another attempt.
+    fields: Fields,
+    pub(super) job: Job<Value>,
+}
+
+async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
+    let (look, work) = (&visitor.look, visitor.work(id)?);
+    let scan = visitor.scan(&work).await?;
+    let publication = work.state().publication.clone();
+    let (status, title, content) = match publication.as_deref() {
+        None => {
+            let title = look.say("Publish to the consortium", "登记到联盟");
+            (200, title, form(&visitor, &work, &scan, &Fields::default()))
+        }
+        Some(Publication { fields, job }) => match job.outcome(PATIENCE).await {
+            None => return Ok(visitor.wait(&work, look.say("Publishing", "正在登记"), job)),
+            Some(Err(failed)) => {
+                let form = form(&visitor, &work, &scan, fields);
+                let content = html! { (failure::explained(look, &failed)) (form) };
+                (422, look.say("The dataset is not published", "数据集未登记"), content)
+            }
+            Some(Ok(done)) => {
+                let content = match fields.find("node") {
+                    Some(_) => register::result(look, &work, &scan, fields, &done),
+                    None => result(&visitor, &scan, &done),
+                };
+                (200, look.say("The dataset is published", "数据集已登记"), content)
+            }
+        },
+    };
+    Ok(visitor.page(title).status(status).body(html! {
+        (steps(look, &work, "/publish"))
+        h1 { (title) }
+        (content)
+    }))
+}
+
+fn form(visitor: &Visitor, work: &Work, scan: &Scan, typed: &Fields) -> Markup {
+    let look = &visitor.look;
+    if visitor.desk.0.options.node_folder.is_none() {
+        return register::form(look, work, typed);
+    }
+    let input = |name: &str, label: &str, pattern: Option<&str>, example: &str| {
+        html! { label .field {
+            (label)
+            input name=(name) value=(typed.get(name)) required[name == "title"] maxlength="300"
+                pattern=[pattern] placeholder=(example);
+        } }
+    };
+    let year = Some("[0-9]{4}");
+    html! {
+        p .lead { (look.say(
+            "The source data is copied to your hospital's node. Other members see the title, \
+             description, table names and column names, and can apply once you offer a contract.",
+            "原始数据将复制到本院节点。其他成员可以看到标题、简介、表名和列名，\
+             待本院订立合同后即可申请使用。"
+        )) }
+        (caveats(look, work, scan))
+        form method="post" action=(work.url("/publish")) data-draft {
+            (input("title", look.say("Title", "标题"), None, ""))
+            label .field {
+                (look.say("Description", "简介"))
+                textarea name="description" rows="4" maxlength="5000" { (typed.get("description")) }
+            }
+            div .fields {
+                (input("from", look.say("First year", "起始年份"), year, ""))
+                (input("to", look.say("Last year", "截止年份"), year, ""))
+            }
+            details .more {
+                summary { (look.say("More options", "更多选项")) }
+                (input("translation", look.say("Chinese title", "英文标题"), None, ""))
+                (input(
+                    "label", look.say("Short name (a-z, 0-9, -)", "代号（小写字母、数字、连字符）"),
+                    Some(r"[a-z0-9\-]{1,32}"), look.say("Automatic", "自动生成")
+                ))
+            }
+            p { button { (look.say("Publish", "登记")) } }
+        }
+    }
+}
+
+fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
+    let draft = work.draft().1;
+    let omitted = snapshot::omitted(&draft).map(|(file, column)| format!("{file}: {column}"));
+    html! {
+        @if !draft.corrections.columns.is_empty() || !draft.reading.date_order.is_empty() {
+            p .notice { (look.say(
+                "The node detects kinds, links and date order itself, without your corrections. \
+                 Columns that you marked as identifying are therefore left out, except keys.",
+                "节点会自行识别字段类型、关联和日期顺序，不沿用您的更正。\
+                 因此，您更正为标识符或自由文本的列不会登记，关联键除外。"
+            )) }
+        }
+        @if draft.base.is_some() {
+            p .note { (look.say(
+                "The node uses each contract's plan, not the plan and review decisions made here.",
+                "节点按合同指定的方案处理数据，不沿用此处的方案和审核结果。"
+            )) }
+        }
+        (parts::notices(
+            look.say("Left out", "不予登记"),
+            &omitted.chain(scan.unreadable.keys().cloned()).collect::<Vec<_>>(), 10
+        ))
+    }
+}
+
+fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Markup {
+    let (look, contents) = (&visitor.look, &done["contents"]);
+    let heads = [
+        (look.say("File", "文件"), false),
+        (look.say("Patient column", "患者标识列"), false),
+        (look.say("Records", "记录数"), true),
+        (look.say("Without a patient", "无患者标识"), true),
+    ];
+    let files = parts::items(&contents["files"]);
+    let rows = files.iter().map(|file| {
+        let fields = ["path", "patient_column", "records", "without_patient"];
+        fields.map(|field| html! { bdi { (parts::text(&file[field])) } }).to_vec()
+    });
+    html! {
+        p { (look.say("Patients: ", "患者人数：")) (parts::count(&contents["patients"])) }
+        (parts::table(look, look.say("Published files", "已登记的文件"), &heads, rows))
+        @if files.len() < scan.tables.len() {
+            p .notice { (look.say(
+                "Only the files above were published. A node cannot release the others' format.",
+                "仅登记了上列文件，其余文件的格式节点暂不支持。"
+            )) }
+        }
+        (next_steps(look, visitor.desk.0.options.node.as_deref().unwrap_or_default(), done))
+    }
+}
+
+fn next_steps(look: &Look, node: &str, done: &Value) -> Markup {
+    // Passkeys, and so the console's sessions, need a host name.
+    let node = node.trim_end_matches('/').replacen("http://127.0.0.1:", "http://localhost:", 1);
+    html! {
+        @if node.starts_with("http://") || node.starts_with("https://") {
+            p .next {
+                a .button href={ (node) "/datasets/" (parts::text(&done["dataset"])) } {
+                    (look.say("View in the catalogue", "在数据目录中查看"))
+                }
+                a .button.quiet href={ (node) "/contracts/new" } {
+                    (look.say("Offer a contract", "订立合同"))
+                }
+            }
+        }
+    }
+}
+
+async fn begin(
+    visitor: Visitor,
+    Path(id): Path<u64>,
+    Form(fields): Form<Fields>,
+) -> Result<Response, FailurePage> {
+    let work = visitor.work(id)?;
+    let (scan, draft) = (visitor.scan(&work).await?, work.draft().1);
+    let node = visitor.desk.0.options.node_folder.clone().filter(|_| fields.find("node").is_none());
+    let input = work.input(&draft.reading);
+    let mut state = work.state();
+    // A form that is sent twice must not register twice.
+    if state.publication.as_ref().is_none_or(|earlier| earlier.job.has_failed()) {
+        let job = match node {
+            Some(node) => add(&visitor, &fields, node, Snapshot { scan, draft, input }),
+            None => register::start(visitor.desk.0.backend.clone(), &fields, input),
+        };
+        state.publication = Some(Arc::new(Publication { fields, job }));
+    }
+    Ok(work.redirect("/publish"))
+}
+
+fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) -> Job<Value> {
+    let (options, tools) = (&visitor.desk.0.options, Arc::clone(&visitor.desk.0.backend.tools));
+    let mut arguments = words(&["dataset", "add", "--json", "--lang", visitor.say("en", "zh")]);
+    arguments.extend(description(visitor, fields));
+    arguments.push(option("dir", &node));
+    arguments.extend(options.node.iter().map(|node| option("node", node)));
+    arguments.extend(options.account.iter().map(|key| option("account", key)));
+    let tables = snapshot.draft.corrections.tables.values();
+    let patients: BTreeSet<_> = tables.filter_map(|table| table.patient.as_ref()).collect();
+    arguments.extend(patients.first().map(|column| option("patient", column)));
+    Job::tracked(Arc::clone(&snapshot.input.progress), async move {
+        let folder = snapshot.input.owner.clone();
+        let copy = spawn(move |cancelled| snapshot.write(&node.join("sources"), cancelled)).await?;
+        arguments.push(copy.path().into());
+        tools.run(&folder.aside(), [arguments.clone(), words(&["--dry-run"])].concat()).await?;
+        // From here on the node may refer to the copy, even if the command fails.
+        drop(copy.keep());
+        json(&tools.run(&folder.aside(), arguments).await?)
+    })
+}
+
+/// The options for the catalogue entry.
+fn description(look: &Look, fields: &Fields) -> Vec<OsString> {
+    let label = match fields.get("label") {
+        "" => chrono::Utc::now().format("data-%Y%m%d-%H%M%S").to_string(),
+        label => label.to_owned(),
+    };
+    let period = match (fields.get("from"), fields.get("to")) {
+        ("", "") => String::new(),
+        ("", year) => format!("{year}..{year}"),
+        (from, to) => format!("{from}..{to}"),
+    };
+    let text = fields.get("description").replace("\r\n", "\n");
+    let values = [
+        ("label", label.as_str()),
+        (look.say("title", "title-zh"), fields.get("title")),
+        (look.say("title-zh", "title"), fields.get("translation")),
+        (look.say("description", "description-zh"), text.as_str()),
+        ("period", period.as_str()),
+    ];
+    let given = values.into_iter().filter(|(_, value)| !value.is_empty());
+    given.map(|(name, value)| option(name, value)).collect()
+}
+
+/// `--name=value`, so that a typed value cannot become an option.
+fn option(name: &str, value: impl AsRef<std::ffi::OsStr>) -> OsString {
+    let mut argument = OsString::from(format!("--{name}="));
+    argument.push(value);
+    argument
+}

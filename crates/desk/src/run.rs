@@ -1,0 +1,144 @@
+//! One de-identification of all inputs with one revision of the draft.
+//!
+//! The preview and the release are the same run: creating the release only verifies the output and
+//! offers it for download.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::PathBuf,
+    sync::{Arc, OnceLock},
+};
+
+use medveil_deid::image_review::PendingImage;
+use medveil_errors::phrase;
+use medveil_words::Language;
+
+use crate::{
+    backend::{Backend, Deid, Input, SETTINGS},
+    draft::Draft,
+    figures::{Figures, Totals},
+    files::{Item, list},
+    images::{IdScope, ImageChoice},
+    job::Job,
+    phrases::Removal,
+    plan::Plan,
+    tools::Failed,
+    work::Folder,
+};
+
+pub(crate) struct Run {
+    pub(crate) revision: usize,
+    pub(crate) draft: Arc<Draft>,
+    pub(crate) plan: Plan,
+    pub(crate) scope: IdScope,
+    pub(crate) language: Language,
+    /// The totals of the last finished run before this one.
+    pub(crate) previous: Option<Totals>,
+    pub(crate) job: Arc<Job<Output>>,
+    /// The verified files, once the steward has asked for the release.
+    pub(crate) release: OnceLock<Job<Vec<Item>>>,
+    folder: Folder,
+}
+
+#[derive(Default)]
+pub(crate) struct Output {
+    pub(crate) figures: Figures,
+    pub(crate) removals: Vec<Removal>,
+    /// Covered or withheld images without a decision.
+    pub(crate) images: Vec<Arc<PendingImage>>,
+    /// The number of further such images.
+    pub(crate) omitted_images: u64,
+}
+
+/// What a run starts from.
+pub(crate) struct Setup {
+    pub(crate) revision: usize,
+    pub(crate) draft: Arc<Draft>,
+    pub(crate) plan: Plan,
+    pub(crate) input: Input,
+    pub(crate) stamp: u64,
+    pub(crate) language: Language,
+    pub(crate) previous: Option<Totals>,
+}
+
+impl Run {
+    pub(crate) fn start(backend: &Backend, setup: Setup) -> Result<Self, Failed> {
+        let Setup { revision, draft, plan, input, stamp, language, previous } = setup;
+        let folder = Folder::new()?;
+        let scope = IdScope { key: draft.key.clone(), study: draft.study(), stamp };
+        let deid = Deid {
+            folder: folder.clone(),
+            key: scope.key.clone(),
+            study: scope.study.clone(),
+            earlier: draft.earlier.clone(),
+            language,
+        };
+        fs::create_dir(deid.path(SETTINGS))?;
+        deid.write_setting(Deid::PLAN, &plan.text())?;
+        deid.write_setting(Deid::KNOWN, &draft.known_list())?;
+        if !draft.corrections.is_empty() {
+            deid.write_setting(Deid::SCHEMA, &draft.corrections.schema().to_toml())?;
+        }
+        let progress = Arc::clone(&input.progress);
+        let task = execute(backend.clone(), input, deid, draft.images.clone(), scope.clone());
+        let (job, release) = (Arc::new(Job::tracked(progress, task)), OnceLock::new());
+        Ok(Self { revision, draft, plan, scope, language, previous, job, release, folder })
+    }
+
+    /// Verifies the output as soon as it is complete, whether or not a page is open.
+    pub(crate) fn approve(&self, backend: &Backend) {
+        let (backend, job, folder) = (backend.clone(), Arc::clone(&self.job), self.folder.clone());
+        self.release.get_or_init(|| {
+            Job::start(async move {
+                job.finished().await?;
+                backend.verify(&folder.aside()).await?;
+                Ok(list(&folder.aside().join("release")))
+            })
+        });
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.job.peek().is_none() || self.release.get().is_some_and(|job| job.peek().is_none())
+    }
+
+    /// A file or folder that the run writes.
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folder.aside().join(name)
+    }
+}
+
+/// Image ids depend on the key and the study. If those changed after a review, the decided images
+/// turn up as undecided: they are recognised by name and pixels, and the run is repeated.
+async fn execute(
+    backend: Backend,
+    input: Input,
+    deid: Deid,
+    mut choices: BTreeMap<String, ImageChoice>,
+    scope: IdScope,
+) -> Result<Output, Failed> {
+    backend.ensure_key(&deid.folder.aside(), &deid.key).await?;
+    loop {
+        let current = choices.values().filter(|choice| choice.scope == scope);
+        let lines: Vec<String> = current.map(ImageChoice::line).collect();
+        deid.write_setting(Deid::IMAGES, &lines.concat())?;
+        let output = backend.deidentify(input.clone(), deid.clone()).await?;
+        if lines.len() == choices.len() {
+            return Ok(output);
+        }
+        let mut has_progressed = false;
+        for image in &output.images {
+            let outdated = choices.get_mut(&image.name).filter(|choice| choice.scope != scope);
+            if let Some(choice) = outdated.filter(|choice| choice.shows(image)) {
+                (choice.image, choice.scope) = (Arc::clone(image), scope.clone());
+                has_progressed = true;
+            }
+        }
+        if !has_progressed {
+            return Err(Failed::coded(phrase!(
+                "a reviewed image has changed; clear the image decisions in the Review step",
+                "已审核的图像发生了变化；请在“审核”一步清除图像审核结果"
+            )));
+        }
+    }
+}
