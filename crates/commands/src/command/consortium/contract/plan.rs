@@ -2,7 +2,7 @@
 
 use clap::Args;
 use medveil_deid::plan::{Plan, builtin};
-use medveil_ledger::answer_rules::AnswerRules;
+use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::{ContractId, Digest};
 
 use super::Terms;
@@ -62,7 +62,7 @@ pub(super) fn prefetch(contract: ContractId, sign: &SignArgs, console: &Console)
     let fetch = || {
         let client = custody_client(sign, console)?;
         let digest = Terms::of(client.signer().client(), contract, console)?.terms.plan;
-        if AnswerRules::of_plan(digest).is_none() && builtin::of_digest(&digest.0).is_none() {
+        if AnswerPlan::parse(digest).is_none() && builtin::of_digest(&digest.0).is_none() {
             client.plan(digest).map_err(|error| error.failure(console))?;
         }
         Ok(())
