@@ -53,10 +53,7 @@ impl Actor {
     /// The signed-in visitor, if such an account may ask for the action. Otherwise the fault
     /// says who may.
     pub(crate) async fn for_action(visit: &Visit, name: &str) -> Result<Self, Fault> {
-        const SIGN_IN: Text = Text {
-            en: "Sign in first, with the key that signs this",
-            zh: "请先用签署此操作的密钥登录",
-        };
+        const SIGN_IN: Text = Text { en: "Sign in first", zh: "请先登录" };
         let Some(session @ Visitor { account: Some(account), .. }) = visit.session().await? else {
             return Err(visit.fault(Problem::new(401, "access.sign_in", SIGN_IN)));
         };
@@ -116,7 +113,7 @@ fn refusal(authority: Authority, role: Role, capacity: Capacity) -> Option<Text<
     };
     let (en, zh): (Vec<&str>, Vec<&str>) = may.iter().map(|it| (it.en, it.zh)).unzip();
     Some(Text {
-        en: format!("This is for: {}. You are signed in as: {}", en.join(", "), own.en),
+        en: format!("Required role: {}. Your role: {}", en.join(", "), own.en),
         zh: format!("此操作仅限：{}。您当前的身份：{}", zh.join("、"), own.zh),
     })
 }
@@ -168,12 +165,12 @@ pub(crate) fn choice(look: &Look, names: &Names, actor: Option<&Actor>) -> Marku
     html! {
         @match actor {
             Some(actor) if actor.is_signed_in => p .note {
-                (look.say("You act for ", "您代表")) (names.of(actor.organisation.as_str()))
+                (look.say("Acting for ", "您代表")) (names.of(actor.organisation.as_str()))
                 (look.say(".", "。"))
             },
             _ => form .filters {
                 label {
-                    (look.say("You act for", "您代表"))
+                    (look.say("Acting for", "您代表"))
                     select name=(CHOSEN) required {
                         option value="" { "–" }
                         @for (id, name) in names.all() {

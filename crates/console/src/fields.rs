@@ -72,8 +72,8 @@ impl<'a> Checked<'a> {
             // A fault without a field is told by the page.
             @if self.faults.keys().any(|field| !field.is_empty()) {
                 p .wrong role="alert" { (look.say(
-                    "Something is missing or cannot be read. It is marked below.",
-                    "有内容缺失或无法识别，已在下方标出。"
+                    "Please correct the fields marked below.",
+                    "请修改下方标出的内容。"
                 )) }
             }
         }

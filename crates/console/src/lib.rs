@@ -19,6 +19,8 @@
 //! | `node` | the requests that pages make |
 //! | `visit` | a visitor's request: language, colours, parameters |
 //! | `page`, `parts` | the frame of all pages; tables, times, ids, figures |
+//! | `menu`, `todo` | each role's menu and pending work |
+//! | `titles` | readable names in place of ids |
 //! | `trouble` | what pages say if their node is behind or alone |
 //! | `words`, `names` | names of the ledger's words and of organisations, for people |
 //! | `form`, `fields` | what a visitor has sent with a form, and its faults |
@@ -33,6 +35,7 @@
 mod actor;
 mod fields;
 mod form;
+mod menu;
 mod names;
 mod node;
 mod page;
@@ -42,6 +45,8 @@ mod reasons;
 mod records;
 mod rehearsal;
 mod signing;
+mod titles;
+mod todo;
 mod trouble;
 mod visit;
 mod words;
@@ -58,15 +63,16 @@ pub use node::{Answer, Ask, Node, Problem};
 
 /// The node behind the pages.
 #[derive(Clone)]
-pub(crate) struct Console(Arc<dyn Node>);
+pub(crate) struct Console(Arc<dyn Node>, Arc<titles::Cache>);
 
 /// The pages of a node. Any path without a page is answered by a page that says so.
 pub fn router(node: Arc<dyn Node>) -> Router {
+    let console = Console(node, Arc::default());
     Router::new()
         .merge(pages::routes())
         .merge(signing::routes())
         .merge(assets::routes())
         .fallback(pages::not_found)
-        .layer(axum::middleware::from_fn(page::explain_refusals))
-        .with_state(Console(node))
+        .layer(axum::middleware::from_fn_with_state(console.clone(), page::finish))
+        .with_state(console)
 }

@@ -10,7 +10,10 @@ use crate::visit::{Fault, Language, Look, Visit, part};
 
 /// The names of all members by their ids.
 #[derive(Default)]
-pub(crate) struct Names(BTreeMap<String, String>);
+pub(crate) struct Names {
+    names: BTreeMap<String, String>,
+    is_chinese: bool,
+}
 
 impl Names {
     /// Asks for the members.
@@ -20,17 +23,17 @@ impl Names {
             let full = member.value.name.to_string();
             (member.id.clone(), in_language(visit, &full).to_owned())
         };
-        Ok(Self(members.iter().map(name).collect()))
+        Ok(Self { names: members.iter().map(name).collect(), is_chinese: visit.is_chinese() })
     }
 
     /// The name of an organisation, or its id if there is none.
     pub(crate) fn of<'a>(&'a self, id: &'a str) -> &'a str {
-        self.0.get(id).map_or(id, String::as_str)
+        self.names.get(id).map_or(id, String::as_str)
     }
 
     /// The ids and names of all members, in the order of their ids.
     pub(crate) fn all(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.0.iter().map(|(id, name)| (id.as_str(), name.as_str()))
+        self.names.iter().map(|(id, name)| (id.as_str(), name.as_str()))
     }
 
     /// A link to an organisation.
@@ -45,8 +48,9 @@ impl Names {
 
     /// Links to several organisations.
     pub(crate) fn links<'a>(&self, ids: impl IntoIterator<Item = &'a OrganisationId>) -> Markup {
+        let comma = if self.is_chinese { "、" } else { ", " };
         html! {
-            @for (at, id) in ids.into_iter().enumerate() { @if at > 0 { ", " } (self.link(*id)) }
+            @for (at, id) in ids.into_iter().enumerate() { @if at > 0 { (comma) } (self.link(*id)) }
         }
     }
 }

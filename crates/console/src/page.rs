@@ -1,98 +1,41 @@
-//! The navigation of a node's pages, and the page for a failed request.
+//! The header of a node's pages, their last rendering step, and the error page.
 
-use axum::{extract::Request, http::header, middleware::Next, response::Response};
+use axum::{
+    body::to_bytes,
+    extract::{Request, State},
+    http::header,
+    middleware::Next,
+    response::{IntoResponse as _, Response},
+};
 use maud::{Markup, html};
 pub(crate) use medveil_web::page::{Page, fragment};
-use medveil_web::page::{Site, answer, emblem, is_bare_refusal};
+use medveil_web::page::{Site, emblem, is_bare_refusal};
 use medveil_web::{Look, part};
 use medveil_words::Text;
 
-use crate::node::Problem;
+use crate::{Console, menu, node::Problem, signing::unreadable, titles, visit::Visit};
 
 pub(crate) static SITE: Site = Site::new(
     header,
     Text {
-        en: "What you see is on the ledger that hospitals and regulators run together.",
-        zh: "此处内容均来自由医院与监管机构共同运行的账本。",
+        en: "Backed by a ledger that hospitals and regulators run together.",
+        zh: "由医院与监管机构共同维护的联盟链提供存证。",
     },
 );
 
-/// A link of the navigation. It is marked on all pages whose path begins like one of `within`.
-struct Link {
-    path: &'static str,
-    name: Text,
-    within: &'static [&'static str],
-}
-
-const NAVIGATION: [Link; 6] = [
-    Link {
-        path: "/datasets",
-        name: Text { en: "Data", zh: "数据" },
-        within: &["/datasets", "/custody", "/sources"],
-    },
-    Link {
-        path: "/contracts",
-        name: Text { en: "Contracts", zh: "合同" },
-        within: &[
-            "/contracts",
-            "/requests",
-            "/releases",
-            "/jobs",
-            "/accesses",
-            "/budgets",
-            "/settlements",
-            "/tariffs",
-            "/sandboxes",
-            "/exports",
-        ],
-    },
-    Link {
-        path: "/trail",
-        name: Text { en: "Trail", zh: "审计轨迹" },
-        within: &["/trail", "/events", "/challenges", "/incidents", "/alerts"],
-    },
-    Link {
-        path: "/ledger",
-        name: Text { en: "Ledger", zh: "账本" },
-        within: &["/ledger", "/blocks", "/transactions"],
-    },
-    Link {
-        path: "/members",
-        name: Text { en: "Members", zh: "成员" },
-        within: &["/members", "/accounts", "/patients", "/proposals", "/freeze", "/node"],
-    },
-    Link {
-        path: "/wallet", name: Text { en: "My data", zh: "我的数据" }, within: &["/wallet"]
-    },
-];
-
 fn header(look: &Look) -> Markup {
-    let is_here = |link: &Link| {
-        let begins = |start: &&str| {
-            look.path
-                .strip_prefix(start)
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-        };
-        link.within.iter().any(begins)
-    };
     html! {
         header .top {
-            a .brand href="/" aria-label=(look.say("Medveil, start page", "Medveil 首页")) {
-                (emblem()) "Medveil"
-            }
-            nav aria-label=(look.say("Main", "主导航")) {
-                @for link in &NAVIGATION {
-                    a href=(link.path) aria-current=[is_here(link).then_some("page")] {
-                        (look.text(&link.name))
-                    }
+            a .brand href="/" { (emblem()) "Medveil" }
+            (menu::navigation(look))
+            @if menu::is_staff(look) {
+                @let label = look.say("Search all", "全站搜索");
+                form .search role="search" action="/search" {
+                    input type="search" name="q" maxlength="200" aria-label=(label)
+                        placeholder=(label);
                 }
             }
-            form .search role="search" action="/search" {
-                input type="search" name="q" maxlength="200"
-                    aria-label=(look.say("Find an id or a name", "查找编号或名称"))
-                    placeholder=(look.say("Find an id or a name", "查找编号或名称"));
-            }
-            @if look.has_session {
+            @if look.viewer.account.is_some() {
                 a .account href="/sign-in" { (look.say("Account", "账户")) }
             } @else if look.path == "/sign-in" {
                 a .account href=(look.address) aria-current="page" { (look.say("Sign in", "登录")) }
@@ -105,18 +48,46 @@ fn header(look: &Look) -> Markup {
     }
 }
 
-/// Makes a page of what the router refuses by itself: a method that a page has not, a path that is
-/// no text, a form that is too large.
-pub(crate) async fn explain_refusals(request: Request, next: Next) -> Response {
-    let (look, response) = answer(request, next).await;
-    if !is_bare_refusal(&response) {
+/// Runs a page's handler, and fills in the titles of the objects that it names.
+pub(crate) async fn finish(
+    State(console): State<Console>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (mut parts, body) = request.into_parts();
+    let visit = Visit::new(&parts, &console).await;
+    let may_rename = !parts.method.is_safe();
+    parts.extensions.insert(visit.clone());
+    let response = next.run(Request::from_parts(parts, body)).await;
+    if is_bare_refusal(&response) {
+        return explain_refusal((*visit).clone(), &response);
+    }
+    if may_rename {
+        visit.titles().clear();
+    }
+    // Downloads must keep their bytes.
+    let headers = response.headers();
+    let media_type = headers.get(header::CONTENT_TYPE);
+    let is_html = media_type.is_some_and(|value| value.as_bytes().starts_with(b"text/html"));
+    if !is_html || headers.contains_key(header::CONTENT_DISPOSITION) {
         return response;
     }
+    let (mut head, body) = response.into_parts();
+    let Ok(bytes) = to_bytes(body, usize::MAX).await else {
+        return unreadable(&visit).into_response();
+    };
+    head.headers.remove(header::CONTENT_LENGTH);
+    let page = titles::fill(&visit, &String::from_utf8_lossy(&bytes)).await;
+    Response::from_parts(head, page.into())
+}
+
+/// The page for a request that the router rejects: a wrong method, an invalid path, a large form.
+fn explain_refusal(look: Look, response: &Response) -> Response {
     let (code, en, zh) = match response.status().as_u16() {
-        404 => ("request.no_such_path", "There is no such page", "页面不存在"),
-        405 => ("request.method", "This page cannot be opened this way", "无法以此方式打开该页面"),
-        413 => ("request.too_large", "What you have entered is too long", "输入的内容过长"),
-        _ => ("request.malformed", "The request cannot be read", "无法解析请求"),
+        404 => ("request.no_such_path", "Page not found", "页面不存在"),
+        405 => ("request.method", "This page cannot be opened directly", "无法直接打开此页面"),
+        413 => ("request.too_large", "The form is too large", "提交的内容过大"),
+        _ => ("request.malformed", "Invalid request", "请求无效"),
     };
     let mut page = fault(look, &Problem::new(response.status().as_u16(), code, Text { en, zh }));
     if let Some(allowed) = response.headers().get(header::ALLOW) {
@@ -128,18 +99,21 @@ pub(crate) async fn explain_refusals(request: Request, next: Next) -> Response {
 /// The page about a problem.
 pub(crate) fn fault(look: Look, problem: &Problem) -> Response {
     let advice = match problem.status {
-        401 | 403 => {
-            look.say("Sign in with an account that may do this.", "请使用有相应权限的账户登录。")
-        }
-        404 => look.say(
-            "Check the address, or look for the id in the field above.",
-            "请检查地址，或在上方输入编号查找。",
+        401 => look.say("Sign in to continue.", "请登录后继续。"),
+        403 => look.say(
+            "Switch to an account that has this permission, or ask your administrator.",
+            "请切换到有权限的账户，或联系管理员。",
+        ),
+        404 => look.say("Check the link, or start from the home page.", "请检查链接或返回首页。"),
+        413 => look.say(
+            "Go back, and shorten the text or attach smaller files.",
+            "请返回上一页，精简文字或改用较小的附件。",
         ),
         503 => look.say(
             "The node is busy or still catching up. Try again in a moment.",
             "节点繁忙或正在同步，请稍后重试。",
         ),
-        _ => look.say("Go back, and try again.", "请返回后重试。"),
+        _ => look.say("Go back and try again.", "请返回后重试。"),
     };
     let title = look.text(&problem.title).to_owned();
     let content = html! {

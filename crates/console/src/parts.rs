@@ -2,13 +2,16 @@
 
 use std::fmt::Display;
 
-use chrono::{DateTime, Local, SecondsFormat, Utc};
+use chrono::{DateTime, SecondsFormat, Utc};
 use maud::{Markup, html};
 use medveil_ledger::{FactValue, Facts};
 use medveil_protocol::{List, Record};
 pub(crate) use medveil_web::parts::*;
 
-use crate::visit::{Look, part};
+use crate::{
+    titles,
+    visit::{Look, part},
+};
 
 /// The text of a value, or an empty string.
 pub(crate) fn text(value: Option<impl Display>) -> String {
@@ -28,14 +31,14 @@ pub(crate) fn recorded(recorded: &Facts) -> Markup {
     }))
 }
 
-/// A time in milliseconds since 1970, in the time zone of the node.
+/// A time in milliseconds since 1970, in UTC. `frame.js` converts it to the browser's zone.
 pub(crate) fn time(ms: impl Into<Option<u64>>) -> Markup {
     let at = ms.into().and_then(|ms| DateTime::<Utc>::from_timestamp_millis(ms.try_into().ok()?));
     html! {
         @match at {
             Some(at) => {
-                time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) {
-                    (at.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S"))
+                time datetime=(at.to_rfc3339_opts(SecondsFormat::Millis, true)) data-local="time" {
+                    (at.format("%Y-%m-%d %H:%M:%S UTC"))
                 }
             }
             None => "–",
@@ -49,8 +52,8 @@ pub(crate) fn day(ms: impl Into<Option<u64>>) -> Markup {
     html! {
         @match at {
             Some(at) => {
-                time datetime=(at.to_rfc3339_opts(SecondsFormat::Secs, true)) {
-                    (at.with_timezone(&Local).format("%Y-%m-%d"))
+                time datetime=(at.to_rfc3339_opts(SecondsFormat::Secs, true)) data-local="day" {
+                    (at.format("%Y-%m-%d"))
                 }
             }
             None => "–",
@@ -115,10 +118,15 @@ pub(crate) fn object(name: &str) -> Markup {
     let (kind, of) = name.split_once('/').unwrap_or(("", name));
     html! {
         @match place(name) {
-            Some(place) => a href=(place) { (id(of)) },
+            Some(place) => a href=(place) { (self::name(kind, &of)) },
             None => { @if kind.is_empty() { (id(of)) } @else { (kind) " " (id(of)) } },
         }
     }
+}
+
+/// The title of an object, without a link.
+pub(crate) fn name(kind: &str, id: &impl Display) -> Markup {
+    titles::placeholder(&format!("{kind}/{id}"), &html! { (id.to_string()) })
 }
 
 /// A link to an object of a kind.

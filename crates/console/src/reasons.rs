@@ -32,13 +32,13 @@ pub(crate) fn explain<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<
     html! { (why(look, names, refusal)) @if let Some(advice) = advice { " " (advice) } }
 }
 
-/// Explains a refusal, which is `{name, facts}`. An unknown one is told by its rule.
+/// Explains a refusal, which is `{name, facts}`. An unknown one falls back to its rule.
 pub(crate) fn why<'a>(look: &Look, names: &Names, refusal: impl Into<Reason<'a>>) -> Markup {
     let Reason { name, facts } = refusal.into();
     // The event of a request that is refused later has no values, only the reason.
     let has_values = facts.iter().any(|(name, _)| name != "reason");
-    let told = has_values.then(|| told(look, names, name, &facts)).flatten();
-    html! { @match told { Some(told) => (told), None => (rule(look, name)) } }
+    let sentence = has_values.then(|| with_values(look, names, name, &facts)).flatten();
+    html! { @match sentence { Some(sentence) => (sentence), None => (rule(look, name)) } }
 }
 
 /// The rule behind a refusal, as a sentence.
@@ -50,7 +50,7 @@ fn rule(look: &Look, name: &str) -> String {
 }
 
 /// The sentence with the values.
-fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup> {
+fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup> {
     let text = |fact: &str| parts::text(facts.get(fact));
     let who = || html! { bdi { (names.of(&text("organisation"))) } };
     let number = |fact: &str| parts::optional_number(facts.number(fact));
@@ -62,15 +62,15 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
         "decision.coverage" if facts.get("permits").is_none() => html! {
             (look.say("Too few patients of ", "")) (who())
             (look.say(
-                " have agreed to this. The contract needs at least ",
-                " 授权允许此用途的患者不足，合同要求至少 "
+                " have consented to this use. The contract needs at least ",
+                "已授权此用途的患者不足，合同要求至少 "
             ))
             (number("least")) (look.say(".", " 名。"))
         },
         "decision.coverage" => html! {
             (look.say("The consents of at most ", "")) @if look.is_chinese() { (who()) "至多 " }
             (number("permits"))
-            (noun("permits", " patient of ", " patients of ", " 名患者的授权允许此用途"))
+            (noun("permits", " patient of ", " patients of ", " 名患者已授权此用途"))
             @if !look.is_chinese() { (who()) " allow this" }
             (look.say(", and the contract needs ", "，合同要求至少 ")) (number("least"))
             (look.say(".", " 名。"))
@@ -78,36 +78,36 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
         "decision.budget" => html! {
             (look.say("The privacy budget of ", "隐私预算不足："))
             (budget(look, names, &text("of")))
-            (look.say(" is not enough: ", "，总 ε ")) (epsilon("total"))
-            (look.say(" in all, ", "，已用 ")) (epsilon("spent"))
-            (look.say(" spent, ", "，申请 ")) (epsilon("asked")) (look.say(" asked for.", "。"))
+            (look.say(" is too low: ", "，总 ε ")) (epsilon("total"))
+            (look.say(" in total, ", "，已用 ")) (epsilon("spent"))
+            (look.say(" spent, ", "，申请 ")) (epsilon("asked")) (look.say(" requested.", "。"))
         },
         "decision.epsilon" => html! {
-            (look.say("You ask for a privacy budget of ", "申请的隐私预算为 ε ")) (epsilon("asked"))
-            (look.say("; a request may have ", "，单次上限为 ")) (epsilon("allowed"))
+            (look.say("You requested a privacy budget of ", "申请的隐私预算为 ε ")) (epsilon("asked"))
+            (look.say("; the limit is ", "，单次上限为 ")) (epsilon("allowed"))
             (look.say(".", "。"))
         },
         "decision.overlap" => html! {
             (look.say(
-                "Your organisation already has a request for this data under way: ",
+                "Your organisation already has an open application for this data: ",
                 "贵机构对此数据已有进行中的申请："
             ))
             (parts::optional_link("request", facts.text("request"))) (look.say(".", "。"))
         },
         "decision.standing" => html! {
             @if text("standing") == "closed" {
-                (look.say("The contract is closed for ever.", "合同已永久关闭。"))
+                (look.say("The contract is permanently closed.", "合同已永久关闭。"))
             }
             @else { (look.say("The contract is frozen at the moment.", "合同目前已冻结。")) }
         },
         "decision.awaiting" => html! {
-            (look.say("The contract still waits for the signature of ", "合同尚待会签：")) (who())
+            (look.say("The contract has yet to be countersigned by ", "合同尚待会签：")) (who())
             (look.say(".", "。"))
         },
         "decision.recipient" => html! {
             (who())
             (look.say(
-                " is not among those who may use data by this contract.", "不在此合同的使用者之列。"
+                " is not an eligible recipient under this contract.", "不符合本合同的申请资格。"
             ))
         },
         "decision.purpose" => html! {
@@ -115,7 +115,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
             (word("purpose", words::purpose)) (look.say(".", "。"))
         },
         "decision.class" => html! {
-            (look.say("The contract does not give this class of data: ", "合同不包含此类数据："))
+            (look.say("The contract does not cover this type of data: ", "合同不包含此类数据："))
             (word("class", words::class)) (look.say(".", "。"))
         },
         "decision.condition" => html! {
@@ -135,27 +135,27 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
         },
         "decision.revision" => html! {
             (look.say(
-                "The contract has got other terms since you opened the form.",
+                "The contract's terms have changed since you opened the form.",
                 "填写期间合同条款已更新。"
             ))
         },
         "decision.rate" => html! {
-            (look.say("There were ", "此期间内已申请 ")) (number("limit"))
-            (noun("limit", " request within ", " requests within ", " 次，期间为"))
+            (look.say("You have reached the limit of ", "申请次数已达上限：最多 ")) (number("limit"))
+            (noun("limit", " application in ", " applications in ", " 次 / "))
             (parts::span(look, facts.number("window_ms").unwrap_or(0)))
-            (look.say(", which is the limit.", "，已达上限。"))
+            (look.say(".", "。"))
         },
         "decision.no_consent" => html! {
-            (look.say("The patient has not permitted this use.", "患者未授权此用途。"))
+            (look.say("The patient has not consented to this use.", "患者未授权此用途。"))
         },
         "decision.denied" => html! {
-            (look.say("The patient has forbidden this use.", "患者已禁止此用途。"))
+            (look.say("The patient has objected to this use.", "患者已拒绝此用途。"))
         },
         "decision.committee" => html! {
             (number("against")) (look.say(" of ", " 票反对，委员会共 ")) (number("members"))
             (noun(
-                "members", " member of the committee is against it.",
-                " members of the committee are against it.", " 个机构。"
+                "members", " member of the committee voted against.",
+                " members of the committee voted against.", " 家机构。"
             ))
         },
         "decision.policy" => html! {
@@ -172,7 +172,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
             code { (text("policies")) } (look.say(".", "。"))
         },
         "contract.template" => html! {
-            (look.say("The template fixes ", "模板的固定条款："))
+            (look.say("The template does not allow changes to ", "模板的固定条款："))
             (text("term")) (look.say(".", "。"))
         },
         "contract.condition" => html! {
@@ -189,7 +189,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
             (word("purpose", words::purpose)) (look.say(".", "。"))
         },
         "contract.cohort" => html! {
-            (look.say("At least ", "每次发布至少 ")) (number("least"))
+            (look.say("At least ", "每个发布包须至少包含 ")) (number("least"))
             (noun(
                 "least", " patient must be in a release.", " patients must be in a release.",
                 " 名患者。"
@@ -197,7 +197,7 @@ fn told(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<Markup>
         },
         "contract.risk" => html! {
             (look.say(
-                "For this kind of release, the risk may be at most ", "此发布方式的风险上限为 "
+                "For this kind of release, the risk may be at most ", "此交付方式的风险上限为 "
             ))
             (facts.number("limit_ppm").unwrap_or(0) as f64 / 1e4) " %" (look.say(".", "。"))
         },
@@ -222,16 +222,16 @@ fn budget(look: &Look, names: &Names, of: &str) -> Markup {
 fn advice(look: &Look, name: &str) -> Option<&'static str> {
     let (en, zh) = match name {
         "decision.coverage" => (
-            "Ask for a purpose that more patients have allowed, or wait until more of them agree.",
+            "Choose a purpose to which more patients have consented, or wait for more consents.",
             "请选择更多患者已授权的用途，或等待更多患者授权。",
         ),
         "decision.budget" | "decision.epsilon" => {
-            ("Ask for a smaller privacy budget.", "请减少申请的隐私预算。")
+            ("Request a smaller privacy budget.", "请减少申请的隐私预算。")
         }
         "decision.overlap" => {
-            ("Take it back, or wait for its release.", "请撤销该申请，或等待其数据发布。")
+            ("Withdraw it, or wait for its release.", "请撤回该申请，或等待数据交付。")
         }
-        "decision.revision" => ("Read them, and apply anew.", "请阅读新条款后重新申请。"),
+        "decision.revision" => ("Review them and apply again.", "请阅读新条款后重新申请。"),
         "decision.rate" => ("Try again later.", "请稍后再试。"),
         "decision.awaiting" => ("Try again once it has signed.", "请待其会签后再申请。"),
         _ => return None,

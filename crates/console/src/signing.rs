@@ -102,6 +102,7 @@ pub(crate) async fn ask(
 /// The field for a key file. Its content stays in the browser.
 pub(crate) fn key_file(look: &Look) -> Markup {
     html! {
+        p hidden data-held-key { button type="button" { (look.say("Sign", "签署")) } }
         label .field {
             (look.say("Use a key file", "使用密钥文件"))
             input type="file" accept=".key,.toml,text/plain" disabled data-key-file;
@@ -123,15 +124,15 @@ pub(crate) fn messages(look: &Look) -> Markup {
         }
         div #messages hidden
             data-cancelled=(look.say(
-                "You have not signed, and nothing has happened. You can try again.",
-                "您尚未签署，未发生任何更改。可以重试。"
+                "Signing was cancelled, and nothing has changed. You can try again.",
+                "签署已取消，您可以重试。"
             ))
             data-unsupported=(look.say(
-                "This browser cannot make keys of the needed kind. Use a current one.",
+                "This browser does not support this type of key. Please update it.",
                 "此浏览器不支持所需的密钥类型，请使用新版浏览器。"
             ))
             data-unreadable=(look.say(
-                "This is not a key file of an account.",
+                "This is not an account key file.",
                 "这不是账户密钥文件。"
             ))
             data-locked=(look.say(
@@ -143,10 +144,10 @@ pub(crate) fn messages(look: &Look) -> Markup {
                 "浏览器不支持 SM2 签名，请在命令行中使用此密钥。"
             ))
             data-other=(look.say(
-                "This is the key of another account.",
+                "This key belongs to another account.",
                 "这是另一个账户的密钥。"
             ))
-            data-failed=(look.say("It did not work. Please try again.", "操作未成功，请重试。")) {}
+            data-failed=(look.say("Something went wrong. Please try again.", "操作未成功，请重试。")) {}
     }
 }
 
@@ -240,7 +241,7 @@ fn complete(form: &Form) -> Option<Transaction> {
 async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
     let back = local(form.get("back")).to_owned();
     let Some(transaction) = complete(&form) else {
-        const TITLE: Text = Text { en: "The signature cannot be read", zh: "无法读取签名" };
+        const TITLE: Text = Text { en: "Invalid signature", zh: "签名无效" };
         return Err(visit.fault(Problem::new(400, "request.malformed", TITLE)));
     };
     match hand_in(&visit, &transaction).await {
@@ -252,14 +253,14 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
         // The node has not taken it, so it is not on the ledger.
         Err(fault) if matches!(fault.problem.status, 400..=499) => {
             let look = &*visit;
-            let title = look.say("This was not accepted", "未被接受");
+            let title = look.say("Submission failed", "提交失败");
             let is_old = STALE.contains(&fault.problem.code.as_str());
             Ok(visit.page(title).status(fault.problem.status).body(html! {
                 h1 { (title) }
                 p .wrong {
                     @if is_old { (look.say(
-                        "The page that you signed was too old: it waited too long, or you have \
-                         signed something else since.",
+                        "The signing page has expired: it was open too long, or you signed \
+                         something else in the meantime.",
                         "您签署的页面已失效：等待时间过长，或您此后已签署其他操作。"
                     )) } @else { (look.text(&fault.problem.title)) }
                 }
@@ -310,17 +311,17 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         Some(_) => (
             Tone::Bad,
             look.say("Refused", "被拒绝"),
-            look.say("The ledger has refused this", "账本已拒绝此操作"),
+            look.say("This action was rejected", "操作未通过"),
         ),
         None if found.is_some() => (
             Tone::Good,
+            look.say("Recorded on the ledger", "已上链存证"),
             look.say("Done", "已完成"),
-            look.say("It is on the ledger, and in force", "已记入账本并生效"),
         ),
         None => (
             Tone::Waiting,
             look.say("Waiting", "等待中"),
-            look.say("The members have not confirmed it yet", "尚待成员确认"),
+            look.say("Awaiting confirmation", "正在等待确认"),
         ),
     };
     let action = found.map_or("", |found| &found.action.name);
@@ -345,19 +346,17 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             (crate::pages::wallet::offer_objection(look, back))
         }
         (parts::facts([
-            (look.say("What", "操作").to_owned(), html! {
+            (look.say("Action", "操作").to_owned(), html! {
                 @match &doc { Some(doc) => (look.text(doc)), None => code { (action) } }
             }),
-            (look.say("When", "时间").to_owned(), parts::time(found.map(|found| found.time_ms))),
-            (look.say("Proof", "证明").to_owned(), html! {
-                a href={ "/transactions/" (part(&id)) } { (parts::id(&id)) }
-            }),
+            (look.say("Time", "时间").to_owned(), parts::time(found.map(|found| found.time_ms))),
         ]))
         p {
             a .button href=(back) {
-                (look.say("Back", "返回"))
+                (look.say("Continue", "继续"))
             }
         }
+        (parts::technical(look, parts::link("transaction", &id)))
     }))
 }
 
@@ -372,8 +371,7 @@ pub(crate) fn local(path: &str) -> &str {
 
 /// The fault when the node's answer lacks something that pages need.
 pub(crate) fn unreadable(visit: &Visit) -> Fault {
-    const TITLE: Text =
-        Text { en: "The node's answer cannot be read", zh: "无法解读节点的回答" };
+    const TITLE: Text = Text { en: "Invalid response from the node", zh: "节点响应无效" };
     visit.fault(Problem::new(502, "node.unreadable", TITLE))
 }
 

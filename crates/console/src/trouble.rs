@@ -36,25 +36,23 @@ impl Trouble {
     pub(crate) fn notice(self, look: &Look) -> Markup {
         let said = match self {
             Trouble::Alone => look.say(
-                "This node hears too few of the other members. What you see may be old, and what \
-                 you sign takes effect only when they are back.",
-                "本节点能联系到的成员过少。您看到的内容可能已过时；\
-                 您签署的操作须待其他成员恢复后才会生效。",
+                "This node cannot reach enough members. Pages may be out of date, and anything you \
+                 sign takes effect only once they reconnect.",
+                "在线成员不足，页面内容可能不是最新的；已签署的操作将在连接恢复后生效。",
             ),
             Trouble::Behind => look.say(
-                "This node is behind the others, and catches up. The newest entries are missing \
-                 here.",
-                "本节点落后于其他成员，正在追赶，此处尚缺最新记录。",
+                "This node is catching up, so the latest entries may be missing.",
+                "本节点正在同步，最新记录可能尚未显示。",
             ),
             Trouble::Other => look.say(
-                "This node has a fault. What you see may be old. Use the pages of another member \
-                 meanwhile.",
+                "This node has a fault, so pages may be out of date. Use another member's node \
+                 for now.",
                 "本节点出现故障，您看到的内容可能已过时。请暂时使用其他成员的页面。",
             ),
         };
         html! {
             p .notice.trouble role="status" {
-                (said) " " a href="/node" { (look.say("State of the node", "节点状态")) }
+                (said) " " a href="/node" { (look.say("Node status", "节点状态")) }
             }
         }
     }

@@ -1,6 +1,6 @@
 //! A visitor's request: who asks for which page, in which language and colours.
 
-use std::{collections::BTreeMap, convert::Infallible, fmt::Display};
+use std::{collections::BTreeMap, convert::Infallible, fmt::Display, sync::Arc};
 
 use axum::{
     extract::FromRequestParts,
@@ -13,6 +13,7 @@ use medveil_protocol::{
     TransactionState, Visitor,
     status::{Report, Tip},
 };
+use medveil_web::Viewer;
 pub(crate) use medveil_web::{Look, parameters, part};
 pub(crate) use medveil_words::Language;
 use serde::{
@@ -26,6 +27,7 @@ use crate::{
     node::{Ask, Problem},
     page::{self, Page},
     signing::unreadable,
+    titles,
     trouble::Trouble,
 };
 
@@ -36,6 +38,8 @@ pub(crate) struct Visit {
     parts: Parts,
     look: Look,
     parameters: BTreeMap<String, String>,
+    /// `None` if the API could not identify the visitor when the request arrived.
+    visitor: Option<Visitor>,
 }
 
 impl std::ops::Deref for Visit {
@@ -50,18 +54,46 @@ impl FromRequestParts<Console> for Visit {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, console: &Console) -> Result<Self, Infallible> {
-        let parameters = parameters(&parts.uri);
-        let look = Look::read(parts, &parameters);
-        let mut visit = Self { console: console.clone(), parts: parts.clone(), look, parameters };
-        if let (false, reasons) = visit.health().await {
-            visit.look.notice =
-                Trouble::of(&reasons).map(|trouble| trouble.notice(&visit.look).into());
-        }
-        Ok(visit)
+        Ok(match parts.extensions.remove::<Self>() {
+            Some(visit) => visit,
+            None => Self::new(parts, console).await,
+        })
     }
 }
 
 impl Visit {
+    /// Identifies the visitor, and checks the node's health.
+    pub(crate) async fn new(parts: &Parts, console: &Console) -> Self {
+        let parameters = parameters(&parts.uri);
+        let look = Look::read(parts, &parameters);
+        let (console, parts) = (console.clone(), parts.clone());
+        let mut visit = Self { console, parts, look, parameters, visitor: None };
+        if visit.path.starts_with("/assets/") {
+            return visit;
+        }
+        if let Ok(visitor) = visit.get("sessions/current").await {
+            visit.identify(visitor);
+        }
+        if let (false, reasons) = visit.health().await {
+            visit.look.notice =
+                Trouble::of(&reasons).map(|trouble| trouble.notice(&visit.look).into());
+        }
+        visit
+    }
+
+    fn identify(&mut self, visitor: Visitor) {
+        self.look.viewer = Arc::new(Viewer {
+            account: visitor.account.map(|account| account.to_string()),
+            roles: visitor.roles.clone(),
+            trusted: visitor.trusted,
+        });
+        self.visitor = Some(visitor);
+    }
+
+    pub(crate) fn titles(&self) -> &titles::Cache {
+        &self.console.1
+    }
+
     /// A parameter of the page, unless it is empty.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
         self.parameters.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
@@ -152,7 +184,10 @@ impl Visit {
 
     /// The visitor, if signed in.
     pub(crate) async fn session(&self) -> Result<Option<Visitor>, Fault> {
-        let visitor = self.allowed::<Visitor>("sessions/current").await?;
+        let visitor = match &self.visitor {
+            Some(visitor) => Some(visitor.clone()),
+            None => self.allowed::<Visitor>("sessions/current").await?,
+        };
         Ok(visitor.filter(|visitor| visitor.account.is_some()))
     }
 
@@ -186,6 +221,7 @@ impl Visit {
         };
         let bearer = HeaderValue::from_str(&format!("Bearer {}", session.token.expose_secret()));
         let mut visit = self.clone();
+        visit.identify(session.visitor.clone());
         visit.parts.headers.insert(header::AUTHORIZATION, bearer.map_err(|_| unreadable(self))?);
         Ok(Some(visit))
     }
@@ -226,7 +262,7 @@ impl Visit {
 /// The most parts of a list that a page reads, each with 500 items.
 const PARTS: usize = 40;
 
-const UNREADABLE: Text = Text { en: "The address cannot be read", zh: "地址无法解析" };
+const UNREADABLE: Text = Text { en: "Invalid address", zh: "网址无效" };
 
 /// A problem that is shown as a page.
 pub(crate) struct Fault {

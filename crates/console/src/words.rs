@@ -1,4 +1,4 @@
-//! Names of the ledger's words, for people: kinds of events, roles, purposes, reasons.
+//! Display names for the ledger's vocabulary: events, roles, purposes and refusals.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -31,6 +31,27 @@ pub(crate) fn event<'a>(look: &Look, kind: &'a str) -> &'a str {
 /// Why the ledger has refused something.
 pub(crate) fn reason<'a>(look: &Look, name: &'a str) -> &'a str {
     REASONS.get(name).map_or(name, |text| text.in_language(look.language))
+}
+
+/// The noun for a kind of object that is known by a number or hash.
+pub(crate) fn object_kind(look: &Look, kind: &str) -> Option<&'static str> {
+    let (en, zh) = match kind {
+        "account" => ("Account", "账户"),
+        "patient" => ("Patient", "患者"),
+        "dataset" => ("Dataset", "数据集"),
+        "consent" => ("Consent", "授权"),
+        "contract" => ("Contract", "合同"),
+        "request" => ("Application", "申请"),
+        "release" => ("Release", "发布包"),
+        "access" => ("Access", "访问记录"),
+        "challenge" => ("Spot check", "抽查"),
+        "incident" => ("Incident", "安全事件"),
+        "proposal" => ("Proposal", "议案"),
+        "custody" => ("Stored object", "存储对象"),
+        "transaction" => ("Transaction", "交易"),
+        _ => return None,
+    };
+    Some(look.say(en, zh))
 }
 
 /// The role of an organisation.
@@ -84,7 +105,7 @@ pub(crate) fn job_fault(look: &Look, name: &str) -> String {
 /// A circumstance for which an answer needs larger groups.
 pub(crate) fn circumstance(look: &Look, name: &str) -> String {
     match name {
-        "has-records" if !look.is_chinese() => "the recipient has had records".to_owned(),
+        "has-records" if !look.is_chinese() => "the recipient already has records".to_owned(),
         _ => named(look, name, Circumstance::ALL, |it| it.name(), |it| it.chinese()),
     }
 }

@@ -48,9 +48,8 @@ function prepare(form) {
     });
   }
 
-  /** @param {File} file */
-  async function withFile(file) {
-    const key = await keyFile.open(file);
+  /** @param {keyFile.FileKey} key */
+  async function withKey(key) {
     const draft = [...drafts].find((draft) => draft.dataset.key === key.key);
     if (!draft) throw new Fault("other");
     send(draft, { signature: await key.sign(fromHex(draft.dataset.digest ?? "")) });
@@ -60,15 +59,11 @@ function prepare(form) {
     event.preventDefault();
     withPasskey().catch((fault) => complain(form, fault));
   });
-  const file = form.querySelector("[data-key-file]");
-  file?.addEventListener("change", () => {
-    const chosen = file instanceof HTMLInputElement ? file.files?.[0] : undefined;
-    if (chosen) withFile(chosen).catch((fault) => complain(form, fault));
-  });
+  keyFile.onKey(form, withKey);
   enable(form);
   // Only a page of this site may lead straight to the passkey.
   const isOurs = document.referrer.startsWith(`${location.origin}/`);
-  if ("atOnce" in form.dataset && isOurs && form.querySelector("button")) {
+  if ("atOnce" in form.dataset && isOurs && form.querySelector("button:not([type])")) {
     withPasskey().catch((fault) => complain(form, fault));
   }
 }

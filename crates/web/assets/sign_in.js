@@ -2,6 +2,8 @@
 // Signs people in: their key signs a challenge of the node.
 
 import { fromHex, toBase64Url } from "./bytes.js";
+import * as demo from "./demo.js";
+import * as drafts from "./draft_store.js";
 import * as keyFile from "./key_file.js";
 import { Fault, complain, enable } from "./messages.js";
 import * as passkey from "./passkey.js";
@@ -25,9 +27,8 @@ async function ask(method, path, body) {
   throw new Fault((isChinese ? value.title_zh : value.title) || "failed");
 }
 
-/** @param {File} file */
-async function withFile(file) {
-  const key = await keyFile.open(file);
+/** @param {keyFile.FileKey} key */
+async function withKey(key) {
   const { challenge, digest } = await ask("POST", "sessions/challenges", {});
   // The number of the suite comes before the signature. That of Ed25519 is 0.
   const signature = `00${await key.sign(fromHex(digest))}`;
@@ -56,13 +57,11 @@ function prepare(place) {
     attempt
       .then(() => location.assign(place.dataset.next ?? "/"))
       .catch((fault) => complain(place, fault));
-  const file = place.querySelector("input");
-  file?.addEventListener("change", () => {
-    const chosen = file.files?.[0];
-    if (chosen) void then(withFile(chosen));
-  });
+  keyFile.onKey(place, (key) => then(withKey(key)));
   place.querySelector("[data-passkey]")?.addEventListener("click", () => void then(withPasskey()));
   place.querySelector("[data-leave]")?.addEventListener("click", () => {
+    drafts.clear();
+    demo.leave();
     void then(ask("DELETE", "sessions/current").then(() => undefined));
   });
   enable(place);

@@ -1,6 +1,6 @@
 //! Style and scripts. They are within the program, and nothing is loaded from elsewhere.
 //!
-//! An address has a digest of the content, so browsers keep a file until it changes.
+//! All URLs contain one digest of all files, so that a script's relative imports are cached too.
 
 use std::sync::LazyLock;
 
@@ -22,17 +22,15 @@ struct Asset {
     name: &'static str,
     media_type: &'static str,
     content: &'static str,
-    digest: String,
 }
 
 macro_rules! assets {
     ($($name:literal $media_type:literal;)*) => {
-        static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| vec![$(Asset {
+        static ASSETS: &[Asset] = &[$(Asset {
             name: $name,
             media_type: $media_type,
             content: include_str!(concat!("../assets/", $name)),
-            digest: digest(include_str!(concat!("../assets/", $name))),
-        }),*]);
+        }),*];
     };
 }
 
@@ -40,6 +38,11 @@ assets! {
     "console.css" "text/css; charset=utf-8";
     "icon.svg" "image/svg+xml";
     "frame.js" "text/javascript; charset=utf-8";
+    "notices.js" "text/javascript; charset=utf-8";
+    "demo.js" "text/javascript; charset=utf-8";
+    "drafts.js" "text/javascript; charset=utf-8";
+    "draft_store.js" "text/javascript; charset=utf-8";
+    "session_guard.js" "text/javascript; charset=utf-8";
     "live.js" "text/javascript; charset=utf-8";
     "bytes.js" "text/javascript; charset=utf-8";
     "messages.js" "text/javascript; charset=utf-8";
@@ -57,15 +60,14 @@ assets! {
     "plan.js" "text/javascript; charset=utf-8";
 }
 
-/// The first 12 hexadecimal digits of a file's SHA-256.
-fn digest(content: &str) -> String {
-    hex::encode(&Sha256::digest(content)[..6])
-}
+static DIGEST: LazyLock<String> = LazyLock::new(|| {
+    let hash = ASSETS.iter().fold(Sha256::new(), |hash, asset| hash.chain_update(asset.content));
+    hex::encode(&hash.finalize()[..6])
+});
 
-/// The address of a file.
+/// The URL of a file.
 pub(crate) fn address(name: &str) -> String {
-    let digest = ASSETS.iter().find(|asset| asset.name == name).map(|asset| asset.digest.as_str());
-    format!("/assets/{}/{name}", digest.unwrap_or("-"))
+    format!("/assets/{}/{name}", *DIGEST)
 }
 
 pub fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
@@ -77,10 +79,8 @@ async fn send(Path((digest, name)): Path<(String, String)>) -> Response {
         return StatusCode::NOT_FOUND.into_response();
     };
     // An old page may ask for an old file. It gets the new one, and does not keep it.
-    let caching = match asset.digest == digest {
-        true => "public, max-age=31536000, immutable",
-        false => "no-store",
-    };
+    let caching =
+        if digest == *DIGEST { "public, max-age=31536000, immutable" } else { "no-store" };
     let headers = [
         (header::CONTENT_TYPE, HeaderValue::from_static(asset.media_type)),
         (header::CACHE_CONTROL, HeaderValue::from_static(caching)),

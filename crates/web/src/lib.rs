@@ -7,4 +7,4 @@ mod look;
 pub mod page;
 pub mod parts;
 
-pub use look::{Look, cookie, parameters, part};
+pub use look::{Look, Viewer, cookie, parameters, part};

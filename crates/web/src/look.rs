@@ -1,6 +1,6 @@
 //! A visitor's language and theme, read from the request.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::{collections::BTreeMap, fmt::Display, sync::Arc};
 
 use axum::{
     extract::Query,
@@ -46,10 +46,25 @@ impl Theme {
 const LANGUAGE: &str = "medveil-language";
 /// The cookie with the colours.
 const THEME: &str = "medveil-theme";
-/// The cookie of somebody who is signed in, which the API sets.
-const SESSION: &str = "medveil-session";
-/// Those of language and colours last a year.
+/// Both cookies last a year.
 const COOKIE: &str = "Path=/; Max-Age=31536000; SameSite=Lax";
+
+/// Who is looking at a page, according to the node's API. It selects content, and grants nothing.
+#[derive(Debug, Default)]
+pub struct Viewer {
+    /// The signed-in account.
+    pub account: Option<String>,
+    pub roles: Vec<String>,
+    /// Whether the node shows everything without a sign-in.
+    pub trusted: bool,
+}
+
+impl Viewer {
+    /// Whether the viewer is signed in with this role.
+    pub fn has(&self, role: &str) -> bool {
+        self.account.is_some() && self.roles.iter().any(|own| own == role)
+    }
+}
 
 /// The choices of a visitor that concern every page.
 #[derive(Clone, Debug)]
@@ -58,10 +73,9 @@ pub struct Look {
     pub(crate) theme: Theme,
     /// The path of the page, for the marks in the navigation.
     pub path: String,
-    /// The same with its query, for whoever signs in and comes back.
+    /// The path with its query, to return to after signing in.
     pub address: String,
-    /// Whether the browser has a session. The API alone knows whether it still holds.
-    pub has_session: bool,
+    pub viewer: Arc<Viewer>,
     /// A warning that is shown above the content.
     pub notice: Option<Box<Markup>>,
     /// Whether the visitor has just chosen the language or the colours.
@@ -91,7 +105,7 @@ impl Look {
             ),
             path: parts.uri.path().to_owned(),
             address: parts.uri.path_and_query().map_or("/", |it| it.as_str()).to_owned(),
-            has_session: cookie(&parts.headers, SESSION).is_some_and(|it| !it.is_empty()),
+            viewer: Arc::default(),
             notice: None,
             chosen: (chosen.is_some(), theme.is_some()),
         }

@@ -68,7 +68,8 @@ impl Page {
                         script type="module" src=(assets::address(script)) {}
                     }
                 }
-                body {
+                body data-account=[&look.viewer.account] data-private[look.viewer.has("patient")]
+                    data-failed[!status.is_success()] {
                     a .skip href="#content" { (look.say("Skip to content", "跳到正文")) }
                     ((site.header)(&look))
                     main #content {
@@ -98,7 +99,7 @@ pub fn fragment(content: Markup) -> Response {
     response
 }
 
-/// Sets the headers that keep a page to itself.
+/// Sets the security headers.
 fn secure(response: &mut Response) {
     let headers = response.headers_mut();
     let fixed = [

@@ -59,7 +59,7 @@ pub fn table(
     let mut rows = rows.into_iter().peekable();
     html! {
         @if rows.peek().is_none() {
-            p .empty { (look.say("There is nothing yet.", "暂无内容。")) }
+            p .empty { (look.say("Nothing here yet.", "暂无内容。")) }
         } @else {
             div .scroll role="region" tabindex="0" aria-label=(caption) {
                 table {
@@ -94,6 +94,16 @@ pub fn facts(pairs: impl IntoIterator<Item = (String, Markup)>) -> Markup {
     html! {
         dl .facts {
             @for (name, value) in pairs { div { dt { (name) } dd { (value) } } }
+        }
+    }
+}
+
+/// Folds away hashes, block heights and proofs.
+pub fn technical(look: &Look, content: impl Render) -> Markup {
+    html! {
+        details .technical {
+            summary { (look.say("Proof and technical details", "存证与技术细节")) }
+            (content)
         }
     }
 }

@@ -29,8 +29,8 @@ async fn page(reason: Option<&'static str>) -> String {
 
 #[tokio::test]
 async fn pages_say_that_their_node_is_behind_or_alone() {
-    assert!(page(Some("node.behind")).await.contains("is behind the others"));
-    assert!(page(Some("node.no_quorum")).await.contains("hears too few"));
+    assert!(page(Some("node.behind")).await.contains("is catching up"));
+    assert!(page(Some("node.no_quorum")).await.contains("cannot reach enough"));
     assert!(page(Some("node.halted")).await.contains("has a fault"));
     assert!(!page(None).await.contains("trouble"));
 }

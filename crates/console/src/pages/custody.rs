@@ -29,10 +29,10 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     )?;
     let look = &*visit;
     let columns = [
-        (look.say("Object", "托管对象"), false),
+        (look.say("Object", "存储对象"), false),
         (look.say("Owner", "所有者"), false),
         (look.say("Version", "版本"), true),
-        (look.say("Since", "登记时间"), false),
+        (look.say("Stored on", "登记时间"), false),
     ];
     let rows = list.items.iter().map(|item| {
         vec![
@@ -46,22 +46,22 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
             parts::time(item.time_ms),
         ]
     });
-    let title = look.say("Custody", "托管");
+    let title = look.say("Encrypted storage", "加密存储");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Data lie encrypted and in pieces at the members. A key comes together only when \
-                 the ledger has granted it.",
-                "数据加密后分片存放于各成员处，仅在账本批准后才能合成密钥。"
+                "Data is encrypted and split across the members. It can be decrypted only after \
+                 the ledger grants access.",
+                "数据加密后分片存储在各成员节点，经链上授权方可解密。"
             ))
         }
         @if let Some(committee) = committee {
             p {
                 (parts::number(committee.quorum))
-                (look.say(" of ", " 个成员即可释放密钥，托管委员会："))
+                (look.say(" of these members must cooperate to decrypt: ", " 家成员共同参与方可解密。密钥分片持有方："))
                 (names.links(committee.members.keys()))
-                (look.say(" release a key together.", "。"))
+                (look.say(".", "。"))
             }
         }
         (parts::table(look, title, &columns, rows))
@@ -78,14 +78,14 @@ async fn object(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let value = &found.value;
     let label = value.label.to_string();
     Ok(visit.page(label.clone()).body(html! {
-        p .kicker { (look.say("In custody", "托管对象")) }
+        p .kicker { (look.say("Stored object", "存储对象")) }
         h1 { bdi { (label) } }
         (parts::facts([
             (look.say("Owner", "所有者").to_owned(), names.link(value.organisation)),
             (look.say("Version", "版本").to_owned(), html! { (parts::number(found.version)) }),
-            (look.say("Since", "登记时间").to_owned(), parts::time(found.time_ms)),
+            (look.say("Stored on", "登记时间").to_owned(), parts::time(found.time_ms)),
             (
-                look.say("Digest of the manifest", "清单摘要").to_owned(),
+                look.say("Manifest hash", "清单摘要").to_owned(),
                 parts::id(&value.manifest.to_string())
             ),
         ]))

@@ -18,13 +18,13 @@ const COLOURS: [&str; 9] =
 
 async fn design(visit: Visit) -> Response {
     let look = &*visit;
-    let title = look.say("Parts of the pages", "页面组件");
+    let title = look.say("Page components", "页面组件");
     let columns = [(look.say("Text", "文本"), false), (look.say("Number", "数字"), true)];
     visit.page(title).body(html! {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Each page is made of these. Nothing else has colours or sizes of its own.",
+                "All pages are built from these components, colours and sizes.",
                 "所有页面均由以下组件构成，不另设颜色与尺寸。"
             ))
         }
@@ -33,23 +33,23 @@ async fn design(visit: Visit) -> Response {
             @for colour in COLOURS { li { span class={ "swatch " (colour) } {} code { (colour) } } }
         }
         h2 { (look.say("Headings and text", "标题与正文")) }
-        h3 { (look.say("A heading of the third level", "三级标题")) }
+        h3 { (look.say("Third-level heading", "三级标题")) }
         p {
             (look.say("Text with a ", "正文中的")) a href="#content" { (look.say("link", "链接")) }
             " " code { "code" } " " small { (look.say("and a remark.", "与备注。")) }
         }
-        p .kicker { (look.say("A kicker says where one is", "眉题说明所处位置")) }
-        p .sentence { (look.say("A sentence that somebody signs.", "供人签署的语句。")) }
-        h2 { (look.say("Spaces", "间距")) }
+        p .kicker { (look.say("A kicker names the section", "眉题说明所处位置")) }
+        p .sentence { (look.say("A statement to sign.", "供人签署的语句。")) }
+        h2 { (look.say("Spacing", "间距")) }
         ul .swatches {
             @for step in 1..=5 {
                 li { span class={ "swatch accent s" (step) } {} code { "s" (step) } }
             }
         }
         h2 { (look.say("Notices", "提示")) }
-        p .notice { (look.say("Something to mind.", "需要留意的事项。")) }
-        p .notice.good { (look.say("Something that holds.", "已经确认的事项。")) }
-        p .wrong { (look.say("Something that must be mended.", "必须修正的问题。")) }
+        p .notice { (look.say("A warning.", "需要留意的事项。")) }
+        p .notice.good { (look.say("A confirmation.", "已经确认的事项。")) }
+        p .wrong { (look.say("An error.", "必须修正的问题。")) }
         h2 { (look.say("States", "状态")) }
         p {
             (parts::mark(Tone::Good, look.say("good", "正常"))) " "
@@ -78,8 +78,8 @@ async fn design(visit: Visit) -> Response {
                 (look.say("Name", "名称")) input name="name";
                 small { (look.say("A remark about the field.", "字段说明。")) }
             }
-            button type="button" { (look.say("Do it", "执行")) } " "
-            button .quiet type="button" { (look.say("Something else", "其他操作")) } " "
+            button type="button" { (look.say("Submit", "执行")) } " "
+            button .quiet type="button" { (look.say("Other action", "其他操作")) } " "
             button .danger type="button" { (look.say("Withdraw", "撤回")) }
         }
     })

@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use medveil_protocol::{Empty, WithProof};
 
 use crate::{
-    Console,
+    Console, parts,
     signing::unreadable,
     visit::{Fault, Look, Visit, part},
 };
@@ -24,16 +24,15 @@ pub(super) fn routes() -> Router<Console> {
 /// Where the resources of the API begin.
 const API: &str = "/api/v1/";
 
-/// The way to the evidence of a resource of the API, and how to check it.
+/// A folded link to an API resource's evidence, with instructions for verifying it.
 pub(super) fn panel(look: &Look, resource: &str) -> Markup {
     let resource = resource.trim_start_matches(API);
-    html! {
-        aside .proof {
-            h2 { (look.say("Proof", "证明")) }
+    let content = html! {
+        div .proof {
             p { (look.say(
-                "Take this along as a file. It can be checked on any computer, without this node \
-                 and without a network:",
-                "可将此内容下载为证据文件，在任何电脑上离线核验，无需信任本节点："
+                "The evidence file can be verified offline on any computer, without trusting \
+                 this node.",
+                "证据文件可在任意电脑上离线核验，无需信任本节点。"
             )) }
             p {
                 a .button.quiet href={ "/evidence/" (resource) }
@@ -45,15 +44,15 @@ pub(super) fn panel(look: &Look, resource: &str) -> Markup {
                     a href={ (API) "genesis" }
                     download="genesis.toml" { (look.say("genesis file", "创世文件")) }
                     (look.say(
-                        ", and compare it with that of another member. It is the same for \
-                         everybody.",
-                        "，并与其他成员的文件比对，各成员的创世文件完全相同。"
+                        ", and check that it matches another member's copy.",
+                        "，确认与其他成员的副本一致。"
                     ))
                 }
                 li { code { "medveil verify " (file_name(resource)) " --genesis genesis.toml" } }
             }
         }
-    }
+    };
+    parts::technical(look, content)
 }
 
 /// The name of the file with the evidence of a resource: `members-hospital-1.evidence`.

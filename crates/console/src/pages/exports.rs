@@ -17,11 +17,27 @@ use crate::{
     names::Names,
     parts::{self, Tone},
     signing::{self, Asked},
+    todo::Todo,
     visit::{Fault, Look, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
     Router::new().route("/exports", get(overview)).route("/exports/{id}/review", get(review))
+}
+
+/// The filings that no regulator has reviewed yet.
+pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
+    let is_new = |filing: &Record<Filing>| {
+        !matches!(filing.value.review, Review::Confirmed | Review::Revoked)
+    };
+    let todo = |filing: Record<Filing>| Todo {
+        title: parts::name("organisation", &filing.value.exporter),
+        detail: html! { (route(visit, filing.value.route)) },
+        href: format!("/exports/{}/review", part(&filing.id)),
+        state: parts::mark(Tone::Waiting, visit.say("to review", "待审核")),
+        time_ms: filing.time_ms,
+    };
+    Ok(visit.all("exports", is_new).await?.into_iter().map(todo).collect())
 }
 
 fn route(look: &Look, route: Route) -> String {
@@ -45,17 +61,17 @@ fn rule(look: &Look, names: &Names, rule: &Regime) -> Markup {
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
     parts::facts([
         fact(
-            "Threshold of an assessment, sensitive data",
+            "Security assessment threshold (sensitive data)",
             "安全评估门槛（敏感个人信息，人）",
             from(rule.thresholds.sensitive),
         ),
         fact(
-            "Threshold of an assessment, other data",
+            "Security assessment threshold (other data)",
             "安全评估门槛（其他个人信息，人）",
             from(rule.thresholds.assessment),
         ),
         fact(
-            "Threshold of a contract or certification",
+            "Standard contract or certification threshold",
             "标准合同或认证门槛（其他个人信息，人）",
             from(rule.thresholds.contract),
         ),
@@ -84,15 +100,15 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
     }
     let of_counts = [
         (look.say("Owner", "数据方"), false),
-        (look.say("Persons, sensitive", "敏感个人信息（人）"), true),
-        (look.say("Other persons", "其他个人信息（人）"), true),
+        (look.say("People (sensitive data)", "敏感个人信息（人）"), true),
+        (look.say("People (other data)", "其他个人信息（人）"), true),
     ];
     let of_papers = [
         (look.say("Owner", "数据方"), false),
         (look.say("Recipient", "接收方"), false),
-        (look.say("Route", "出境途径"), false),
+        (look.say("Transfer mechanism", "出境途径"), false),
         (look.say("Valid until", "有效期至"), false),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
     ];
     let rows = filings.iter().map(|filing| {
         let value = &filing.value;
@@ -111,24 +127,24 @@ async fn overview(visit: Visit) -> Result<Response, Fault> {
             html! { span { (state) @if reviews { " " a href=(place) { (step) } } } },
         ]
     });
-    let title = look.say("Data that leave the country", "数据出境");
-    let (year, papers) = (look.say("Since 1 January", "本年累计"), look.say("Papers", "出境材料"));
+    let title = look.say("Cross-border transfers", "数据出境");
+    let (year, papers) = (look.say("Since 1 January", "本年累计"), look.say("Filings", "出境材料"));
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         @match &in_force {
             Some(found) => {
                 p .lead { (look.say(
-                    "The ledger counts the persons whose data each owner sends abroad. It refuses \
-                     the access that would reach a threshold without the papers for it. Sensitive \
-                     information always needs a contract, a certification or an assessment.",
+                    "The ledger counts the people whose data each owner sends abroad, and blocks a \
+                     transfer that would reach a threshold without the required filing. Sensitive \
+                     data always needs a standard contract, certification or security assessment.",
                     "账本累计各数据方向境外提供信息的人数；将达到门槛而手续不全的访问会被拒绝。\
                      敏感个人信息出境一律须有标准合同、认证或安全评估。"
                 )) }
                 (rule(look, &names, &found.value))
             }
             None => p .lead { (look.say(
-                "No regulator has set the rule of export. Until one does, contracts alone decide, \
-                 and nobody is counted.",
+                "No regulator has set transfer rules yet. Until then, only contracts apply, and \
+                 transfers are not counted.",
                 "监管机构尚未设定数据出境规则。在此之前仅依合同裁决，不累计人数。"
             )) },
         }
@@ -154,15 +170,15 @@ async fn review(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let digest = |digest: Digest| html! { code { (digest) } };
     let asked = Asked {
         title: match action.confirm {
-            true => look.say("Confirm the papers", "确认出境材料"),
-            false => look.say("Revoke the papers", "撤销出境材料"),
+            true => look.say("Confirm the filing", "确认出境材料"),
+            false => look.say("Revoke the filing", "撤销出境材料"),
         },
         words: parts::facts([
             fact("Owner", "数据方", names.link(value.exporter)),
             fact("Recipient", "接收方", names.link(value.recipient)),
-            fact("Route", "出境途径", html! { (route(look, value.route)) }),
+            fact("Transfer mechanism", "出境途径", html! { (route(look, value.route)) }),
             fact("Valid until", "有效期至", parts::day(value.until_ms)),
-            fact("SHA-256 of the paper", "出境材料的 SHA-256", digest(value.paper)),
+            fact("SHA-256 of the filing", "出境材料的 SHA-256", digest(value.paper)),
             fact(
                 "SHA-256 of the impact assessment",
                 "影响评估报告的 SHA-256",

@@ -1,85 +1,247 @@
-//! The start page. It leads each visitor to what they came for.
+//! The home page: a signed-in person's pending work, or an introduction for everyone else.
 
 use axum::{Router, response::Response, routing::get};
-use maud::html;
+use futures::future::{BoxFuture, join_all};
+use maud::{Markup, html};
+use medveil_ledger::OrganisationId;
 
 use super::trail::{entries, newest};
 use crate::{
-    Console,
-    visit::{Fault, Visit},
+    Console, menu, parts, signing,
+    todo::{self, Todo},
+    visit::{Fault, Look, Visit, part},
+    words,
 };
 
 pub(super) fn routes() -> Router<Console> {
     Router::new().route("/", get(home))
 }
 
-async fn home(visit: Visit) -> Result<Response, Fault> {
-    let status = visit.status().await?;
-    let events = match newest(&visit, 8).await {
-        Ok(events) => Some(events),
-        // Not everybody may read the trail.
-        Err(fault) if matches!(fault.problem.status, 401 | 403) => None,
-        Err(fault) => return Err(fault),
-    };
-    let look = &*visit;
-    let ways = [
-        (
-            "/wallet",
-            look.say("I am a patient", "我是患者"),
-            look.say(
-                "See who used your data, and decide who may.",
-                "查看谁使用了您的数据，并决定谁可以使用。",
-            ),
-        ),
-        (
-            "/datasets",
-            look.say("I do research", "我从事研究"),
-            look.say(
-                "Find data, see the terms, ask for a release.",
-                "查找数据、了解条件并提出申请。",
-            ),
-        ),
-        (
-            "/contracts",
-            look.say("I look after data", "我管理数据"),
-            look.say(
-                "Contracts, requests and releases of your hospital.",
-                "本院的合同、申请与数据发布。",
-            ),
-        ),
-        (
-            "/trail",
-            look.say("I supervise", "我负责监管"),
-            look.say("Follow every step, and check it for yourself.", "追踪每一步，并可自行核验。"),
-        ),
-        (
-            "/node",
-            look.say("I run a node", "我运维节点"),
-            look.say("How the node and the network are.", "节点与网络的运行状况。"),
-        ),
-    ];
-    let title = look.say("Medical data, used with permission", "医疗数据，经许可方可使用");
-    let organisation = status.organisation.unwrap_or_default();
-    Ok(visit.page(title).script("live.js").body(html! {
-        p .kicker { (status.chain) " · " (organisation) }
-        h1 { (title) }
-        p .lead {
-            (look.say(
-                "Hospitals keep their data. A ledger that no member can change alone says who may \
-                 use what, and every use leaves a trace.",
-                "数据留在医院。谁可使用哪些数据由任何成员都无法单独更改的账本决定，\
-                 每次使用均留有记录。"
-            ))
+/// A heading, and the request for its items.
+type Section<'a> = (&'static str, BoxFuture<'a, Result<Vec<Todo>, Fault>>);
+
+/// The sections for the visitor's roles, the most urgent first.
+fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
+    let mut sections = Vec::new();
+    let mut add = |roles: &[&str], en, zh, todos: BoxFuture<'a, Result<Vec<Todo>, Fault>>| {
+        if roles.iter().any(|role| visit.viewer.has(role)) {
+            sections.push((visit.say(en, zh), todos));
         }
+    };
+    // Oversight and operations.
+
+    // Decisions of data owners and committees.
+
+    // Research.
+
+    // Compliance.
+    add(&["regulator"], "Cross-border filings", "出境材料", Box::pin(super::exports::todos(visit)));
+    sections
+}
+
+async fn home(visit: Visit) -> Result<Response, Fault> {
+    let session = visit.session().await?;
+    match session.and_then(|session| session.account.zip(session.organisation)) {
+        Some((handle, _)) if visit.viewer.has("patient") => {
+            Ok(signing::leave(&visit, &format!("/wallet/{handle}")))
+        }
+        Some((_, organisation)) => Ok(dashboard(&visit, organisation).await),
+        None => welcome(&visit).await,
+    }
+}
+
+async fn dashboard(visit: &Visit, organisation: OrganisationId) -> Response {
+    let (headings, requests): (Vec<_>, Vec<_>) = sections(visit).into_iter().unzip();
+    let results = headings.into_iter().zip(join_all(requests).await);
+    let sections: Vec<Markup> =
+        results.filter_map(|(heading, todos)| section(visit, heading, todos)).collect();
+    let (role, title) = (menu::main_role(visit), visit.say("Your work", "我的工作台"));
+    visit.page(title).body(html! {
+        p .kicker {
+            (parts::name("organisation", &organisation)) " · " (words::session_role(visit, role))
+        }
+        h1 { (title) }
+        @if sections.is_empty() {
+            p .empty { (visit.say("Nothing needs your attention.", "暂无待办事项。")) }
+        }
+        @for section in &sections { (section) }
+        h2 { (visit.say("Common tasks", "常用操作")) }
         ul .ways {
-            @for (path, name, about) in ways {
-                li { a href=(path) { strong { (name) } span { (about) } } }
+            @for task in TASKS.iter().filter(|task| task.role == role) {
+                li { a href=(task.path) { (task.label(visit)) } }
+            }
+        }
+    })
+}
+
+/// A section that fails says so: an empty page would claim that nothing is waiting.
+fn section(look: &Look, heading: &str, todos: Result<Vec<Todo>, Fault>) -> Option<Markup> {
+    match todos {
+        Ok(todos) => (!todos.is_empty()).then(|| todo::section(look, heading, &todos)),
+        Err(fault) if matches!(fault.problem.status, 403 | 404) => None,
+        Err(_) => Some(html! {
+            p .notice {
+                (heading)
+                (look.say(": could not be loaded. Reload the page.", "加载失败，请刷新页面。"))
+            }
+        }),
+    }
+}
+
+async fn welcome(visit: &Visit) -> Result<Response, Fault> {
+    let status = visit.status().await?;
+    let events = if visit.viewer.trusted { Some(newest(visit, 8).await?) } else { None };
+    let title = visit.say("Share medical data safely", "安全共享医疗数据");
+    let target = |task: &Task| {
+        if visit.viewer.trusted || task.path == "/wallet" {
+            task.path.to_owned()
+        } else {
+            format!("/sign-in?next={}", part(task.path))
+        }
+    };
+    Ok(visit.page(title).script("live.js").body(html! {
+        p .kicker {
+            (status.chain)
+            @if let Some(id) = &status.organisation { " · " (parts::name("organisation", id)) }
+        }
+        h1 { (title) }
+        p .lead { (visit.say(
+            "Hospitals keep their records and share only de-identified data. Every contract, \
+             approval and access is recorded on a ledger that no single member can alter.",
+            "原始病历留在医院，对外只提供去标识化数据。合同、审批和访问全程上链存证，\
+             任何一方都无法单独篡改。"
+        )) }
+        ul .ways {
+            @for task in TASKS.iter().filter(|task| task.role == "guest") {
+                li { a href=(target(task)) { (task.label(visit)) } }
             }
         }
         @if let Some(events) = events {
-            h2 { (look.say("Now", "最新动态")) }
-            (entries(look, &events, Some("")))
-            p { a href="/trail" { (look.say("The whole trail", "完整轨迹")) } }
+            h2 { (visit.say("Recent activity", "最新动态")) }
+            (entries(visit, &events, Some("")))
+            p { a href="/trail" { (visit.say("Open the audit log", "查看审计日志")) } }
         }
     }))
 }
+
+/// A shortcut on a role's home page, with its texts in English and Chinese.
+struct Task {
+    role: &'static str,
+    path: &'static str,
+    name: (&'static str, &'static str),
+    about: (&'static str, &'static str),
+}
+
+impl Task {
+    fn label(&self, look: &Look) -> Markup {
+        html! {
+            strong { (look.say(self.name.0, self.name.1)) }
+            span { (look.say(self.about.0, self.about.1)) }
+        }
+    }
+}
+
+const TASKS: &[Task] = &[
+    Task {
+        role: "guest",
+        path: "/wallet",
+        name: ("Patients", "我是患者"),
+        about: ("See who uses your data, and manage consent.", "查看数据使用记录，管理授权。"),
+    },
+    Task {
+        role: "guest",
+        path: "/datasets",
+        name: ("Researchers", "我是研究者"),
+        about: ("Find data and apply for access.", "查找数据，提交申请。"),
+    },
+    Task {
+        role: "guest",
+        path: "/contracts",
+        name: ("Data stewards", "我是数据管理员"),
+        about: ("Manage contracts and review applications.", "管理合同，审批申请。"),
+    },
+    Task {
+        role: "guest",
+        path: "/trail",
+        name: ("Regulators", "我是监管人员"),
+        about: ("Review alerts and the audit log.", "处理预警，查阅审计日志。"),
+    },
+    Task {
+        role: "guest",
+        path: "/node",
+        name: ("Operators", "我是运维人员"),
+        about: ("Monitor the node and manage members.", "监控节点，管理成员。"),
+    },
+    Task {
+        role: "researcher",
+        path: "/datasets",
+        name: ("Find data", "查找数据"),
+        about: ("Search by disease, test or variable.", "按疾病、检验项目或变量检索。"),
+    },
+    Task {
+        role: "researcher",
+        path: "/jobs",
+        name: ("Get statistics", "获取统计结果"),
+        about: ("Analyse data without receiving records.", "无需获取病历即可完成分析。"),
+    },
+    Task {
+        role: "researcher",
+        path: "/releases",
+        name: ("Get your data", "获取数据"),
+        about: ("Download and cite approved releases.", "下载并引用已获批的发布包。"),
+    },
+    Task {
+        role: "steward",
+        path: "/contracts/new",
+        name: ("Offer data", "对外提供数据"),
+        about: ("Create a contract from a template.", "选择模板，订立合同。"),
+    },
+    Task {
+        role: "steward",
+        path: "/releases",
+        name: ("Track shared data", "查看数据去向"),
+        about: ("See who received what, and at what risk.", "了解接收方和重识别风险。"),
+    },
+    Task {
+        role: "steward",
+        path: "/sources",
+        name: ("Check data sources", "检查数据源"),
+        about: ("See whether the node can read them.", "确认节点能正常读取。"),
+    },
+    Task {
+        role: "regulator",
+        path: "/datasets",
+        name: ("Trace a dataset", "追溯数据流向"),
+        about: ("Follow it to every recipient.", "从数据集追溯到每个接收方。"),
+    },
+    Task {
+        role: "regulator",
+        path: "/trail",
+        name: ("Search the audit log", "检索审计日志"),
+        about: ("Filter and export events.", "筛选并导出操作记录。"),
+    },
+    Task {
+        role: "regulator",
+        path: "/incidents",
+        name: ("Handle an incident", "处置安全事件"),
+        about: ("Respond to a leak or a stolen key.", "应对数据泄露或密钥失窃。"),
+    },
+    Task {
+        role: "operator",
+        path: "/node",
+        name: ("Check the node", "检查节点"),
+        about: ("Health, peers and backups.", "运行状况、网络连接和备份。"),
+    },
+    Task {
+        role: "operator",
+        path: "/members",
+        name: ("Manage members", "管理成员"),
+        about: ("Review the consortium, or add to it.", "查看或接纳成员机构。"),
+    },
+    Task {
+        role: "operator",
+        path: "/proposals",
+        name: ("Review proposals", "审议议案"),
+        about: ("Decide on changes to the consortium.", "对联盟的变更事项进行表决。"),
+    },
+];

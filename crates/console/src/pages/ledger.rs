@@ -39,7 +39,7 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
         (look.say("Time", "时间"), false),
         (look.say("Transactions", "交易"), true),
         (look.say("Events", "事件"), true),
-        (look.say("Digest", "摘要"), false),
+        (look.say("Hash", "哈希值"), false),
     ];
     let rows = list.items.iter().map(|block| {
         let height = block.height.to_string();
@@ -56,8 +56,7 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Every block is signed by a quorum of the members. No member can change what is in \
-                 one.",
+                "Every block is signed by a quorum of members, so no single member can alter it.",
                 "每个区块均由法定多数成员签署，任何成员都无法单独更改其内容。"
             ))
         }
@@ -67,12 +66,12 @@ async fn blocks(visit: Visit) -> Result<Response, Fault> {
                 parts::time(tip.map(|tip| tip.time_ms))
             ),
             (
-                look.say("Validators", "验证者"),
+                look.say("Validators", "共识节点"),
                 status.validators.len().to_string(),
-                html! { (look.say("vote on each block", "对每个区块投票")) }
+                html! { (look.say("vote on each block", "参与区块表决")) }
             ),
             (
-                look.say("Waiting", "等待中"), parts::number(waiting),
+                look.say("Pending", "待确认"), parts::number(waiting),
                 html! { (parts::noun(look, waiting, "transaction", "transactions", "笔交易")) }
             ),
         ]))
@@ -97,7 +96,7 @@ async fn block(visit: Visit, Path(height): Path<String>) -> Result<Response, Fau
         h1 { (title) }
         (parts::facts([
             (look.say("Time", "时间").to_owned(), parts::time(block.time_ms)),
-            (look.say("Digest", "摘要").to_owned(), parts::id(&block.digest.to_string())),
+            (look.say("Hash", "哈希值").to_owned(), parts::id(&block.digest.to_string())),
             (look.say("Transactions", "交易").to_owned(), html! { (ids.len()) }),
         ]))
         (parts::table(look, look.say("Transactions", "交易"), &columns,
@@ -162,7 +161,7 @@ async fn transactions(visit: Visit) -> Result<Response, Fault> {
                     }
                 }
             }
-            button { (look.say("Show", "查看")) }
+            button { (look.say("Filter", "筛选")) }
         }
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &kept))
@@ -177,7 +176,7 @@ fn outcome(look: &Look, outcome: Option<&Outcome>) -> Markup {
             (parts::mark(Tone::Bad, look.say("Refused", "被拒绝"))) " "
             (words::reason(look, &refused.name))
         },
-        None => parts::mark(Tone::Waiting, look.say("Waiting", "等待中")),
+        None => parts::mark(Tone::Waiting, look.say("Pending", "待确认")),
     }
 }
 
@@ -214,16 +213,16 @@ async fn transaction(visit: Visit, Path(id): Path<String>) -> Result<Response, F
             (look.say("Time", "时间").to_owned(), parts::time(found.map(|found| found.time_ms))),
         ]))
         @if let Some(facts) = facts.filter(|facts| facts.iter().next().is_some()) {
-            h2 { (look.say("What was compared", "比较的数值")) }
+            h2 { (look.say("Grounds for refusal", "拒绝依据")) }
             (parts::recorded(facts))
         }
-        h2 { (look.say("What was asked for", "请求内容")) }
+        h2 { (look.say("Parameters", "交易参数")) }
         (parts::facts(
             action.into_iter().flat_map(|action| &action.fields)
                 .map(|(name, value)| (name.clone(), value_of(value)))
         ))
         @if let Some(events) = events.filter(|events| !events.is_empty()) {
-            h2 { (look.say("What happened", "发生的事件")) }
+            h2 { (look.say("Events", "相关事件")) }
             ul .events {
                 @for event in events { li { span { (super::trail::sentence(look, event)) } } }
             }

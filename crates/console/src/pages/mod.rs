@@ -80,6 +80,6 @@ pub(crate) fn routes() -> Router<Console> {
 
 /// The page for an address that has none.
 pub(crate) async fn not_found(visit: Visit) -> Response {
-    const TITLE: Text = Text { en: "There is no such page", zh: "页面不存在" };
+    const TITLE: Text = Text { en: "Page not found", zh: "页面不存在" };
     page::fault((*visit).clone(), &Problem::new(404, "request.no_such_path", TITLE))
 }

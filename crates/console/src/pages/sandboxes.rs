@@ -27,7 +27,7 @@ pub(super) fn routes() -> Router<Console> {
 
 fn state(look: &Look, sandbox: &Supervision) -> Markup {
     match sandbox.end.as_ref().map(|end| end.finding) {
-        None => parts::mark(Tone::Waiting, look.say("no finding yet", "尚无结论")),
+        None => parts::mark(Tone::Waiting, look.say("in progress", "试点中")),
         Some(Finding::Passed) => parts::mark(Tone::Good, look.say("passed", "已通过")),
         Some(_) => parts::mark(Tone::Bad, look.say("failed", "未通过")),
     }
@@ -58,14 +58,14 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Contract", "合同"), false),
         (look.say("Regulator", "监管机构"), false),
         (look.say("Until", "截止日期"), false),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
     ];
     let title = look.say("Sandboxes", "监管沙盒");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "In a sandbox a new use of data is tried by few organisations, with few records, for a \
-             short time. A regulator admits them and ends it.",
+            "A sandbox pilots a new use of data, with limits on participants, records and time. \
+             A regulator admits the participants and decides the outcome.",
             "新的数据用途先在沙盒中试行：机构少、数据量小、期限短，由监管机构准入并作出结论。"
         )) }
         (parts::table(look, title, &columns, rows))
@@ -85,9 +85,9 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         value.end.is_none() && actor.is_some_and(|actor| value.regulator == actor.organisation);
     let columns = [
         (look.say("Organisation", "机构"), false),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
         (look.say("Grants", "获批申请"), true),
-        (look.say("Releases", "发布"), true),
+        (look.say("Releases", "发布包"), true),
         (look.say("Accesses", "访问"), true),
     ];
     let rows = value.participants.iter().map(|(member, one)| {
@@ -118,7 +118,7 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         p .kicker { (look.say("Sandbox", "监管沙盒")) }
         h1 { bdi { (label) } }
         (parts::facts([
-            fact("State", "状态", state(look, value)),
+            fact("Status", "状态", state(look, value)),
             fact("Contract", "合同", parts::link("contract", &found.id)),
             fact("Regulator", "监管机构", names.link(value.regulator)),
             fact(
@@ -126,13 +126,13 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
                 html! { (taken) " / " (parts::number(bounds.participants)) }
             ),
             fact(
-                "Records released", "已发布记录",
+                "Records released", "已交付记录",
                 html! { (parts::number(found.extra.records)) " / " (parts::number(bounds.records)) }
             ),
             fact("Until", "截止日期", parts::time(bounds.until_ms)),
-            fact("Digest of the plan", "试行方案摘要", parts::id(&value.plan.to_string())),
+            fact("Pilot plan hash", "试行方案摘要", parts::id(&value.plan.to_string())),
             fact(
-                "Digest of the report", "报告摘要",
+                "Report hash", "报告摘要",
                 parts::id(&value.end.as_ref().map_or("–".to_owned(), |end| end.report.to_string()))
             ),
         ]))
@@ -154,7 +154,7 @@ async fn sandbox(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             }
         }
         @if let Some(events) = events {
-            h2 { (look.say("What has happened", "最近动态")) }
+            h2 { (look.say("Recent activity", "最近动态")) }
             (trail::entries(look, &events.items, None))
         }
         (evidence(look, &format!("/api/v1/sandboxes/{id}")))
@@ -176,12 +176,12 @@ async fn enrol(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
     let (title, about) = match action.enrolled {
         true => (
             visit.say("Enrol", "加入沙盒"),
-            visit.say("It may ask for data under this contract.", "该机构可依据本合同申请数据。"),
+            visit.say("It can then apply under this contract.", "该机构可依据本合同申请数据。"),
         ),
         false => (
             visit.say("Remove", "移出"),
             visit.say(
-                "Its next request and access are refused.",
+                "It can no longer apply for or access the data.",
                 "该机构此后的申请与访问均将被拒绝。",
             ),
         ),

@@ -5,7 +5,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
-use maud::html;
+use maud::{Markup, html};
 use medveil_ledger::state::{contract::Contract, dataset::Dataset, organisation::Organisation};
 use medveil_protocol::Record;
 use serde::de::{DeserializeOwned, IgnoredAny};
@@ -25,6 +25,16 @@ struct Hit {
     id: String,
     name: String,
     owner: String,
+}
+
+impl Hit {
+    fn title(&self) -> Markup {
+        match self.kind {
+            "members" => parts::name("organisation", &self.id),
+            "contracts" => parts::name("contract", &self.id),
+            _ => html! { bdi { (self.name) } },
+        }
+    }
 }
 
 /// The records of a list whose id, name or owner contains the lowercase text.
@@ -100,16 +110,16 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
         }
         for entry in catalogue::search(&visit, &wanted).await? {
             let Some(title) = catalogue::title(&visit, &entry) else { continue };
-            let (id, name) = (entry.dataset.to_string(), format!("{}: {title}", entry.label));
+            let (id, name) = (entry.dataset.to_string(), title.to_owned());
             found.retain(|hit| hit.id != id);
             found.push(Hit { kind: "datasets", id, name, owner: entry.organisation.to_string() });
         }
     }
     let look = &*visit;
-    let title = look.say("Search", "查找");
+    let title = look.say("Search", "搜索");
     let columns = [
         (look.say("Name", "名称"), false),
-        (look.say("Kind", "类型"), false),
+        (look.say("Type", "类型"), false),
         (look.say("Organisation", "机构"), false),
     ];
     let kind_name = |kind: &str| match kind {
@@ -118,25 +128,24 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
         _ => look.say("contract", "合同"),
     };
     Ok(visit.page(title).body(html! {
-        h1 { (title) ": " bdi { (wanted) } }
+        h1 { (title) (look.say(": ", "：")) bdi { (wanted) } }
         @if found.is_empty() {
             p .empty {
                 (look.say(
-                    "Nothing has this id or name. An id has 64 digits; a name may be a part of \
-                     one.",
-                    "没有此编号或名称。编号为 64 位，名称可只输入一部分。"
+                    "No results. Try a disease, a variable, part of a name, or a full id.",
+                    "未找到结果。可搜索疾病、变量、名称关键词或完整编号。"
                 ))
             }
         } @else {
             (parts::table(look, title, &columns, found.iter().map(|hit| vec![
-                html! { a href={ "/" (hit.kind) "/" (part(&hit.id)) } { bdi { (hit.name) } } },
+                html! { a href={ "/" (hit.kind) "/" (part(&hit.id)) } { (hit.title()) } },
                 html! { (kind_name(hit.kind)) },
-                html! { (hit.owner) },
+                parts::name("organisation", &hit.owner),
             ])))
             @if is_cut {
                 p .note {
                     (look.say(
-                        "There may be more. Type more of the name.",
+                        "There may be more results. Refine your search.",
                         "可能还有更多结果，请输入更完整的名称。"
                     ))
                 }

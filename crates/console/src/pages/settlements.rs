@@ -71,8 +71,8 @@ fn state(look: &Look, settlement: &Settlement) -> Markup {
 
 fn reward<'a>(look: &Look, reward: Reward) -> &'a str {
     match reward {
-        Reward::PremiumDiscount => look.say("a discount on a premium", "保费折扣"),
-        Reward::Payment => look.say("a payment", "现金支付"),
+        Reward::PremiumDiscount => look.say("premium discount", "保费折扣"),
+        Reward::Payment => look.say("cash payment", "现金支付"),
     }
 }
 
@@ -104,7 +104,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Period", "结算期"), true),
         (look.say("Uses", "使用次数"), true),
         (look.say("Amount", "金额"), true),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
     ];
     let rows = list.items.iter().map(|item| {
         let (value, contract) = (&item.value, item.value.contract.to_string());
@@ -124,8 +124,8 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     let of_tariffs = [
         (look.say("Contract", "合同"), false),
         (look.say("Cleared by", "清算机构"), false),
-        (look.say("An access", "每次访问"), true),
-        (look.say("Patients get", "患者所得"), false),
+        (look.say("Fee per access", "单次访问费"), true),
+        (look.say("Patient reward", "患者收益"), false),
     ];
     let tariffs = tariffs.iter().map(|item| {
         let (id, value) = (item.id.clone(), &item.value);
@@ -140,8 +140,8 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "Each use is charged when the ledger records it, and split by the shares of its \
-             contract. The money itself stays at a bank.",
+            "Each use is charged when it is recorded, and the fee is split as the contract \
+             specifies. Payments go through a bank.",
             "每次使用在上链时即计费，并按合同约定的比例分成。资金始终存放于银行。"
         )) }
         (parts::table(look, title, &columns, rows))
@@ -164,17 +164,17 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
     let own = value.organisations.iter().map(|(&payee, &fen)| {
         vec![
             names.link(payee),
-            html! { (look.say("its share", "机构分成")) },
+            html! { (look.say("own share", "机构分成")) },
             html! { (yuan(fen)) },
         ]
     });
     let patients = value.patients.iter().map(|(&hospital, share)| {
         let divided = if value.payrolls.contains_key(&hospital) {
-            parts::mark(Tone::Good, look.say("divided", "已分配"))
+            parts::mark(Tone::Good, look.say("allocated", "已分配"))
         } else {
-            parts::mark(Tone::Waiting, look.say("not divided yet", "尚未分配"))
+            parts::mark(Tone::Waiting, look.say("not yet allocated", "尚未分配"))
         };
-        let what = html! { span { (look.say("its patients", "患者分成")) " " (divided) } };
+        let what = html! { span { (look.say("patients' share", "患者分成")) " " (divided) } };
         vec![names.link(hospital), what, html! { (yuan(share.fen)) }]
     });
     let (contract, period) = (value.contract.to_string(), value.period.to_string());
@@ -186,13 +186,13 @@ async fn settlement(visit: Visit, Path(id): Path<String>) -> Result<Response, Fa
         (parts::facts([
             fact("Amount", "金额", html! { (yuan(value.fen)) " " (state(look, value)) }),
             fact("Uses", "使用次数", html! { (parts::number(value.uses)) }),
-            fact("From", "起", parts::time(value.from_ms)),
-            fact("Until", "止", parts::time(value.until_ms)),
+            fact("From", "开始时间", parts::time(value.from_ms)),
+            fact("Until", "结束时间", parts::time(value.until_ms)),
             fact("Cleared by", "清算机构", names.link(value.clearer)),
-            fact("Patients get", "患者所得", html! { (reward(look, value.reward)) }),
+            fact("Patient reward", "患者收益", html! { (reward(look, value.reward)) }),
         ]))
         (parts::table(look, &title, &columns, own.chain(patients)))
-        h2 { (look.say("The file for the bank", "导出银行付款文件")) }
+        h2 { (look.say("Export the payment file", "导出银行付款文件")) }
         pre .said {
             "medveil settlement export " (contract) " " (period) " --for bank --out bank.csv"
         }
@@ -232,16 +232,16 @@ async fn tariff(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
         (parts::facts([
             fact("Contract", "合同", parts::link("contract", &found.id)),
             fact("Cleared by", "清算机构", names.link(value.clearer)),
-            fact("An access", "每次访问", html! { (yuan(value.access_fen)) }),
-            fact("Credit of a recipient", "接收方信用额度", html! { (yuan(value.credit_fen)) }),
-            fact("Patients get", "患者所得", html! { (reward(look, value.reward)) }),
+            fact("Fee per access", "单次访问费", html! { (yuan(value.access_fen)) }),
+            fact("Credit limit", "接收方信用额度", html! { (yuan(value.credit_fen)) }),
+            fact("Patient reward", "患者收益", html! { (reward(look, value.reward)) }),
             fact(
-                "Shortest period", "最短结算期", html! { (parts::span(look, value.period_ms)) }
+                "Minimum period", "最短结算期", html! { (parts::span(look, value.period_ms)) }
             ),
         ]))
-        h2 { (look.say("Open period ", "当前结算期 ")) (parts::number(period.number)) }
+        h2 { (look.say("Current period ", "当前结算期 ")) (parts::number(period.number)) }
         (parts::facts([
-            fact("Since", "起", parts::time(period.from_ms)),
+            fact("Since", "开始时间", parts::time(period.from_ms)),
             fact("Uses", "使用次数", html! { (parts::number(period.uses)) }),
             fact("Amount", "金额", html! { (yuan(period.fen)) }),
         ]))
@@ -274,7 +274,7 @@ async fn close(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
                 (look.say(", period ", "，结算期 ")) (period) ": " (yuan(open.fen))
             }
             p { (look.say(
-                "This fixes who is paid what for all uses until now. The next period begins.",
+                "This finalises the amounts due so far, and starts the next period.",
                 "此操作将确定迄今所有使用的各方应得金额，并开始下一结算期。"
             )) }
         },

@@ -29,9 +29,8 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
             None => {
                 h1 { (title) }
                 p .lead { (look.say(
-                    "There are no passwords. Your key proves who you are, and it never leaves your \
-                     device.",
-                    "无需密码。您的密钥即可证明身份，且不会离开您的设备。"
+                    "Use your passkey or key file. The key never leaves your device.",
+                    "请使用通行密钥或密钥文件登录，密钥不会上传。"
                 )) }
                 @if visitor.single_sign_on {
                     (single_sign_on(look, visit.parameter("error"), next))
@@ -46,9 +45,9 @@ async fn sign_in(visit: Visit) -> Result<Response, Fault> {
                     (key_file(look))
                 }
                 p .note { (look.say(
-                    "Staff make a key file, for which an administrator opens an account. Patients \
-                     use the passkey of their wallet.",
-                    "工作人员自行生成密钥文件，由管理员开立账户；患者使用钱包的通行密钥。"
+                    "No account yet? Staff: ask your administrator. Patients: scan the QR code on \
+                     your hospital's invitation.",
+                    "还没有账户？工作人员请联系管理员；患者请扫描医院邀请函上的二维码。"
                 )) }
             }
         }
@@ -65,7 +64,7 @@ fn single_sign_on(look: &Look, error: Option<&str>, next: &str) -> Markup {
         ),
         "expired" => look.say("The sign-in has expired. Try again.", "登录已过期，请重试。"),
         "no-account" => look.say(
-            "No open account has your login. Ask your administrator.",
+            "No active account matches your login. Ask your administrator.",
             "您的登录名没有对应的有效账户，请联系管理员。",
         ),
         "no-role" => look.say(

@@ -1,0 +1,180 @@
+//! Readable names for the ledger's objects.
+//!
+//! Pages are rendered synchronously, but a title takes requests to the API. So a page writes a
+//! [`placeholder`], and [`fill`] resolves all of them at once, with the visitor's own rights. Users'
+//! text is escaped, so it cannot contain a placeholder.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use futures::{StreamExt as _, stream};
+use maud::{Markup, html};
+use medveil_ledger::{
+    role::Capacity,
+    state::{
+        account::Account, contract::Contract, custody::Custody, dataset::Dataset,
+        organisation::Organisation, release::Release,
+    },
+};
+use medveil_protocol::{CatalogueEntry, Dossier, Record};
+use serde::de::DeserializeOwned;
+use tokio::time::{Instant, timeout_at};
+
+use crate::{
+    names::in_language,
+    visit::{Look, Visit, part},
+    words,
+};
+
+/// Stands for the title of `KIND/ID` in a page.
+pub(crate) fn placeholder(object: &str, content: &Markup) -> Markup {
+    html! { bdi data-object=(object) { (content) } }
+}
+
+const START: &str = "<bdi data-object=\"";
+const END: &str = "</bdi>";
+
+/// Replaces the placeholders of a rendered page with titles.
+pub(crate) async fn fill(visit: &Visit, page: &str) -> String {
+    let objects: BTreeSet<String> =
+        page.split(START).skip(1).filter_map(split).map(|(object, _)| object.to_owned()).collect();
+    let deadline = Instant::now() + TIMEOUT;
+    let titles: HashMap<String, String> = stream::iter(objects)
+        .map(|object| async move { (object.clone(), cached(visit, &object, deadline).await) })
+        .buffer_unordered(CONCURRENCY)
+        .collect()
+        .await;
+    let mut pieces = page.split(START);
+    let mut filled = pieces.next().unwrap_or_default().to_owned();
+    for (object, rest) in pieces.filter_map(split) {
+        filled += &html! { bdi .name title=(object) { (titles[object]) } }.into_string();
+        filled += rest;
+    }
+    filled
+}
+
+/// Splits the text after [`START`] into the object and the text after the placeholder.
+fn split(piece: &str) -> Option<(&str, &str)> {
+    Some((piece.split_once('"')?.0, piece.split_once(END)?.1))
+}
+
+/// The title of `KIND/ID`, or its kind and a short id if the visitor can read no title.
+pub(crate) async fn of(visit: &Visit, object: &str) -> String {
+    cached(visit, object, Instant::now() + TIMEOUT).await
+}
+
+async fn cached(visit: &Visit, object: &str, deadline: Instant) -> String {
+    // INVARIANT: the key has all that decides access, so no title reaches another visitor.
+    let key = format!("{:?} {} {object}", visit.viewer, visit.language.tag());
+    if let Some(title) = visit.titles().get(&key) {
+        return title;
+    }
+    let (kind, id) = object.split_once('/').unwrap_or(("", object));
+    let Ok(found) = timeout_at(deadline, Box::pin(look_up(visit, kind, id))).await else {
+        return untitled(visit, kind, id);
+    };
+    let title = found.unwrap_or_else(|| untitled(visit, kind, id));
+    visit.titles().insert(key, title.clone());
+    title
+}
+
+async fn look_up(visit: &Visit, kind: &str, id: &str) -> Option<String> {
+    match kind {
+        "organisation" => organisation(visit, id).await,
+        "dataset" => dataset(visit, id).await,
+        "contract" => contract(visit, id).await,
+        "request" => request(visit, id).await,
+        "release" => release(visit, id).await,
+        "account" => account(visit, id).await,
+        "custody" => Some(record::<Custody>(visit, "custody", id).await?.value.label.to_string()),
+        _ => None,
+    }
+}
+
+async fn record<R: DeserializeOwned>(visit: &Visit, list: &str, id: &str) -> Option<Record<R>> {
+    visit.get(format!("{list}/{}", part(id))).await.ok()
+}
+
+async fn organisation(visit: &Visit, id: &str) -> Option<String> {
+    let member = record::<Organisation>(visit, "members", id).await?;
+    Some(in_language(visit, member.value.name.as_str()).to_owned())
+}
+
+async fn dataset(visit: &Visit, id: &str) -> Option<String> {
+    let entry = visit.get::<CatalogueEntry>(format!("catalogue/{}", part(id))).await.ok();
+    match entry.and_then(|entry| entry.description) {
+        Some(description) => Some(description.title_in(visit.language).to_owned()),
+        None => Some(record::<Dataset>(visit, "datasets", id).await?.value.label.to_string()),
+    }
+}
+
+async fn contract(visit: &Visit, id: &str) -> Option<String> {
+    Some(record::<Contract>(visit, "contracts", id).await?.value.label.to_string())
+}
+
+async fn request(visit: &Visit, id: &str) -> Option<String> {
+    let dossier = visit.get::<Dossier>(format!("requests/{}/dossier", part(id))).await.ok()?;
+    Some(dossier.application?.title)
+}
+
+async fn release(visit: &Visit, id: &str) -> Option<String> {
+    let release = record::<Release>(visit, "releases", id).await?.value;
+    let subject = match request(visit, &release.request.to_string()).await {
+        Some(title) => title,
+        None => dataset(visit, &release.dataset.to_string()).await?,
+    };
+    Some(format!("{subject} · {}", organisation(visit, release.organisation.as_str()).await?))
+}
+
+async fn account(visit: &Visit, id: &str) -> Option<String> {
+    let account = record::<Account>(visit, "accounts", id).await?.value;
+    if account.capacity == Capacity::Patient {
+        return Some(untitled(visit, "patient", id));
+    }
+    let member = organisation(visit, account.organisation.as_str()).await?;
+    Some(format!("{member} · {}", words::capacity(visit, account.capacity.name())))
+}
+
+fn untitled(look: &Look, kind: &str, id: &str) -> String {
+    match words::object_kind(look, kind) {
+        Some(noun) if id.len() == 64 => format!("{noun} {id:.6}"),
+        Some(noun) => format!("{noun} {id}"),
+        None => id.to_owned(),
+    }
+}
+
+/// Recently resolved titles. A page of the audit log names about a hundred objects.
+#[derive(Default)]
+pub(crate) struct Cache(Mutex<HashMap<String, (Instant, String)>>);
+
+impl Cache {
+    pub(crate) fn clear(&self) {
+        self.entries().clear();
+    }
+
+    fn get(&self, key: &str) -> Option<String> {
+        let (at, title) = self.entries().get(key)?.clone();
+        (at.elapsed() < MAX_AGE).then_some(title)
+    }
+
+    fn insert(&self, key: String, title: String) {
+        let mut entries = self.entries();
+        if entries.len() >= MAX_ENTRIES {
+            entries.clear();
+        }
+        entries.insert(key, (Instant::now(), title));
+    }
+
+    fn entries(&self) -> MutexGuard<'_, HashMap<String, (Instant, String)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A title may be stored at an unreachable member, which must not hold up the page.
+const TIMEOUT: Duration = Duration::from_secs(3);
+const CONCURRENCY: usize = 8;
+const MAX_AGE: Duration = Duration::from_secs(10);
+const MAX_ENTRIES: usize = 10_000;

@@ -1,0 +1,45 @@
+//! The items on a person's home page.
+
+use maud::{Markup, html};
+
+use crate::{parts, visit::Look};
+
+/// Something that waits for the visitor, or that the visitor waits for.
+pub(crate) struct Todo {
+    /// The text of the link.
+    pub(crate) title: Markup,
+    pub(crate) detail: Markup,
+    pub(crate) href: String,
+    pub(crate) state: Markup,
+    pub(crate) time_ms: Option<u64>,
+}
+
+/// The number of items shown before the fold.
+const VISIBLE_ITEMS: usize = 5;
+
+pub(crate) fn section(look: &Look, heading: &str, todos: &[Todo]) -> Markup {
+    let (first, rest) = todos.split_at(todos.len().min(VISIBLE_ITEMS));
+    html! {
+        section .todos {
+            h2 { (heading) " " span .mark { (todos.len()) } }
+            (list(first))
+            @if !rest.is_empty() {
+                details { summary { (look.say("Show all", "显示全部")) } (list(rest)) }
+            }
+        }
+    }
+}
+
+fn list(todos: &[Todo]) -> Markup {
+    html! {
+        ul {
+            @for todo in todos {
+                li {
+                    div { a href=(todo.href) { (todo.title) } small { (todo.detail) } }
+                    (todo.state)
+                    @if todo.time_ms.is_some() { small { (parts::time(todo.time_ms)) } }
+                }
+            }
+        }
+    }
+}
