@@ -24,6 +24,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::{Cluster, ClusterError, LOG, free_ports};
 use crate::layout::{CUSTODIAN, DATA_KEY, GENOTYPES, PATIENTS, TABLE, VISITS};
+use crate::showcase::{Lobby, MIN_PATIENTS, Showcase};
 use crate::{first_release, tour};
 
 /// `medveil demo`.
@@ -32,7 +33,7 @@ pub struct DemoArgs {
     /// The folder of the consortium; made on the first start
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DIR)]
     pub dir: PathBuf,
-    /// Synthetic patients of each hospital, made on the first start [default: 100, with --tour
+    /// Synthetic patients of each hospital, made on the first start [default: 300, with --tour
     /// 2000]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(0..=10_000_000))]
     pub patients: Option<u64>,
@@ -54,14 +55,14 @@ pub struct DemoArgs {
 impl DemoArgs {
     /// The number of synthetic patients in each hospital.
     fn patients(&self) -> u64 {
-        self.patients.unwrap_or(if self.tour { 2000 } else { 100 })
+        self.patients.unwrap_or(if self.tour { 2000 } else { 300 })
     }
 }
 
 const DEFAULT_DIR: &str = "medveil-demo";
 
 /// The members: name on the ledger, display name and role.
-const MEMBERS: [(&str, &str, &str); 7] = [
+pub(crate) const MEMBERS: [(&str, &str, &str); 7] = [
     ("hospital-1", "临海市第一人民医院 Linhai First People's Hospital", "hospital"),
     ("hospital-2", "临海市中医院 Linhai Hospital of Chinese Medicine", "hospital"),
     ("hospital-3", "海滨大学附属医院 Haibin University Hospital", "hospital"),
@@ -133,11 +134,12 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
         console.print(format_args!("{label}{}", report.display()))?;
     }
     if !args.exit {
-        if !args.json {
+        let lobby = if args.json { None } else { showcase(args, &cluster, &interrupted, console)? };
+        if !args.json && !interrupted.load(Ordering::SeqCst) {
             console.print(format_args!(
                 "\n{} {}",
                 console.text("Open in a browser:", "请在浏览器中打开："),
-                pages(&cluster)
+                lobby.as_ref().map_or_else(|| pages(&cluster), Lobby::url)
             ))?;
         }
         wait(&mut cluster, &interrupted, console)?;
@@ -145,10 +147,36 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
     stopped(cluster, args, console)
 }
 
-/// The first of `DIR`, `DIR-2`, `DIR-3` and so on without a tour, which runs only once on a chain.
+/// Adds the sample content, and serves the start page.
+fn showcase(
+    args: &DemoArgs,
+    cluster: &Cluster,
+    interrupted: &AtomicBool,
+    console: &Console,
+) -> Result<Option<Lobby>, Failure> {
+    let showcase = Showcase::new(&args.dir, cluster, *console);
+    // `--dir` may name any consortium, but only the demo's keys may reach a browser.
+    let genesis = read_genesis(&args.dir.join(Folder::GENESIS));
+    if !genesis.is_ok_and(|genesis| genesis.chain.as_str() == "demo") {
+        return Ok(None);
+    }
+    if showcase.patients().len() < MIN_PATIENTS {
+        let label = console.text("sample content needs at least", "生成示例内容至少需要");
+        console.note(format!("{label} --patients {MIN_PATIENTS}"));
+        return Ok(None);
+    }
+    console.note(console.text("\npreparing the sample content ...", "\n正在准备示例内容……"));
+    if let Err(failure) = showcase.populate(interrupted) {
+        let label = console.text("the sample content is incomplete: ", "示例内容不完整：");
+        console.note(format!("{label}{failure}"));
+    }
+    Lobby::start(showcase, args.port.wrapping_add(MEMBERS.len() as u16)).map(Some)
+}
+
+/// The first of `DIR`, `DIR-2`, `DIR-3` and so on without a tour or sample content.
 fn untoured(dir: &Path) -> PathBuf {
     let (mut folder, mut number) = (dir.to_owned(), 1);
-    while tour::has_run(&folder) {
+    while tour::has_run(&folder) || Showcase::exists(&folder) {
         number += 1;
         folder = format!("{}-{number}", dir.display()).into();
     }
@@ -320,7 +348,7 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     Ok(Note { id: id.to_string(), height, index: index.into(), digests, latency })
 }
 
-/// The address of the pages. Passkeys belong to a name, and an address of numbers is none.
+/// The address of the pages. Passkeys need a host name, not an IP address.
 fn pages(cluster: &Cluster) -> String {
     format!("{}/", cluster.members[0].url().replace("127.0.0.1", "localhost"))
 }

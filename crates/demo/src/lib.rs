@@ -6,6 +6,7 @@
 //! | `consortium` | `medveil demo`: seven members on this machine |
 //! | `layout`, `genotypes` | the files of its hospitals |
 //! | `first_release` | the opening of the tour: one hospital, before and after de-identification |
+//! | `showcase` | its sample content, and the start page with its roles |
 //! | `tour` | `medveil demo --tour`, one file for each step |
 //! | `drill` | `medveil drill`: an emergency as an exercise |
 //! | `bench` | `medveil bench`, one module for each benchmark |
@@ -24,5 +25,7 @@ mod first_release;
 mod genotypes;
 #[cfg(feature = "node")]
 mod layout;
+#[cfg(feature = "node")]
+mod showcase;
 #[cfg(feature = "node")]
 mod tour;

@@ -19,7 +19,7 @@ const AXE = fs.readFileSync(createRequire(import.meta.url).resolve("axe-core/axe
 export async function visitor(browser, options) {
   // The policy of the pages holds, so what breaks it is among the errors.
   const context = await browser.newContext(options);
-  context.setDefaultTimeout(LONG.timeout);
+  context.setDefaultTimeout(Number(process.env.TIMEOUT_MS ?? LONG.timeout));
   const page = await context.newPage();
   /** @type {string[]} */
   const errors = [];
@@ -102,7 +102,7 @@ export async function enrol(page, hospital) {
  * @param {string} organisation
  */
 export async function giveKey(page, organisation) {
-  await page.waitForSelector("[data-key-file]");
+  await page.waitForSelector("[data-key-file]:enabled");
   await page.waitForLoadState();
   await page.setInputFiles("[data-key-file]", key(organisation));
 }

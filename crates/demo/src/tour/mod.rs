@@ -58,6 +58,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use self::patients::Wallet;
+pub use self::patients::patient_ids;
 use crate::cluster::{Cluster, Member};
 
 /// The hospitals of the demo, each with a dataset.
@@ -198,7 +199,7 @@ pub fn run(
     // An earlier start may have created the consortium with fewer patients.
     let mut there = patients_each;
     for hospital in HOSPITALS {
-        there = there.min(patients::patient_ids(&folder.join(hospital), usize::MAX)?.len() as u64);
+        there = there.min(patient_ids(&folder.join(hospital), usize::MAX)?.len() as u64);
     }
     let mut tour = Tour {
         folder,

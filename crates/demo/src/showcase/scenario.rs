@@ -1,0 +1,141 @@
+//! Runs `scenario.toml`. Each step's output is saved, so an interrupted run resumes.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use medveil_commands::console::Console;
+use medveil_commands::failure::Failure;
+use medveil_ledger::Suite;
+use medveil_node::keys::{KeyFile, Kind};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{PEOPLE, Showcase, people::NEWCOMERS};
+
+#[derive(Deserialize)]
+struct Scenario {
+    stage: Vec<Stage>,
+}
+
+#[derive(Deserialize)]
+struct Stage {
+    step: Vec<Step>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Step {
+    id: String,
+    by: String,
+    run: String,
+    expect: Option<Expect>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Expect {
+    Eventually,
+    Refusal,
+}
+
+pub(super) fn run(demo: &Showcase, interrupted: &AtomicBool) -> Result<(), Failure> {
+    prepare(demo).map_err(Failure::unusable)?;
+    let scenario: Scenario =
+        toml::from_str(include_str!("scenario.toml")).map_err(Failure::unusable)?;
+    scenario.stage.iter().try_for_each(|stage| stage.run(demo, interrupted))
+}
+
+/// Writes the input files and the new people's keys.
+fn prepare(demo: &Showcase) -> Result<(), Box<dyn std::error::Error>> {
+    fs::create_dir_all(demo.dir.join(PEOPLE).join(OUTPUTS))?;
+    fs::write(demo.dir.join("ethics-approval.txt"), include_str!("ethics-approval.txt"))?;
+    fs::write(demo.dir.join("query.toml"), localise(include_str!("query.toml"), demo.console))?;
+    for person in demo.people.iter().filter(|person| NEWCOMERS.contains(&person.id)) {
+        let path = demo.dir.join(&person.key);
+        if !path.exists() {
+            KeyFile::generate(Kind::Account, Suite::Ed25519)?.write(&path)?;
+        }
+        let public = KeyFile::read(&path, Kind::Account)?.public();
+        fs::write(output_file(demo, person.id), json!({ "public": public }).to_string())?;
+    }
+    Ok(())
+}
+
+impl Stage {
+    fn run(&self, demo: &Showcase, interrupted: &AtomicBool) -> Result<(), Failure> {
+        let people: BTreeSet<&str> = self.step.iter().map(|step| step.by.as_str()).collect();
+        let act = |person: &str| {
+            let mut steps = self.step.iter().filter(|step| step.by == person);
+            steps.try_for_each(|step| step.run(demo, interrupted))
+        };
+        std::thread::scope(|scope| {
+            let threads: Vec<_> =
+                people.into_iter().map(|person| scope.spawn(move || act(person))).collect();
+            threads.into_iter().try_for_each(|thread| thread.join().expect("steps do not panic"))
+        })
+    }
+}
+
+impl Step {
+    fn run(&self, demo: &Showcase, interrupted: &AtomicBool) -> Result<(), Failure> {
+        let (file, start) = (output_file(demo, &self.id), Instant::now());
+        if file.exists() {
+            return Ok(());
+        }
+        demo.catch_up(&self.by)?;
+        let line = localise(&self.run, demo.console);
+        let args: Vec<String> =
+            split(&line).map(|word| resolve(demo, word).unwrap_or_else(|| word.into())).collect();
+        let failed = |error: &str| Failure::Refused(format!("{}: {error}", self.id));
+        let output = loop {
+            if interrupted.load(Ordering::SeqCst) {
+                return Err(failed(demo.console.text("interrupted", "已中断")));
+            }
+            match (demo.run(&self.by, &args), self.expect) {
+                (Err(Failure::Refused(_)), Some(Expect::Refusal)) => break Value::Null,
+                (Ok(_), Some(Expect::Refusal)) => return Err(failed("expected a refusal")),
+                (Ok(output), _) => break output,
+                (Err(_), Some(Expect::Eventually)) if start.elapsed() < TIMEOUT => {
+                    std::thread::sleep(Duration::from_millis(500));
+                }
+                (Err(failure), _) => return Err(failed(&failure.to_string())),
+            }
+        };
+        fs::write(file, output.to_string()).map_err(Failure::unusable)
+    }
+}
+
+fn output_file(demo: &Showcase, step: &str) -> PathBuf {
+    demo.dir.join(PEOPLE).join(OUTPUTS).join(step).with_extension("json")
+}
+
+/// The value of `{STEP.FIELD}`.
+fn resolve(demo: &Showcase, word: &str) -> Option<String> {
+    let (step, field) = word.strip_prefix('{')?.strip_suffix('}')?.split_once('.')?;
+    let output: Value = serde_json::from_slice(&fs::read(output_file(demo, step)).ok()?).ok()?;
+    let value = output.get(field)?;
+    Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+}
+
+/// Keeps one language of each quoted `"English|中文"`.
+fn localise(text: &str, console: Console) -> String {
+    let pieces = text
+        .split('"')
+        .map(|piece| piece.split_once('|').map_or(piece, |(en, zh)| console.text(en, zh)));
+    pieces.collect::<Vec<_>>().join("\"")
+}
+
+/// Splits a command line at spaces outside double quotes.
+fn split(line: &str) -> impl Iterator<Item = &str> {
+    line.split('"').enumerate().flat_map(|(index, piece)| {
+        if index % 2 == 1 { vec![piece] } else { piece.split_whitespace().collect() }
+    })
+}
+
+const OUTPUTS: &str = "steps";
+
+/// The time for a registration, release or answer, also on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(240);
