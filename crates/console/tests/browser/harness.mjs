@@ -15,7 +15,7 @@ export const DEMO = {
   releaseContract: [/diabetes.records/i, /diabetes-records|糖尿病病历/],
   answerContract: [/diabetes.statistics/i, /diabetes-statistics|糖尿病联合统计/],
   waiting: ["Readmission in type 2 diabetes", "Readmission in type 2 diabetes"],
-  released: ["Glycaemic control by age", "Glycaemic control by age"],
+  released: ["Glycaemic control by diagnosis", "Glycaemic control by diagnosis"],
   answered: ["Mean HbA1c by sex", "Mean HbA1c by sex"],
 };
 
