@@ -21,10 +21,14 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_ledger::{
-    AccountId, Action, Body, ChainId, Signature, Suite, Text, Transaction,
+    AccountId, Action, Body, ChainId, Digest, ObjectRef, Signature, Suite, Text, Transaction,
+    action::AuditNotarise,
     role::KeyUse,
     signature::{Assertion, webauthn},
-    state::parameters::Parameters,
+    state::{
+        parameters::Parameters,
+        trail::{Reason, Step},
+    },
 };
 use medveil_protocol::{AccountRecord, Included, Record, Refused, Submission, TransactionState};
 use serde::de::IgnoredAny;
@@ -69,7 +73,26 @@ pub(crate) async fn ask(
     action: impl Into<Action>,
     asked: Asked<'_>,
 ) -> Result<Response, Fault> {
+    ask_with(visit, action, |_| None, asked).await
+}
+
+/// The action that binds a stored document to an object.
+pub(crate) fn attach(object: ObjectRef, details: Digest) -> Action {
+    AuditNotarise { object, step: Step::Capture, reason: Reason::Operations, details }.into()
+}
+
+/// Like [`ask`], with a second action that is submitted if the first succeeds. `follow_up` gets
+/// the id of the first transaction, which is also the id of a new request.
+pub(crate) async fn ask_with(
+    visit: &Visit,
+    action: impl Into<Action>,
+    follow_up: impl Fn(Digest) -> Option<Action>,
+    asked: Asked<'_>,
+) -> Result<Response, Fault> {
     let drafts = drafts(visit, &action.into(), &asked.signers).await?;
+    let second = |first: &Body| {
+        Some(Body { nonce: first.nonce + 1, action: follow_up(first.digest())?, ..first.clone() })
+    };
     let look = &**visit;
     let has = |suite: Suite| drafts.iter().any(|draft| draft.signer.suite() == suite);
     let (passkey, file) = (has(Suite::WebAuthn), has(Suite::Ed25519));
@@ -79,8 +102,11 @@ pub(crate) async fn ask(
             (asked.words)
             input type="hidden" name="back" value=(asked.back);
             @for draft in &drafts {
+                @let next = second(draft);
                 input type="hidden" disabled data-key=(draft.signer) data-digest=(draft.digest())
-                    value=(written(draft).unwrap_or_default());
+                    value=(written(draft).unwrap_or_default())
+                    data-next=[next.as_ref().and_then(written)]
+                    data-next-digest=[next.as_ref().map(Body::digest)];
             }
             p .wrong role="alert" {}
             @if passkey {
@@ -222,9 +248,9 @@ fn written(draft: &Body) -> Option<String> {
     Some(hex::encode(Transaction::new(draft.clone(), signature).ok()?.encode()))
 }
 
-/// The transaction of a form: the draft, with the signature that the browser has made.
-fn complete(form: &Form) -> Option<Transaction> {
-    let bytes = |field: &str| hex::decode(form.get(field)).ok();
+/// The first or second transaction of a form: the draft, with the browser's signature.
+fn complete(form: &Form, index: usize) -> Option<Transaction> {
+    let bytes = |field: &str| hex::decode(form.all(field).nth(index)?).ok();
     let draft = Transaction::decode(&bytes("draft")?).ok()?.body().clone();
     let signature = match draft.signer.suite() {
         Suite::Ed25519 => Signature::Ed25519(bytes("signature")?.try_into().ok()?),
@@ -240,15 +266,21 @@ fn complete(form: &Form) -> Option<Transaction> {
 
 async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
     let back = local(form.get("back")).to_owned();
-    let Some(transaction) = complete(&form) else {
+    let Some(transaction) = complete(&form, 0) else {
         const TITLE: Text = Text { en: "Invalid signature", zh: "签名无效" };
         return Err(visit.fault(Problem::new(400, "request.malformed", TITLE)));
     };
     match hand_in(&visit, &transaction).await {
-        Ok(_) => Ok(Redirect::to(&outcome_of(&transaction, &back)).into_response()),
+        Ok(None) => Ok(finish(&visit, &form, &outcome_of(&transaction, &back)).await),
+        Ok(Some(_)) => Ok(Redirect::to(&outcome_of(&transaction, &back)).into_response()),
         // The same form was sent twice.
         Err(fault) if fault.problem.status == 409 && is_known(&visit, &transaction).await => {
-            Ok(Redirect::to(&outcome_of(&transaction, &back)).into_response())
+            let first = visit.transaction(transaction.digest()).await?;
+            let outcome = outcome_of(&transaction, &back);
+            if first.is_some_and(|first| first.outcome.refused().is_some()) {
+                return Ok(Redirect::to(&outcome).into_response());
+            }
+            Ok(finish(&visit, &form, &outcome).await)
         }
         // The node has not taken it, so it is not on the ledger.
         Err(fault) if matches!(fault.problem.status, 400..=499) => {
@@ -271,6 +303,30 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
         }
         Err(fault) => Err(fault),
     }
+}
+
+/// Submits the form's second transaction, if it has one, and redirects to `outcome`.
+async fn finish(visit: &Visit, form: &Form, outcome: &str) -> Response {
+    let is_complete = match complete(form, 1) {
+        None => form.all("draft").count() < 2,
+        Some(second) => match hand_in(visit, &second).await {
+            Ok(refused) => refused.is_none(),
+            Err(_) => is_known(visit, &second).await,
+        },
+    };
+    if is_complete {
+        return Redirect::to(outcome).into_response();
+    }
+    let title =
+        visit.say("Submitted, but your text was not attached", "已提交，但所附文字未能保存");
+    visit.page(title).status(409).body(html! {
+        h1 { (title) }
+        form .next method="post" action="/signed" data-private {
+            (form.hidden())
+            button { (visit.say("Try again", "重试")) }
+            a .button.quiet href=(outcome) { (visit.say("Continue without it", "不保存，继续")) }
+        }
+    })
 }
 
 /// The problems of a draft that was signed too late.
@@ -391,8 +447,8 @@ mod tests {
         let Signature::Ed25519(signature) = signed.signature() else { panic!("another suite") };
         let draft = written(&body).unwrap();
         let form = Form::read(&format!("draft={draft}&signature={}", hex::encode(signature)));
-        assert_eq!(complete(&form).unwrap().encode(), signed.encode());
-        assert!(complete(&Form::read(&format!("draft={draft}&signature=00"))).is_none());
+        assert_eq!(complete(&form, 0).unwrap().encode(), signed.encode());
+        assert!(complete(&Form::read(&format!("draft={draft}&signature=00")), 0).is_none());
     }
 
     #[test]

@@ -14,15 +14,19 @@ function prepare(form) {
   const drafts = form.querySelectorAll("input[data-key]");
 
   /**
-   * Sends the draft with its signature.
+   * Signs a draft and its follow-up, if any. Nothing is sent unless both are signed.
    *
    * @param {HTMLInputElement} draft
-   * @param {Record<string, string>} parts
+   * @param {(digest: Uint8Array<ArrayBuffer>) => Promise<Record<string, string>>} sign
    */
-  function send(draft, parts) {
-    for (const [name, value] of Object.entries({ ...parts, draft: draft.value })) {
+  async function send(draft, sign) {
+    const { digest = "", next, nextDigest = "" } = draft.dataset;
+    const signed = [{ ...(await sign(fromHex(digest))), draft: draft.value }];
+    if (next) signed.push({ ...(await sign(fromHex(nextDigest))), draft: next });
+    for (const earlier of form.querySelectorAll(".signed")) earlier.remove();
+    for (const [name, value] of signed.flatMap(Object.entries)) {
       const field = document.createElement("input");
-      Object.assign(field, { type: "hidden", name, value });
+      Object.assign(field, { type: "hidden", className: "signed", name, value });
       form.append(field);
     }
     form.submit();
@@ -37,14 +41,13 @@ function prepare(form) {
     const draft = possible.find(wallet) ?? possible[0];
     if (!draft) throw new Fault("other");
     const credential = wallet(draft)?.credential;
-    const made = await passkey.sign(
-      fromHex(draft.dataset.digest ?? ""),
-      credential ? fromHex(credential) : undefined,
-    );
-    send(draft, {
-      authenticator_data: toHex(made.authenticatorData),
-      client_data: toHex(made.clientData),
-      signature: toHex(made.signature),
+    await send(draft, async (digest) => {
+      const made = await passkey.sign(digest, credential ? fromHex(credential) : undefined);
+      return {
+        authenticator_data: toHex(made.authenticatorData),
+        client_data: toHex(made.clientData),
+        signature: toHex(made.signature),
+      };
     });
   }
 
@@ -52,7 +55,7 @@ function prepare(form) {
   async function withKey(key) {
     const draft = [...drafts].find((draft) => draft.dataset.key === key.key);
     if (!draft) throw new Fault("other");
-    send(draft, { signature: await key.sign(fromHex(draft.dataset.digest ?? "")) });
+    await send(draft, async (digest) => ({ signature: await key.sign(digest) }));
   }
 
   form.addEventListener("submit", (event) => {
