@@ -117,6 +117,29 @@ pub(crate) async fn dossier(
     Ok(reply::json(&dossier))
 }
 
+/// Returns the title and aim of an application that was approved, also to the patients concerned.
+pub(crate) async fn summary(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    use medveil_protocol::{Application, StudySummary, build};
+    use request::RequestStatus::{Ended, Granted};
+
+    Params::read(&uri, &[])?;
+    let id = hex_id(&id)?;
+    let request = find::<request::Request>(&app, &id).await?.ok_or(DocumentError::Unknown)?;
+    if !matches!(request.status, Granted(_) | Ended { .. }) && request.released.is_empty() {
+        return Err(DocumentError::Unknown.into());
+    }
+    let (custody, bindings) = open(&app, id, None, reader).await?;
+    let digest = bindings.find(DocumentKind::Application).ok_or(DocumentError::Unknown)?.digest;
+    let application = custody.document(&bindings, digest).await?.decode();
+    let Application { title, aim, .. } = application.ok_or(DocumentError::Unavailable)?;
+    Ok(reply::json(&build!(StudySummary { title, aim })))
+}
+
 /// Returns `None` if the content is invalid.
 fn insert(dossier: &mut Dossier, binding: Binding, document: &Document) -> Option<()> {
     match DocumentKind::from_digest(binding.digest)? {

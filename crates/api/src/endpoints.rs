@@ -49,6 +49,8 @@ endpoints! {
     Public POST "/api/v1/sessions/challenges" "a challenge to sign, for a session" "获取登录挑战值";
     Public POST "/api/v1/sessions"
         "begins a session for the account that has signed a challenge" "以签名的挑战值登录";
+    Public POST "/api/v1/sessions/enrolments"
+        "signs in a patient who is enrolling a passkey" "患者开通通行密钥时登录";
     Public GET "/api/v1/sessions/current"
         "who the visitor is, and in which roles" "当前登录的账户及角色";
     Public DELETE "/api/v1/sessions/current" "ends the session" "退出登录";
@@ -73,6 +75,10 @@ endpoints! {
     Own GET "/api/v1/consents/{id}" "a consent" "单项同意";
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
     Public GET "/api/v1/contracts/{id}" "a contract" "单个数据合约";
+    Public GET "/api/v1/contracts/{id}/title" "a contract's title" "合同名称";
+    Member GET "/api/v1/contracts/{id}/plan" "a contract's plan" "合同的去标识化方案";
+    Supervisor POST "/api/v1/plans/{id}"
+        "stores a plan; for the node's own staff" "保存方案，仅限本院员工";
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";
     Concerned GET "/api/v1/requests/{id}" "a request with its decisions" "单项数据申请及裁决";
     Member POST "/api/v1/forecasts"
@@ -130,6 +136,17 @@ endpoints! {
     Own GET "/api/v1/patients/{id}/recorded"
         "decisions that the hospital recorded; for the patient and their hospital alone"
         "医院代录的决定，仅限患者本人及其医院";
+    Own GET "/api/v1/patients/{id}/releases"
+        "which releases include a patient; for the patient and their hospital alone"
+        "各发布包是否包含该患者，仅限患者本人及其医院";
+    Concerned GET "/api/v1/requests/{id}/summary"
+        "the title and aim of an approved application" "已批准申请的课题名称和研究目的";
+    Supervisor POST "/api/v1/front-desk/lookups"
+        "finds a patient by record number; for the node's own staff" "按病案号查找患者，仅限本院员工";
+    Supervisor POST "/api/v1/front-desk/forms"
+        "records a paper form; for the node's own staff" "录入纸质表单，仅限本院员工";
+    Supervisor POST "/api/v1/front-desk/invitations"
+        "issues an enrolment code; for the node's own staff" "签发登记码，仅限本院员工";
     Own GET "/api/v1/patients/{id}/earnings"
         "what a patient has earned; for the patient and their hospital alone"
         "患者的收益，仅限患者本人及其医院";

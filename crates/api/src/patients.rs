@@ -11,7 +11,7 @@ use medveil_ledger::{
     state::{Record as _, consent::Consent, patient::Patient, register::Register},
 };
 use medveil_protocol::{
-    PatientConsents, build,
+    List, PatientConsents, build,
     register::{RecordedDecisions, RegisterExtract},
 };
 
@@ -115,6 +115,24 @@ pub(crate) async fn recorded(
     let (entries, evidence) = (vec![entry], proof::member(&evidence).evidence);
     let extract = Some(build!(RegisterExtract { hospital, index, entries, evidence }));
     Ok(reply::json(&build!(RecordedDecisions { known: true, extract, heights })))
+}
+
+/// Lists whether each release includes a patient. Only their hospital's node knows.
+pub(crate) async fn releases(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let (handle, is_signed_in) = (hex_id::<AccountId>(&id)?, reader.is_some());
+    check_private(&app, handle, reader).await?;
+    // Being in a study can reveal a diagnosis, so an open node does not waive the sign-in.
+    let items = match app.custody().filter(|_| is_signed_in) {
+        Some(custody) => custody.inclusions(handle).await.map_err(not_ready)?,
+        None => Vec::new(),
+    };
+    Ok(reply::json(&List::new(items, None)))
 }
 
 /// Admits only the patient, their guardians and their hospital, which it returns.

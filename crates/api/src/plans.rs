@@ -48,11 +48,13 @@ pub(crate) async fn put(
         }
         let digest = hex_id(&id)?;
         let is_stored = on_disk(move || custody.plans().put(digest, &body)).await?;
-        is_stored.then(UnsignedAnswer::done).ok_or_else(|| {
-            Problem::of("request.malformed").detail("expected this digest's plan, of at most 1 MiB")
-        })
+        is_stored.then(UnsignedAnswer::done).ok_or_else(mismatch)
     })
     .await
+}
+
+pub(crate) fn mismatch() -> Problem {
+    Problem::of("request.malformed").detail("expected this digest's plan, of at most 1 MiB")
 }
 
 fn found(plan: Option<Vec<u8>>) -> Result<UnsignedAnswer, Problem> {

@@ -248,6 +248,36 @@ pub(crate) const REASONS: &[Reason] = &[
         "节点未运行",
     ),
     reason(
+        "access.own_node",
+        StatusCode::FORBIDDEN,
+        "Sign in as hospital staff at your own hospital's node",
+        "请以医院员工身份登录本院节点",
+    ),
+    reason(
+        "front_desk.no_dataset",
+        StatusCode::CONFLICT,
+        "The hospital must publish a dataset first",
+        "医院须先登记数据集",
+    ),
+    reason(
+        "front_desk.rules",
+        StatusCode::CONFLICT,
+        "The members must adopt rules 3 before forms can be recorded",
+        "成员采用第 3 版规则后才能录入表单",
+    ),
+    reason(
+        "front_desk.no_invitation",
+        StatusCode::CONFLICT,
+        "The patient has already enrolled, or is in no dataset",
+        "该患者已开通，或不在任何数据集中",
+    ),
+    reason(
+        "front_desk.failed",
+        StatusCode::SERVICE_UNAVAILABLE,
+        "This could not be completed; retry, or ask the operator to check the log",
+        "操作未完成，请重试或请运维人员查看日志",
+    ),
+    reason(
         "forecast.one_patient",
         StatusCode::UNPROCESSABLE_ENTITY,
         "There are no forecasts about one patient: they would tell whether the patient has agreed",

@@ -40,10 +40,11 @@ use crate::{
     },
     alerts,
     app::App,
-    audits, beacon, blocks, budgets, catalogue, custody, decisions, destructions, documents,
+    audits, beacon, blocks, budgets, catalogue, contracts, custody, decisions, destructions,
+    documents,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
-    events, exports, fhir, forecasts, health, job_reviews, jobs, key_requests,
+    events, exports, fhir, forecasts, front_desk, health, job_reviews, jobs, key_requests,
     lookup::by_id,
     metrics,
     monotonic_reads::{self, HEIGHT_HEADER},
@@ -61,6 +62,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/genesis", get(status::genesis))
         .route("/sessions/challenges", post(sign_in::challenge))
         .route("/sessions", post(sign_in::begin))
+        .route("/sessions/enrolments", post(sign_in::enrol))
         .route("/sessions/current", get(sign_in::current).delete(sign_in::end))
         .route("/transactions", post(submit::post).get(transactions::list))
         .route("/transactions/{id}", get(transactions::get))
@@ -80,6 +82,8 @@ pub(crate) fn router(app: App) -> Router {
         .route("/consents/{id}", get(by_id::<Consent>))
         .route("/contracts", get(objects::contracts))
         .route("/contracts/{id}", get(by_id::<Contract>))
+        .route("/contracts/{id}/title", get(contracts::title))
+        .route("/contracts/{id}/plan", get(contracts::plan))
         .route("/requests", get(objects::requests))
         .route("/requests/{id}", get(objects::request))
         .route("/requests/{id}/dossier", get(documents::dossier))
@@ -122,6 +126,11 @@ pub(crate) fn router(app: App) -> Router {
         .route("/settlements", get(payments::settlements))
         .route("/settlements/{id}", get(by_id::<Settlement>))
         .route("/patients/{id}/recorded", get(patients::recorded))
+        .route("/patients/{id}/releases", get(patients::releases))
+        .route("/requests/{id}/summary", get(documents::summary))
+        .route("/front-desk/lookups", post(front_desk::lookup))
+        .route("/front-desk/forms", post(front_desk::record))
+        .route("/front-desk/invitations", post(front_desk::invite))
         .route("/patients/{id}/earnings", get(payments::earnings))
         .route("/sandboxes", get(sandboxes::list))
         .route("/sandboxes/{id}", get(sandboxes::get))
@@ -170,7 +179,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/api/v1/studies/{id}/evaluations", post(studies::askers))
         .route("/internal/v1/studies/{id}/evaluations", post(studies::members))
         .route("/internal/v1/jobs/{id}/{message}", get(custody::job_message))
-        .route("/api/v1/plans/{id}", get(plans::get).put(plans::put))
+        .route("/api/v1/plans/{id}", get(plans::get).put(plans::put).post(contracts::store_plan))
         .route("/internal/v1/plans/{id}", get(plans::stored))
         .route("/api/v1/documents/{id}", put(documents::put))
         .route("/internal/v1/documents/{id}", post(documents::sealed))

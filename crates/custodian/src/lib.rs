@@ -46,6 +46,7 @@
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
 //! | `cohort`, `eligibility` | the patients of a release, by their consents |
 //! | [`register`] | consents and objections that the hospital has recorded |
+//! | [`front_desk`] | one patient's forms, invitation and releases |
 //! | [`classes`] | the columns and records that a grant covers |
 //! | [`delivery`] | why a granted release waits or has failed, for its requester |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
@@ -81,6 +82,7 @@ mod eligibility;
 mod error;
 mod failed_grants;
 mod files;
+pub mod front_desk;
 mod grant;
 mod interrupt;
 pub mod joint;

@@ -229,9 +229,9 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
 
 /// A ledger and a vault that refuse every change.
 #[derive(Clone, Copy)]
-struct ReadOnly<'a> {
-    ledger: &'a dyn Reader,
-    owner: OrganisationId,
+pub(crate) struct ReadOnly<'a> {
+    pub(crate) ledger: &'a dyn Reader,
+    pub(crate) owner: OrganisationId,
 }
 
 const READ_ONLY: &str = "a preview is read-only";

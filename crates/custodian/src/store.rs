@@ -167,13 +167,18 @@ impl Store {
         organisation: OrganisationId,
     ) -> Result<Self, StoreError> {
         let mut options = OpenOptions::new();
-        options.create(true).truncate(false).write(true);
+        // Closing a descriptor of an existing file would drop the POSIX locks that other
+        // connections of this process hold on it.
+        options.create_new(true).write(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.open(path)?;
+        if let Err(error) = options.open(path)
+            && error.kind() != std::io::ErrorKind::AlreadyExists
+        {
+            return Err(error.into());
+        }
         #[cfg(unix)]
-        file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
-        drop(file);
+        std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
         let mut db = Connection::open(path)?;
         db.pragma_update(None, "journal_mode", "WAL")?;
         db.pragma_update(None, "synchronous", "FULL")?;

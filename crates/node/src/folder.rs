@@ -353,6 +353,7 @@ impl Opened {
             members: self.settings.members.clone(),
             settings: self.settings.custody.clone(),
             plans: medveil_custodian::PlanStore::new(&self.releases()),
+            folder: self.folder.clone(),
         })
     }
 

@@ -37,6 +37,8 @@ pub enum DocumentKind {
     Reason = b'r',
     /// The cohort criteria of a request.
     Selection = b's',
+    /// A [`ContractTitle`](crate::ContractTitle).
+    Title = b't',
 }
 
 /// The content of a document in JSON.
@@ -60,7 +62,7 @@ pub struct InvalidDocument(pub Text<String>);
 messages! {
     /// A node's request for a document that another member has.
     pub struct DocumentRequest {
-        /// The dataset or request that binds the document.
+        /// The dataset, contract or request that binds the document.
         pub object: ObjectRef,
         /// The one-time X25519 key to which the response is encrypted.
         pub key: Digest,
@@ -155,14 +157,22 @@ impl DocumentKind {
         match self {
             Self::File => 8 << 20,
             Self::Description => 1 << 20,
+            Self::Title => 4 << 10,
             Self::Application | Self::Reason | Self::Selection => 64 << 10,
         }
     }
 
     fn from_tag(bytes: &[u8]) -> Option<Self> {
-        [Self::Description, Self::Application, Self::File, Self::Reason, Self::Selection]
-            .into_iter()
-            .find(|kind| bytes.starts_with(&kind.tag()))
+        [
+            Self::Description,
+            Self::Application,
+            Self::File,
+            Self::Reason,
+            Self::Selection,
+            Self::Title,
+        ]
+        .into_iter()
+        .find(|kind| bytes.starts_with(&kind.tag()))
     }
 
     fn tag(self) -> [u8; TAG] {

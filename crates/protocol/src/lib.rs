@@ -22,6 +22,7 @@
 //! | `record`, `list`, `proof`, `problem` | envelopes of responses; errors |
 //! | `block`, `transaction`, `event`, `audit` | the chain and its audit trails |
 //! | `request`, `patient`, `study`, `alert` | data requests, patients, studies, misuse alerts |
+//! | `contract`, [`front_desk`] | titles and plans of contracts; paper forms and invitations |
 //! | `job_review` | answers that await output checking |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | [`custody`] | the custody interface, its messages and request signatures |
@@ -36,10 +37,12 @@ mod application;
 mod audit;
 mod block;
 mod catalogue;
+mod contract;
 pub mod custody;
 pub mod document;
 pub mod enrolment;
 mod event;
+pub mod front_desk;
 mod job_review;
 pub mod keys;
 mod list;
@@ -66,6 +69,7 @@ pub use application::{Application, Attachment, CommitteeVote, Dossier, VoteReaso
 pub use audit::{AuditEntry, AuditValue, Trail, TrailItem};
 pub use block::{Block, BlockSummary};
 pub use catalogue::{CatalogueEntry, Description, Variable, Years};
+pub use contract::{ContractPlan, ContractTitle};
 pub use custody::{Committee, Partials};
 pub use event::Event;
 pub use job_review::{HeldAnswer, HoldReason, SmallSelections};
@@ -73,7 +77,7 @@ pub use list::List;
 pub use medveil_ledger::Facts;
 pub use message::Empty;
 pub use operator_token::OperatorToken;
-pub use patient::{Earning, Earnings, PatientConsents};
+pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
 pub use problem::Problem;
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
 pub use record::{

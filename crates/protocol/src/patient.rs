@@ -1,11 +1,32 @@
-//! A patient's consents and earnings.
+//! A patient's enrolment, consents, studies and earnings.
 
 use medveil_ledger::state::{consent::Consent, tariff::Reward};
-use medveil_ledger::{AccountId, ContractId, Digest};
+use medveil_ledger::{AccountId, ContractId, Digest, PublicKey, ReleaseId};
 
-use crate::{Record, message::messages};
+use crate::{Record, SessionToken, message::messages};
 
 messages! {
+    /// Signs in a patient who is about to enrol a passkey.
+    pub struct EnrolmentSignIn {
+        /// The unused enrolment code.
+        pub code: SessionToken,
+        /// The session outlasts the enrolment only if this key is enrolled.
+        pub key: PublicKey,
+    }
+
+    /// The part of an approved application that patients may read.
+    pub struct StudySummary {
+        pub title: String,
+        pub aim: String,
+    }
+
+    /// Whether the hospital selected a patient for one version of a release.
+    pub struct Inclusion {
+        pub release: ReleaseId,
+        pub version: u64,
+        pub included: bool,
+    }
+
     /// All consents of a patient, newest first.
     pub struct PatientConsents {
         pub patient: AccountId,

@@ -20,6 +20,7 @@ pub(crate) mod level;
 pub(crate) mod oidc;
 pub(crate) mod operator;
 pub(crate) mod origin;
+pub(crate) mod own_staff;
 mod patients;
 pub(crate) mod rate;
 mod same_origin;

@@ -49,6 +49,8 @@ pub(crate) struct Session {
     /// The roles to which the sign-in was limited.
     allowed: Roles,
     key: PublicKey,
+    /// The passkey that is about to replace `key`, an enrolment code.
+    successor: Option<PublicKey>,
     until: Instant,
     checked: Instant,
 }
@@ -129,6 +131,13 @@ impl Sessions {
         Ok((token, session))
     }
 
+    /// Lets a session continue once `key` has replaced the key that began it.
+    pub(crate) fn expect_key(&self, token: &str, key: PublicKey) {
+        if let Some(session) = self.lock().sessions.get_mut(&digest(token)) {
+            session.successor = Some(key);
+        }
+    }
+
     /// The session of a token, if it still holds.
     pub(crate) async fn get(
         &self,
@@ -140,14 +149,14 @@ impl Sessions {
         if session.until > now && now.duration_since(session.checked) < RECHECK {
             return Ok(Some(session));
         }
-        let again = match session.until > now {
-            true => {
-                look_up(reads, &self.committees, session.account, session.key, session.allowed)
-                    .await?
+        let Session { account, key, successor, allowed, until, .. } = session;
+        let mut again = None;
+        for key in [Some(key), successor].into_iter().flatten() {
+            if until > now && again.is_none() {
+                again = look_up(reads, &self.committees, account, key, allowed).await?;
             }
-            false => None,
-        };
-        let again = again.map(|found| Session { until: session.until, ..found });
+        }
+        let again = again.map(|found| Session { successor, until, ..found });
         let mut inner = self.lock();
         match &again {
             // It may have ended in the meantime.
@@ -223,6 +232,7 @@ async fn look_up(
         roles,
         allowed,
         key,
+        successor: None,
         until: now + LASTS,
         checked: now,
     }))

@@ -10,7 +10,7 @@
 
 use axum::{
     extract::{Request, State},
-    http::{HeaderValue, header},
+    http::{HeaderValue, header, request::Parts},
     response::Response,
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -21,8 +21,8 @@ use medveil_ledger::{
 };
 use medveil_node::clock;
 use medveil_protocol::{
-    Empty, Passkey, Session as NewSession, SessionChallenge, SignIn, Visitor as Identity, build,
-    session_digest,
+    Empty, EnrolmentSignIn, Passkey, Session as NewSession, SessionChallenge, SignIn,
+    Visitor as Identity, build, enrolment::Code, session_digest,
 };
 
 use super::{
@@ -102,15 +102,36 @@ pub(crate) async fn begin(State(app): State<App>, request: Request) -> Result<Re
     let key = key.ok_or_else(refused)?;
     let account = asked.account.unwrap_or_else(|| AccountId::derive(chain, &key));
     let (token, session) = app.sessions().begin(&app, account, key, Roles::ALL, LASTS).await?;
+    with_cookie(&parts, &token, &session)
+}
+
+/// Begins a patient's session with an enrolment code, which saves a second passkey prompt. Any
+/// other session of that code ends with the enrolment.
+pub(crate) async fn enrol(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    Params::read(request.uri(), &[])?;
+    let (parts, body) = request.into_parts();
+    let body = body::read(&app, false, &parts.headers, body, MAX_BODY).await?;
+    let malformed = || Problem::of("request.malformed").detail("expected `code` and `key`");
+    let asked: EnrolmentSignIn = serde_json::from_slice(&body.bytes).map_err(|_| malformed())?;
+    let key = asked.code.expose_secret().parse::<Code>().map_err(|_| malformed())?.key().public();
+    let account = AccountId::derive(app.node().rules().chain(), &key);
+    let roles = Roles::ALL.filter(|role| role == Role::Patient);
+    let (token, session) = app.sessions().begin(&app, account, key, roles, LASTS).await?;
+    app.sessions().expect_key(&token, asked.key);
+    with_cookie(&parts, &token, &session)
+}
+
+/// The response for a new session.
+fn with_cookie(parts: &Parts, token: &str, session: &Session) -> Result<Response, Problem> {
     let answer = build!(NewSession {
-        visitor: describe(&session),
-        token: token.clone().into(),
+        visitor: describe(session),
+        token: token.to_owned().into(),
         until_ms: clock::now_ms() + LASTS.as_millis() as u64
     });
     // A browser sends a secure cookie over TLS only, so a local page without TLS gets a plain one.
     // `Origin` reveals TLS in front of a proxy that adds no headers.
     let origin = parts.headers.get(header::ORIGIN);
-    let is_plain = appears_local(&parts)
+    let is_plain = appears_local(parts)
         && !origin.is_some_and(|origin| origin.as_bytes().starts_with(b"https:"));
     let secure = if is_plain { "" } else { "; Secure" };
     let cookie = format!(

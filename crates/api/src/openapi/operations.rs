@@ -13,6 +13,9 @@ use medveil_ledger::state::{
     settlement::Settlement, tariff::Tariff, trail::TrailEntry, validators::ValidatorSet,
 };
 use medveil_protocol::custody::{CheckResults, ObjectHealth, Offered, ShardCheck};
+use medveil_protocol::front_desk::{
+    PaperForm, PaperOutcome, PatientFile, PatientInvitation, PatientLookup,
+};
 use medveil_protocol::*;
 use serde_json::{Map, Value};
 
@@ -46,6 +49,10 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/genesis", Op::text("text/plain; charset=utf-8")),
         ("POST /api/v1/sessions/challenges", Op::json::<SessionChallenge>().without_query()),
         ("POST /api/v1/sessions", Op::json::<Session>().takes::<SignIn>().without_query()),
+        (
+            "POST /api/v1/sessions/enrolments",
+            Op::json::<Session>().takes::<EnrolmentSignIn>().without_query(),
+        ),
         ("GET /api/v1/sessions/current", Op::json::<Visitor>().without_query()),
         ("DELETE /api/v1/sessions/current", Op::json::<Empty>().without_query()),
         ("GET /api/v1/openapi.json", Op::json::<Map<String, Value>>()),
@@ -85,6 +92,9 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/consents/{id}", Op::record::<Consent>()),
         ("GET /api/v1/contracts", Op::list::<Record<Contract>>(LIST)),
         ("GET /api/v1/contracts/{id}", Op::record::<Contract>()),
+        ("GET /api/v1/contracts/{id}/title", Op::json::<ContractTitle>()),
+        ("GET /api/v1/contracts/{id}/plan", Op::json::<ContractPlan>()),
+        ("POST /api/v1/plans/{id}", Op::json::<Empty>().takes::<ContractPlan>()),
         ("GET /api/v1/requests", Op::list::<RequestRecord>(LIST)),
         ("GET /api/v1/requests/{id}", Op::versioned::<RequestRecord>()),
         ("POST /api/v1/forecasts", Op::json::<Forecast>().takes::<ForecastRequest>()),
@@ -134,6 +144,14 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/settlements", Op::list::<Record<Settlement>>(PLACES)),
         ("GET /api/v1/settlements/{id}", Op::record::<Settlement>()),
         ("GET /api/v1/patients/{id}/recorded", Op::json::<register::RecordedDecisions>()),
+        ("GET /api/v1/patients/{id}/releases", Op::list::<Inclusion>(&[])),
+        ("GET /api/v1/requests/{id}/summary", Op::json::<StudySummary>()),
+        ("POST /api/v1/front-desk/lookups", Op::json::<PatientFile>().takes::<PatientLookup>()),
+        ("POST /api/v1/front-desk/forms", Op::json::<PaperOutcome>().takes::<PaperForm>()),
+        (
+            "POST /api/v1/front-desk/invitations",
+            Op::json::<PatientInvitation>().takes::<PatientLookup>(),
+        ),
         ("GET /api/v1/patients/{id}/earnings", Op::json::<Earnings>()),
         ("GET /api/v1/sandboxes", Op::list::<Record<Supervision>>(PLACES)),
         ("GET /api/v1/sandboxes/{id}", Op::versioned::<SandboxRecord>()),

@@ -22,6 +22,7 @@
 //! | `local_client` | the [`CustodyClient`] of owners and readers within a node |
 //! | `deposit`, `fetch` | putting objects into custody, and fetching them |
 //! | `progress`, `error` | the state files of both, which survive interruptions; their errors |
+//! | `front_desk` | paper forms and invitations, for this member's staff |
 //! | `health` | the number of further losses that an object can bear |
 //! | `job_messages` | the sealed messages of jobs, on their way between members |
 //! | `job_reviews` | held answers of jobs, for this member's reviewers |
@@ -40,6 +41,7 @@ mod documents;
 mod error;
 mod evaluation;
 mod fetch;
+mod front_desk;
 mod health;
 mod job_messages;
 mod job_reviews;
@@ -132,6 +134,9 @@ struct Inner {
     incoming: Incoming,
     settings: config::Custody,
     plans: PlanStore,
+    folder: crate::Folder,
+    /// Its lock also lets the front desk serve one request at a time.
+    patients: Arc<tokio::sync::Mutex<medveil_custodian::front_desk::PatientIndex>>,
     documents: DocumentStore,
     /// Files that no member had, with the time of the search.
     failed_searches: Mutex<BTreeMap<medveil_ledger::Digest, std::time::Instant>>,
@@ -178,6 +183,8 @@ pub(crate) struct Config {
     pub(crate) settings: config::Custody,
     /// The plans of contracts.
     pub(crate) plans: PlanStore,
+    /// The member's folder.
+    pub(crate) folder: crate::Folder,
 }
 
 impl Custody {
@@ -201,6 +208,8 @@ impl Custody {
             incoming,
             settings: config.settings,
             plans: config.plans,
+            folder: config.folder,
+            patients: Arc::default(),
             documents: DocumentStore::new(config.data.with_file_name("documents")),
             failed_searches: Mutex::default(),
             checks,

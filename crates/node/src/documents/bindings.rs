@@ -1,8 +1,9 @@
-//! Which documents the ledger binds to a dataset or request, and who may read them.
+//! Which documents the ledger binds to an object, and who may read them.
 //!
 //! | document | bound by | readers |
 //! |---|---|---|
 //! | description | the owner's last note on the dataset | all members |
+//! | title | the publisher's last note on the contract | everybody |
 //! | application, with its files | the requester's first note on the request | the parties |
 //! | reason | a voter's first note on the request | the parties |
 //! | cohort criteria | the request's `query` | the parties and regulators |
@@ -13,7 +14,7 @@
 use std::collections::BTreeSet;
 
 use medveil_ledger::{
-    DatasetId, Digest, ObjectKind, ObjectRef, OrganisationId, RequestId, Versioned,
+    ContractId, DatasetId, Digest, ObjectKind, ObjectRef, OrganisationId, RequestId, Versioned,
     role::Role,
     state::{
         contract::Contract, dataset::Dataset, organisation::Organisation, request::Request,
@@ -47,7 +48,7 @@ pub struct Binding {
 }
 
 impl Bindings {
-    /// Reads the bindings of a dataset or request.
+    /// Reads the bindings of a dataset, contract or request.
     ///
     /// # Errors
     /// The object does not exist, or the state cannot be read.
@@ -56,6 +57,7 @@ impl Bindings {
         let mut bindings = Self { object, parties: None, documents: Vec::new() };
         match object.kind {
             ObjectKind::Dataset => bindings.read_dataset(node, notes).await?,
+            ObjectKind::Contract => bindings.read_contract(node, notes).await?,
             ObjectKind::Request => bindings.read_request(node, notes).await?,
             _ => return Err(DocumentError::Unknown),
         }
@@ -93,10 +95,27 @@ impl Bindings {
     async fn read_dataset(&mut self, node: &Node, notes: u64) -> Result<(), DocumentError> {
         let dataset = node.latest::<Dataset>(&DatasetId(self.object.id)).await?;
         let owner = dataset.ok_or(DocumentError::Unknown)?.value.organisation;
+        self.read_last(node, notes, owner, DocumentKind::Description).await
+    }
+
+    async fn read_contract(&mut self, node: &Node, notes: u64) -> Result<(), DocumentError> {
+        let contract = node.latest::<Contract>(&ContractId(self.object.id)).await?;
+        let publisher = contract.ok_or(DocumentError::Unknown)?.value.organisation;
+        self.read_last(node, notes, publisher, DocumentKind::Title).await
+    }
+
+    /// Binds the owner's latest document of a kind.
+    async fn read_last(
+        &mut self,
+        node: &Node,
+        notes: u64,
+        owner: OrganisationId,
+        kind: DocumentKind,
+    ) -> Result<(), DocumentError> {
         for number in (1..=notes).rev() {
             if let Some(note) = node.version::<TrailEntry>(&self.object, number).await?
                 && note.value.organisation == owner
-                && DocumentKind::Description.matches(note.value.details)
+                && kind.matches(note.value.details)
             {
                 self.push(&note);
                 break;

@@ -25,6 +25,8 @@ pub enum DecisionKind {
     Withdrawal,
     /// A consent that is an exception to an objection on the same form.
     Exception,
+    /// Withdraws a consent in favour of a narrower one, which may be of the same day.
+    Superseded,
 }
 
 impl DecisionKind {
@@ -32,7 +34,7 @@ impl DecisionKind {
     pub const fn effect(self) -> Effect {
         match self {
             Self::Consent | Self::Exception => Effect::Permit,
-            Self::Objection | Self::Withdrawal => Effect::Deny,
+            Self::Objection | Self::Withdrawal | Self::Superseded => Effect::Deny,
         }
     }
 }
@@ -56,18 +58,15 @@ messages! {
 impl RecordedDecision {
     /// Whether this consent takes precedence over an objection or withdrawal.
     fn lifts(&self, refusal: &Self) -> bool {
+        if refusal.kind == DecisionKind::Superseded {
+            return self.date_ms > refusal.date_ms
+                || self.date_ms == refusal.date_ms && !refusal.is_within(self);
+        }
         let is_exception = (self.kind, refusal.kind)
             == (DecisionKind::Exception, DecisionKind::Objection)
             && (self.digest, self.date_ms) == (refusal.digest, refusal.date_ms);
-        let scope = Provision {
-            effect: Effect::Permit,
-            from_ms: 0,
-            until_ms: u64::MAX,
-            ..refusal.provision.clone()
-        };
         (self.date_ms > refusal.date_ms || is_exception)
-            && (refusal.kind == DecisionKind::Withdrawal
-                || is_narrower(std::slice::from_ref(&self.provision), &[scope]))
+            && (refusal.kind == DecisionKind::Withdrawal || self.is_within(refusal))
     }
 
     /// Whether this consent replaces another of the same scope: it is later, or ends sooner.
@@ -78,11 +77,73 @@ impl RecordedDecision {
                 == Provision { from_ms: theirs.from_ms, until_ms: theirs.until_ms, ..own.clone() }
     }
 
+    /// The uses that it concerns, at any time.
+    fn scope(&self) -> Provision {
+        Provision {
+            effect: Effect::Permit,
+            from_ms: 0,
+            until_ms: u64::MAX,
+            ..self.provision.clone()
+        }
+    }
+
+    fn is_within(&self, other: &Self) -> bool {
+        is_narrower(&[self.scope()], &[other.scope()])
+    }
+
+    fn overlaps(&self, other: &Self) -> bool {
+        let (own, theirs) = (&self.provision, &other.provision);
+        own.purposes.iter().any(|a| theirs.purposes.iter().any(|b| a.is_comparable(*b)))
+            && !own.classes.is_disjoint(&theirs.classes)
+    }
+
+    fn permits(&self) -> bool {
+        self.kind.effect() == Effect::Permit
+    }
+
+    /// Whether it has neither expired, nor been wholly overridden by one of `all`.
+    pub fn is_in_force(&self, all: &[Self], now_ms: u64) -> bool {
+        let mut current = all.iter().filter(|other| other.provision.until_ms > now_ms);
+        self.provision.until_ms > now_ms
+            && !(self.permits() && all.iter().any(|other| other.replaces(self)))
+            && !current.any(|other| {
+                other.permits() != self.permits() && self.is_within(other) && self.yields_to(other)
+            })
+    }
+
+    /// Whether `other` decides against this one for some uses.
+    pub fn yields_to(&self, other: &Self) -> bool {
+        self.overlaps(other)
+            && match (self.permits(), other.permits()) {
+                (true, false) => !self.lifts(other),
+                (false, true) => other.lifts(self),
+                (true, true) => other.date_ms > self.date_ms && !other.is_within(self),
+                (false, false) => false,
+            }
+    }
+
+    /// Whether this consent overlaps an earlier one, but leaves out some of its uses.
+    pub fn narrows(&self, earlier: &Self) -> bool {
+        self.permits()
+            && earlier.permits()
+            && earlier.date_ms <= self.date_ms
+            && self.overlaps(earlier)
+            && !earlier.is_within(self)
+    }
+
+    /// The decision that withdraws a consent which this one [narrows](Self::narrows).
+    #[must_use]
+    pub fn supersede(&self, earlier: &Self) -> Self {
+        let provision = Provision { effect: Effect::Deny, ..earlier.scope() };
+        Self { kind: DecisionKind::Superseded, provision, ..self.clone() }
+    }
+
     /// Whether this consent has no effect, because a refusal of the same day includes it.
     pub fn is_contradicted_by(&self, refusal: &Self) -> bool {
         let (own, other) = (&self.provision, &refusal.provision);
         (self.kind, other.effect) == (DecisionKind::Consent, Effect::Deny)
             && self.date_ms == refusal.date_ms
+            && !self.lifts(refusal)
             && is_narrower(
                 std::slice::from_ref(own),
                 &[Provision { effect: Effect::Permit, ..other.clone() }],

@@ -134,6 +134,7 @@ fn list(
             let kind = match decision.kind {
                 DecisionKind::Objection => console.text("objection", "拒绝"),
                 DecisionKind::Withdrawal => console.text("withdrawal", "撤回"),
+                DecisionKind::Superseded => console.text("superseded", "已被替代"),
                 _ => console.text("consent", "同意"),
             };
             let purposes = decision

@@ -1,0 +1,86 @@
+//! The front desk: paper forms and invitations. Even lookups are posted, so that record numbers
+//! stay out of URLs. The node signs for the hospital, and logs which account asked it to.
+
+use std::io;
+
+use axum::{
+    extract::{Request, State},
+    http::header,
+    response::Response,
+};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_protocol::{
+    build,
+    front_desk::{PaperForm, PatientInvitation, PatientLookup},
+};
+
+use crate::{
+    access::{find, own_staff::OwnStaff},
+    app::App,
+    problem::Problem,
+    reply,
+};
+
+const MAX_BODY: usize = 8 << 10;
+/// The first edition of the ledger's rules with `consent.record`.
+const REGISTER_RULES: u64 = 3;
+
+pub(crate) async fn lookup(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let OwnStaff { custody, body, .. } =
+        OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
+    Ok(reply::json(&served(custody.front_desk(move |desk| desk.file(&body.record)).await)?))
+}
+
+pub(crate) async fn record(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let OwnStaff { custody, account, body } =
+        OwnStaff::<PaperForm>::read(&app, request, MAX_BODY).await?;
+    if find::<Parameters>(&app, &()).await?.is_none_or(|found| found.rules < REGISTER_RULES) {
+        return Err(Problem::of("front_desk.rules"));
+    }
+    let outcome = custody.front_desk(move |desk| {
+        desk.record(&body).inspect(|outcome| {
+            tracing::info!(%account, recorded = outcome.recorded, "front desk: form submitted");
+        })
+    });
+    Ok(reply::json(&served(outcome.await)?))
+}
+
+pub(crate) async fn invite(State(app): State<App>, request: Request) -> Result<Response, Problem> {
+    let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());
+    let origins = &app.node().rules().genesis().relying_party.origins;
+    let page = format!("{}/wallet", patient_origin(origins, host.unwrap_or_default()));
+    let OwnStaff { custody, account, body } =
+        OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
+    let invitation = served(custody.front_desk(move |desk| desk.invite(&body.record)).await)?;
+    let (code, until_ms) = invitation.ok_or_else(|| Problem::of("front_desk.no_invitation"))?;
+    tracing::info!(%account, "front desk: enrolment code issued");
+    let code = code.text().as_str().to_owned().into();
+    Ok(reply::json(&build!(PatientInvitation { code, page, until_ms })))
+}
+
+/// An origin at which passkeys work. Staff may reach the node under an internal name.
+fn patient_origin<'a>(origins: &'a [String], host: &str) -> &'a str {
+    let is_here = |origin: &&String| origin.split_once("://").is_some_and(|(_, at)| at == host);
+    let first = || origins.iter().find(|origin| origin.starts_with("http"));
+    origins.iter().find(is_here).or_else(first).map_or("", String::as_str)
+}
+
+fn served<T>(result: io::Result<Option<T>>) -> Result<T, Problem> {
+    let result = result.map_err(|error| {
+        tracing::warn!(%error, "front desk: request failed");
+        Problem::of("front_desk.failed")
+    });
+    result?.ok_or_else(|| Problem::of("front_desk.no_dataset"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invitations_never_point_at_an_unlisted_host() {
+        let origins = ["https://a.example.cn", "https://b.example.cn"].map(str::to_owned);
+        assert_eq!(patient_origin(&origins, "b.example.cn"), origins[1]);
+        assert_eq!(patient_origin(&origins, "intranet:8080"), origins[0]);
+    }
+}

@@ -1,0 +1,46 @@
+//! Runs the hospital's front desk with the node's account.
+
+use std::io;
+
+use medveil_custodian::front_desk::{FrontDesk, inclusions};
+use medveil_custodian::register::RegisterError;
+use medveil_ledger::AccountId;
+use medveil_protocol::Inclusion;
+use tokio::task::spawn_blocking;
+
+use super::Custody;
+use crate::custodian::NodeLedger;
+
+impl Custody {
+    /// Runs `serve` on a blocking thread. Returns `None` if the member has no dataset.
+    ///
+    /// # Errors
+    /// The settings or the custodian's files cannot be used, or `serve` fails.
+    pub async fn front_desk<T: Send + 'static>(
+        &self,
+        serve: impl FnOnce(&mut FrontDesk<'_, NodeLedger>) -> Result<T, RegisterError> + Send + 'static,
+    ) -> io::Result<Option<T>> {
+        let (folder, ledger) = (self.0.folder.clone(), NodeLedger::new(self.agent().clone()));
+        let mut index = self.0.patients.clone().lock_owned().await;
+        spawn_blocking(move || {
+            let settings = folder.settings().map_err(io::Error::other)?.releases;
+            let Some(settings) = settings.filter(|settings| !settings.datasets.is_empty()) else {
+                return Ok(None);
+            };
+            let desk = FrontDesk::open(settings.within(folder.root()), &ledger, &mut index);
+            desk.and_then(|mut desk| serve(&mut desk)).map(Some).map_err(io::Error::other)
+        })
+        .await?
+    }
+
+    /// Whether each of this member's releases includes a patient.
+    ///
+    /// # Errors
+    /// The custodian's database cannot be read.
+    pub async fn inclusions(&self, handle: AccountId) -> io::Result<Vec<Inclusion>> {
+        let Some(folder) = self.agent().node().custodian_folder().cloned() else {
+            return Ok(Vec::new());
+        };
+        spawn_blocking(move || inclusions(&folder, handle).map_err(io::Error::other)).await?
+    }
+}

@@ -1,0 +1,77 @@
+//! Paper forms and invitations at a hospital's front desk.
+//!
+//! A record number identifies a patient, so it travels only in request bodies.
+
+use medveil_ledger::vocabulary::{DataClass, Purpose};
+use medveil_ledger::{AccountId, Digest};
+
+use crate::SessionToken;
+use crate::message::messages;
+use crate::register::RecordedDecision;
+
+messages! {
+    /// Names a patient.
+    #[derive(Default)]
+    pub struct PatientLookup {
+        /// The patient's id in the hospital's datasets.
+        pub record: String,
+    }
+
+    /// What the hospital has on file for a patient.
+    pub struct PatientFile {
+        /// Whether a dataset has the patient; `null` if some datasets cannot be read.
+        pub known: Option<bool>,
+        /// The patient's handle, once they have enrolled.
+        pub account: Option<AccountId>,
+        /// Whether they have signed decisions online, which take precedence.
+        pub decides_online: bool,
+        /// The recorded decisions, newest first.
+        pub decisions: Vec<RecordedDecision>,
+    }
+
+    /// A signed paper form. Empty members mean the same as in `medveil consent import`.
+    #[derive(Default)]
+    #[serde(default, deny_unknown_fields)]
+    pub struct PaperForm {
+        /// The patient's id in the hospital's datasets.
+        pub record: String,
+        /// `consent`, `objection` or `withdrawal`.
+        pub decision: String,
+        pub date: String,
+        /// The form's version.
+        pub form: String,
+        /// The SHA-256 of its scan.
+        pub digest: Option<Digest>,
+        pub purposes: Vec<Purpose>,
+        pub classes: Vec<DataClass>,
+        /// Whether a consent includes commercial use.
+        pub commercial: bool,
+        /// The last valid day.
+        pub until: String,
+        /// Whether to replace broader consents. Required if there are any.
+        pub replace: Option<bool>,
+        /// Records the form even if the patient is not found in a dataset.
+        pub allow_unknown: bool,
+    }
+
+    /// The result of submitting a paper form.
+    pub struct PaperOutcome {
+        /// False if a member is invalid, or the form needs `replace` or `allow_unknown`.
+        pub recorded: bool,
+        /// The invalid field, named like the columns of `medveil consent import`.
+        pub invalid: Option<String>,
+        /// Earlier consents that permit more, and hold unless they are replaced.
+        pub broader: Vec<RecordedDecision>,
+        /// Decisions that override this form, wholly or in part.
+        pub prevailing: Vec<RecordedDecision>,
+        pub file: PatientFile,
+    }
+
+    /// An invitation to enrol. Anyone who has the code can enrol as the patient.
+    pub struct PatientInvitation {
+        pub code: SessionToken,
+        /// The page that accepts the code, also as its URL fragment.
+        pub page: String,
+        pub until_ms: u64,
+    }
+}
