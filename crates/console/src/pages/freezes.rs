@@ -28,6 +28,12 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/freeze", get(choose).post(propose))
 }
 
+/// An object's freeze notice, and the oversight links that the visitor may use.
+pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, Fault> {
+    let (name, frozen) = (object.to_string(), is_frozen(visit, object).await?);
+    Ok(html! { p .links { (way(visit, &name, frozen)) (super::incidents::way(visit, &name)) } })
+}
+
 /// The link to a freeze of an object, or to its end.
 pub(super) fn way(look: &Look, object: &str, is_frozen: bool) -> Markup {
     html! {
