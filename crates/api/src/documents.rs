@@ -6,13 +6,14 @@ use axum::{
     http::{Uri, header},
     response::{IntoResponse as _, Response},
 };
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use medveil_ledger::{Digest, ObjectRef, RequestId, role::Capacity, state::request};
 use medveil_node::{
     Custody,
     documents::{Binding, Bindings, DocumentError},
 };
 use medveil_protocol::{
-    Dossier, VoteReason,
+    Dossier, Empty, EncodedDocument, VoteReason, build,
     document::{Document, DocumentKind},
 };
 use tokio::task::{JoinSet, spawn_blocking};
@@ -20,6 +21,7 @@ use tokio::task::{JoinSet, spawn_blocking};
 use crate::{
     access::{find, visitor::Reader},
     app::App,
+    body,
     custody::{UnsignedAnswer, not_allowed, respond},
     problem::Problem,
     query::{Params, hex_id},
@@ -45,6 +47,47 @@ pub(crate) async fn put(
         spawn_blocking(store).await.map_err(|_| Problem::of("node.not_ready"))?
     })
     .await
+}
+
+/// Like [`put`], with a session instead of a signature.
+pub(crate) async fn post(
+    State(app): State<App>,
+    reader: Option<Extension<Reader>>,
+    request: Request,
+) -> Result<Response, Problem> {
+    Params::read(request.uri(), &[])?;
+    let Extension(Reader(session)) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+    let documents = app.custody().ok_or_else(|| Problem::of("custody.none"))?.documents();
+    let (parts, body) = request.into_parts();
+    let limit = DocumentKind::File.max_bytes() * 3 / 2;
+    let body = body::read(&app, false, &parts.headers, body, limit).await?;
+    let bytes = body.bytes.clone();
+    let store = move || {
+        let document = serde_json::from_slice::<EncodedDocument>(&bytes)
+            .ok()
+            .and_then(|encoded| Document::from_bytes(STANDARD.decode(encoded.document).ok()?))
+            .ok_or_else(|| Problem::of("request.malformed").detail("invalid document or size"))?;
+        documents.put(session.organisation, &document)?;
+        Ok(reply::json(&Empty::default()))
+    };
+    spawn_blocking(store).await.map_err(|_| Problem::of("node.not_ready"))?
+}
+
+/// Returns a document to the organisation that wrote it.
+pub(crate) async fn own(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    Params::read(&uri, &[])?;
+    let digest = hex_id(&id)?;
+    let Extension(Reader(session)) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+    let documents = app.custody().ok_or_else(|| Problem::of("custody.none"))?.documents();
+    let _turn = app.limits().transfer(false).await?;
+    let found = spawn_blocking(move || documents.get(session.organisation, digest)).await;
+    let document = STANDARD.encode(found.ok().flatten().ok_or(DocumentError::Unknown)?.as_bytes());
+    Ok(reply::json(&build!(EncodedDocument { document })))
 }
 
 /// Returns a stored document to another member's node.

@@ -223,6 +223,8 @@ endpoints! {
     Member GET "/api/v1/requests/{id}/documents/{digest}"
         "a document of a request; parties only" "单份申请材料，仅限当事机构";
     Signed PUT "/api/v1/documents/{id}" "stores a salted document" "上传加盐文档";
+    Member POST "/api/v1/documents" "stores a salted document, with a session" "登录后上传加盐文档";
+    Member GET "/api/v1/documents/{id}" "a document of your organisation" "读取本机构上传的文档";
     Signed POST "/internal/v1/documents/{id}"
         "an encrypted document, for members' nodes" "成员节点读取加密文档";
     Member GET "/api/v1/proposals" "proposals" "议案列表";

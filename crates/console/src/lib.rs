@@ -33,6 +33,7 @@
 //! | [`desk`] | pages for files on this machine, without a node |
 
 mod actor;
+mod documents;
 mod fields;
 mod form;
 mod menu;

@@ -52,6 +52,7 @@ mod patient;
 mod problem;
 mod proof;
 pub mod reader;
+mod recipient;
 mod record;
 mod refusal;
 pub mod register;
@@ -80,6 +81,7 @@ pub use operator_token::OperatorToken;
 pub use patient::{Earning, Earnings, EnrolmentSignIn, Inclusion, PatientConsents, StudySummary};
 pub use problem::Problem;
 pub use proof::{EVIDENCE_MAGIC, MAX_EVIDENCE_BYTES, Proof, WithProof};
+pub use recipient::{AnswerKey, AnswerKeyRequest, CohortCount, DownloadKeys, EncodedDocument};
 pub use record::{
     AccountRecord, BookBalance, Created, InForce, OutflowRecord, ProposalRecord, Record,
     SandboxRecord, StateValue, TariffRecord, WithBook, WithNonce, WithRecords, WithStatus,

@@ -242,6 +242,8 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/requests/{id}/dossier", Op::json::<Dossier>()),
         ("GET /api/v1/requests/{id}/documents/{digest}", Op::bytes(DOCUMENT).with(&["content"])),
         ("PUT /api/v1/documents/{id}", Op::json::<Empty>().takes_bytes(DOCUMENT)),
+        ("POST /api/v1/documents", Op::json::<Empty>().takes::<EncodedDocument>()),
+        ("GET /api/v1/documents/{id}", Op::json::<EncodedDocument>()),
         (
             "POST /internal/v1/documents/{id}",
             Op::bytes(SEALED).takes::<document::DocumentRequest>(),

@@ -48,7 +48,7 @@ impl DocumentStore {
     }
 
     /// A damaged copy counts as absent, so that it is fetched again.
-    pub(crate) fn get(&self, author: OrganisationId, digest: Digest) -> Option<Document> {
+    pub fn get(&self, author: OrganisationId, digest: Digest) -> Option<Document> {
         let document = match std::fs::read(self.path(author, digest)) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
             read => read.ok().and_then(Document::from_bytes),
