@@ -30,12 +30,13 @@
 //! | `totals` | hides cells that follow from others |
 //! | `people`, `groups`, `sketch`, `span` | compare groups of patients without naming them |
 //! | `told`, `nearness`, `noise` | the earlier answers to a recipient; differential privacy |
-//! | `answer`, `report`, `error` | the checked answer; its page; the reasons for having none |
+//! | `answer`, `report`, `charts`, `error` | the checked answer; its page; why there is none |
 //! | [`joint`] | a question over several hospitals |
 
 mod answer;
 mod cell_key;
 mod census;
+mod charts;
 mod counts;
 mod design;
 mod doubt;

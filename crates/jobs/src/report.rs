@@ -6,21 +6,18 @@ use medveil_deid::report::Words;
 use medveil_deid::report::html::{document, name, say};
 
 use crate::answer::{Answer, Found};
-use crate::cell_key;
-use crate::inference::{Inference, NORMAL_95};
+use crate::inference::Inference;
 use crate::joint::Joint;
 use crate::learning::{Convergence, Model};
 use crate::noise::Noise;
 use crate::quantiles::Quantile;
 use crate::question::{Baseline, Question};
-use crate::regression::{Coefficient, Regression};
+use crate::regression::Regression;
 use crate::sheet::{Sheet, words};
-use crate::survival::{Curve, Survival};
+use crate::survival::Survival;
 use crate::table::{Cell, Figures, Hidden, Measured, Table};
 use crate::table_one::TableOne;
-
-/// The width and the height of a chart.
-const SIZE: (f64, f64) = (640.0, 220.0);
+use crate::{cell_key, charts};
 
 impl Answer {
     /// The answer as a page that loads nothing from elsewhere.
@@ -28,7 +25,7 @@ impl Answer {
         let words = question.in_words();
         let body = html! {
             header {
-                p .kicker { (say("Answer to a question", "问题的答复")) }
+                p .kicker { (say("Query answer", "统计查询结果")) }
                 h1 { (name(&self.title)) }
                 p { (say(&words.en, &words.zh)) }
                 @let options = self.inference.as_ref().map(|model| model.options.in_words());
@@ -40,28 +37,28 @@ impl Answer {
             @match (&self.found, &self.inference) {
                 (Found::Table(table), _) => @match &self.table_one {
                     Some(table) => (reasons(table.reasons().flatten())),
-                    None => { (table.bars()) (table.to_html()) (reasons(table.hidden())) }
+                    None => { (table.to_html()) (reasons(table.hidden())) (charts::bars(table)) }
                 },
                 (Found::Regression(model), Some(inference)) => (model.to_html(inference)),
-                (Found::Survival(survival), Some(inference)) => (survival.to_html(inference)),
+                (Found::Survival(survival), Some(model)) => (survival.to_html(model, question)),
                 (Found::Learning(model), _) => (model.to_html()),
                 _ => {}
             }
             (self.attrition.sheet().to_html())
             @if let Some(joint) = &self.joint { (joint.to_html(question)) }
             @if let Some(noise) = &self.noise { (noise.to_html(question)) }
-            h2 { (say("Rules", "规则")) }
+            h2 { (say("Disclosure control", "披露控制")) }
             @if self.noise.is_none() { p { (self.rules()) } } @else { p { (say(
                 &format!(
-                    "A figure is hidden if its count with noise is below {}.", self.rules.fewest
+                    "A figure is hidden if its noisy count is below {}.", self.rules.fewest
                 ),
                 &format!("加噪后的人数少于 {} 的数字不予公开。", self.rules.fewest),
             )) } }
             p .note { (name(self.rules.source)) }
             (self.case())
-            h2 { (say("Evidence", "凭据")) }
+            h2 { (say("Digests", "摘要值")) }
             p {
-                (say("SHA-256 of the question:", "问题的 SHA-256：")) " "
+                (say("SHA-256 of the query:", "查询的 SHA-256：")) " "
                 span .hash { (self.question) }
             }
             p {
@@ -100,13 +97,13 @@ impl Answer {
         };
         html! {
             @if self.strength.is_some() || earlier > 0 {
-                h2 { (say("Strength for this case", "本次答复的保护强度")) }
+                h2 { (say("Threshold for this query", "本次查询的人数阈值")) }
             }
             @if let Some(strength) = &self.strength { (strength.to_html()) }
             @if earlier > 0 { p { (say(
                 &format!("Figures that are hidden because of the recipient's earlier answers: \
                           {earlier}."),
-                &format!("因接收方此前已获得的答复而不予公开的数字：{earlier} 项。"),
+                &format!("因接收方此前已获得的结果而不予公开的数字：{earlier} 项。"),
             )) } }
         }
     }
@@ -158,7 +155,7 @@ impl Joint {
                           在两家医院就诊的患者计两次。"),
             )) }
             @if !self.left.is_empty() {
-                p { (say("Left before the end:", "中途退出：")) " " (name(&self.left.join(", "))) }
+                p { (say("Dropped out:", "中途退出：")) " " (name(&self.left.join(", "))) }
             }
             @if question.baseline == Some(Baseline::Hospital) { p { (say(
                 "The Cox regression is stratified: each hospital has its own baseline hazard.",
@@ -177,7 +174,7 @@ impl Noise {
             p { (say(
                 &format!("The answer is differentially private for each patient of a hospital, \
                           with epsilon = {epsilon} and delta = {delta}."),
-                &format!("本答复对每家医院的每名患者满足差分隐私，epsilon = {epsilon}，\
+                &format!("本结果对每家医院的每名患者满足差分隐私，epsilon = {epsilon}，\
                           delta = {delta}。"),
             )) " " (name(self.mechanism)) }
             p { @if question.outcome.is_none() { (say(
@@ -198,13 +195,6 @@ impl Noise {
 impl Model {
     fn to_html(&self) -> Markup {
         let (rounds, parameters) = (self.rounds.len(), self.weights.len());
-        let highest = self.rounds.iter().map(|round| round.loss).fold(1e-9, f64::max);
-        let point = |(at, loss): (usize, f64)| {
-            let x = at as f64 / (rounds.max(2) - 1) as f64 * SIZE.0;
-            format!("{x:.1},{:.1}", (1.0 - loss / highest) * SIZE.1)
-        };
-        let points: Vec<String> =
-            self.rounds.iter().map(|round| round.loss).enumerate().map(point).collect();
         let is_listed =
             |at: &usize| (at + 1).is_multiple_of(rounds.div_ceil(10)) || at + 1 == rounds;
         html! {
@@ -216,13 +206,8 @@ impl Model {
                     self.patients
                 ),
             )) }
-            svg viewBox=(format!("-4 -4 {} {}", SIZE.0 + 8.0, SIZE.1 + 8.0)) aria-hidden="true" {
-                path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor"
-                    opacity="0.4" {}
-                polyline points=(points.join(" ")) fill="none" stroke="currentColor"
-                    stroke-width="2" {}
-            }
-            div .scroll { table {
+            (charts::loss(self))
+            div .scroll tabindex="0" { table {
                 thead { tr {
                     th scope="col" { (say("Round", "轮次")) }
                     th .n scope="col" { (say("Mean loss in training", "训练平均损失")) }
@@ -244,33 +229,6 @@ impl Model {
 }
 
 impl Table {
-    /// The patients in the groups of the first column, as bars. The table has the same numbers.
-    fn bars(&self) -> Markup {
-        let bar = |cell: &'_ Cell| match (&cell.by[..], &cell.figures) {
-            ([Some(group), rest @ ..], Figures::Shown(shown))
-                if !group.is_empty() && rest.iter().all(Option::is_none) =>
-            {
-                Some((group.chars().take(12).collect::<String>(), shown.patients))
-            }
-            _ => None,
-        };
-        let bars: Vec<(String, u64)> = self.cells.iter().filter_map(bar).collect();
-        let most = bars.iter().map(|(_, patients)| *patients).max().unwrap_or(0).max(1);
-        html! { @if (2..=30).contains(&bars.len()) {
-            svg viewBox=(format!("0 0 {} {}", SIZE.0, bars.len() * 24)) aria-hidden="true" {
-                @for (at, (group, patients)) in bars.iter().enumerate() {
-                    @let width = patients * 400 / most;
-                    text x="152" y=(at * 24 + 16) text-anchor="end" font-size="12"
-                        fill="currentColor" { (group) }
-                    rect x="160" y=(at * 24 + 3) width=(width) height="18" fill="currentColor"
-                        opacity="0.5" {}
-                    text x=(width + 166) y=(at * 24 + 16) font-size="12"
-                        fill="currentColor" { (patients) }
-                }
-            }
-        } }
-    }
-
     fn to_html(&self) -> Markup {
         let (measures, quantiles) = (self.measures(), self.quantiles());
         let figures = |cell: &Cell| match &cell.figures {
@@ -299,13 +257,13 @@ impl Table {
             },
         };
         html! {
-            div .scroll { table {
+            div .scroll tabindex="0" { table {
                 thead { tr {
                     @for column in &self.groups { th scope="col" { (name(column)) } }
-                    th .n scope="col" { (say("Patients", "患者")) }
-                    th .n scope="col" { (say("Records", "记录")) }
+                    th .n scope="col" { (say("Patients", "患者数")) }
+                    th .n scope="col" { (say("Records", "记录数")) }
                     @for column in &measures {
-                        th .n scope="col" { (name(column)) " " (say("mean ± sd", "均值 ± 标准差")) }
+                        th .n scope="col" { (name(column)) " " (say("mean ± SD", "均值 ± 标准差")) }
                     }
                     @for (column, _, share) in &quantiles {
                         th .n scope="col" { (name(column)) " " (share) }
@@ -321,7 +279,7 @@ impl Table {
                 } } }
             } }
             @if !self.groups.is_empty() { p .note { (say(
-                "Groups with too few patients, if there are any, are not listed.",
+                "Groups with too few patients are not listed.",
                 "患者过少的分组（如有）不予列出。",
             )) } }
             @if !quantiles.is_empty() { p .note { (say(
@@ -331,7 +289,7 @@ impl Table {
                  两侧都须有足够多的患者。",
             )) } }
             @if self.nobody > 0 { p .note { (say(
-                &format!("{} records name no patient and were left out", self.nobody),
+                &format!("{} records without a patient id were excluded", self.nobody),
                 &format!("{} 条记录未注明患者，未计入", self.nobody),
             )) } }
         }
@@ -345,18 +303,17 @@ fn reasons(all: impl Iterator<Item = Hidden>) -> Markup {
     let reasons = [Hidden::Few, Hidden::Total, Hidden::Earlier, Hidden::Dominated];
     html! { @for hidden in reasons.into_iter().filter(occurs) {
         p .note { (reason(hidden)) ": " (match hidden {
-            Hidden::Few => say("about too few patients", "涉及的患者过少"),
+            Hidden::Few => say("too few patients", "患者人数过少"),
             Hidden::Total => say(
-                "hidden because a hidden cell could be computed from it and the totals",
+                "subtracting it from a total would reveal another hidden cell",
                 "若公开，可与合计一起推算出其他未公开的单元格",
             ),
             Hidden::Earlier => say(
-                "beside an earlier answer or release to the same recipient it would tell about \
-                 too few patients",
-                "与此前给同一接收方的答复或发布的数据对照，会泄露极少数患者的信息",
+                "compared with an earlier answer or release, it would isolate too few patients",
+                "与此前的查询结果或发布包对照，可能泄露极少数患者的信息",
             ),
             Hidden::Dominated => say(
-                "one patient makes too large a part of the sum",
+                "one patient dominates the sum",
                 "单个患者在合计中占比过大",
             ),
         }) }
@@ -376,7 +333,7 @@ impl Regression {
                     inference.family.names().1, self.patients, self.records
                 ),
             )) }
-            (forest(&self.coefficients))
+            (charts::forest(&self.coefficients))
             p .note { (say(
                 "Each record counts as one observation. Records in which a value is missing are \
                  left out.",
@@ -387,87 +344,13 @@ impl Regression {
 }
 
 impl Survival {
-    fn to_html(&self, inference: &Inference) -> Markup {
+    fn to_html(&self, inference: &Inference, question: &Question) -> Markup {
         html! {
-            (forest(&self.hazards))
-            (chart(&self.curves, inference))
+            (charts::forest(&self.hazards))
+            (charts::survival(&self.curves, inference, question.time.as_ref()))
             (inference.curve_sheet(self).to_html())
         }
     }
-}
-
-/// The curves as steps, with their intervals and groups. The table below has the same numbers.
-fn chart(curves: &[Curve], inference: &Inference) -> Markup {
-    let ends = curves.iter().filter_map(|curve| curve.points.last()).map(|point| point.time);
-    let end = ends.fold(0.0, f64::max);
-    let path = |curve: &Curve| {
-        let (mut path, mut last) = ("M0 0".to_owned(), 0.0);
-        for point in &curve.points {
-            let (x, y) = (point.time / end * SIZE.0, (1.0 - point.survival) * SIZE.1);
-            path += &format!(" L{x:.1} {last:.1} L{x:.1} {y:.1}");
-            last = y;
-        }
-        path
-    };
-    html! { @if end > 0.0 {
-        h2 { (say("Survival curves", "生存曲线")) }
-        svg viewBox=(format!("-44 -8 {} {}", SIZE.0 + 48.0, SIZE.1 + 28.0)) aria-hidden="true" {
-            g text-anchor="end" font-size="12" fill="currentColor" {
-                @for share in [0.0, 0.5, 1.0] {
-                    text x="-6" y=((1.0 - share) * SIZE.1 + 4.0) { (100.0 * share) " %" }
-                    text x=(share * SIZE.0 + 4.0) y=(SIZE.1 + 16.0) { (short(share * end)) }
-                }
-            }
-            path d=(format!("M0 0 V{} H{}", SIZE.1, SIZE.0)) fill="none" stroke="currentColor"
-                opacity="0.4" {}
-            @for (at, (curve, own)) in curves.iter().zip(&inference.curves).enumerate() {
-                @let x = |time: f64| format!("{:.1}", time / end * SIZE.0);
-                @let y = |share: f64| format!("{:.1}", (1.0 - share) * SIZE.1);
-                @for (point, limits) in curve.points.iter().zip(&own.points) {
-                    line x1=(x(point.time)) x2=(x(point.time)) y1=(y(limits.lower))
-                        y2=(y(limits.upper)) stroke="currentColor" stroke-width="6"
-                        opacity="0.2" {}
-                }
-                @if let (Some(group), Some(last)) = (&curve.group, curve.points.last()) {
-                    text x=(x(last.time)) y=(y(last.survival)) dx="-6" dy="8" text-anchor="end"
-                        font-size="12" fill="currentColor" { (group) }
-                }
-                path d=(path(curve)) fill="none" stroke="currentColor" stroke-width="2"
-                    stroke-dasharray=(["none", "8 4", "2 3", "12 3 2 3"][at % 4]) {}
-            }
-        }
-    } }
-}
-
-/// The coefficients but the constant, with their intervals and a line at 0. The table above has the
-/// same numbers.
-fn forest(all: &[Coefficient]) -> Markup {
-    let terms: Vec<&Coefficient> = all.iter().filter(|of| !of.column.is_empty()).collect();
-    let ends = |of: &Coefficient| {
-        [-1.0, 1.0].map(|side| of.estimate + side * NORMAL_95 * of.standard_error)
-    };
-    let low = terms.iter().map(|of| ends(of)[0]).fold(0.0, f64::min);
-    let high = terms.iter().map(|of| ends(of)[1]).fold(0.0, f64::max);
-    let x = |figure: f64| format!("{:.1}", 210.0 + (figure - low) / (high - low) * 410.0);
-    let label = |of: &Coefficient| {
-        let group = of.group.as_ref().map(|(group, _)| format!(": {group}")).unwrap_or_default();
-        of.column.chars().chain(group.chars()).take(16).collect::<String>()
-    };
-    let bottom = terms.len() * 24;
-    html! { @if terms.len() <= 40 && (high - low).is_normal() {
-        svg viewBox=(format!("0 0 {} {}", SIZE.0, bottom + 20)) aria-hidden="true" {
-            path d=(format!("M{} 0 V{bottom}", x(0.0))) stroke="currentColor" opacity="0.4" {}
-            text x=(x(0.0)) y=(bottom + 14) text-anchor="middle" font-size="12"
-                fill="currentColor" { "0" }
-            @for (at, of) in terms.iter().enumerate() {
-                @let (y, [from, to]) = (at * 24 + 12, ends(of).map(x));
-                text x="200" y=(y + 4) text-anchor="end" font-size="12"
-                    fill="currentColor" { (label(of)) }
-                path d=(format!("M{from} {y} H{to}")) stroke="currentColor" stroke-width="2" {}
-                circle cx=(x(of.estimate)) cy=(y) r="4" fill="currentColor" {}
-            }
-        }
-    } }
 }
 
 fn reason(hidden: Hidden) -> Markup {
@@ -477,10 +360,10 @@ fn reason(hidden: Hidden) -> Markup {
 
 pub(crate) fn reason_words(hidden: Hidden) -> Words {
     match hidden {
-        Hidden::Few => words("few", "过少"),
-        Hidden::Total => words("total", "合计"),
-        Hidden::Earlier => words("earlier", "此前答复"),
-        Hidden::Dominated => words("one patient", "单个患者"),
+        Hidden::Few => words("hidden (small cell)", "已隐藏（人数过少）"),
+        Hidden::Total => words("hidden (secondary)", "已隐藏（防止反推）"),
+        Hidden::Earlier => words("hidden (overlap)", "已隐藏（防止差分）"),
+        Hidden::Dominated => words("hidden (dominance)", "已隐藏（单人占比过高）"),
     }
 }
 

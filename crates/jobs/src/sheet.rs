@@ -25,7 +25,7 @@ impl Sheet {
         };
         html! {
             h2 { (show(&self.title)) }
-            @if !self.rows.is_empty() { div .scroll { table {
+            @if !self.rows.is_empty() { div .scroll tabindex="0" { table {
                 thead { tr { @for (at, text) in self.header.iter().enumerate() {
                     th .n[at > 0] scope="col" { (show(text)) }
                 } } }

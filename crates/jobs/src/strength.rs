@@ -52,10 +52,10 @@ impl Strength {
     pub fn to_html(&self) -> Markup {
         let before = |at: usize| Some(self.steps[at.checked_sub(1)?].fewest);
         html! {
-            div .scroll { table {
+            div .scroll tabindex="0" { table {
                 thead { tr {
                     th scope="col" { (say("Reason", "原因")) }
-                    th .n scope="col" { (say("Fewest patients", "最少患者数")) }
+                    th .n scope="col" { (say("Minimum patients", "最少患者数")) }
                 } }
                 tbody { @for (at, step) in self.steps.iter().enumerate() { tr {
                     th scope="row" { (say(&step.why.en, &step.why.zh)) }

@@ -19,17 +19,14 @@ impl Question {
                 let all: Vec<Words> = self.predictors.iter().map(Group::in_words).collect();
                 let (mut en, mut zh) = (
                     format!(
-                        "Shows how long patients of {} go on without {column} = {is}",
+                        "Survival analysis of {}, with {column} = {is} as the event",
                         self.from
                     ),
-                    format!("分析 {} 中患者未出现 {column} = {is} 的时间", self.from),
+                    format!("对 {} 作生存分析，终点事件为 {column} = {is}", self.from),
                 );
                 if !all.is_empty() {
-                    en += &format!(
-                        ", and how its risk depends on {}",
-                        joined(&all, " and ", |w| &w.en)
-                    );
-                    zh += &format!("，及其风险与{}的关系", joined(&all, "、", |w| &w.zh));
+                    en += &format!(", and Cox regression on {}", joined(&all, " and ", |w| &w.en));
+                    zh += &format!("；Cox 回归的协变量：{}", joined(&all, "、", |w| &w.zh));
                 }
                 (en, zh)
             }
@@ -39,8 +36,8 @@ impl Question {
                 let Learning { model, rounds, .. } = self.learning.clone().unwrap_or_default();
                 (
                     format!(
-                        "Trains the model `{model}` in {rounds} rounds to tell {outcome} from {}, \
-                         in the records of {}",
+                        "Trains the model `{model}` in {rounds} rounds to predict {outcome} from \
+                         {}, in the records of {}",
                         joined(&all, " and ", |words| &words.en),
                         self.from
                     ),
@@ -64,12 +61,12 @@ impl Question {
                 };
                 (
                     format!(
-                        "Shows how {outcome} depends on {}, in the records of {}",
+                        "Regression of {outcome} on {}, in the records of {}",
                         joined(&all, " and ", |words| &words.en),
                         self.from
                     ),
                     format!(
-                        "分析 {} 的记录中 {outcome} 与{}的关系",
+                        "对 {} 作回归分析，因变量：{outcome}；自变量：{}",
                         self.from,
                         joined(&all, "、", |words| &words.zh)
                     ),
@@ -82,8 +79,8 @@ impl Question {
             zh += &format!("，条件：{}", joined(&all, "，且", |words| &words.zh));
         }
         for (cohorts, with, among) in [
-            (&self.patients_with, "only patients with a record", "仅限在其他表中有此类记录的患者"),
-            (&self.patients_without, "no patients with a record", "不含在其他表中有此类记录的患者"),
+            (&self.patients_with, "only patients with a record", "纳入有以下记录的患者"),
+            (&self.patients_without, "excluding patients with a record", "排除有以下记录的患者"),
         ] {
             for Cohort { table, conditions: of } in cohorts {
                 let all = conditions(of);
