@@ -198,7 +198,7 @@ fn insert(dossier: &mut Dossier, binding: Binding, document: &Document) -> Optio
 
 /// Checks that the visitor may read one document of a request, or all. Neither an open node nor the
 /// operator's token replaces signing in.
-async fn open(
+pub(crate) async fn open(
     app: &App,
     id: RequestId,
     only: Option<Digest>,

@@ -104,6 +104,16 @@ endpoints! {
         "向本院提出且选中患者过少的问题，按接收方列出";
     Member GET "/api/v1/accesses" "requests for access to a record" "访问申请列表";
     Member GET "/api/v1/accesses/{id}" "a request for access" "单项访问申请";
+    Member POST "/api/v1/releases/{id}/download-keys"
+        "one-time keys for a download; the applicant only" "生成下载用的一次性密钥，仅限申请人";
+    Member GET "/api/v1/accesses/{id}/zip"
+        "the decrypted release; the applicant only" "下载解密后的发布包，仅限申请人";
+    Member POST "/api/v1/answer-keys"
+        "a key with which this node can decrypt your job's answer" "获取本节点代管的查询结果公钥";
+    Member GET "/api/v1/jobs/{id}/result"
+        "the decrypted answer; the applicant only" "解密后的查询结果，仅限申请人";
+    Member GET "/api/v1/requests/{id}/counts"
+        "feasibility counts; parties only" "可行性计数，仅限当事机构";
     Member GET "/api/v1/challenges" "audit challenges" "审计质询列表";
     Member GET "/api/v1/challenges/{id}" "a challenge with its answers" "单项审计质询及答复";
     Member GET "/api/v1/incidents" "incidents" "安全事件列表";

@@ -46,6 +46,7 @@
 
 mod access;
 mod alerts;
+mod answers;
 mod app;
 mod audits;
 mod beacon;
@@ -54,6 +55,7 @@ mod blocks;
 mod body;
 mod budgets;
 mod catalogue;
+mod cohort_counts;
 mod connections;
 mod consent_counts;
 mod contracts;
@@ -62,6 +64,7 @@ mod custody;
 mod decisions;
 mod destructions;
 mod documents;
+mod downloads;
 mod endpoints;
 mod entity_tag;
 mod event_queries;

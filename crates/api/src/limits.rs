@@ -36,6 +36,9 @@ const TRANSFERS: usize = 16;
 /// may be many, and others need the index too.
 const CATCHING_UP: usize = 2;
 
+/// The number of releases that are decrypted for browsers at the same time.
+const DOWNLOADS: usize = 8;
+
 /// The limits of a node's API. Dropping a permit frees its place.
 pub(crate) struct Limits {
     requests: Arc<Semaphore>,
@@ -48,6 +51,7 @@ pub(crate) struct Limits {
     catching_up: Semaphore,
     transfers: Arc<Semaphore>,
     member_transfers: Arc<Semaphore>,
+    downloads: Arc<Semaphore>,
 }
 
 // INVARIANT: the semaphores are never closed, so that waiting for a permit does not fail.
@@ -64,12 +68,18 @@ impl Limits {
             catching_up: Semaphore::new(CATCHING_UP),
             transfers: Arc::new(Semaphore::new(TRANSFERS)),
             member_transfers: Arc::new(Semaphore::new(TRANSFERS)),
+            downloads: Arc::new(Semaphore::new(DOWNLOADS)),
         }
     }
 
     /// Admits a request. Other members' nodes have their own limit.
     pub(crate) fn request(&self, of_member: bool) -> Result<OwnedSemaphorePermit, Problem> {
         try_acquire(if of_member { &self.member_requests } else { &self.requests })
+    }
+
+    /// Admits the download of a release.
+    pub(crate) fn download(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        try_acquire(&self.downloads)
     }
 
     /// Admits a request that waits for a block.

@@ -336,6 +336,24 @@ pub(crate) const REASONS: &[Reason] = &[
     ),
     reason("custody.failed", StatusCode::BAD_GATEWAY, "It cannot be had", "无法取得"),
     reason(
+        "download.other_node",
+        StatusCode::FORBIDDEN,
+        "Sign in at your organisation's node, or at the data owner's",
+        "请登录本机构或数据提供方的节点",
+    ),
+    reason(
+        "download.other_key",
+        StatusCode::FORBIDDEN,
+        "Open the answer where you submitted the query",
+        "请在提交查询的节点或命令行中查看结果",
+    ),
+    reason(
+        "download.expired",
+        StatusCode::FORBIDDEN,
+        "This download has expired: start again from the release's page",
+        "下载已失效，请在发布包页面重新下载",
+    ),
+    reason(
         "proof.too_large",
         StatusCode::UNPROCESSABLE_ENTITY,
         "One file does not prove so much",

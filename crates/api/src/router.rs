@@ -38,10 +38,10 @@ use crate::{
         sign_in,
         visitor::{Reader, Visitor},
     },
-    alerts,
+    alerts, answers,
     app::App,
-    audits, beacon, blocks, budgets, catalogue, contracts, custody, decisions, destructions,
-    documents,
+    audits, beacon, blocks, budgets, catalogue, cohort_counts, contracts, custody, decisions,
+    destructions, documents, downloads,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
     events, exports, fhir, forecasts, front_desk, health, job_reviews, jobs, key_requests,
@@ -102,6 +102,11 @@ pub(crate) fn router(app: App) -> Router {
         .route("/small-selections", get(job_reviews::small))
         .route("/accesses", get(objects::accesses))
         .route("/accesses/{id}", get(by_id::<Access>))
+        .route("/accesses/{id}/zip", get(downloads::zip))
+        .route("/releases/{id}/download-keys", post(downloads::keys))
+        .route("/answer-keys", post(answers::key))
+        .route("/jobs/{id}/result", get(answers::result))
+        .route("/requests/{id}/counts", get(cohort_counts::list))
         .route("/challenges", get(objects::challenges))
         .route("/challenges/{id}", get(by_id::<Challenge>))
         .route("/incidents", get(objects::incidents))

@@ -96,6 +96,10 @@ impl Form {
         form
     }
 
+    pub(crate) fn push(&mut self, name: &str, value: &str) {
+        self.0.push((name.to_owned(), value.to_owned()));
+    }
+
     /// All fields, for a form that does not show them.
     pub(crate) fn hidden(&self) -> Markup {
         html! { @for (name, value) in &self.0 { input type="hidden" name=(name) value=(value); } }

@@ -81,6 +81,12 @@ pub(crate) fn attach(object: ObjectRef, details: Digest) -> Action {
     AuditNotarise { object, step: Step::Capture, reason: Reason::Operations, details }.into()
 }
 
+/// A field for [`Asked::words`]. After success, the visitor goes to this path, followed by the id
+/// of the transaction.
+pub(crate) fn continue_at(path: &str) -> Markup {
+    html! { input type="hidden" name="then" value=(path); }
+}
+
 /// Like [`ask`], with a second action that is submitted if the first succeeds. `follow_up` gets
 /// the id of the first transaction, which is also the id of a new request.
 pub(crate) async fn ask_with(
@@ -270,8 +276,12 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
         const TITLE: Text = Text { en: "Invalid signature", zh: "签名无效" };
         return Err(visit.fault(Problem::new(400, "request.malformed", TITLE)));
     };
+    let success = match local(form.get("then")) {
+        "/" => outcome_of(&transaction, &back),
+        path => format!("{path}{}", transaction.digest()),
+    };
     match hand_in(&visit, &transaction).await {
-        Ok(None) => Ok(finish(&visit, &form, &outcome_of(&transaction, &back)).await),
+        Ok(None) => Ok(finish(&visit, &form, &success).await),
         Ok(Some(_)) => Ok(Redirect::to(&outcome_of(&transaction, &back)).into_response()),
         // The same form was sent twice.
         Err(fault) if fault.problem.status == 409 && is_known(&visit, &transaction).await => {
@@ -280,7 +290,7 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
             if first.is_some_and(|first| first.outcome.refused().is_some()) {
                 return Ok(Redirect::to(&outcome).into_response());
             }
-            Ok(finish(&visit, &form, &outcome).await)
+            Ok(finish(&visit, &form, &success).await)
         }
         // The node has not taken it, so it is not on the ledger.
         Err(fault) if matches!(fault.problem.status, 400..=499) => {
@@ -309,6 +319,10 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
 async fn finish(visit: &Visit, form: &Form, outcome: &str) -> Response {
     let is_complete = match complete(form, 1) {
         None => form.all("draft").count() < 2,
+        Some(second) if matches!(second.body().action, Action::RequestCancel(_)) => {
+            tokio::spawn(cancel_when_counted(visit.clone(), second));
+            true
+        }
         Some(second) => match hand_in(visit, &second).await {
             Ok(refused) => refused.is_none(),
             Err(_) => is_known(visit, &second).await,
@@ -327,6 +341,16 @@ async fn finish(visit: &Visit, form: &Form, outcome: &str) -> Response {
             a .button.quiet href=(outcome) { (visit.say("Continue without it", "不保存，继续")) }
         }
     })
+}
+
+/// Ends a feasibility count once it is answered, even if the tab has been closed.
+async fn cancel_when_counted(visit: Visit, transaction: Transaction) {
+    if let Action::RequestCancel(cancel) = &transaction.body().action
+        && crate::pages::application::counted(&visit, cancel.request).await
+    {
+        // If this fails, the next application offers to close the count.
+        let _ = hand_in(&visit, &transaction).await;
+    }
 }
 
 /// The problems of a draft that was signed too late.

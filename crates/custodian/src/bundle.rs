@@ -147,7 +147,39 @@ pub fn unpack(file: &Path, folder: &Path) -> Result<(), BundleError> {
 }
 
 fn unpack_into(file: &Path, folder: &Path) -> Result<(), BundleError> {
-    let mut from = BufReader::new(File::open(file).map_err(fault(file))?);
+    let from = BufReader::new(File::open(file).map_err(fault(file))?);
+    entries(from, |name, _, content| {
+        let path = folder.join(name);
+        if let Some(parent) = path.parent() {
+            fs::create_dir_all(parent).map_err(fault(parent))?;
+        }
+        let mut out = File::create_new(&path).map_err(fault(&path))?;
+        std::io::copy(content, &mut out).map(drop).map_err(fault(&path))
+    })
+}
+
+/// Passes the name, size and content of each file to `take`, which must read the content to its
+/// end.
+///
+/// # Errors
+/// [`BundleError`], also if `take` fails.
+pub fn each_file(
+    bundle: impl Read,
+    mut take: impl FnMut(&str, u64, &mut dyn Read) -> std::io::Result<()>,
+) -> Result<(), BundleError> {
+    entries(bundle, |name, size, content| {
+        // The files may be unpacked on Windows.
+        if name.split(['/', '\\']).any(|part| part == ".." || part.is_empty()) {
+            return Err(BundleError::Outside);
+        }
+        take(name, size, content).map_err(fault(Path::new("bundle")))
+    })
+}
+
+fn entries(
+    mut from: impl Read,
+    mut take: impl FnMut(&str, u64, &mut dyn Read) -> Result<(), BundleError>,
+) -> Result<(), BundleError> {
     let mut at = 0;
     loop {
         let mut block = [0; BLOCK];
@@ -161,14 +193,9 @@ fn unpack_into(file: &Path, folder: &Path) -> Result<(), BundleError> {
         if !inside || name.is_empty() {
             return Err(BundleError::Outside);
         }
-        let path = folder.join(&name);
-        if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent).map_err(fault(parent))?;
-        }
-        let mut out = File::create_new(&path).map_err(fault(&path))?;
-        let copied =
-            std::io::copy(&mut from.by_ref().take(size), &mut out).map_err(fault(&path))?;
-        if copied != size {
+        let mut content = from.by_ref().take(size);
+        take(&name, size, &mut content)?;
+        if content.limit() > 0 {
             return Err(damaged());
         }
         let mut rest = vec![0; padding(size)];

@@ -1,7 +1,4 @@
-//! A release that a consortium keeps for the visitor, as a recipient of its data: taken out of
-//! custody, decrypted on this machine, and checked.
-//!
-//! The key of the account signs here. Neither a node nor the browser sees it, or the data's key.
+//! Downloads a release and decrypts it on this computer, so that no node sees its key.
 
 use std::{ffi::OsString, sync::Arc};
 
@@ -37,7 +34,7 @@ pub(super) fn routes() -> Router<Desk> {
         .route("/fetch/{id}/remove", post(remove))
 }
 
-/// A release on its way, or here. Its folder goes with it.
+/// A download. Dropping it deletes its folder.
 pub(super) struct Fetch {
     /// The values typed into the form, kept for another attempt.
     typed: Typed,
@@ -52,7 +49,7 @@ struct Typed {
     account: String,
 }
 
-/// A release that is here.
+/// A decrypted release.
 struct Fetched {
     /// The access on the ledger.
     access: String,
@@ -73,14 +70,15 @@ fn place(address: &str) -> (&str, &str) {
 
 async fn form(visitor: Visitor) -> Response {
     let look = &visitor.look;
-    let title = look.say("Open a release", "打开发布数据");
+    let title = look.say("Open a release", "打开发布包");
     visitor.page(title).body(html! {
         h1 { (title) }
         p .lead {
             (look.say(
-                "For data that hospitals have released to you. The consortium decides anew whether \
-                 you may use them, and records it. They are decrypted on this machine.",
-                "用于打开医院向您发布的数据。联盟将重新裁决您能否使用并留痕。数据在本机解密。"
+                "Decrypt a release on this computer, through any member's node. You can also \
+                 download it from its page in the console. Each access is checked and logged.",
+                "通过任一成员的节点获取发布包，并在本机解密；也可在控制台的发布包页面直接下载。\
+                 每次访问都会核验并记录。"
             ))
         }
         (fields(look, &Typed::default()))
@@ -91,7 +89,7 @@ fn fields(look: &Look, typed: &Typed) -> Markup {
     html! {
         form method="post" action="/fetch" {
             label .field {
-                strong { (look.say("The address of the release", "发布页面的网址")) }
+                strong { (look.say("Address of the release", "发布包页面的网址")) }
                 input name="release" required maxlength="500" value=(typed.release) placeholder={
                     (NODE) "/releases/…"
                 };
@@ -99,7 +97,7 @@ fn fields(look: &Look, typed: &Typed) -> Markup {
                     (look.say(
                         "Copy it from the page of the release. If your node runs on this machine, \
                          the release's id is enough.",
-                        "从该发布的页面复制。若节点在本机运行，填写发布编号即可。"
+                        "从发布包页面复制。若节点在本机运行，填写发布包编号即可。"
                     ))
                 }
             }
@@ -113,7 +111,7 @@ fn fields(look: &Look, typed: &Typed) -> Markup {
                     ))
                 }
             }
-            button { (look.say("Open it", "打开")) }
+            button { (look.say("Open", "打开")) }
         }
     }
 }
@@ -160,7 +158,7 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
     let look = &visitor.look;
     let fetched = match fetch.job.outcome(PATIENCE).await {
         None => {
-            let title = look.say("Opening the release", "正在打开发布数据");
+            let title = look.say("Opening the release", "正在打开发布包");
             let seconds = fetch.job.seconds();
             return Ok(waiting(&visitor, title, seconds, html! {}, &format!("/fetch/{id}/remove")));
         }
@@ -175,20 +173,20 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
         }
         Some(Ok(fetched)) => fetched,
     };
-    let title = look.say("The release is open", "发布数据已打开");
+    let title = look.say("Release decrypted", "发布包已解密");
     Ok(visitor.page(title).body(html! {
         h1 { (title) }
         p {
             @if fetched.holds {
                 (mark(
                     Tone::Good,
-                    look.say("Checked: it is what the receipt says", "已核验：与回执一致")
+                    look.say("Verified against the receipt", "已核验：与回执一致")
                 ))
             } @else {
                 (mark(
                     Tone::Bad,
                     look.say(
-                        "The check has failed: do not use it, and tell the hospital",
+                        "Verification failed: do not use the data, and tell the hospital",
                         "核验未通过：请勿使用，并告知医院"
                     )
                 ))
@@ -196,11 +194,11 @@ async fn show(visitor: Visitor, At(id): At<u64>) -> Result<Response, FailurePage
         }
         (links(look, &fetched.files, &format!("/fetch/{id}")))
         p .note {
-            (look.say("Your use is recorded as ", "您的使用已留痕："))
+            (look.say("Your access is logged as ", "本次访问已记入审计日志："))
             code { "access/" (fetched.access) } ". "
             (look.say(
-                "This program removes its copy when it ends. Keep yours where the contract says, \
-                 and no longer.",
+                "The desk deletes its copy on exit. Store and destroy yours as the contract \
+                 requires.",
                 "程序结束时会删除此处的副本。请按合同规定的地点和期限保存您的副本。"
             ))
         }

@@ -109,6 +109,14 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/jobs/{id}", Op::record::<Job>()),
         ("GET /api/v1/jobs/{id}/question", Op::record::<JobQuestion>()),
         ("GET /api/v1/jobs/{id}/answer", Op::bytes(SEALED).without_query()),
+        ("POST /api/v1/releases/{id}/download-keys", Op::json::<DownloadKeys>()),
+        ("GET /api/v1/accesses/{id}/zip", Op::text(crate::downloads::ZIP)),
+        ("POST /api/v1/answer-keys", Op::json::<AnswerKey>().takes::<AnswerKeyRequest>()),
+        (
+            "GET /api/v1/jobs/{id}/result",
+            Op::json::<Map<String, Value>>().with(&["answer-format", "answer-lang"]),
+        ),
+        ("GET /api/v1/requests/{id}/counts", Op::list::<CohortCount>(&[])),
         ("GET /api/v1/jobs/{id}/review", Op::json::<HeldAnswer>()),
         (
             "GET /api/v1/job-reviews",

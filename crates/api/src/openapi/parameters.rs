@@ -117,6 +117,20 @@ fn all() -> Vec<Parameter> {
             "检索词，须全部出现",
         ),
         parameter("year", "year", number(u16::MAX.into()), "A year in the period", "涵盖的年份"),
+        parameter(
+            "answer-format",
+            "format",
+            one_of(&["json", "html", "csv", "zip"]),
+            "JSON by default; `html` is the report, and `zip` has all files",
+            "默认为 JSON；`html` 为报告，`zip` 含全部文件",
+        ),
+        parameter(
+            "answer-lang",
+            "lang",
+            one_of(&["en", "zh"]),
+            "The report's language",
+            "报告语言",
+        ),
         parameter("content", "content", flag.clone(), "1: without tag and salt", "1：仅返回内容"),
         parameter("proof", "proof", flag, "1: the answer contains evidence", "1：回答附带证据"),
         parameter(

@@ -1,23 +1,25 @@
-//! Datasets, and where their data have gone.
+//! The catalogue of datasets, and the page of each.
 
 use std::collections::BTreeSet;
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    DatasetId,
+    DatasetId, ObjectRef,
+    answer_rules::AnswerPlan,
     state::{
         contract::{Contract, Standing},
         dataset::Dataset,
     },
 };
-use medveil_protocol::{Event, List, Record};
+use medveil_protocol::{CatalogueEntry, Record, build};
 
-use super::{catalogue, ledger::evidence, provenance, trail::entries};
+use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance};
 use crate::{
     Console,
     names::Names,
     parts,
+    signing::unreadable,
     visit::{Fault, Look, Visit, part},
     words,
 };
@@ -43,10 +45,8 @@ pub(super) async fn links(
         ul {
             @for dataset in &found {
                 li {
-                    a href={ "/datasets/" (part(&dataset.id)) } {
-                        bdi { (dataset.value.label) }
-                    }
-                    ", " (names.link(dataset.value.organisation))
+                    (parts::link("dataset", &dataset.id))
+                    " · " (names.link(dataset.value.organisation))
                 }
             }
             @if rest > 0 { li { (rest) " " (visit.say("more", "个未列出")) } }
@@ -54,184 +54,227 @@ pub(super) async fn links(
     })
 }
 
-/// The contracts that are open, by which data can be had.
-async fn open_contracts(visit: &Visit) -> Result<Vec<Record<Contract>>, Fault> {
+pub(super) async fn open_contracts(visit: &Visit) -> Result<Vec<Record<Contract>>, Fault> {
     visit
         .all::<Record<Contract>>("contracts", |contract| contract.value.standing == Standing::Open)
         .await
 }
 
-/// Whether a contract is about a dataset.
-fn is_about(contract: &Record<Contract>, dataset: &str) -> bool {
-    dataset.parse().is_ok_and(|id: DatasetId| contract.value.terms.datasets.contains(&id))
-}
-
 async fn datasets(visit: Visit) -> Result<Response, Fault> {
-    let mut query = vec![("limit", "100")];
-    for name in ["organisation", "cursor"] {
-        query.extend(visit.parameter(name).map(|value| (name, value)));
-    }
-    let path: Vec<String> =
-        query.iter().map(|(name, value)| format!("{name}={}", part(value))).collect();
-    let list = visit.get::<List<Record<Dataset>>>(format!("datasets?{}", path.join("&"))).await?;
-    let contracts = open_contracts(&visit).await?;
-    let names = Names::ask(&visit).await?;
-    let described = catalogue::search(&visit, "").await?;
-    let look = &*visit;
-    let purposes = |dataset: &str| -> Vec<&str> {
-        let about = contracts.iter().filter(|contract| is_about(contract, dataset));
-        let mut purposes: Vec<&str> = about
-            .flat_map(|contract| contract.value.terms.purposes.iter())
-            .map(|purpose| purpose.name())
-            .collect();
-        purposes.sort_unstable();
-        purposes.dedup();
-        purposes
+    const PAGE: usize = 50;
+    let given = |name: &'static str| Some((name, visit.parameter(name)?));
+    let filters = Vec::from_iter(["q", "organisation", "year"].into_iter().filter_map(given));
+    let described = catalogue::filter(&visit, &filters).await?;
+    let is_member = described.is_some();
+    let mut entries = match described {
+        Some(entries) => entries,
+        None => undescribed(&visit).await?,
     };
-    let columns = [
-        (look.say("Dataset", "数据集"), false),
-        (look.say("Hospital", "医院"), false),
-        (look.say("Records", "记录数"), true),
-        (look.say("Sensitivity", "敏感等级"), true),
-        (look.say("May be used for", "可用于"), false),
-        (look.say("Changed", "更新时间"), false),
-    ];
-    let rows = list.items.iter().map(|item| {
-        let (id, value) = (item.id.clone(), &item.value);
-        let entry = described.iter().find(|entry| id.parse().ok() == Some(entry.dataset));
-        vec![
-            html! {
-                a href={ "/datasets/" (part(&id)) } { bdi { (value.label) } }
-                @if let Some(title) = entry.and_then(|entry| catalogue::title(look, entry)) {
-                    br; bdi { (title) }
-                }
-            },
-            names.link(item.organisation()),
-            html! { (parts::number(value.fingerprint.count)) },
-            html! { (value.fingerprint.level) },
-            html! {
-                @let purposes = purposes(&item.id);
-                @if purposes.is_empty() {
-                    small { (look.say("no open contract", "暂无开放的合同")) }
-                }
-                @for (at, purpose) in purposes.iter().enumerate() {
-                    @if at > 0 { ", " } (words::purpose(look, purpose))
-                }
-            },
-            parts::day(item.time_ms),
-        ]
-    });
-    let title = look.say("Data", "数据");
+    let (contracts, names) = (open_contracts(&visit).await?, Names::ask(&visit).await?);
+    let covering = |id: DatasetId| {
+        Vec::from_iter(contracts.iter().filter(|it| it.value.terms.datasets.contains(&id)))
+    };
+    entries.sort_by_cached_key(|it| (covering(it.dataset).is_empty(), it.organisation, it.label));
+    let start: usize = visit.parameter("start").and_then(|it| it.parse().ok()).unwrap_or(0);
+    let (look, title) = (&*visit, visit.say("Datasets", "数据集"));
     Ok(visit.page(title).body(html! {
         h1 { (title) }
-        p .lead {
-            (look.say(
-                "The data stay with their hospitals. Here is what exists, and what it may be used \
-                 for.",
-                "数据留在各医院。此处列出现有数据及其允许的用途。"
-            ))
-        }
-        p .links { a href="/sources" { (look.say("Sources of this node", "本节点的数据源")) } }
-        (parts::table(look, title, &columns, rows))
-        (parts::next(
-            look, &list,
-            &query.iter().copied().filter(|(name, _)| *name == "organisation").collect::<Vec<_>>()
-        ))
-        details .panel {
-            summary { (look.say("Publish data of your hospital", "登记本院的数据")) }
-            p { (look.say(
-                "No node's pages see patients' data. Start this program on the machine that has \
-                 the files. It shows what is in them, tries plans on them, and publishes them as a \
-                 dataset:",
-                "节点页面不接触患者数据。请在存放文件的机器上启动以下程序，它可以查看文件内容、\
-                 试算方案，并将其登记为数据集："
+        (search_form(&visit, &names))
+        @if !is_member { (sign_in_note(look)) }
+        p .note role="status" { (look.say("Datasets found: ", "检索结果：")) (entries.len()) }
+        @if entries.is_empty() && !filters.is_empty() {
+            p .empty { (look.say(
+                "Try fewer words, or remove a filter.", "请减少关键词或筛选条件；多个词用空格分隔。"
             )) }
-            pre .said { "medveil desk --open" }
+        }
+        @for entry in entries.iter().skip(start).take(PAGE) {
+            (result(look, &names, entry, &covering(entry.dataset)))
+        }
+        @if entries.len().saturating_sub(start) > PAGE {
+            p .pages { a rel="next" href={
+                "?" @for (name, value) in &filters { (name) "=" (part(value)) "&" }
+                "start=" (start + PAGE)
+            } { (look.say("Next page", "下一页")) } }
+        }
+        @if visit.viewer.has("steward") {
+            p .note {
+                (look.say("To publish a dataset, open the desk: ", "如需登记数据集，请打开工作台："))
+                code { "medveil desk --open" }
+            }
         }
     }))
+}
+
+/// The matching datasets as the public sees them, without descriptions.
+async fn undescribed(visit: &Visit) -> Result<Vec<CatalogueEntry>, Fault> {
+    let (owner, words) = (visit.parameter("organisation"), visit.parameter("q").unwrap_or(""));
+    let is_wanted =
+        |it: &Record<Dataset>| owner.is_none_or(|owner| owner == it.value.organisation.as_str());
+    let entry = |Record { id, value, .. }: Record<Dataset>| {
+        let entry = build!(CatalogueEntry {
+            dataset: id.parse().ok()?,
+            organisation: value.organisation,
+            label: value.label,
+            records: value.fingerprint.count,
+            description: None,
+            unavailable: false
+        });
+        entry.search(words, None)
+    };
+    Ok(visit.all("datasets", is_wanted).await?.into_iter().filter_map(entry).collect())
+}
+
+fn sign_in_note(look: &Look) -> Markup {
+    html! {
+        p .notice { (look.say(
+            "Sign in as a member to see descriptions and variables.",
+            "成员机构登录后可查看数据集说明和变量。"
+        )) }
+    }
+}
+
+fn search_form(visit: &Visit, names: &Names) -> Markup {
+    html! {
+        form .filters {
+            label {
+                (visit.say("Disease, test or variable", "疾病、检验项目或变量"))
+                input type="search" name="q" maxlength="200" value=[visit.parameter("q")];
+            }
+            label {
+                (visit.say("Owner", "提供方"))
+                select name="organisation" {
+                    option value="" { (visit.say("All", "全部")) }
+                    @for (id, name) in names.all() {
+                        option value=(id) selected[visit.parameter("organisation") == Some(id)] {
+                            (name)
+                        }
+                    }
+                }
+            }
+            label {
+                (visit.say("Year covered", "覆盖年份"))
+                input type="number" name="year" min="1800" max="2199"
+                    value=[visit.parameter("year")];
+            }
+            button { (visit.say("Find datasets", "查找数据集")) }
+        }
+    }
+}
+
+fn result(
+    look: &Look,
+    names: &Names,
+    entry: &CatalogueEntry,
+    contracts: &[&Record<Contract>],
+) -> Markup {
+    let (described, comma) = (entry.description.as_ref(), look.say(", ", "、"));
+    let purposes = contracts.iter().flat_map(|contract| contract.value.terms.purposes.iter());
+    let purposes = BTreeSet::from_iter(purposes.map(|it| words::purpose(look, it.name())));
+    let title = described.map_or(entry.label.as_str(), |it| it.title_in(look.language));
+    html! {
+        section .panel.found {
+            h2 { a href={ "/datasets/" (entry.dataset) } { bdi { (title) } } }
+            p .note {
+                (names.link(entry.organisation)) " · " (parts::number(entry.records)) " "
+                (parts::noun(look, entry.records, "record", "records", "条记录"))
+                @if let Some(period) = described.and_then(|it| it.period) { " · " (period) }
+                @if entry.unavailable { " · " (parts::text(catalogue::title(look, entry))) }
+            }
+            @if let Some(described) = described {
+                @let text = described.text_in(look.language);
+                p .name { bdi { (format!("{text:.240}")) @if text.chars().count() > 240 { "…" } } }
+                @if !described.variables.is_empty() {
+                    p .name {
+                        (look.say("Matching variables:", "匹配的变量："))
+                        @for variable in &described.variables { " " code { (variable.name) } }
+                    }
+                }
+            }
+            p .note {
+                @if purposes.is_empty() { (look.say("Not open for applications", "暂未开放申请")) }
+                @else {
+                    (look.say("Available for: ", "可用于：")) (Vec::from_iter(purposes).join(comma))
+                }
+            }
+        }
+    }
 }
 
 async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Dataset>>(format!("datasets/{}", part(&id))).await?;
-    let contracts = open_contracts(&visit).await?;
-    let names = Names::ask(&visit).await?;
-    let entry = visit.allowed(format!("catalogue/{}", part(&id))).await?;
-    let value = &found.value;
-    let label = value.label.to_string();
-    let picture = provenance::picture(&visit, &names, &id, &label).await?;
-    let events = visit
-        .allowed::<List<Event>>(format!("events?limit=15&about=dataset/{}", part(&id)))
-        .await?;
-    let look = &*visit;
-    let print = &value.fingerprint;
-    let open: Vec<&Record<Contract>> =
-        contracts.iter().filter(|contract| is_about(contract, &found.id)).collect();
-    Ok(visit.page(label.clone()).script("live.js").body(html! {
-        p .kicker { (names.link(value.organisation)) }
-        h1 { bdi { (label) } }
-        @if let Some(entry) = &entry { (catalogue::section(look, entry)) }
+    let id: DatasetId = id.parse().map_err(|_| unreadable(&visit))?;
+    let (mut contracts, names) = (open_contracts(&visit).await?, Names::ask(&visit).await?);
+    contracts.retain(|contract| contract.value.terms.datasets.contains(&id));
+    let entry = visit.allowed::<CatalogueEntry>(format!("catalogue/{id}")).await?;
+    let described = entry.as_ref().and_then(|entry| entry.description.as_ref());
+    let (look, value, print) = (&*visit, &found.value, &found.value.fingerprint);
+    let title = described.map_or(value.label.as_str(), |it| it.title_in(look.language));
+    let picture = provenance::picture(&visit, &names, &found.id, title).await?;
+    let oversight = freezes::actions(&visit, ObjectRef::dataset(id)).await?;
+    let citation = Citation {
+        authors: vec![names.of(value.organisation.as_str())],
+        title: title.to_owned(),
+        version: Some(found.version),
+        time_ms: found.time_ms,
+        object: format!("dataset/{id}"),
+    };
+    let citation = citation.section(&visit).await?;
+    let period = described.and_then(|it| it.period).map_or("–".to_owned(), |it| it.to_string());
+    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    Ok(visit.page(title).script("research.js").body(html! {
+        p .kicker { (names.link(value.organisation)) " · " bdi { (value.label) } }
+        h1 { bdi { (title) } }
+        @match (&entry, described) {
+            (_, Some(it)) => p .lead.authored { bdi { (it.text_in(look.language)) } },
+            (Some(entry), None) => p .note { (parts::text(catalogue::title(look, entry))) },
+            (None, _) => (sign_in_note(look)),
+        }
+        (oversight)
         (parts::figures([
             (
                 look.say("Records", "记录数"), parts::number(print.count),
-                html! { (look.say("version", "版本")) " " (parts::number(found.version)) }
+                html! { (look.say("updated ", "更新于 ")) (parts::day(found.time_ms)) }
             ),
+            (look.say("Period", "时间范围"), period, html! {}),
             (
                 look.say("Sensitivity", "敏感等级"), print.level.to_string(),
-                html! { (look.say("of 5", "共 5 级")) }
-            ),
-            (
-                look.say("Open contracts", "开放的合同"), open.len().to_string(),
-                html! { (look.say("by which it can be had", "可据此申请")) }
+                html! { (look.say("on a scale of 1 to 5", "最高为 5 级")) }
             ),
         ]))
-        h2 { (look.say("Who may ask for it", "谁可申请")) }
-        @if open.is_empty() {
-            p .empty {
-                (look.say(
-                    "No contract about it is open at the moment.",
-                    "目前没有涉及此数据集的开放合同。"
-                ))
-            }
-        }
-        @for contract in open { (offer(look, &names, contract)) }
-        h2 { (look.say("Where the data have gone", "数据去向")) }
+        h2 { (look.say("Access", "获取方式")) }
+        (offers(look, &names, &contracts))
+        @if let Some(it) = described { (catalogue::variables(look, &it.variables)) }
+        h2 { (look.say("Data flow", "数据去向")) }
         (picture)
-        @if let Some(events) = events {
-            h2 { (look.say("Trail", "审计轨迹")) }
-            (entries(look, &events.items, None))
-            p {
-                a href={ "/trail?about=dataset/" (part(&id)) } {
-                    (look.say("All of it", "全部记录"))
-                }
-            }
+        (citation)
+        details {
+            summary { (look.say("Fingerprint", "数据指纹")) }
+            (parts::facts([
+                fact("Merkle root", "默克尔根", html! { code { (print.root) } }),
+                fact("Schema digest", "表结构摘要", parts::id(&print.schema.to_string())),
+            ]))
         }
-        h2 { (look.say("Fingerprint", "指纹")) }
-        (parts::facts([
-            (
-                look.say("Merkle root", "默克尔根").to_owned(),
-                html! { code { (print.root) } }
-            ),
-            (
-                look.say("Digest of the columns", "列结构摘要").to_owned(),
-                parts::id(&print.schema.to_string())
-            ),
-            (look.say("Registered", "登记时间").to_owned(), parts::time(found.time_ms)),
-        ]))
-        (evidence(look, &format!("/api/v1/datasets/{}", part(&id))))
+        (evidence(look, &format!("/api/v1/datasets/{id}")))
     }))
 }
 
-/// A contract by which a dataset can be had.
-fn offer(look: &Look, names: &Names, contract: &Record<Contract>) -> Markup {
-    let (value, terms) = (&contract.value, &contract.value.terms);
+/// Open contracts, each with the link to its form.
+pub(super) fn offers(look: &Look, names: &Names, contracts: &[Record<Contract>]) -> Markup {
     html! {
-        div .panel {
-            h3 {
-                a href={ "/contracts/" (part(&contract.id)) } {
-                    bdi { (value.label) }
+        @if contracts.is_empty() {
+            p .empty { (look.say("No contract is open for applications.", "暂无开放申请的合同。")) }
+        }
+        @for Record { id, value, .. } in contracts {
+            section .panel {
+                h3 { (parts::link("contract", id)) }
+                p { (super::contracts::purpose_and_recipients(look, names, &value.terms)) }
+                a .button href={ "/contracts/" (part(id)) "/apply" } {
+                    @match AnswerPlan::parse(value.terms.plan) {
+                        Some(_) => (look.say("New query", "新建统计查询")),
+                        None => (look.say("Apply for data", "申请数据")),
+                    }
                 }
             }
-            p { (super::contracts::purpose_and_recipients(look, names, terms)) }
         }
     }
 }

@@ -33,6 +33,12 @@ fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
     // Decisions of data owners and committees.
 
     // Research.
+    add(
+        &["researcher", "steward"],
+        "My applications",
+        "我的申请",
+        Box::pin(super::progress::todos(visit)),
+    );
 
     // Compliance.
     add(&["regulator"], "Cross-border filings", "出境材料", Box::pin(super::exports::todos(visit)));

@@ -1,16 +1,27 @@
-//! Jobs: questions that hospitals answer without handing out records.
+//! Statistical queries, which hospitals answer without releasing records.
 
-use axum::{Router, extract::Path, response::Response, routing::get};
+use axum::{
+    Router,
+    extract::Path,
+    http::{HeaderValue, header},
+    response::Response,
+    routing::get,
+};
 use maud::{Markup, html};
-use medveil_ledger::answer_rules::AnswerPlan;
-use medveil_ledger::state::{
-    contract::Contract,
-    job::{Job, JobEnd, JobQuestion},
-    request::Request,
+use medveil_genomics::AssociationQuestion;
+use medveil_jobs::Query;
+use medveil_ledger::{
+    answer_rules::AnswerPlan,
+    state::{
+        contract::Contract,
+        job::{Job, JobEnd, JobQuestion},
+        request::{Request, RequestStatus},
+    },
 };
 use medveil_protocol::{List, Record};
+use serde::{Deserialize, de::IgnoredAny};
 
-use super::ledger::evidence;
+use super::{citation::Citation, datasets, ledger::evidence, progress};
 use crate::{
     Console,
     names::Names,
@@ -23,136 +34,216 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/jobs", get(list)).route("/jobs/{id}", get(job))
 }
 
-/// How far a job has come.
-fn state(look: &Look, job: &Job) -> Markup {
-    match &job.end {
-        Some(JobEnd::Answered(_)) => parts::mark(Tone::Good, look.say("answered", "已回答")),
-        Some(JobEnd::Failed(fault)) => html! {
-            (parts::mark(Tone::Bad, look.say("no answer", "无结果"))) " "
-            span .reason { (words::job_fault(look, fault.name())) }
-        },
-        None if job.is_held() => parts::mark(Tone::Waiting, look.say("under review", "待医院审核")),
-        None if job.round == 0 => parts::mark(Tone::Waiting, look.say("not begun", "尚未开始")),
-        None => parts::mark(Tone::Waiting, look.say("being computed", "计算中")),
+/// A query in a sentence, with its full definition folded away.
+pub(crate) fn in_words(look: &Look, question: &str) -> Markup {
+    let words = if AssociationQuestion::is_meant(question) {
+        AssociationQuestion::parse(question).ok().map(|question| question.in_words())
+    } else {
+        Query::parse(question).ok().map(|query| query.in_words())
+    };
+    html! {
+        @if let Some(words) = &words {
+            p .sentence.authored { bdi { (look.say(&words.en, &words.zh)) } }
+        }
+        details open[words.is_none()] {
+            summary { (look.say("Full definition", "完整定义")) }
+            pre .said { (question) }
+        }
+    }
+}
+
+pub(super) fn state(look: &Look, job: &Job, request: &RequestStatus) -> Markup {
+    let (tone, en, zh) = match (&job.end, request) {
+        (Some(JobEnd::Answered(_)), _) => (Tone::Good, "answered", "已出结果"),
+        (_, RequestStatus::Refused { .. } | RequestStatus::Cancelled { .. })
+        | (None, RequestStatus::Pending | RequestStatus::Ended { .. }) => {
+            return progress::decision(look, request);
+        }
+        (Some(JobEnd::Failed(_)), _) => (Tone::Bad, "no answer", "无结果"),
+        _ if job.is_held() => (Tone::Waiting, "under review", "待医院审核"),
+        _ => (Tone::Waiting, "running", "计算中"),
+    };
+    parts::mark(tone, look.say(en, zh))
+}
+
+/// A job's request and question.
+struct Submission {
+    request: Request,
+    question: Option<String>,
+    title: String,
+}
+
+impl Submission {
+    async fn find(visit: &Visit, id: &str) -> Result<Self, Fault> {
+        #[derive(Deserialize)]
+        struct Titled {
+            title: String,
+        }
+        let request = visit.get::<Record<Request>>(format!("requests/{id}")).await?.value;
+        let question = visit.allowed::<Record<JobQuestion>>(format!("jobs/{id}/question")).await?;
+        let question = question.map(|question| question.value.text);
+        let titled = question.as_ref().and_then(|text| serde_json::from_str::<Titled>(text).ok());
+        let title = titled.as_ref().map_or(visit.say("Query", "统计查询"), |it| &it.title);
+        Ok(Self { request, question, title: title.chars().take(200).collect() })
     }
 }
 
 async fn list(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit
-        .get::<List<Record<Job>>>(format!("jobs?limit=50{}", cursor.unwrap_or_default()))
-        .await?;
-    let names = Names::ask(&visit).await?;
-    let look = &*visit;
+    let path = format!("jobs?limit=25{}", cursor.unwrap_or_default());
+    let list = visit.get::<List<Record<Job>>>(path).await?;
+    let (look, names) = (&*visit, Names::ask(&visit).await?);
+    let mut contracts = datasets::open_contracts(&visit).await?;
+    contracts.retain(|contract| AnswerPlan::parse(contract.value.terms.plan).is_some());
     let columns = [
-        (look.say("Asked", "提问时间"), false),
-        (look.say("By", "提问机构"), false),
-        (look.say("Hospitals", "医院数"), true),
-        (look.say("State", "状态"), false),
+        (look.say("Query", "查询"), false),
+        (look.say("Applicant", "申请机构"), false),
+        (look.say("Submitted", "提交时间"), false),
+        (look.say("Status", "状态"), false),
     ];
-    let rows = list.items.iter().map(|item| {
-        let id = item.id.clone();
-        vec![
-            html! {
-                a href={ "/jobs/" (part(&id)) } { (parts::created(item)) }
-            },
-            names.link(item.organisation()),
-            html! { (item.value.hospitals.len()) },
-            html! { span { (state(look, &item.value)) } },
-        ]
-    });
-    let title = look.say("Questions", "联合计算");
+    let mut rows = Vec::new();
+    for item in &list.items {
+        let Submission { request, title, .. } = Submission::find(&visit, &item.id).await?;
+        rows.push(vec![
+            html! { a href={ "/jobs/" (item.id) } { bdi .name { (title) } } },
+            names.link(request.organisation),
+            parts::created(item),
+            state(look, &item.value, &request.status),
+        ]);
+    }
+    let (title, recent) = (look.say("Queries", "统计查询"), look.say("Recent queries", "查询记录"));
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "The question goes to the hospitals, and their records stay there. Only the one who \
-             asked can open the answer.",
-            "问题发往各医院，记录不出院。只有提问方能够打开结果。"
+            "Hospitals run your analysis and return checked statistics. No record leaves them.",
+            "由医院在本地完成分析，返回经披露控制的统计结果，原始记录不出院。"
         )) }
-        (parts::table(look, title, &columns, rows))
+        h2 { (look.say("Contracts for queries", "支持查询的合同")) }
+        (datasets::offers(look, &names, &contracts))
+        h2 { (recent) }
+        (parts::table(look, recent, &columns, rows))
         (parts::next(look, &list, &[]))
     }))
 }
 
 async fn job(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Job>>(format!("jobs/{}", part(&id))).await?;
-    let request = visit.get::<Record<Request>>(format!("requests/{}", part(&id))).await?;
-    let first = visit.get::<Record<Job>>(format!("jobs/{}?version=1", part(&id))).await?;
-    let question =
-        visit.allowed::<Record<JobQuestion>>(format!("jobs/{}/question", part(&id))).await?;
-    let names = Names::ask(&visit).await?;
-    let (look, job, request) = (&*visit, &found.value, &request.value);
-    let path = format!("contracts/{}?at={}", request.ask.contract, first.height);
-    let plan = visit.get::<Record<Contract>>(path).await?.value.terms.plan;
-    let preset = AnswerPlan::parse(plan).map_or(job.rules.preset.name(), AnswerPlan::preset);
-    let circumstances = job.circumstances.iter().map(|circumstance| circumstance.name());
-    let circumstances: Vec<String> =
-        circumstances.map(|it| words::circumstance(look, it)).collect();
-    let title = look.say("Question", "联合计算");
-    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
-    Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(request.organisation)) }
-        h1 { (title) (look.say(": ", "：")) (super::requests::purposes(look, request)) }
-        p { (state(look, job)) }
-        (parts::facts([
-            fact("Request", "申请", parts::link("request", &found.id)),
-            fact(
-                "Rules of disclosure", "披露规则",
-                html! { code { (preset) } }
-            ),
-            fact("Patients behind a figure, at least", "每个数字至少涵盖的患者数", html! {
-                (parts::number(job.fewest))
-                @if !circumstances.is_empty() {
-                    (look.say("; raised because: ", "；提高原因：")) (circumstances.join(", "))
-                }
-            }),
-            fact("Noise", "加噪", html! {
-                (
-                    if request.ask.epsilon == 0 {
-                        look.say("no", "否")
-                    } else {
-                        look.say("yes", "是")
-                    }
-                )
-            }),
-            fact("Round", "轮次", html! { (parts::number(job.round)) }),
-        ]))
-        h2 { (look.say("Hospitals", "参与医院")) }
+    let (look, job, id) = (&*visit, &found.value, &found.id);
+    let Submission { request, question, title } = Submission::find(&visit, id).await?;
+    let (names, rules) = (Names::ask(&visit).await?, rules(&visit, &found, &request).await?);
+    let outcome = match &job.end {
+        Some(JobEnd::Answered(_)) => {
+            let citation = Citation {
+                authors: job.hospitals.keys().map(|id| names.of(id.as_str())).collect(),
+                title: title.clone(),
+                version: None,
+                time_ms: found.time_ms,
+                object: format!("request/{id}"),
+            };
+            let (answer, citation) = (answer(&visit, id).await, citation.section(&visit).await?);
+            html! { (answer) (citation) }
+        }
+        Some(JobEnd::Failed(fault)) => {
+            html! { p .notice { (words::job_fault(look, fault.name())) } }
+        }
+        None if request.status == RequestStatus::Pending => progress::stages(look, 1),
+        None if matches!(request.status, RequestStatus::Granted(_)) => progress::stages(look, 2),
+        None => html! {},
+    };
+    let is_open = matches!(request.status, RequestStatus::Pending | RequestStatus::Granted(_));
+    let mut page = visit.page(&title).script("research.js").body(html! {
+        p .kicker { (look.say("Query", "统计查询")) " · " (names.link(request.organisation)) }
+        h1 { bdi { (title) } }
+        p #progress data-poll=[is_open.then_some("reload")] { (state(look, job, &request.status)) }
+        @if let Some(question) = question { (in_words(look, &question)) }
+        (outcome)
+        h2 { (look.say("Hospitals and rules", "参与医院与规则")) }
         (hospitals(look, &names, job))
-        @if let Some(question) = question {
-            h2 { (look.say("The question as it was written", "问题原文")) }
-            pre .said { (question.value.text) }
-            @if matches!(job.end, Some(JobEnd::Answered(_))) {
-                p {
-                    (look.say(
-                        "The one who asked opens the answer and its report with ",
-                        "提问方可用以下命令打开结果及其报告："
-                    ))
-                    code { "medveil job fetch" } (look.say(".", ""))
+        (rules)
+        (evidence(look, &format!("/api/v1/jobs/{id}")))
+    });
+    if let Ok(policy) = HeaderValue::try_from(format!("{}; frame-src 'self'", crate::POLICY)) {
+        page.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
+    }
+    Ok(page)
+}
+
+/// The report for the applicant, or why it cannot be shown.
+async fn answer(visit: &Visit, id: &str) -> Markup {
+    let opened = visit.get::<IgnoredAny>(format!("jobs/{id}/result")).await;
+    let language = visit.say("en", "zh");
+    let address = |format| format!("/api/v1/jobs/{id}/result?format={format}&lang={language}");
+    let heading = visit.say("Answer", "查询结果");
+    html! {
+        h2 { (heading) }
+        @match opened.err().map(|fault| fault.problem) {
+            None => {
+                p .links {
+                    a download href=(address("csv")) { (visit.say("Download CSV", "下载 CSV")) }
+                    a download href=(address("zip")) {
+                        (visit.say("Download all files", "下载全部文件"))
+                    }
+                }
+                iframe .answer title=(heading) src=(address("html")) {}
+            }
+            Some(problem) if problem.code.starts_with("access.") => p .note { (visit.say(
+                "Only the applicant can open the answer, after signing in.",
+                "查询结果仅限申请人登录后查看。"
+            )) },
+            Some(problem) => {
+                p .notice { (visit.text(&problem.title)) }
+                @if problem.code == "download.other_key" {
+                    pre .said { "medveil job fetch " (id) " --out answer" }
                 }
             }
         }
-        (evidence(look, &format!("/api/v1/jobs/{}", part(&id))))
-    }))
+    }
 }
 
-/// The hospitals that take part, and those that have left.
+async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<Markup, Fault> {
+    let (look, job) = (&**visit, &found.value);
+    let first = visit.get::<Record<Job>>(format!("jobs/{}?version=1", found.id)).await?;
+    let path = format!("contracts/{}?at={}", request.ask.contract, first.height);
+    let plan = visit.get::<Record<Contract>>(path).await?.value.terms.plan;
+    let preset = AnswerPlan::parse(plan).map_or(job.rules.preset.name(), AnswerPlan::preset);
+    let method = match preset {
+        _ if request.ask.epsilon > 0 => look.say("Differential privacy", "差分隐私"),
+        AnswerPlan::CELL_KEY => look.say("Repeatable noise", "固定扰动"),
+        _ => look.say("Small cells are hidden", "隐藏小样本单元格"),
+    };
+    let raised = job.circumstances.iter().map(|it| words::circumstance(look, it.name()));
+    let raised = Vec::from_iter(raised).join(look.say(", ", "、"));
+    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    Ok(parts::facts([
+        fact("Application", "申请", parts::link("request", &found.id)),
+        fact("Disclosure control", "披露控制", html! { (method) " (" code { (preset) } ")" }),
+        fact(
+            "Minimum patients per figure",
+            "每项统计量的最少患者数",
+            html! {
+                (parts::number(job.fewest))
+                @if !raised.is_empty() { (look.say("; raised for: ", "；提高原因：")) (raised) }
+            },
+        ),
+    ]))
+}
+
 fn hospitals(look: &Look, names: &Names, job: &Job) -> Markup {
     let staying = job.hospitals.keys().map(|hospital| {
         let state = if job.joined.contains_key(hospital) {
-            parts::mark(Tone::Good, look.say("takes part", "已参与"))
+            parts::mark(Tone::Good, look.say("joined", "已参与"))
         } else {
-            parts::mark(Tone::Waiting, look.say("has not joined", "尚未加入"))
+            parts::mark(Tone::Waiting, look.say("not joined", "尚未加入"))
         };
         vec![names.link(*hospital), state]
     });
     let dropped = job.dropped.iter().map(|(hospital, fault)| {
-        let state = html! { span {
-            (parts::mark(Tone::Bad, look.say("dropped", "已退出"))) " "
+        let state = html! {
+            (parts::mark(Tone::Bad, look.say("dropped out", "已退出")))
             span .reason { (words::job_fault(look, fault.name())) }
-        } };
+        };
         vec![names.link(*hospital), state]
     });
-    let columns = [(look.say("Hospital", "医院"), false), (look.say("State", "状态"), false)];
+    let columns = [(look.say("Hospital", "医院"), false), (look.say("Status", "状态"), false)];
     parts::table(look, look.say("Hospitals", "参与医院"), &columns, staying.chain(dropped))
 }

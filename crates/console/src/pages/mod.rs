@@ -1,17 +1,19 @@
 //! The pages, one file for each subject.
 
 mod alerts;
-mod application;
+pub(crate) mod application;
 mod ballot;
 mod catalogue;
 mod challenges;
 mod changes;
+mod citation;
 mod contracts;
 mod custody;
 mod datasets;
 mod design;
 mod details;
 mod dossier;
+mod downloads;
 mod electorate;
 mod evidence;
 mod exports;
@@ -22,6 +24,7 @@ mod jobs;
 mod ledger;
 mod members;
 mod patients;
+mod progress;
 mod proposals;
 mod provenance;
 mod publication;
@@ -40,6 +43,7 @@ pub(crate) mod wallet;
 use axum::{Router, response::Response};
 use medveil_ledger::Text;
 
+use self::application::cohort;
 use crate::{Console, node::Problem, page, visit::Visit};
 
 pub(crate) fn routes() -> Router<Console> {
@@ -52,6 +56,7 @@ pub(crate) fn routes() -> Router<Console> {
         custody::routes(),
         datasets::routes(),
         design::routes(),
+        downloads::routes(),
         evidence::routes(),
         exports::routes(),
         freezes::routes(),

@@ -1,21 +1,27 @@
-//! Releases, their use, and what became of them.
+//! Releases, and the accesses to them.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    DatasetId,
+    ObjectRef,
     state::{
-        access::Access, dataset::Dataset, destruction::Destruction, release::Release,
+        access::Access,
+        destruction::Destruction,
+        release::{Figures, Release},
         request::Request,
     },
 };
 use medveil_protocol::{Event, List, Record};
 
-use super::{incidents, ledger::evidence, requests::purposes, trail::entries};
+use super::{
+    citation::Citation, downloads, freezes, ledger::evidence, requests::purposes, trail::entries,
+};
 use crate::{
     Console,
     names::Names,
     parts::{self, Tone},
+    signing::unreadable,
+    titles,
     visit::{Fault, Look, Visit, part},
 };
 
@@ -26,238 +32,199 @@ pub(super) fn routes() -> Router<Console> {
         .route("/accesses/{id}", get(access))
 }
 
-/// Whether a release may be used.
-fn state(look: &Look, value: &Release, destruction: Option<&Record<Destruction>>) -> Markup {
-    if value.failed.is_some() {
-        return parts::mark(Tone::Bad, look.say("failed a check", "未通过质询"));
+/// The records that decide whether a release can be used, as far as the visitor may read them.
+struct Context {
+    request: Option<Request>,
+    destruction: Option<Destruction>,
+    has_failed: bool,
+    has_ended: bool,
+}
+
+impl Context {
+    async fn of(visit: &Visit, release: &Record<Release>, now_ms: u64) -> Result<Self, Fault> {
+        let (request, destruction) = futures::try_join!(
+            visit.allowed::<Record<Request>>(format!("requests/{}", release.value.request)),
+            visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", release.id)),
+        )?;
+        Ok(Self {
+            has_failed: release.value.failed.is_some(),
+            has_ended: request.as_ref().is_some_and(|request| !request.value.is_open(now_ms)),
+            request: request.map(|found| found.value),
+            destruction: destruction.map(|found| found.value),
+        })
     }
-    match destruction {
-        Some(_) => parts::mark(Tone::Waiting, look.say("destroyed", "已销毁")),
-        None => parts::mark(Tone::Good, look.say("in use", "可使用")),
+
+    fn is_usable(&self) -> bool {
+        !self.has_failed && !self.has_ended && self.destruction.is_none()
+    }
+
+    fn state(&self, look: &Look) -> Markup {
+        let (tone, en, zh) = match self.destruction {
+            _ if self.has_failed => (Tone::Bad, "failed an audit", "未通过审计"),
+            Some(_) => (Tone::Waiting, "destruction ordered", "已责令销毁"),
+            None if self.has_ended => (Tone::Plain, "access ended", "使用已终止"),
+            None => (Tone::Good, "delivered", "已交付"),
+        };
+        parts::mark(tone, look.say(en, zh))
+    }
+
+    fn recipient(&self, look: &Look, names: &Names) -> Markup {
+        html! {
+            (names.link(self.request.as_ref().map(|request| request.organisation)))
+            @if let Some(request) = &self.request { div .note { (purposes(look, request)) } }
+        }
     }
 }
 
-/// A share in millionths, as a percentage.
 fn percent(ppm: u32) -> String {
     format!("{:.1} %", f64::from(ppm) / 10_000.0)
 }
 
-/// The request that a release answers, and its dataset, as far as the visitor may see them.
-struct Origin {
-    request: Option<Record<Request>>,
-    dataset: Option<Record<Dataset>>,
-}
-
-impl Origin {
-    async fn of(visit: &Visit, release: &Release) -> Result<Self, Fault> {
-        let (request, dataset) = futures::try_join!(
-            visit.allowed::<Record<Request>>(format!("requests/{}", release.request)),
-            visit.allowed::<Record<Dataset>>(format!("datasets/{}", release.dataset)),
-        )?;
-        Ok(Self { request, dataset })
-    }
-
-    /// A link to the organisation that received the data.
-    fn recipient(&self, names: &Names) -> Markup {
-        names.link(self.request.as_ref().map(|request| request.value.organisation))
-    }
-
-    fn purposes(&self, look: &Look) -> String {
-        self.request.as_ref().map_or("–".to_owned(), |it| purposes(look, &it.value))
-    }
-
-    /// A link to the dataset, with its name if that is known.
-    fn dataset(&self, id: &DatasetId) -> Markup {
-        html! {
-            @match &self.dataset {
-                Some(found) => a href={ "/datasets/" (id) } {
-                    bdi { (found.value.label) }
-                },
-                None => (parts::link("dataset", id)),
-            }
-        }
-    }
-}
-
 async fn releases(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").map(|cursor| format!("&cursor={}", part(cursor)));
-    let list = visit
-        .get::<List<Record<Release>>>(format!("releases?limit=50{}", cursor.unwrap_or_default()))
-        .await?;
-    let order = |item: &Record<Release>| {
-        visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", part(&item.id)))
-    };
-    let orders = futures::future::try_join_all(list.items.iter().map(order));
-    let origins = list.items.iter().map(|item| Origin::of(&visit, &item.value));
-    let origins = futures::future::try_join_all(origins);
-    let (orders, origins, names) = futures::try_join!(orders, origins, Names::ask(&visit))?;
+    let path = format!("releases?limit=50{}", cursor.unwrap_or_default());
+    let list = visit.get::<List<Record<Release>>>(path).await?;
+    let now_ms = visit.tip().await?.1.time_ms;
+    let contexts = list.items.iter().map(|item| Context::of(&visit, item, now_ms));
+    let contexts = futures::future::try_join_all(contexts);
+    let (contexts, names) = futures::try_join!(contexts, Names::ask(&visit))?;
     let look = &*visit;
     let columns = [
-        (look.say("Posted", "登记时间"), false),
-        (look.say("Data", "数据"), false),
-        (look.say("For", "接收方"), false),
-        (look.say("Patients", "患者"), true),
-        (look.say("Records", "记录"), true),
+        (look.say("Release", "发布包"), false),
+        (look.say("Recipient", "接收方"), false),
+        (look.say("Patients", "患者数"), true),
+        (look.say("Records", "记录数"), true),
         (look.say("Highest risk", "最高风险"), true),
-        (look.say("State", "状态"), false),
-        (look.say("Release", "发布"), false),
+        (look.say("Date", "交付日期"), false),
+        (look.say("Status", "状态"), false),
     ];
-    let items = list.items.iter().zip(&orders).zip(&origins);
-    let rows = items.map(|((item, order), origin)| {
-        let (value, figures) = (&item.value, &item.value.figures);
+    let rows = list.items.iter().zip(&contexts).map(|(item, context)| {
+        let figures = &item.value.figures;
         vec![
-            parts::time(item.time_ms),
-            html! {
-                (origin.dataset(&value.dataset)) " " small {
-                    (names.link(value.organisation))
-                }
-            },
-            html! { (origin.recipient(&names)) " " small { (origin.purposes(look)) } },
+            parts::link("release", &item.id),
+            context.recipient(look, &names),
             html! { (parts::number(figures.patients)) },
             html! { (parts::number(figures.records)) },
             html! { (percent(figures.risk_ppm)) },
-            state(look, value, order.as_ref()),
-            parts::link("release", &item.id),
+            parts::day(item.time_ms),
+            context.state(look),
         ]
     });
-    let title = look.say("Releases", "数据发布");
+    let title = look.say("Releases", "发布包");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
-        p .lead {
-            (look.say(
-                "What hospitals have de-identified and handed over, with the risk that was \
-                 measured.",
-                "医院去标识化后交付的数据及测得的风险。"
-            ))
-        }
+        p .lead { (look.say(
+            "De-identified data that hospitals have delivered for approved applications.",
+            "医院根据获批的申请交付的去标识化数据。"
+        )) }
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &[]))
     }))
 }
 
 async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let (found, order, events, names) = futures::try_join!(
+    let (found, events, names) = futures::try_join!(
         visit.get::<Record<Release>>(format!("releases/{}", part(&id))),
-        visit.allowed::<Record<Destruction>>(format!("destructions/release/{}", part(&id))),
         visit.allowed::<List<Event>>(format!("events?limit=100&about=release/{}", part(&id))),
         Names::ask(&visit),
     )?;
-    let origin = Origin::of(&visit, &found.value).await?;
-    let look = &*visit;
-    let (value, figures) = (&found.value, &found.value.figures);
-    let title = look.say("Release", "数据发布");
-    Ok(visit.page(title).body(html! {
-        p .kicker { (names.link(value.organisation)) }
-        h1 { (title) " " (parts::id(&id)) }
-        p { (state(look, value, order.as_ref())) }
-        (parts::figures([
-            (
-                look.say("Patients", "患者"), parts::number(figures.patients),
-                html! {
-                    (parts::number(figures.records)) " "
-                    (parts::noun(look, figures.records, "record", "records", "条记录"))
-                }
-            ),
-            (
-                look.say("Highest risk", "最高风险"), percent(figures.risk_ppm),
-                html! { (look.say("that somebody is found", "被重新识别的可能")) }
-            ),
-            (
-                look.say("Utility", "效用"), percent(figures.utility_ppm),
-                html! { (look.say("of the information is kept", "的信息得以保留")) }
-            ),
-        ]))
+    let (look, id, value) = (&*visit, &found.id, &found.value);
+    let object = ObjectRef::release(id.parse().map_err(|_| unreadable(&visit))?);
+    let context = Context::of(&visit, &found, visit.tip().await?.1.time_ms).await?;
+    let oversight = freezes::actions(&visit, object).await?;
+    let citation = citation(&visit, &names, &found).await?;
+    let applicant = context.request.as_ref().map(|request| request.requester);
+    let is_applicant = visit.session().await?.is_none_or(|session| session.account == applicant);
+    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let title = look.say("Release", "发布包");
+    Ok(visit.page(title).script("research.js").body(html! {
+        p .kicker { (title) }
+        h1 { (parts::name("release", id)) }
+        p { (context.state(look)) }
+        @if is_applicant && context.is_usable() && value.figures.custody.is_some() {
+            p { (downloads::button(look, id)) }
+        }
+        (oversight)
+        (figures(look, &value.figures))
         (parts::facts([
-            (look.say("Released to", "接收方").to_owned(), origin.recipient(&names)),
-            (look.say("For what", "用途").to_owned(), html! { (origin.purposes(look)) }),
-            (look.say("Dataset", "数据集").to_owned(), origin.dataset(&value.dataset)),
-            (look.say("Request", "申请").to_owned(), parts::link("request", &value.request)),
-            (look.say("Version", "版本").to_owned(), html! { (parts::number(found.version)) }),
-            (look.say("Plan", "方案").to_owned(), parts::id(&figures.plan.to_string())),
-            (
-                look.say("Merkle root", "默克尔根").to_owned(),
-                parts::id(&figures.root.to_string())
-            ),
-            (
-                look.say("In custody", "托管对象").to_owned(),
-                parts::optional_link("custody", figures.custody)
-            ),
+            fact("Owner", "提供方", names.link(value.organisation)),
+            fact("Recipient", "接收方", context.recipient(look, &names)),
+            fact("Dataset", "数据集", parts::link("dataset", &value.dataset)),
+            fact("Application", "申请", parts::link("request", &value.request)),
         ]))
-        p .links {
-            a href={ "/releases/" (part(&id)) "/challenge" } {
-                (look.say("Challenge this release", "对此发布提出质询"))
-            }
-            (incidents::way(look, &format!("release/{id}")))
-        }
-        @if figures.custody.is_some() && order.is_none() {
-            details .panel {
-                summary { (look.say("Open the data", "打开数据")) }
-                (way_to_open(look, std::slice::from_ref(&id)))
-            }
-        }
         @if let Some(challenge) = &value.failed {
-            p {
-                (look.say("The verdict: ", "质询结论："))
-                (parts::link("challenge", challenge))
-            }
+            p { (look.say("Audit result: ", "审计结论：")) (parts::link("challenge", challenge)) }
         }
-        @if let Some(order) = order {
+        @if let Some(order) = &context.destruction {
             h2 { (look.say("Destruction", "销毁")) }
             p {
-                (look.say("Ordered at block ", "下令区块："))
-                (parts::number(order.value.ordered_at)) ". "
-                (look.say("Attested by ", "已证明销毁的成员："))
-                (names.links(order.value.attested.keys()))
+                (look.say("Confirmed by: ", "已确认销毁的成员："))
+                @if order.attested.is_empty() { "–" } @else { (names.links(order.attested.keys())) }
             }
         }
+        (citation)
         @if let Some(events) = events {
-            h2 { (look.say("Who used it", "使用记录")) }
+            h2 { (look.say("History", "使用记录")) }
             (entries(look, &events.items, None))
         }
-        (evidence(look, &format!("/api/v1/releases/{}", part(&id))))
+        @if !visit.viewer.has("patient") {
+            p { a href={ "/releases/" (id) "/challenge" } {
+                (look.say("Challenge this release", "对此发布包发起质询"))
+            } }
+        }
+        details {
+            summary { (look.say("Fingerprint", "数据指纹")) }
+            (parts::facts([
+                fact("Plan", "去标识化方案", parts::id(&value.figures.plan.to_string())),
+                fact("Merkle root", "默克尔根", parts::id(&value.figures.root.to_string())),
+                fact("Custody", "托管对象", parts::optional_link("custody", value.figures.custody)),
+            ]))
+        }
+        (evidence(look, &format!("/api/v1/releases/{id}")))
     }))
 }
 
-/// How a recipient opens releases: on a machine of their own, which alone sees the keys.
-pub(super) fn way_to_open(look: &Look, releases: &[String]) -> Markup {
-    html! {
-        p { (look.say(
-            "The data are decrypted on your own machine, so that no node sees them. Start this \
-             program there, choose \"Open a release\", and give it the address of the release's \
-             page:",
-            "数据在您自己的机器上解密，任何节点都看不到。请在本机启动以下程序，选择“打开发布数据”，\
-             并填入该发布页面的网址："
-        )) }
-        pre .said { "medveil desk --open" }
-        p { (look.say("Or without pages:", "或直接使用命令：")) }
-        pre .said {
-            @for (at, release) in releases.iter().enumerate() {
-                "medveil release fetch " (release) " --out release"
-                @if releases.len() > 1 { "-" (at + 1) }
-                " --account researcher.key\n"
-            }
-        }
-    }
+async fn citation(visit: &Visit, names: &Names, found: &Record<Release>) -> Result<Markup, Fault> {
+    let dataset = titles::of(visit, &format!("dataset/{}", found.value.dataset)).await;
+    let citation = Citation {
+        authors: vec![names.of(found.value.organisation.as_str())],
+        title: dataset + visit.say(": de-identified extract", "（去标识化数据）"),
+        version: Some(found.version),
+        time_ms: found.time_ms,
+        object: format!("release/{}", found.id),
+    };
+    citation.section(visit).await
+}
+
+fn figures(look: &Look, figures: &Figures) -> Markup {
+    let noun = parts::noun(look, figures.records, "record", "records", "条记录");
+    let records = html! { (parts::number(figures.records)) " " (noun) };
+    let risk = html! { (look.say("of re-identifying a patient", "患者被重识别的概率")) };
+    let utility = html! { (look.say("of the information is retained", "信息保留比例")) };
+    parts::figures([
+        (look.say("Patients", "患者数"), parts::number(figures.patients), records),
+        (look.say("Highest risk", "最高风险"), percent(figures.risk_ppm), risk),
+        (look.say("Utility", "数据效用"), percent(figures.utility_ppm), utility),
+    ])
 }
 
 async fn access(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    let (found, names) = futures::try_join!(
-        visit.get::<Record<Access>>(format!("accesses/{}", part(&id))),
-        Names::ask(&visit)
-    )?;
-    let look = &*visit;
-    let value = &found.value;
-    let title = look.say("Use of a release", "数据使用");
+    let found = visit.get::<Record<Access>>(format!("accesses/{}", part(&id))).await?;
+    let object = ObjectRef::access(id.parse().map_err(|_| unreadable(&visit))?);
+    let oversight = freezes::actions(&visit, object).await?;
+    let (look, value) = (&*visit, &found.value);
+    let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
+    let title = look.say("Access to a release", "访问记录");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
+        (oversight)
         (parts::facts([
-            (look.say("By", "使用机构").to_owned(), names.link(value.organisation)),
-            (look.say("Account", "账户").to_owned(), parts::link("account", &value.account)),
-            (look.say("Release", "发布").to_owned(), parts::link("release", &value.release)),
-            (look.say("From", "开始").to_owned(), parts::time(found.time_ms)),
-            (look.say("Until", "截止").to_owned(), parts::time(value.until_ms)),
+            fact("Organisation", "访问机构", parts::link("organisation", &value.organisation)),
+            fact("Account", "账户", parts::link("account", &value.account)),
+            fact("Release", "发布包", parts::link("release", &value.release)),
+            fact("Time", "访问时间", parts::time(found.time_ms)),
+            fact("Valid until", "有效期至", parts::time(value.until_ms)),
         ]))
-        p .links { (incidents::way(look, &format!("access/{id}"))) }
         (evidence(look, &format!("/api/v1/accesses/{}", part(&id))))
     }))
 }

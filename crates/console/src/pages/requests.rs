@@ -3,26 +3,22 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    ReleaseId,
     action::RequestCancel,
     state::{
         contract::Contract,
-        dataset::Dataset,
         job::Job,
         request::{Ask, Request, RequestStatus, Subject},
     },
-    terms::{ReleaseModel, Terms},
 };
 use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
 
-use super::{ballot, dossier, ledger::evidence, releases::way_to_open, trail::entries};
+use super::{ballot, dossier, ledger::evidence, progress, trail::entries};
 use crate::{
     Console,
     actor::{self, Actor},
     fields,
     names::Names,
     parts::{self, Tone},
-    reasons::{Reason, explain},
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
     words,
@@ -134,20 +130,18 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
     let is_patient = visit.session().await?.is_some_and(|session| session.roles == ["patient"]);
-    let released = found.value.released.iter();
-    let released = released.map(|id| visit.get::<Record<Dataset>>(format!("datasets/{id}")));
-    let released = futures::future::try_join_all(released).await?;
     let dossier = dossier::section(&visit, &names, &id).await;
     let is_job = visit.find::<Record<Job>>(format!("jobs/{}", part(&id))).await?.is_some();
     let look = &*visit;
     let (value, ask) = (&found.value, &found.value.ask);
     let title = look.say("Request", "申请");
     let history = events.as_ref().map_or(&[][..], |events| &events.items);
+    let next = progress::panel(&visit, &names, &found, history).await?;
     let submitted = history.iter().find(|event| event.kind == "request.submitted");
     let asked = submitted.map(|event| event.time_ms);
     let classes = ask.classes.iter().map(|class| class.name());
     let classes: Vec<String> = classes.map(|class| words::class(look, class)).collect();
-    Ok(visit.page(title).body(html! {
+    Ok(visit.page(title).script("research.js").body(html! {
         p .kicker { (names.link(value.organisation)) }
         h1 { (title) (look.say(": ", "：")) (purposes(look, value)) }
         p { (status(look, &found)) }
@@ -165,7 +159,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if has_next && !is_patient && actor.as_ref().is_none_or(
             |actor| value.organisation == actor.organisation
         ) {
-            (next(look, &names, &id, value, &contract.value.terms, history, &released))
+            (next)
         }
         (ballot::section(look, &names, &id, value, &contract.value.terms, actor.as_ref()))
         (parts::facts([
@@ -259,127 +253,6 @@ pub(super) fn weighed(look: &Look, ask: &Ask) -> [(String, Markup); 2] {
             },
         ),
     ]
-}
-
-/// The consequences of the decision, and the requester's possible next steps.
-fn next(
-    look: &Look,
-    names: &Names,
-    id: &str,
-    value: &Request,
-    terms: &Terms,
-    events: &[Event],
-    released: &[Record<Dataset>],
-) -> Markup {
-    let cancel = html! {
-        a .button.danger href={ "/requests/" (part(id)) "/cancel" } {
-            (look.say("Take it back", "撤销申请"))
-        }
-    };
-    html! {
-        @match &value.status {
-            RequestStatus::Pending => section .panel {
-                p { strong { (look.say("The committee decides.", "等待委员会审批。")) } " "
-                    (look.say(
-                        "You need not do anything. The answer will be on this page.",
-                        "您无需操作，结果将显示在本页。"
-                    ))
-                }
-                p { (cancel) }
-            },
-            RequestStatus::Granted(_) => section .panel {
-                h2 { (look.say("How to get the data", "如何获取数据")) }
-                p {
-                    (look.say("Each hospital de-identifies its data by the plan of the contract \
-                               and hands over a release. ",
-                              "各医院按合同方案去标识化后交付数据。"))
-                    (terms_of_use(look, terms)) " "
-                    (look.say("The commands that fetch it are here once it is ready, and your key \
-                               opens it.",
-                              "数据就绪后，此处将显示获取命令，并须使用您的密钥打开。"))
-                }
-                (releases(look, names, id, value, released))
-                p { (cancel) }
-            },
-            RequestStatus::Refused { reason, .. }
-            | RequestStatus::Ended { reason, .. } => section .panel {
-                p { (explain(look, names, with_facts(reason, events))) }
-                p { a .button href={
-                    "/contracts/" (value.ask.contract) "/apply"
-                } {
-                    (look.say("Apply again", "重新申请"))
-                } }
-            },
-            _ => {},
-        }
-    }
-}
-
-fn terms_of_use(look: &Look, terms: &Terms) -> Markup {
-    html! {
-        @match terms.release {
-            ReleaseModel::ViewOnly => (
-                look.say("You can see them for a limited time.", "您可在限定时间内查看。")
-            ),
-            ReleaseModel::Enclave => (
-                look.say(
-                    "You get the results of your computation, not the records.",
-                    "您将获得计算结果，而非原始记录。"
-                )
-            ),
-            _ => {},
-        }
-    }
-}
-
-/// The releases of a granted request, and how to open them.
-fn releases(
-    look: &Look,
-    names: &Names,
-    id: &str,
-    value: &Request,
-    released: &[Record<Dataset>],
-) -> Markup {
-    let asked = &value.ask.datasets;
-    let release = |dataset: &Record<Dataset>| {
-        let dataset = dataset.id.parse().ok()?;
-        Some(ReleaseId::derive(id.parse().ok()?, dataset).to_string())
-    };
-    let releases: Vec<String> = released.iter().filter_map(release).collect();
-    html! {
-        @if !releases.is_empty() {
-            ul { @for (release, dataset) in releases.iter().zip(released) {
-                li {
-                    a href={ "/releases/" (release) } {
-                        (look.say("Release of ", "数据发布：")) bdi {
-                            (dataset.value.label)
-                        }
-                    }
-                    " · " bdi {
-                        (names.of(dataset.value.organisation.as_str()))
-                    }
-                }
-            } }
-        }
-        @if !releases.is_empty() { (way_to_open(look, &releases)) }
-        @let rest = asked.len().saturating_sub(releases.len());
-        @if rest > 0 {
-            p .note {
-                (look.say("Releases that are not ready yet: ", "尚未就绪的发布：")) (rest)
-                (look.say(
-                    ". If one waits or fails, the reason appears above. Cancelling before any \
-                     release returns the privacy budget.",
-                    "。如需等待或发布失败，上方会显示原因。尚无发布时撤销申请，可退还隐私预算。"
-                ))
-            }
-        }
-    }
-}
-
-/// Why a request was refused or ended, with the values that its event has.
-fn with_facts<'a>(name: &'a str, events: &[Event]) -> Reason<'a> {
-    let event = events.iter().find(|event| event.facts.text("reason") == Some(name));
-    Reason { name, facts: event.map(|event| event.facts.clone()).unwrap_or_default() }
 }
 
 /// Asks for the signature that takes a request back.

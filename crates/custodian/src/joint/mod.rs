@@ -25,6 +25,7 @@
 //! | `parcel` | the answer as the requester gets it |
 //! | `association`, `genotypes`, `sums` | genomic association: its steps, counts and decryption |
 
+mod answer_files;
 mod association;
 mod case;
 mod folder;

@@ -72,11 +72,15 @@ impl Parcel {
         Digest::of("medveil/job-output/1", &[&self.salt.0, self.answer.as_bytes()])
     }
 
+    pub(super) fn check_digest(&self) -> Digest {
+        Digest::of("medveil/job-check/1", &[&self.salt.0, self.check.as_bytes()])
+    }
+
     fn digests(&self, sealed: &[u8]) -> Answered {
         Answered {
             message: message_digest(sealed),
             output: self.output(),
-            check: Digest::of("medveil/job-check/1", &[&self.salt.0, self.check.as_bytes()]),
+            check: self.check_digest(),
         }
     }
 }

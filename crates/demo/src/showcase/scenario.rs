@@ -39,6 +39,7 @@ struct Step {
 enum Expect {
     Eventually,
     Refusal,
+    Answer,
 }
 
 pub(super) fn run(demo: &Showcase, interrupted: &AtomicBool) -> Result<(), Failure> {
@@ -97,6 +98,12 @@ impl Step {
             match (demo.run(&self.by, &args), self.expect) {
                 (Err(Failure::Refused(_)), Some(Expect::Refusal)) => break Value::Null,
                 (Ok(_), Some(Expect::Refusal)) => return Err(failed("expected a refusal")),
+                (Ok(job), Some(Expect::Answer)) if job["stage"] != "answered" => {
+                    if job["stage"] == "failed" || start.elapsed() > TIMEOUT {
+                        return Err(failed("the query has no answer"));
+                    }
+                    std::thread::sleep(Duration::from_millis(500));
+                }
                 (Ok(output), _) => break output,
                 (Err(_), Some(Expect::Eventually)) if start.elapsed() < TIMEOUT => {
                     std::thread::sleep(Duration::from_millis(500));

@@ -22,13 +22,15 @@ use std::{
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::{
-    Action, CustodyId, Digest, OrganisationId, action::CustodyReportPartial,
-    state::custody::OneTimeKeys as LedgerKeys,
+    Action, CustodyId, Digest, OrganisationId, Versioned,
+    action::CustodyReportPartial,
+    state::custody::{Custody as Registered, OneTimeKeys as LedgerKeys},
 };
 use medveil_vault::{
     Canonical as _, DataKey, Digest as VaultDigest,
     committee::{
-        OneTimeKeys, Partial, RecoverError, RequestSecrets, SealedPartial, WrappedKey, recover,
+        Identity, OneTimeKeys, Partial, RecoverError, RequestSecrets, SealedPartial, WrappedKey,
+        recover,
     },
     envelope::{CHUNK_BYTES, Subject},
     manifest::Manifest,
@@ -118,7 +120,7 @@ pub fn fetch(
     let registered =
         client.registered(fetch.object, Some(fetch.version))?.ok_or(CustodyError::Unknown)?;
     let mut begun = resume_or_begin(fetch)?;
-    let opened = open_key(client, fetch, &registered, &mut begun, ask)?;
+    let (opened, asked) = open_key(client, fetch, &registered, &mut begun, ask)?;
     let start = Instant::now();
     let manifest = client.manifest(&subject)?;
     let manifest = Manifest::check(&manifest, &VaultDigest(registered.value.manifest.0))?;
@@ -142,7 +144,7 @@ pub fn fetch(
     Ok(Fetched {
         request: opened.request,
         length: manifest.length(),
-        asked: opened.asked,
+        asked,
         key_after: opened.after,
         first_bytes: first.saturating_duration_since(start),
         faults: faults.iter().filter_map(fault).collect(),
@@ -171,38 +173,30 @@ fn resume_or_begin(fetch: &Fetch) -> Result<Progress, CustodyError> {
     }
 }
 
-struct OpenedKey {
+pub(super) struct OpenedKey {
     request: Digest,
     roster: Roster,
-    key: DataKey,
-    asked: Duration,
+    pub(super) key: DataKey,
     after: Duration,
     /// The members that gave a bad partial, with the one-time keys that prove it.
-    bad: Vec<(OrganisationId, [u8; 32])>,
+    pub(super) bad: Vec<(OrganisationId, [u8; 32])>,
 }
 
-/// Requests the key and opens it with the first quorum of good partials.
+/// Requests the key and opens it. Also returns the time that the request took.
 fn open_key(
     client: &dyn CustodyClient,
     fetch: &Fetch,
-    registered: &medveil_ledger::Versioned<medveil_ledger::state::custody::Custody>,
+    registered: &Versioned<Registered>,
     begun: &mut Progress,
     ask: &dyn Fn(LedgerKeys) -> Action,
-) -> Result<OpenedKey, CustodyError> {
-    let identity = identity(client.chain(), fetch.object, registered);
-    let wrapped = WrappedKey::decode(registered.value.wrapped_key.as_ref())
-        .map_err(|_| CustodyError::Recover(RecoverError::NotThisKey))?;
-    let roster = client.roster()?.ok_or(CustodyError::NoCommittee)?;
-    let secrets = RequestSecrets::new(OneTimeKeys::from_seed(&begun.seed), identity);
+) -> Result<(OpenedKey, Duration), CustodyError> {
+    let recovery = KeyRecovery::new(client, fetch.object, registered, &begun.seed)?;
     let asking = Instant::now();
     let mut asked = Duration::ZERO;
     let request = match begun.request {
         Some((request, _)) => Digest(request),
         None => {
-            let keys = secrets.public(&roster.committee).0.into_iter();
-            let keys = keys
-                .filter_map(|(member, key)| Some((roster.organisation(&member)?, Digest(key.0))));
-            let request = match client.act(ask(keys.collect())) {
+            let request = match client.act(ask(recovery.public_keys())) {
                 // If a rule refused the request, there is no progress to keep.
                 Err(refused @ CustodyClientError::Refused { .. }) => {
                     progress::erase(&fetch.state)?;
@@ -216,49 +210,91 @@ fn open_key(
             request
         }
     };
-    let start = Instant::now();
-    let members: Vec<OrganisationId> = roster.members.keys().copied().collect();
-    let needed = roster.committee.quorum() as usize;
-    let (mut good, mut bad): (Vec<Partial>, BTreeMap<OrganisationId, [u8; 32]>) =
-        Default::default();
-    let mut seen = BTreeSet::new();
-    loop {
-        for (organisation, posted) in client.partials(request, &members)? {
-            if !seen.insert(organisation) {
-                continue;
-            }
-            let Some(member) = roster.members.get(&organisation) else { continue };
-            let sealed =
-                SealedPartial::decode(&posted).ok().filter(|sealed| sealed.member == *member);
-            let opened = match &sealed {
-                Some(sealed) => secrets.open(sealed, &roster.committee, &VaultDigest(request.0)),
-                // If the bytes are not a sealed partial at all, the one-time key proves that too.
-                None => {
-                    let secret =
-                        OneTimeKeys::from_seed(&begun.seed).secret(&identity.0, member).disclose();
-                    bad.insert(organisation, secret);
+    Ok((recovery.wait(request)?, asked))
+}
+
+/// The reader's side of one request for an object's key.
+pub(super) struct KeyRecovery<'c> {
+    client: &'c dyn CustodyClient,
+    identity: Identity,
+    wrapped: WrappedKey,
+    roster: Roster,
+    keys: OneTimeKeys,
+}
+
+impl<'c> KeyRecovery<'c> {
+    pub(super) fn new(
+        client: &'c dyn CustodyClient,
+        object: CustodyId,
+        registered: &Versioned<Registered>,
+        seed: &[u8; 32],
+    ) -> Result<Self, CustodyError> {
+        let identity = identity(client.chain(), object, registered);
+        let wrapped = WrappedKey::decode(registered.value.wrapped_key.as_ref())
+            .map_err(|_| CustodyError::Recover(RecoverError::NotThisKey))?;
+        let roster = client.roster()?.ok_or(CustodyError::NoCommittee)?;
+        Ok(Self { client, identity, wrapped, roster, keys: OneTimeKeys::from_seed(seed) })
+    }
+
+    pub(super) fn public_keys(&self) -> LedgerKeys {
+        let keys = self.secrets().public(&self.roster.committee).0.into_iter();
+        keys.filter_map(|(member, key)| Some((self.roster.organisation(&member)?, Digest(key.0))))
+            .collect()
+    }
+
+    fn secrets(&self) -> RequestSecrets {
+        RequestSecrets::new(OneTimeKeys::from_seed(self.keys.seed()), self.identity)
+    }
+
+    /// Opens the key with the first quorum of good partials.
+    pub(super) fn wait(self, request: Digest) -> Result<OpenedKey, CustodyError> {
+        let secrets = self.secrets();
+        let Self { client, identity, wrapped, roster, keys } = self;
+        let start = Instant::now();
+        let members: Vec<OrganisationId> = roster.members.keys().copied().collect();
+        let needed = roster.committee.quorum() as usize;
+        let (mut good, mut bad): (Vec<Partial>, BTreeMap<OrganisationId, [u8; 32]>) =
+            Default::default();
+        let mut seen = BTreeSet::new();
+        loop {
+            for (organisation, posted) in client.partials(request, &members)? {
+                if !seen.insert(organisation) {
                     continue;
                 }
-            };
-            match opened {
-                Ok(partial) => good.push(partial),
-                Err(fault) => drop(bad.insert(organisation, fault.secret)),
+                let Some(member) = roster.members.get(&organisation) else { continue };
+                let sealed =
+                    SealedPartial::decode(&posted).ok().filter(|sealed| sealed.member == *member);
+                let opened = match &sealed {
+                    Some(sealed) => {
+                        secrets.open(sealed, &roster.committee, &VaultDigest(request.0))
+                    }
+                    // If the bytes are not a sealed partial at all, the one-time key proves that too.
+                    None => {
+                        let secret = keys.secret(&identity.0, member).disclose();
+                        bad.insert(organisation, secret);
+                        continue;
+                    }
+                };
+                match opened {
+                    Ok(partial) => good.push(partial),
+                    Err(fault) => drop(bad.insert(organisation, fault.secret)),
+                }
             }
+            if good.len() >= needed {
+                let key = recover(&roster.committee, &identity, &wrapped, &good)?.key;
+                let (after, bad) = (start.elapsed(), bad.into_iter().collect());
+                return Ok(OpenedKey { request, roster, key, after, bad });
+            }
+            if start.elapsed() > PARTIALS_TIMEOUT || seen.len() == members.len() {
+                return Err(CustodyError::TooFewPartials {
+                    good: good.len(),
+                    needed,
+                    seconds: start.elapsed().as_secs(),
+                    bad: bad.into_keys().collect(),
+                });
+            }
+            std::thread::sleep(POLL_INTERVAL);
         }
-        if good.len() >= needed {
-            let key = recover(&roster.committee, &identity, &wrapped, &good)?.key;
-            let (after, bad) = (start.elapsed(), bad.into_iter().collect());
-            return Ok(OpenedKey { request, roster, key, asked, after, bad });
-        }
-        if start.elapsed() > PARTIALS_TIMEOUT || seen.len() == members.len() {
-            return Err(CustodyError::TooFewPartials {
-                good: good.len(),
-                needed,
-                seconds: start.elapsed().as_secs(),
-                bad: bad.into_keys().collect(),
-            });
-        }
-        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
@@ -284,15 +320,7 @@ fn write(
     file.set_len(from).map_err(fail)?;
     file.seek(SeekFrom::End(0)).map_err(fail)?;
     let mut buffered = TimedWriter { out: BufWriter::with_capacity(1 << 20, file), first: None };
-    let (at_once, total) = (manifest.scheme().needed(), manifest.scheme().total());
-    let source = ShardFetcher {
-        client,
-        subject: *subject,
-        at_once,
-        total,
-        failed: BTreeSet::new(),
-        window: None,
-    };
+    let source = ShardFetcher::new(client, *subject, manifest);
     let faults = match from {
         0 => object::open(manifest, source, key, &mut buffered),
         from => object::open_range(manifest, source, key, from..manifest.length(), &mut buffered),
@@ -341,7 +369,7 @@ fn partial_path(out: &Path, manifest: &VaultDigest) -> PathBuf {
 /// Reads shards through a client. The first read of a segment's pieces asks for as many shards at
 /// once as are needed. Shards that failed earlier are left out. So a member that does not answer
 /// delays the fetch only once, and not for every segment.
-struct ShardFetcher<'c> {
+pub(super) struct ShardFetcher<'c> {
     client: &'c dyn CustodyClient,
     subject: Subject,
     /// The number of shards that are needed.
@@ -358,7 +386,16 @@ struct Window {
     given: BTreeMap<u8, Result<Vec<u8>, SourceError>>,
 }
 
-impl ShardFetcher<'_> {
+impl<'c> ShardFetcher<'c> {
+    pub(super) fn new(
+        client: &'c dyn CustodyClient,
+        subject: Subject,
+        manifest: &Manifest,
+    ) -> Self {
+        let (at_once, total) = (manifest.scheme().needed(), manifest.scheme().total());
+        Self { client, subject, at_once, total, failed: BTreeSet::new(), window: None }
+    }
+
     /// Asks several holders at once.
     fn open(&self, first: u8, segment: u64, range: Range<usize>) -> Window {
         let (client, subject) = (self.client, self.subject);

@@ -28,6 +28,7 @@
 //! | `job_reviews` | held answers of jobs, for this member's reviewers |
 //! | `peers`, `plans` | requests to other members' nodes; the plans of their contracts |
 //! | `documents`, `search` | documents between members; finding a member that has a file |
+//! | `recipient` | decrypting releases and answers for a browser |
 //! | `release`, `release_list` | partials for granted requests; the keys that may be released |
 //! | `secrets` | this member's key, share and seeds |
 //! | `shards`, `shard_exchange` | the shards of this member; access to those of the others |
@@ -49,6 +50,7 @@ mod local_client;
 mod peers;
 mod plans;
 mod progress;
+mod recipient;
 mod release;
 mod release_list;
 mod search;
@@ -100,6 +102,7 @@ pub use medveil_protocol::custody::{
     CustodyClient, CustodyClientError, ObjectHealth, Offered, Roster, ShardCheck,
 };
 pub use peers::PeerError;
+pub use recipient::Download;
 pub use shards::{ShardError, Shards};
 pub use studies::StudyError;
 
@@ -138,6 +141,7 @@ struct Inner {
     /// Its lock also lets the front desk serve one request at a time.
     patients: Arc<tokio::sync::Mutex<medveil_custodian::front_desk::PatientIndex>>,
     documents: DocumentStore,
+    tickets: Mutex<recipient::Tickets>,
     /// Files that no member had, with the time of the search.
     failed_searches: Mutex<BTreeMap<medveil_ledger::Digest, std::time::Instant>>,
     /// Objects that must be checked soon.
@@ -211,6 +215,7 @@ impl Custody {
             folder: config.folder,
             patients: Arc::default(),
             documents: DocumentStore::new(config.data.with_file_name("documents")),
+            tickets: Mutex::default(),
             failed_searches: Mutex::default(),
             checks,
             checked: Mutex::default(),

@@ -26,7 +26,7 @@ use std::{
 use medveil_ledger::Digest as StudyId;
 use medveil_vault::{
     Digest,
-    committee::{Committee, KeyShare, MemberKey, OneTimeKeys},
+    committee::{Committee, KeyShare, MemberKey, OneTimeKeys, OneTimeSecret},
     keys::{
         Passphrase, SecretFileError, WorkFactor, is_locked, lock as locked, read_secret,
         write_secret,
@@ -41,6 +41,8 @@ use crate::{files::create_private, keys::passphrase, refusal::Refusal};
 pub(super) struct Secrets {
     folder: PathBuf,
     key: MemberKey,
+    /// Derived from the key, for the answers of jobs that were submitted in the console.
+    answer_keys: OneTimeKeys,
     /// The passphrase that locks files, if there is one.
     passphrase: Option<Passphrase>,
     /// The last seed that was read. Unlocking a seed takes 128 MiB (scrypt at 2^17).
@@ -50,6 +52,8 @@ pub(super) struct Secrets {
 }
 
 type Seed = Zeroizing<[u8; 32]>;
+
+const ANSWER_KEYS: &str = "medveil/answer-keys/1";
 
 impl fmt::Debug for Secrets {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -66,17 +70,22 @@ impl Secrets {
             lock_all(&folder, passphrase)?;
         }
         let path = folder.join("member.key");
-        let key = match read(&path, passphrase.as_ref())? {
-            Some(seed) => key_of(&path, &seed)?,
+        let derive = |seed: &[u8]| {
+            let answers = Zeroizing::new(medveil_ledger::Digest::of(ANSWER_KEYS, &[seed]).0);
+            key_of(&path, seed).map(|key| (key, OneTimeKeys::from_seed(&answers)))
+        };
+        let (key, answer_keys) = match read(&path, passphrase.as_ref())? {
+            Some(seed) => derive(&seed)?,
             None => {
                 let seed = random::<32>()?;
                 write(&path, seed.as_slice(), passphrase.as_ref())?;
-                key_of(&path, seed.as_slice())?
+                derive(seed.as_slice())?
             }
         };
         Ok(Self {
             folder,
             key,
+            answer_keys,
             passphrase,
             last_seed: Mutex::default(),
             of_studies: Mutex::default(),
@@ -85,6 +94,10 @@ impl Secrets {
 
     pub(super) fn key(&self) -> &MemberKey {
         &self.key
+    }
+
+    pub(super) fn answer_secret(&self, context: medveil_ledger::Digest) -> OneTimeSecret {
+        self.answer_keys.secret(&Digest(context.0), &self.key.member())
     }
 
     /// The member's share in a committee; `None` if there is none here.

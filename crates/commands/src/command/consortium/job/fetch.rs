@@ -7,9 +7,7 @@ use clap::Args;
 use medveil_client::Client;
 use medveil_clinical::dataset::Stage;
 use medveil_custodian::joint::{Parcel, ParcelError};
-use medveil_deid::report::html::say;
 use medveil_ledger::RequestId;
-use medveil_ledger::answer_rules::Circumstance;
 use medveil_ledger::state::job::{Answered, Job, JobEnd};
 use medveil_ledger::state::request::Request;
 use medveil_protocol::Record;
@@ -21,7 +19,7 @@ use super::super::request::reason;
 use super::super::secret_file;
 use super::submit::secret_of;
 use super::{SECRET, in_words, names, stage};
-use crate::console::{Console, Lang};
+use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
 use crate::node_failure::IntoFailure as _;
@@ -144,71 +142,12 @@ pub fn fetch(
     })?;
     let evidence = client.get_evidence(&format!("/api/v1/jobs/{id}"));
     let evidence = evidence.map_err(|error| error.failure(console))?;
-    let digests = json!(
-        { "job": id, "salt": parcel.salt, "output": recorded.output, "check": recorded.check }
-    );
-    let report = if console.lang() == Lang::Zh { &parcel.report_zh } else { &parcel.report_en };
-    let report = with_consortium(report, found, recorded);
-    let digests = format!("{digests:#}\n");
+    let files = parcel.files(id, found.height, &found.value, console.language());
+    let files = files.into_iter().map(|(name, text)| (name, text.into_bytes()));
     let stage = Stage::new(out, &[secret.to_owned()], overwrite).map_err(Failure::unusable)?;
-    for (name, bytes) in [
-        ("answer.json", parcel.answer.as_bytes()),
-        ("answer.csv", parcel.csv.as_bytes()),
-        ("answer.html", report.as_bytes()),
-        ("check.json", parcel.check.as_bytes()),
-        ("digests.json", digests.as_bytes()),
-        ("job.evidence", &evidence),
-    ] {
+    for (name, bytes) in files.chain([("job.evidence", evidence)]) {
         std::fs::write(stage.path().join(name), bytes).map_err(Failure::unusable)?;
     }
     stage.publish().map_err(Failure::unusable)?;
     Ok(parcel)
-}
-
-/// The report, with what the ledger has recorded of the job. `say` escapes the texts.
-fn with_consortium(report: &str, found: &Record<Job>, recorded: &Answered) -> String {
-    let (id, height, job) = (&found.id, found.height, &found.value);
-    let (hospitals, output) = (names(&job.hospitals).join(", "), recorded.output);
-    let mut lines = vec![
-        say(
-            &format!(
-                "Answered by {hospitals}, from the records of patients whose consents permit the \
-                 use."
-            ),
-            &format!("由 {hospitals} 共同作答，仅使用授权允许该用途的患者的记录。"),
-        ),
-        say(
-            &format!(
-                "Cite: job {id}, answered at height {height}, output {output}. The file \
-                 job.evidence proves it."
-            ),
-            &format!(
-                "引用：任务 {id}，于高度 {height} 得出结果，结果摘要 {output}。\
-                 job.evidence 可证明此事。"
-            ),
-        ),
-    ];
-    if !job.circumstances.is_empty() {
-        let list = |word: fn(Circumstance) -> &'static str| {
-            job.circumstances.iter().copied().map(word).collect::<Vec<_>>().join(", ")
-        };
-        let (fewest, en, zh) = (&job.fewest, list(Circumstance::name), list(Circumstance::chinese));
-        lines.push(say(
-            &format!(
-                "This case needs at least {fewest} patients behind a figure, more than the \
-                 contract's risk alone: {en}."
-            ),
-            &format!(
-                "本任务的每个数字至少须有 {fewest} 名患者，高于合同风险阈值本身的要求，原因：{zh}。"
-            ),
-        ));
-    }
-    let dropped = names(&job.dropped).join(", ");
-    if !dropped.is_empty() {
-        lines.push(say(&format!("Dropped out: {dropped}."), &format!("已退出：{dropped}。")));
-    }
-    let mut section = format!("<h2>{}</h2>", say("Consortium", "联盟记录").into_string());
-    lines.into_iter().for_each(|line| section += &format!("<p>{}</p>", line.into_string()));
-    let (before, after) = report.split_at(report.rfind("</main>").unwrap_or(report.len()));
-    [before, &section, after].concat()
 }

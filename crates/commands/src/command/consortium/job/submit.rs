@@ -14,7 +14,7 @@ use medveil_ledger::state::job::MAX_QUESTION;
 use medveil_ledger::state::request::Ask;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId};
-use medveil_protocol::Record;
+use medveil_protocol::{AnswerKey, AnswerKeyRequest, Record, build};
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 
@@ -30,6 +30,7 @@ use crate::command::consortium::request::decision;
 use crate::command::random;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::node_failure::IntoFailure as _;
 use crate::signer::{Receipt, Signer, done};
 
 /// `medveil job submit`.
@@ -46,6 +47,9 @@ pub struct SubmitJobArgs {
     /// The file for the one-time secret that alone opens the answer [default: job-ID.secret]
     #[arg(long, value_name = "FILE")]
     pub secret: Option<PathBuf>,
+    /// Read the answer in this node's console, without a secret file; the node can then decrypt it
+    #[arg(long, conflicts_with = "secret")]
+    pub console: bool,
     /// The account that signs.
     #[command(flatten)]
     pub common: TransactionArgs,
@@ -65,6 +69,9 @@ pub(super) fn run(args: &SubmitJobArgs, console: &Console) -> Result<(), Failure
     let question = AnyQuestion::read(&args.question)?;
     let signer = Signer::new(&args.common.sign, console)?;
     let ask = args.used.ask(&signer, args.contract, console)?;
+    if args.console {
+        return submit_for_console(&signer, ask, &question, args.common.json, console);
+    }
     let (file, here) = (args.secret.as_deref(), Path::new(""));
     let Submitted { id, secret, answer } = match &question {
         AnyQuestion::Tables(query) => submit(&signer, ask, query, file, here, console)?,
@@ -92,6 +99,12 @@ pub fn submit(
     folder: &Path,
     console: &Console,
 ) -> Result<Submitted, Failure> {
+    let (epsilon, question) = check(&ask, query, console)?;
+    submit_text(signer, Ask { epsilon, ..ask }, question, file, folder, console)
+}
+
+/// Returns the epsilon and the text of a query that may be submitted.
+fn check(ask: &Ask, query: &Query, console: &Console) -> Result<(u64, String), Failure> {
     let epsilon = query.question.spend().map_or(0, |(epsilon, _)| epsilon);
     if query.question.has_common_baseline() && ask.datasets.len() > 1 {
         return Err(Failure::unusable(console.text(
@@ -101,10 +114,35 @@ pub fn submit(
         )));
     }
     let question = public_text(query, console)?;
-    submit_text(signer, Ask { epsilon, ..ask }, question, file, folder, console)
+    Ok((epsilon, question))
 }
 
-/// The same for a genomic association.
+fn submit_for_console(
+    signer: &Signer,
+    ask: Ask,
+    question: &AnyQuestion,
+    as_json: bool,
+    console: &Console,
+) -> Result<(), Failure> {
+    let AnyQuestion::Tables(query) = question else {
+        let text =
+            console.text("--console does not support associations", "--console 不支持关联分析");
+        return Err(Failure::unusable(text));
+    };
+    let (epsilon, question) = check(&ask, query, console)?;
+    let ask = Ask { epsilon, query: JobSubmit::query(&question), ..ask };
+    let request = build!(AnswerKeyRequest { ask: ask.clone() });
+    let key = signer.client().post_as::<AnswerKey>("/api/v1/answer-keys", &request);
+    let reader = key.map_err(|error| error.failure(console))?.reader;
+    let receipt = signer.act(JobSubmit { ask, question, reader }, console)?;
+    let id = RequestId(receipt.id.0);
+    let extra = json!({ "job": id, "status": status(decision(signer, id).as_ref()) });
+    let place =
+        console.text("follow it in the console, under Queries", "请在控制台的“统计查询”中查看");
+    done(&receipt, extra, &format!("job/{id}: {place}"), as_json, console)
+}
+
+/// Like [`submit`], for a genomic association.
 ///
 /// # Errors
 /// Those of [`submit`], and a use without the class `genomics` or with fewer than three hospitals.

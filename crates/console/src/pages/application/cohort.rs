@@ -1,0 +1,304 @@
+//! The cohort builder, which writes the selection that `request submit --select` would read.
+
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+use medveil_cohort::AnalysisSet;
+use medveil_jobs::{Bound, Condition};
+use medveil_protocol::Variable;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, json};
+
+use super::{
+    Offer,
+    criteria::{self, Criterion, Scope},
+    variables::{self, Variables},
+};
+use crate::{
+    fields::{Checked, Field},
+    parts,
+    visit::Look,
+};
+
+/// The first line of a selection that asks for a feasibility count.
+pub(super) const COUNT_ONLY: &str = "count-only = true\n";
+
+/// The subset of a selection that the builder writes.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(super) struct Selection {
+    period: Option<Period>,
+    release: BTreeMap<String, Part>,
+    analysis_set: Option<AnalysisSet>,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct Period {
+    from: String,
+    to: String,
+}
+
+#[derive(Default, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct Part {
+    columns: Option<Vec<String>>,
+    date: Option<String>,
+}
+
+impl Selection {
+    pub(super) fn read(look: &Look, variables: &Variables, checked: &mut Checked<'_>) -> Self {
+        let criteria = criteria::read(look, variables, checked);
+        let period = period(look, variables, checked);
+        let mut release = BTreeMap::<String, Part>::new();
+        let wanted = variables.read(look, checked, "column");
+        // A criterion can read only what is released.
+        let is_needed = |variable: &&Variable| {
+            let tests = criteria.iter().filter(|it| it.table == variable.table);
+            wanted.contains(variable)
+                || period.as_ref().is_some_and(|(date, _)| date == variable)
+                || tests.flat_map(|it| &it.conditions).any(|it| it.column == variable.name)
+        };
+        if wanted.is_empty() {
+            release.extend(variables.tables().into_iter().map(|it| (it.into(), Part::default())));
+        } else {
+            for variable in variables.0.iter().filter(is_needed) {
+                let part = release.entry(variable.table.clone()).or_default();
+                part.columns.get_or_insert_default().push(variable.name.clone());
+            }
+        }
+        let period = period.map(|(date, period)| {
+            release.entry(date.table.clone()).or_default().date = Some(date.name.clone());
+            period
+        });
+        let analysis_set = analysis_set(look, &criteria, release.len());
+        let analysis_set = analysis_set.map_err(|why| checked.refuse("criteria", why));
+        Self { period, release, analysis_set: analysis_set.ok().flatten() }
+    }
+
+    /// Whether it leaves anything out.
+    pub(super) fn is_partial(&self) -> bool {
+        let has_columns = self.release.values().any(|part| part.columns.is_some());
+        has_columns || self.period.is_some() || self.analysis_set.is_some()
+    }
+
+    pub(super) fn to_toml(&self) -> String {
+        toml::to_string(self).expect("a selection has only texts, lists and tables")
+    }
+}
+
+fn period<'v>(
+    look: &Look,
+    variables: &'v Variables,
+    checked: &mut Checked<'_>,
+) -> Option<(&'v Variable, Period)> {
+    let form = checked.form;
+    if ["date", "from", "to"].iter().all(|field| form.get(field).is_empty()) {
+        return None;
+    }
+    let date = variables.read(look, checked, "date").pop();
+    let date = checked.need("date", date, look.say("Choose a variable.", "请选择变量。"));
+    let days = criteria::day(form.get("from")).zip(criteria::day(form.get("to")));
+    let wrong = look.say("Enter both dates, the earlier one first.", "请按先后顺序填写起止日期。");
+    let (from, to) = checked.need("to", days.filter(|(from, to)| from <= to), wrong)?;
+    Some((date?, Period { from, to }))
+}
+
+/// Gives each criterion a view of its own, since hospitals refuse an expression whose table mixes a
+/// quasi-identifier with other columns.
+fn analysis_set(
+    look: &Look,
+    criteria: &[Criterion],
+    released_tables: usize,
+) -> Result<Option<AnalysisSet>, String> {
+    let first = match criteria.iter().find(|criterion| criterion.scope != Scope::Exclude) {
+        Some(inclusion) => inclusion,
+        None if criteria.is_empty() => return Ok(None),
+        None if released_tables == 1 => &criteria[0],
+        // Otherwise patients without a row in the table would be dropped too.
+        None => return Err(look.say("Add an inclusion criterion.", "请添加纳入标准。").to_owned()),
+    };
+    let mut tables = Map::from_iter([("_candidates".to_owned(), json!({ "from": first.table }))]);
+    let mut include = Vec::new();
+    for (number, criterion) in (1..).zip(criteria) {
+        let (view, mut columns, mut tests) = (format!("rows_{number}"), Map::new(), Vec::new());
+        for condition in &criterion.conditions {
+            let (column_type, test) = sql(condition);
+            let earlier = columns.insert(condition.column.clone(), column_type.into());
+            if earlier.is_some_and(|earlier| earlier != column_type) {
+                let mixed = look.say("is compared as two different types.", "的比较类型不一致。");
+                return Err(format!("{} {mixed}", condition.column));
+            }
+            tests.push(test);
+        }
+        let (not, rule) = match criterion.scope {
+            Scope::Exclude => ("NOT ", look.say("Exclude: ", "排除：")),
+            Scope::Include | Scope::Records => ("", look.say("Include: ", "纳入：")),
+        };
+        let mut name = format!("{number}. {rule}{}", criterion.text);
+        if let Some((end, _)) = name.char_indices().nth(99) {
+            name.replace_range(end.., "…");
+        }
+        let sql = format!("{not}EXISTS (SELECT 1 FROM {view} WHERE {})", tests.join(" AND "));
+        include.push(json!({ "name": name, "sql": sql }));
+        tables.insert(view, json!({ "from": criterion.table, "columns": columns }));
+    }
+    let set =
+        json!({ "name": "cohort", "from": "_candidates", "tables": tables, "include": include });
+    let set = AnalysisSet::deserialize(set).map_err(|error| error.to_string())?;
+    set.check().map_err(|error| error.to_string())?;
+    Ok(Some(set))
+}
+
+/// The type as which a condition reads its column, and its SQL.
+fn sql(condition: &Condition) -> (&'static str, String) {
+    let column = format!("\"{}\"", condition.column.replace('"', "\"\""));
+    let quote = |text: &String| format!("'{}'", text.replace('\'', "''"));
+    let among = |values: &[String]| Vec::from_iter(values.iter().map(quote)).join(", ");
+    let starts = |it: &String| format!("instr(lower({column}), lower({})) = 1", quote(it));
+    let sign = if condition.from.is_some() { ">=" } else { "<" };
+    let test = match condition.from.as_ref().or(condition.below.as_ref()) {
+        Some(Bound::Number(number)) => return ("number", format!("{column} {sign} {number}")),
+        Some(Bound::Day(day)) => return ("date", format!("{column} {sign} date({})", quote(day))),
+        None if !condition.is.is_empty() => format!("{column} IN ({})", among(&condition.is)),
+        None if condition.is_not.is_empty() => {
+            format!("({})", Vec::from_iter(condition.starts_with.iter().map(starts)).join(" OR "))
+        }
+        None => format!("{column} NOT IN ({})", among(&condition.is_not)),
+    };
+    ("text", test)
+}
+
+pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+    let (variables, form) = (&offer.variables, checked.form);
+    let date = |name, label| checked.text(&Field { name, label, kind: "date", ..Field::default() });
+    html! {
+        section .panel {
+            h2 { (look.say("Cohort", "研究队列")) }
+            @if offer.has_variables() {
+                (variables.checks(look, checked, "column", look.say("Variables needed", "所需变量")))
+                p .note { (look.say(
+                    "Tick none to get all. Fewer variables usually need less generalisation. \
+                     Pseudonymous ids and the variables in your criteria are always included.",
+                    "不勾选即申请全部变量。变量越少，通常保留的精度越高。\
+                     假名编号及筛选用到的变量会一并交付。"
+                )) }
+                (criteria::fields(look, variables, checked, false))
+                details open[["date", "from", "to"].iter().any(|it| !form.get(it).is_empty())] {
+                    summary { (look.say("Limit the period", "限定时间范围")) }
+                    div .fields {
+                        (variables.select(look, checked, "date", look.say("Date", "日期变量")))
+                        (date("from", look.say("First day", "起始日期")))
+                        (date("to", look.say("Last day", "截止日期")))
+                    }
+                }
+                p .note { (look.say(
+                    "Criteria and period apply to de-identified values: the age band 45–49 counts \
+                     as 45, and dates may be shifted.",
+                    "筛选针对去标识化后的取值：年龄段 45–49 按 45 计，日期可能已作偏移。"
+                )) }
+            } @else { (variables::missing(look)) }
+        }
+    }
+}
+
+/// Whether a request's criteria ask for a feasibility count instead of a release.
+pub(crate) fn is_count(criteria: &str) -> bool {
+    criteria.starts_with(COUNT_ONLY)
+}
+
+/// A selection for reviewers. The applicant names each criterion, so its SQL is shown too.
+pub(crate) fn describe(look: &Look, criteria: &str) -> Markup {
+    let source = html! { pre .said { (criteria) } };
+    let is_simple = |set: &AnalysisSet| {
+        let has_filters = set.tables.values().any(|view| view.filters().next().is_some());
+        set.index_date.is_none() && set.variables.is_empty() && !has_filters
+    };
+    let selection = toml::from_str::<Selection>(criteria.trim_start_matches(COUNT_ONLY)).ok();
+    let Some(selection) = selection.filter(|it| it.analysis_set.iter().all(is_simple)) else {
+        return source;
+    };
+    html! {
+        @for criterion in selection.analysis_set.iter().flat_map(|set| &set.include) {
+            p .name { bdi { (criterion.name) } br; small { code { (criterion.sql) } } }
+        }
+        (parts::facts(selection.release.iter().map(|(table, part)| {
+            (format!("{}{table}", look.say("Variables of ", "所需变量：")), html! {
+                @match &part.columns {
+                    Some(columns) => bdi { (columns.join(", ")) },
+                    None => (look.say("all", "全部")),
+                }
+                @if let (Some(date), Some(period)) = (&part.date, &selection.period) {
+                    br; bdi { (date) ": " (period.from) " – " (period.to) }
+                }
+            })
+        })))
+        details { summary { (look.say("Full definition", "完整定义")) } (source) }
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use medveil_cohort::{Column, SourceColumn, SourceTable};
+
+    use super::*;
+    use crate::{form::Form, visit::part};
+
+    pub(in super::super) fn variables() -> Variables {
+        let variable = |(table, name)| Variable::deserialize(json!({"table": table, "name": name}));
+        let names = ["code", "age", "died", "days"].map(|name| ("visits", name));
+        Variables(names.into_iter().chain([("labs", "item")]).flat_map(variable).collect())
+    }
+
+    fn read(fields: &str) -> Option<Selection> {
+        let form = Form::read(fields);
+        let mut checked = Checked::new(&form);
+        let selection = Selection::read(&Look::default(), &variables(), &mut checked);
+        (!checked.is_wrong()).then(|| toml::from_str(&selection.to_toml()).unwrap())
+    }
+
+    fn included(fields: &str) -> String {
+        let set = read(fields).unwrap().analysis_set.unwrap();
+        let patients = Column::of(["a", "a", "b", "c"]);
+        let codes = Column::of(["E11.9", "I10", "e10", "x') OR ('1"]);
+        let ages = Column::of(["40", "70", "65", "9"]);
+        let tables = set.tables.keys().map(|name| {
+            let table = SourceTable::new(name, &patients).with("code", SourceColumn::new(&codes));
+            table.with("age", SourceColumn::new(&ages))
+        });
+        set.derive(&Vec::from_iter(tables)).unwrap().included().collect()
+    }
+
+    #[test]
+    fn criteria_select_the_patients_that_they_describe() {
+        let diabetes = "variable-1=visits/code&test-1=starts-with&value-1=E10，E11";
+        let old = format!("{diabetes}&variable-2=visits/age&test-2=from&value-2=65");
+        assert_eq!(included(&old), "ab");
+        assert_eq!(included(&format!("{old}&scope-2=same")), "b");
+        let except = "scope-2=exclude&variable-2=visits/code&value-2=I10";
+        assert_eq!(included(&format!("{diabetes}&{except}")), "b");
+    }
+
+    #[test]
+    fn a_value_never_becomes_sql() {
+        let fields = format!("variable-1=visits/code&value-1={}", part("x') OR ('1"));
+        assert_eq!(included(&fields), "c");
+    }
+
+    #[test]
+    fn an_incomplete_criterion_is_an_error_and_not_ignored() {
+        assert!(!read("").unwrap().is_partial());
+        for fields in [
+            "value-1=E11",
+            "variable-1=visits/code",
+            "variable-1=visits/gone&value-1=1",
+            "variable-1=visits/age&test-1=from&value-1=NaN",
+            "variable-1=visits/age&test-1=from&value-1=01/02/03",
+            "variable-1=visits/age&scope-1=same&value-1=1",
+            "variable-1=labs/item&scope-1=exclude&value-1=1",
+            "date=visits/days&from=2024-01-02&to=2024-01-01",
+        ] {
+            assert!(read(fields).is_none(), "{fields}");
+        }
+    }
+}

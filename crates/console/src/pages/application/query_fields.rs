@@ -1,0 +1,105 @@
+//! The fields of a statistical query. A script hides those that the chosen analysis does not use.
+
+use maud::{Markup, html};
+
+use super::{
+    Offer,
+    criteria::{self, Choice, select},
+    text_area, variables,
+};
+use crate::{
+    fields::{Checked, Field},
+    visit::Look,
+};
+
+pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+    let is_offered = |(name, ..): &Choice| {
+        *name == "custom" || offer.has_variables() && (*name == "summary" || !offer.needs_noise())
+    };
+    let analyses = Vec::from_iter(ANALYSES.into_iter().filter(is_offered));
+    html! {
+        section .panel {
+            h2 { (look.say("Query", "查询内容")) }
+            p .note { (look.say(
+                "You receive statistics; the records stay in the hospitals. All members can read \
+                 the query and its title, so do not mention any individual.",
+                "您将获得统计结果，原始记录不出院。查询内容及研究名称对全体成员可见，请勿写入个人信息。"
+            )) }
+            (select(look, checked, "analysis", look.say("Analysis", "分析方法"), &analyses))
+            @if offer.has_variables() { (variable_fields(look, offer, checked)) }
+            @else { (variables::missing(look)) }
+            div data-analyses="custom" {
+                (text_area(checked, "source", look.say("Query in TOML or JSON", "查询定义（TOML 或 JSON）")))
+            }
+        }
+    }
+}
+
+fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup {
+    let one = |name, en, zh| offer.variables.select(look, checked, name, look.say(en, zh));
+    let many = |name, en, zh| offer.variables.checks(look, checked, name, look.say(en, zh));
+    let line = |name, label, about| checked.text(&Field { name, label, about, ..Field::default() });
+    html! {
+        div data-analyses="regression survival" { div .fields {
+            (one("outcome", "Outcome", "结局变量"))
+            (line("event", look.say("Values that count as an event", "表示事件发生的取值"), look.say(
+                "Leave empty for linear regression.", "线性回归无需填写。"
+            )))
+        } }
+        div data-analyses="survival" { div .fields {
+            (one("time", "Follow-up time, or start date", "随访时长或起始日期"))
+            (one("until", "End date (with a start date)", "终止日期（与起始日期配合）"))
+        } }
+        div data-analyses="summary table-one survival" {
+            (group(look, offer, checked, "group", look.say("Group by", "分组变量")))
+        }
+        div data-analyses="summary" {
+            (group(look, offer, checked, "subgroup", look.say("Then by", "第二分组变量")))
+        }
+        div data-analyses="summary table-one" {
+            (many("measure", "Continuous variables (mean ± SD)", "连续变量（均值 ± 标准差）"))
+            @if offer.needs_noise() {
+                (line("range", look.say("Lowest and highest value", "取值下限与上限"), look.say(
+                    "Such as 4, 14. Other values are clamped.", "如 4，14。超出范围的按边界值计。"
+                )))
+            }
+        }
+        div data-analyses="table-one" {
+            (many("category", "Categorical variables (n, %)", "分类变量（例数、百分比）"))
+        }
+        div data-analyses="regression survival" { (many("predictor", "Predictors", "自变量")) }
+        div data-analyses="summary table-one regression survival" {
+            (criteria::fields(look, &offer.variables, checked, true))
+        }
+    }
+}
+
+fn group(look: &Look, offer: &Offer, checked: &Checked<'_>, name: &str, label: &str) -> Markup {
+    html! {
+        div .fields {
+            (offer.variables.select(look, checked, name, label))
+            (select(look, checked, &format!("{name}-by"), look.say("Groups", "分组方式"), &GROUPINGS))
+            (checked.text(&Field {
+                name: &format!("{name}-values"),
+                label: look.say("Cut points or categories", "切点或类别"),
+                ..Field::default()
+            }))
+        }
+    }
+}
+
+const ANALYSES: [Choice; 5] = [
+    ("summary", "Counts and means by group", "分组计数与均值"),
+    ("table-one", "Baseline characteristics (Table 1)", "基线特征表（Table 1）"),
+    ("regression", "Linear or logistic regression", "线性回归或 Logistic 回归"),
+    ("survival", "Survival (Kaplan-Meier and Cox)", "生存分析（Kaplan-Meier 与 Cox）"),
+    ("custom", "Custom query", "自定义查询"),
+];
+
+const GROUPINGS: [Choice; 5] = [
+    ("value", "One per category", "按类别"),
+    ("bands", "Bands between cut points", "按切点分段"),
+    ("year", "Calendar years", "按年份"),
+    ("month", "Calendar months", "按月份"),
+    ("prefix", "First 3 characters of a code", "按编码前三位"),
+];

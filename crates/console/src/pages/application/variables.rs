@@ -1,0 +1,121 @@
+//! The variables that an applicant can choose from.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use medveil_identifiers::kind::Class;
+use medveil_ledger::{terms::Terms, vocabulary::DataClass};
+use medveil_protocol::{Description, Variable};
+
+use crate::{
+    fields::{Checked, Field},
+    form::Form,
+    pages::catalogue::has_class,
+    visit::Look,
+};
+
+pub(super) struct Variables(pub(super) Vec<Variable>);
+
+impl Variables {
+    /// The variables of the requested data classes that all datasets have, without identifiers. The
+    /// hospitals enforce these limits; the form only avoids offering what they would refuse.
+    pub(super) fn common(
+        descriptions: Vec<Description>,
+        terms: &Terms,
+        form: &Form,
+        is_query: bool,
+    ) -> Self {
+        let mut lists = descriptions.into_iter().map(|description| description.variables);
+        let mut common = lists.next().unwrap_or_default();
+        for list in lists {
+            let keys = BTreeSet::from_iter(list.iter().map(key));
+            common.retain(|variable| keys.contains(&key(variable)));
+        }
+        let chosen = form.chosen("class", DataClass::ALL, DataClass::name);
+        let is_requested = |class: &DataClass| {
+            terms.classes.contains(class) && (chosen.is_empty() || chosen.contains(class))
+        };
+        common.retain(|variable| {
+            let is_text = is_query && has_class(variable, Class::FreeText);
+            let is_excluded = is_text || has_class(variable, Class::DirectIdentifier);
+            !is_excluded && variable.classes.iter().all(is_requested)
+        });
+        Self(common)
+    }
+
+    pub(super) fn tables(&self) -> BTreeSet<&str> {
+        self.0.iter().map(|variable| variable.table.as_str()).collect()
+    }
+
+    /// The variables in a field. One that is no longer offered is an error.
+    pub(super) fn read(
+        &self,
+        look: &Look,
+        checked: &mut Checked<'_>,
+        field: &str,
+    ) -> Vec<&Variable> {
+        let form = checked.form;
+        let keys = BTreeSet::from_iter(form.all(field).filter(|key| !key.is_empty()));
+        let found = Vec::from_iter(self.0.iter().filter(|it| keys.contains(key(it).as_str())));
+        if found.len() < keys.len() {
+            let changed = look.say(
+                "Your datasets and data classes no longer include all of this. Check your choice.",
+                "所选数据集或数据类别不含此前选择的部分变量，请重新核对。",
+            );
+            checked.refuse(field, changed);
+        }
+        found
+    }
+
+    pub(super) fn select(
+        &self,
+        look: &Look,
+        checked: &Checked<'_>,
+        name: &str,
+        label: &str,
+    ) -> Markup {
+        let none = (String::new(), "–".to_owned());
+        let choices = [none].into_iter().chain(self.choices(look));
+        checked.select(&Field { name, label, ..Field::default() }, choices)
+    }
+
+    pub(super) fn checks(
+        &self,
+        look: &Look,
+        checked: &Checked<'_>,
+        name: &str,
+        legend: &str,
+    ) -> Markup {
+        let chosen = BTreeSet::from_iter(checked.form.all(name));
+        let choices = self.choices(look).map(|(key, text)| {
+            let is_chosen = chosen.contains(key.as_str());
+            (key, text, is_chosen)
+        });
+        checked.checks(name, legend, choices)
+    }
+
+    fn choices(&self, look: &Look) -> impl Iterator<Item = (String, String)> {
+        let has_tables = self.tables().len() > 1;
+        self.0.iter().map(move |variable| {
+            let name = if has_tables { key(variable) } else { variable.name.clone() };
+            let text = match variable.label_in(look.language) {
+                label if label.is_empty() || label.eq_ignore_ascii_case(&name) => name,
+                label => format!("{label} ({name})"),
+            };
+            (key(variable), text)
+        })
+    }
+}
+
+/// Explains an empty list.
+pub(super) fn missing(look: &Look) -> Markup {
+    html! { p .notice { (look.say(
+        "The catalogue lists no variables that these datasets share. Select fewer datasets and \
+         save the draft, or ask the owners to describe their data.",
+        "数据目录中没有这些数据集共有的变量。请减少所选数据集后保存草稿，或联系提供方补充说明。"
+    )) } }
+}
+
+fn key(variable: &Variable) -> String {
+    format!("{}/{}", variable.table, variable.name)
+}
