@@ -76,7 +76,7 @@ pub(crate) fn forest(all: &[Coefficient]) -> Markup {
                 (line(&format!("M{from} {y} H{to}"), 0))
                 circle cx=(estimate) cy=(y) r="4" fill=(COLOUR) {}
             }
-            (x.horizontal(bottom, &words("Coefficient (0 = no association)", "系数（0 表示无关联）")))
+            (x.horizontal(bottom, &words("Coefficient (0 = no effect)", "系数（0 表示无关联）")))
         },
     )
 }

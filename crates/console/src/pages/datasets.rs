@@ -98,7 +98,7 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         }
         @if visit.viewer.has("steward") {
             p .note {
-                (look.say("To publish a dataset, open the desk: ", "如需登记数据集，请打开工作台："))
+                (look.say("To publish a dataset, open the desk: ", "登记数据集请使用工作台："))
                 code { "medveil desk --open" }
             }
         }

@@ -90,7 +90,7 @@ async fn ready(visit: &Visit, id: &str) -> Result<Response, Fault> {
                 (visit.say("Save ZIP file", "保存压缩包"))
             }
         }
-        p { (visit.say("You may use the data until ", "使用期限至 ")) (parts::day(access.until_ms)) }
+        p { (visit.say("Access ends on ", "使用期限至 ")) (parts::day(access.until_ms)) }
         p .note {
             (visit.say(
                 "This link expires within 15 minutes. If the download fails, ",

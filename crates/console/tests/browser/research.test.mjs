@@ -9,7 +9,7 @@ import { LONG } from "./visitor.mjs";
 
 /** @typedef {import("./user.mjs").User} User */
 
-const { MEDVEIL = "" } = process.env;
+const { MEDVEIL = "", MEDVEIL_DEMO = "" } = process.env;
 const REVIEW = ["Review and sign", "核对并签署"];
 const ETHICS = ["Ethics approval", "伦理批件"];
 const AIM = 'Compare <b>HbA1c</b> & "glucose".\n比较血糖。';
@@ -70,8 +70,7 @@ function rows(path) {
  * @param {User} u @param {string} path
  */
 function statusFor(u, path, method = "GET") {
-  const send = async (/** @type {string[]} */ [to, how]) => fetch(to, { method: how });
-  return u.page.evaluateHandle(send, [path, method]).then((got) => got.evaluate((it) => it.status));
+  return u.page.evaluate(async (it) => (await fetch(it.path, it)).status, { path, method });
 }
 
 task(9, "a researcher finds data on diabetes, and its variables", async ({ actAs, say }) => {
@@ -146,6 +145,20 @@ task(11, "only the applicant downloads a release", async ({ actAs }) => {
   assert.equal(await statusFor(steward, zip ?? ""), 403);
   assert.equal(await statusFor(steward, keys, "POST"), 403);
   assert.equal(await statusFor(await actAs("visitor"), zip ?? ""), 401);
+});
+
+task("11-elsewhere", "a third member's node refuses to decrypt", async ({ actAs }) => {
+  const member = await actAs("hospital-4");
+  await member.see(["Your work", "我的工作台"]);
+  const url = new URL(member.page.url()).origin;
+  const u = await actAs("visitor", { url: `${url}/sign-in` });
+  await u.upload(["key file", "密钥文件"], `${MEDVEIL_DEMO}/people/researcher.key`);
+  await u.within(["ready to download", "可下载"]).click(/./);
+  await u.click(["Download data", "下载数据"]);
+  await u.see(["This node may not see these data", "本节点无权接触"]);
+  await u.menu(["Queries", "统计查询"]);
+  await u.click(DEMO.answered);
+  await u.see(["Sign in at your organisation's node", "请登录本机构或数据提供方"]);
 });
 
 task(12, "a researcher builds a query and reads its answer", async ({ actAs, say, unique }) => {

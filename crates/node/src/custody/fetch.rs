@@ -268,7 +268,7 @@ impl<'c> KeyRecovery<'c> {
                     Some(sealed) => {
                         secrets.open(sealed, &roster.committee, &VaultDigest(request.0))
                     }
-                    // If the bytes are not a sealed partial at all, the one-time key proves that too.
+                    // The one-time key also proves that the bytes are not a sealed partial.
                     None => {
                         let secret = keys.secret(&identity.0, member).disclose();
                         bad.insert(organisation, secret);

@@ -176,7 +176,8 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
         section .panel {
             h2 { (look.say("Cohort", "研究队列")) }
             @if offer.has_variables() {
-                (variables.checks(look, checked, "column", look.say("Variables needed", "所需变量")))
+                @let legend = look.say("Variables needed", "所需变量");
+                (variables.checks(look, checked, "column", legend))
                 p .note { (look.say(
                     "Tick none to get all. Fewer variables usually need less generalisation. \
                      Pseudonymous ids and the variables in your criteria are always included.",

@@ -122,8 +122,8 @@ impl Builder<'_, '_> {
     }
 
     fn regression(&mut self) -> Value {
-        let outcome = self.outcome();
-        json!({ "kind": "regression", "outcome": outcome, "predictors": self.required("predictor") })
+        let (outcome, predictors) = (self.outcome(), self.required("predictor"));
+        json!({ "kind": "regression", "outcome": outcome, "predictors": predictors })
     }
 
     fn survival(&mut self) -> Value {

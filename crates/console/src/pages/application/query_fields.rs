@@ -23,13 +23,14 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
             p .note { (look.say(
                 "You receive statistics; the records stay in the hospitals. All members can read \
                  the query and its title, so do not mention any individual.",
-                "您将获得统计结果，原始记录不出院。查询内容及研究名称对全体成员可见，请勿写入个人信息。"
+                "您将获得统计结果，原始记录不出院。\
+                 查询内容及研究名称对全体成员可见，请勿写入个人信息。"
             )) }
             (select(look, checked, "analysis", look.say("Analysis", "分析方法"), &analyses))
             @if offer.has_variables() { (variable_fields(look, offer, checked)) }
             @else { (variables::missing(look)) }
             div data-analyses="custom" {
-                (text_area(checked, "source", look.say("Query in TOML or JSON", "查询定义（TOML 或 JSON）")))
+                (text_area(checked, "source", look.say("Query (TOML)", "查询定义（TOML）")))
             }
         }
     }
@@ -42,7 +43,7 @@ fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup 
     html! {
         div data-analyses="regression survival" { div .fields {
             (one("outcome", "Outcome", "结局变量"))
-            (line("event", look.say("Values that count as an event", "表示事件发生的取值"), look.say(
+            (line("event", look.say("Event values", "表示事件发生的取值"), look.say(
                 "Leave empty for linear regression.", "线性回归无需填写。"
             )))
         } }
@@ -78,7 +79,8 @@ fn group(look: &Look, offer: &Offer, checked: &Checked<'_>, name: &str, label: &
     html! {
         div .fields {
             (offer.variables.select(look, checked, name, label))
-            (select(look, checked, &format!("{name}-by"), look.say("Groups", "分组方式"), &GROUPINGS))
+            @let grouping = format!("{name}-by");
+            (select(look, checked, &grouping, look.say("Groups", "分组方式"), &GROUPINGS))
             (checked.text(&Field {
                 name: &format!("{name}-values"),
                 label: look.say("Cut points or categories", "切点或类别"),

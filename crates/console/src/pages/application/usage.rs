@@ -117,7 +117,7 @@ pub(super) fn fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Marku
                     name: "epsilon",
                     label: look.say("Privacy budget (epsilon)", "隐私预算（ε）"),
                     about: look.say(
-                        "The default is the most that the contract allows.", "默认为合同允许的上限。"
+                        "The default is the contract's limit.", "默认为合同允许的上限。"
                     ),
                     default: &fields::decimal(terms.epsilon.per_request),
                     ..Field::default()

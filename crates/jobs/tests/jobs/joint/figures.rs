@@ -10,6 +10,10 @@ fn joint_equals_pooled() {
     for question in of_each_kind() {
         let answer = three.ask(&question).unwrap();
         assert_alike(&json(&answer), &json(&pooled.ask_alone(0, &question).unwrap()));
+        assert_eq!(
+            answer.to_html(&question, Language::En).contains("hidden (secondary)"),
+            answer.to_csv().contains(",total")
+        );
         assert!(answer.to_html(&question, Language::En).contains("3 hospitals sent masked sums"));
     }
     let table = three.ask(&of_each_kind()[0]).unwrap().to_json();
