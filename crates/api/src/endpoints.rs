@@ -152,7 +152,7 @@ endpoints! {
     Concerned GET "/api/v1/requests/{id}/summary"
         "the title and aim of an approved application" "已批准申请的课题名称和研究目的";
     Supervisor POST "/api/v1/front-desk/lookups"
-        "finds a patient by record number; for the node's own staff" "按病案号查找患者，仅限本院员工";
+        "looks up a record number; for the node's own staff" "按病案号查找患者，仅限本院员工";
     Supervisor POST "/api/v1/front-desk/forms"
         "records a paper form; for the node's own staff" "录入纸质表单，仅限本院员工";
     Supervisor POST "/api/v1/front-desk/invitations"

@@ -4,7 +4,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use medveil_ledger::Digest;
 use medveil_protocol::{
     Empty, EncodedDocument, build,
-    document::{Document, InvalidDocument},
+    document::{Content, Document, InvalidDocument},
 };
 
 use crate::{
@@ -18,6 +18,16 @@ pub(crate) async fn store(visit: &Visit, document: &Document) -> Result<Digest, 
     let body = build!(EncodedDocument { document: STANDARD.encode(document.as_bytes()) });
     visit.post::<Empty>("documents", body).await?;
     Ok(document.digest())
+}
+
+/// Encodes and stores content, if there is any.
+pub(crate) async fn store_content(
+    visit: &Visit,
+    content: Option<impl Content>,
+) -> Result<Option<Digest>, Fault> {
+    let Some(content) = content else { return Ok(None) };
+    let document = Document::encode(&content).map_err(|error| invalid(visit, error))?;
+    store(visit, &document).await.map(Some)
 }
 
 pub(crate) async fn load(visit: &Visit, digest: Digest) -> Result<Document, Fault> {

@@ -98,6 +98,31 @@ impl<'a> Checked<'a> {
         }
     }
 
+    /// Whether a field whose name starts with one of `prefixes` has an error.
+    pub(crate) fn has_fault(&self, prefixes: &[&str]) -> bool {
+        self.faults.keys().any(|field| prefixes.iter().any(|prefix| field.starts_with(prefix)))
+    }
+
+    /// A document of which only the digest is submitted. The page needs `digest.js`.
+    pub(crate) fn document(&self, look: &Look, field: &Field<'_>) -> Markup {
+        let chosen = self.form.all(field.name).next().unwrap_or(field.default);
+        html! {
+            label .field {
+                (field.label)
+                input type="file" data-digest=(field.name) disabled;
+                (self.fault(field.name))
+                small {
+                    @if !chosen.is_empty() { (look.say("Already chosen. ", "已选择文件。")) }
+                    (look.say(
+                        "Only its fingerprint is stored, so keep the file for audits.",
+                        "系统只保存文件指纹，请留存文件备查。"
+                    ))
+                }
+            }
+            input type="hidden" name=(field.name) value=(chosen);
+        }
+    }
+
     /// A group of checkboxes: the value of each, its name, and whether it is chosen.
     pub(crate) fn checks(
         &self,

@@ -42,6 +42,7 @@ mod node;
 mod page;
 mod pages;
 mod parts;
+mod qr;
 mod reasons;
 mod records;
 mod rehearsal;

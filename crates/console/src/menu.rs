@@ -35,6 +35,7 @@ const MENU: &[Entry] = &[
     entry(&["/datasets"], ("Datasets", "数据集"), DATA_USERS, STAFF),
     entry(&["/contracts", "/budgets"], ("Contracts", "合同"), DATA_USERS, STAFF),
     entry(&["/requests/waiting"], ("Approvals", "审批"), &["steward", "committee"], &[]),
+    entry(&["/front-desk", "/patients"], ("Front desk", "服务台"), &["steward"], &[]),
     entry(&["/requests"], ("Applications", "申请"), &["researcher"], STAFF),
     entry(&["/releases", "/accesses"], ("Releases", "发布包"), DATA_USERS, STAFF),
     entry(&["/jobs"], ("Queries", "统计查询"), &["researcher"], STAFF),

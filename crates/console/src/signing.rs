@@ -179,7 +179,10 @@ pub(crate) fn messages(look: &Look) -> Markup {
                 "This key belongs to another account.",
                 "这是另一个账户的密钥。"
             ))
-            data-failed=(look.say("Something went wrong. Please try again.", "操作未成功，请重试。")) {}
+            data-failed=(look.say(
+                "Something went wrong. Please try again.",
+                "操作未成功，请重试。"
+            )) {}
     }
 }
 

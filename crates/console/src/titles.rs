@@ -19,7 +19,7 @@ use medveil_ledger::{
         organisation::Organisation, release::Release,
     },
 };
-use medveil_protocol::{CatalogueEntry, Dossier, Record};
+use medveil_protocol::{CatalogueEntry, ContractTitle, Dossier, Record};
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout_at};
 
@@ -112,7 +112,20 @@ async fn dataset(visit: &Visit, id: &str) -> Option<String> {
 }
 
 async fn contract(visit: &Visit, id: &str) -> Option<String> {
+    if let Ok(found) = visit.get::<ContractTitle>(format!("contracts/{}/title", part(id))).await {
+        return Some(local_title(visit, &found.title).to_owned());
+    }
     Some(record::<Contract>(visit, "contracts", id).await?.value.label.to_string())
+}
+
+/// The half of a title such as `糖尿病研究 | Diabetes research` that is in the page's language.
+fn local_title<'a>(look: &Look, title: &'a str) -> &'a str {
+    let is_chinese = |text: &str| text.chars().any(|c| matches!(c, '\u{3400}'..='\u{9fff}'));
+    let halves = title.split_once(['|', '｜']).map(|(first, rest)| (first.trim(), rest.trim()));
+    match halves.filter(|(first, rest)| !first.is_empty() && !rest.is_empty()) {
+        Some((zh, en)) | Some((en, zh)) if is_chinese(zh) && !is_chinese(en) => look.say(en, zh),
+        _ => title,
+    }
 }
 
 async fn request(visit: &Visit, id: &str) -> Option<String> {

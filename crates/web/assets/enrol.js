@@ -1,5 +1,5 @@
 // @ts-check
-// Makes the passkey of a new wallet. The form then binds it to the patient's handle.
+// Creates a patient's passkey, which the form then binds to their account.
 
 import { fromHex } from "./bytes.js";
 import { complain, enable } from "./messages.js";
@@ -12,16 +12,30 @@ function prepare(form) {
 
   async function bind() {
     const made = await passkey.create(fromHex(handle), `${hospital} · ${handle.slice(0, 6)}`);
-    // It is kept before it is bound, so that a lost answer does not lose the wallet.
-    wallets.keep({ handle, name: hospital, bound: false, ...made });
+    // Saved first, in case the response is lost.
+    wallets.keep({ handle, ...made });
     const field = form.elements.namedItem("wallet");
     if (field instanceof HTMLInputElement) field.value = made.key;
+    const code = new FormData(form).get("code");
+    if (code) {
+      // If this fails, the patient signs in with the new passkey afterwards.
+      await fetch("/api/v1/sessions/enrolments", {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ code, key: made.key }),
+      }).catch(() => undefined);
+    }
     form.submit();
   }
 
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    bind().catch((fault) => complain(form, fault));
+    // A second tap would overwrite the passkey that is being enrolled.
+    event.submitter?.setAttribute("disabled", "");
+    bind().catch((fault) => {
+      complain(form, fault);
+      enable(form);
+    });
   });
   enable(form);
 }

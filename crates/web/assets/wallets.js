@@ -1,14 +1,11 @@
 // @ts-check
-// The wallets of this browser: which passkey signs for which handle. Nothing in it is secret, since
-// the private keys are in the device.
+// Remembers which passkey signs for which patient account. Nothing here is secret.
 
 /**
  * @typedef {object} Wallet
  * @property {string} handle
  * @property {string} credential the passkey's id
  * @property {string} key the public key as the ledger writes it
- * @property {string} name the hospital
- * @property {boolean} bound whether the ledger has shown the key for the handle
  */
 
 const PLACE = "medveil-wallets";

@@ -52,6 +52,7 @@ assets! {
     "digest.js" "text/javascript; charset=utf-8";
     "research.js" "text/javascript; charset=utf-8";
     "sign.js" "text/javascript; charset=utf-8";
+    "dossier.js" "text/javascript; charset=utf-8";
     "enrol.js" "text/javascript; charset=utf-8";
     "wallet.js" "text/javascript; charset=utf-8";
     "sign_in.js" "text/javascript; charset=utf-8";

@@ -74,7 +74,7 @@ fn a_patient_sees_the_questions_to_the_hospital_and_keeps_a_proof_of_each() {
         (format!("/wallet/{}", site.handle(OWN)), format!("/evidence/jobs/{}", site.job));
     for address in [wallet.clone(), format!("{wallet}/questions")] {
         let page = harmless(&get(&format!("{address}?lang=en")), &address);
-        assert!(page.contains("Questions to my hospital") && page.contains("Perhaps"), "{page}");
+        assert!(page.contains("Statistical queries") && page.contains("may have been"), "{page}");
         assert!(attributes(&page, "href").contains(&evidence), "{page}");
     }
     assert!(!server.verify(&get(&evidence).bytes).claims().is_empty());

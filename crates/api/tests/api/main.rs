@@ -14,6 +14,7 @@ mod alerts;
 mod beacon;
 mod beside_nginx;
 mod description;
+mod enrolment;
 mod explorer;
 mod fhir;
 mod fixture;

@@ -19,7 +19,7 @@ fn page(server: &Server, patient: &Actor, path: &str) -> (u16, String) {
 fn is_warned(server: &Server, patient: &Actor) -> bool {
     let (status, text) = page(server, patient, &format!("/wallet/{}?lang=en", patient.id));
     assert_eq!(status, 200, "{text}");
-    text.contains("Your data may have got out")
+    text.contains("Your data may have been exposed")
 }
 
 #[test]

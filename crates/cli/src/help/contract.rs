@@ -9,6 +9,7 @@ pub(super) const TEXTS: &[Texts] = &[
         "contract publish",
         &[
             ("about", "发布数据使用合同，或修订其条款"),
+            ("title", "控制台中公开显示的名称；中英文名称以 ` | ` 分隔"),
             ("signed_consent", "仅采用患者用钱包签名的授权；只适用于新合同"),
             (
                 "after",

@@ -1,95 +1,48 @@
-//! The votes of a contract's committee on requests: which wait, and the signature that decides.
+//! A committee's vote on an application, with its reason.
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
-    Facts, Outcome,
+    Facts, ObjectRef, Outcome,
     action::RequestVote,
     state::{
         contract::Contract,
+        dataset::Dataset,
         request::{Request, RequestStatus},
     },
     terms::Terms,
 };
-use medveil_protocol::Record;
+use medveil_protocol::{Record, VoteReason, build, document::Content as _};
 
-use super::{
-    dossier,
-    requests::{purposes, weighed},
-};
+use super::requests::purposes;
 use crate::{
     Console,
     actor::{self, Actor},
+    documents,
+    fields::Checked,
+    form::Form,
     names::Names,
     parts,
     reasons::{Reason, explain},
     rehearsal::Rehearsal,
     signing::{self, Asked, unreadable},
     visit::{Fault, Look, Visit, part},
-    words,
 };
 
 pub(super) fn routes() -> Router<Console> {
     Router::new()
-        .route("/requests/waiting", get(waiting))
-        .route("/requests/{id}/approve", get(approve))
-        .route("/requests/{id}/refuse", get(refuse))
+        .route("/requests/{id}/approve", get(approve).post(approve))
+        .route("/requests/{id}/refuse", get(refuse).post(refuse))
 }
 
 /// Whether a committee still waits for the vote of an organisation.
-fn is_awaited(request: &Request, terms: &Terms, actor: &Actor) -> bool {
+pub(super) fn is_awaited(request: &Request, terms: &Terms, actor: &Actor) -> bool {
     request.status == RequestStatus::Pending
         && actor.is_among(&terms.approvals.committee)
         && !request.votes.contains_key(&actor.organisation)
 }
 
-/// The requests that wait for a vote of the visitor's organisation.
-async fn waiting(visit: Visit) -> Result<Response, Fault> {
-    let names = Names::ask(&visit).await?;
-    let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let mut rows = Vec::new();
-    let look = &*visit;
-    if let Some(actor) = &actor {
-        let is_pending = |request: &Record<Request>| request.value.status == RequestStatus::Pending;
-        for request in visit.all::<Record<Request>>("requests", is_pending).await? {
-            let value = &request.value;
-            let contract = value.ask.contract;
-            let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
-            if !is_awaited(value, &contract.value.terms, actor) {
-                continue;
-            }
-            let place = format!("/requests/{}", part(&request.id));
-            let title = dossier::titles(&visit, vec![&request.id]).await.pop();
-            rows.push(vec![
-                parts::created(&request),
-                names.link(value.organisation),
-                html! { (title.unwrap_or_default()) (purposes(look, value)) },
-                html! { bdi { (contract.value.label) } },
-                html! { a href=(actor.at(&place)) { (look.say("Read and vote", "查看并审批")) } },
-            ]);
-        }
-    }
-    let columns = [
-        (look.say("Asked", "申请时间"), false),
-        (look.say("By", "申请机构"), false),
-        (look.say("For what", "用途"), false),
-        (look.say("Contract", "合同"), false),
-        (look.say("Vote", "审批"), false),
-    ];
-    let title = look.say("Waiting for your vote", "待您审批");
-    Ok(visit.page(title).body(html! {
-        h1 { (title) }
-        p .lead { (look.say(
-            "Some contracts let a committee decide on each request. Your organisation has one \
-             vote.",
-            "部分合同由委员会逐项审批申请，每个机构一票。"
-        )) }
-        (actor::choice(look, &names, actor.as_ref()))
-        @if actor.is_some() { (parts::table(look, title, &columns, rows)) }
-    }))
-}
-
-/// How the committee stands, and the vote of the visitor's organisation.
+/// The committee's progress, and the visitor's decision.
 pub(super) fn section(
     look: &Look,
     names: &Names,
@@ -103,29 +56,17 @@ pub(super) fn section(
     html! {
         @if request.status == RequestStatus::Pending {
             section .panel {
-                h2 { (look.say("Vote of the committee", "委员会审批")) }
+                h2 { (look.say("Committee decision", "委员会审批")) }
                 p {
-                    (look.say("Approvals needed: ", "所需赞成票："))
-                    (parts::number(terms.approvals.needed))
-                    (look.say(". Not heard yet: ", "。尚未表态：")) (names.links(missing))
+                    (look.say("Approvals needed: ", "所需赞成票：")) (terms.approvals.needed)
+                    (look.say(". Waiting for ", "。尚未表决：")) (names.links(missing))
                     (look.say(".", "。"))
                 }
                 @match actor {
-                    Some(actor) if is_awaited(request, terms, actor) => p .next {
-                        a .button href=(actor.at(&format!("/requests/{}/approve", part(id)))) {
-                            (look.say("Approve", "批准"))
-                        }
-                        a .button.danger
-                            href=(actor.at(&format!("/requests/{}/refuse", part(id)))) {
-                                (look.say("Refuse", "拒绝"))
-                            }
-                    },
-                    Some(actor) => p .note {
-                        (names.of(actor.organisation.as_str()))
-                        (look.say(
-                            " has no vote here, or has voted.", " 在此没有投票权，或已投票。"
-                        ))
-                    },
+                    Some(actor) if is_awaited(request, terms, actor) => {
+                        (form(look, id, actor, &Checked::new(&Form::read(""))))
+                    }
+                    Some(_) => {},
                     None => (actor::choice(look, names, None)),
                 }
             }
@@ -133,57 +74,108 @@ pub(super) fn section(
     }
 }
 
-async fn approve(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    vote(&visit, &id, true).await
-}
-
-async fn refuse(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
-    vote(&visit, &id, false).await
-}
-
-/// Asks for the signature under a vote.
-async fn vote(visit: &Visit, id: &str, approve: bool) -> Result<Response, Fault> {
-    let actor = Actor::find(visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let back = format!("/requests/{}", part(id));
-    let Some(actor) = actor else { return Ok(signing::leave(visit, &back)) };
-    let found = visit.get::<Record<Request>>(format!("requests/{}", part(id))).await?;
-    let names = Names::ask(visit).await?;
-    let value = &found.value;
-    let datasets = super::datasets::links(visit, &names, &value.ask.datasets).await?;
-    let request = id.parse().map_err(|_| unreadable(visit))?;
-    let dossier = dossier::section(visit, &names, id).await;
-    let action = RequestVote { request, approve };
-    let forecast = forecast(visit, &names, &actor, &action).await?;
-    let look = &**visit;
-    let classes = value.ask.classes.iter().map(|class| class.name());
-    let classes: Vec<String> = classes.map(|class| words::class(look, class)).collect();
-    let asked = Asked {
-        title: match approve {
-            true => look.say("Approve this request", "批准此申请"),
-            false => look.say("Refuse this request", "拒绝此申请"),
-        },
-        words: html! {
-            p .sentence {
-                (names.link(value.organisation))
-                (look.say(" asks for data for ", " 申请数据，用途："))
-                strong { (purposes(look, value)) } (look.say(".", "。"))
+fn form(look: &Look, id: &str, actor: &Actor, checked: &Checked<'_>) -> Markup {
+    let path = format!("/requests/{}", part(id));
+    html! {
+        form method="post" action={ (path) "/approve" } {
+            (actor.field())
+            // A reason is a document, which only a signed-in account can store.
+            @if actor.is_signed_in {
+                label .field {
+                    (look.say("Reason", "审批意见"))
+                    textarea name="reason" rows="3" { (checked.form.get("reason")) }
+                    (checked.fault("reason"))
+                    small { (look.say(
+                        "Required for a refusal. The applicant will read it.",
+                        "驳回时必填，申请方可见。"
+                    )) }
+                }
             }
-            (dossier)
-            (datasets)
-            p { (look.say("Classes of data: ", "数据类别：")) (classes.join(", ")) }
-            (parts::facts(weighed(look, &value.ask)))
+            p .next {
+                button { (look.say("Approve", "批准")) }
+                button .danger formaction={ (path) "/refuse" } { (look.say("Refuse", "驳回")) }
+            }
+        }
+    }
+}
+
+async fn approve(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
+    vote(&visit, &id, &form, true).await
+}
+
+async fn refuse(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
+    vote(&visit, &id, &form, false).await
+}
+
+/// Asks for the signature on a vote and its reason.
+async fn vote(visit: &Visit, id: &str, sent: &Form, approve: bool) -> Result<Response, Fault> {
+    let (look, back) = (&**visit, format!("/requests/{}", part(id)));
+    let Some(actor) = Actor::find(visit, sent.get(actor::CHOSEN)).await? else {
+        return Ok(signing::leave(visit, &back));
+    };
+    let value = visit.get::<Record<Request>>(format!("requests/{}", part(id))).await?.value;
+    let request = id.parse().map_err(|_| unreadable(visit))?;
+    let title = if approve {
+        look.say("Approve the application", "批准申请")
+    } else {
+        look.say("Refuse the application", "驳回申请")
+    };
+    let (text, mut checked) = (sent.get("reason"), Checked::new(sent));
+    let has_reason = !text.is_empty() || !approve && sent.has("reason");
+    let reason = has_reason.then(|| build!(VoteReason { text: text.replace("\r\n", "\n") }));
+    if reason.as_ref().is_some_and(|reason| reason.validate().is_err()) {
+        let wrong = look
+            .say("Give a reason, in up to 10,000 characters.", "请填写审批意见，不超过一万字。");
+        checked.refuse("reason", wrong);
+    } else if has_reason && !is_at_party(visit, &value).await? {
+        let wrong = look.say(
+            "This node may not hold the reason. Vote at your own node, or a data owner's.",
+            "此节点无权保存审批意见，请到本机构或数据方的节点审批。",
+        );
+        checked.refuse("reason", wrong);
+    }
+    let subject = html! { p .sentence { (parts::link("request", &request)) } };
+    if checked.is_wrong() {
+        let body = html! { h1 { (title) } (subject) (form(look, id, &actor, &checked)) };
+        return Ok(visit.page(title).status(422).body(body));
+    }
+    let reason = documents::store_content(visit, reason).await?;
+    let (names, action) = (Names::ask(visit).await?, RequestVote { request, approve });
+    let forecast = forecast(visit, &names, &actor, &action).await?;
+    let asked = Asked {
+        title,
+        words: html! {
+            (subject)
+            p { (names.link(value.organisation)) " · " (purposes(look, &value)) }
+            @if has_reason { p .said.authored { bdi { (text) } } }
             (forecast)
             p .note {
-                (look.say("This is the vote of ", "此票代表 "))
-                (names.of(actor.organisation.as_str()))
-                (look.say(". It cannot be changed later.", "，提交后不可更改。"))
+                (look.say(
+                    "You are voting for ",
+                    "此票代表"
+                )) (names.of(actor.organisation.as_str()))
+                (look.say(". A vote cannot be changed.", "，提交后不可更改。"))
             }
         },
         signers: actor.accounts.clone(),
         back: actor.at(&back),
         at_once: false,
     };
-    signing::ask(visit, action, asked).await
+    let attach = |_| Some(signing::attach(ObjectRef::request(request), reason?));
+    signing::ask_with(visit, action, attach, asked).await
+}
+
+/// Whether this node's member may hold the request's documents.
+async fn is_at_party(visit: &Visit, request: &Request) -> Result<bool, Fault> {
+    let contract = format!("contracts/{}", request.ask.contract);
+    let committee = visit.get::<Record<Contract>>(contract).await?.value.terms.approvals.committee;
+    let mut parties = Vec::from_iter(committee.iter().copied().chain([request.organisation]));
+    for id in request.ask.datasets.iter() {
+        parties
+            .push(visit.get::<Record<Dataset>>(format!("datasets/{id}")).await?.value.organisation);
+    }
+    let host = parts::text(visit.status().await?.organisation);
+    Ok(parties.iter().any(|party| party.as_str() == host))
 }
 
 /// Predicts the ledger's answer to a vote.
@@ -208,14 +200,17 @@ async fn forecast(
             }
         } @else if said.has_led_to("request.granted") {
             p .notice.good {
-                (look.say("With this vote the request is granted.", "投票后申请即获批准。"))
+                (look.say("Your vote approves the application.", "您签署后，申请即获批准。"))
             }
         } @else if let Some(event) = refused {
             @let facts = Facts::from(event.facts.as_slice());
             @let name = facts.text("reason").unwrap_or_default();
             p .notice {
                 strong {
-                    (look.say("With this vote the request is refused. ", "投票后申请即被拒绝。"))
+                    (look.say(
+                        "After your vote, the application is refused. ",
+                        "您签署后，申请即被驳回。"
+                    ))
                 }
                 (explain(look, names, Reason { name, facts: facts.clone() }))
             }

@@ -1,12 +1,15 @@
 //! Contracts, and their terms in plain words.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::LazyLock};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
+use medveil_deid::plan::builtin;
 use medveil_ledger::{
+    ContractId, Digest, ObjectRef,
+    answer_rules::{AnswerPlan, Preset},
     state::contract::{Contract, Standing},
-    terms::{ConsentMode, OnWithdrawal, Terms},
+    terms::{ConsentMode, ExportRule, OnWithdrawal, ReleaseModel, Terms},
 };
 use medveil_protocol::{Event, List, Record};
 
@@ -14,9 +17,11 @@ use super::{ledger::evidence, standing};
 use crate::{
     Console,
     actor::{self, Actor},
+    fields::decimal,
     names::Names,
     parts::{self, Tone},
     signing::unreadable,
+    titles,
     visit::{Fault, Look, Visit, part},
     words,
 };
@@ -29,30 +34,37 @@ pub(super) fn routes() -> Router<Console> {
 pub(super) fn state(look: &Look, value: &Contract) -> Markup {
     let waits = !value.awaiting.is_empty();
     match value.standing {
-        _ if waits => parts::mark(Tone::Waiting, look.say("awaits signatures", "等待会签")),
-        Standing::Open => parts::mark(Tone::Good, look.say("open", "开放")),
+        Standing::Open if waits => {
+            parts::mark(Tone::Waiting, look.say("awaiting countersignature", "待会签"))
+        }
+        Standing::Open => parts::mark(Tone::Good, look.say("active", "生效中")),
         Standing::Frozen => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),
-        Standing::Closed => parts::mark(Tone::Bad, look.say("closed", "已关闭")),
+        Standing::Closed => parts::mark(Tone::Bad, look.say("closed", "已终止")),
     }
 }
 
 /// Words of a vocabulary, with commas.
-fn list(words: &BTreeSet<impl ToString>, name: impl Fn(&str) -> String) -> String {
-    let names = words.iter().map(|word| name(&word.to_string()));
-    names.collect::<Vec<_>>().join(", ")
+pub(super) fn list(
+    look: &Look,
+    words: &BTreeSet<impl ToString>,
+    name: fn(&Look, &str) -> String,
+) -> String {
+    let names = words.iter().map(|word| name(look, &word.to_string()));
+    names.collect::<Vec<_>>().join(look.say(", ", "、"))
 }
 
-/// For what, and by whom, data may be used: the first sentence about a contract.
+/// A contract's purposes and recipients, in one line.
 pub(super) fn purpose_and_recipients(look: &Look, names: &Names, terms: &Terms) -> Markup {
     let recipients = &terms.recipients;
-    let roles = list(recipients.roles(), |role| words::role(look, role));
+    let roles = list(look, recipients.roles(), words::role);
     html! {
-        (look.say("For ", "用途："))
-        strong { (list(&terms.purposes, |purpose| words::purpose(look, purpose))) }
-        (look.say(" by ", "；使用者："))
+        (look.say("Purposes: ", "用途："))
+        strong { (list(look, &terms.purposes, words::purpose)) }
+        (look.say(". Recipients: ", "；使用方："))
         (roles)
         @if !recipients.organisations().is_empty() {
-            " " (names.links(recipients.organisations()))
+            @if !roles.is_empty() { (look.say(", ", "、")) }
+            (names.links(recipients.organisations()))
         }
         (look.say(".", "。"))
         @if terms.commercial {
@@ -70,20 +82,18 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
     let look = &*visit;
     let columns = [
         (look.say("Contract", "合同"), false),
-        (look.say("Published by", "发布机构"), false),
-        (look.say("For what", "用途"), false),
-        (look.say("State", "状态"), false),
-        (look.say("Until", "有效期至"), false),
+        (look.say("Offered by", "订立机构"), false),
+        (look.say("Purpose", "用途"), false),
+        (look.say("Status", "状态"), false),
+        (look.say("Ends", "有效期至"), false),
     ];
     let rows = list.items.iter().map(|item| {
-        let (id, value) = (item.id.clone(), &item.value);
+        let value = &item.value;
         let terms = &value.terms;
         vec![
-            html! {
-                a href={ "/contracts/" (part(&id)) } { bdi { (value.label) } }
-            },
+            parts::link("contract", &item.id),
             names.link(item.organisation()),
-            html! { (self::list(&terms.purposes, |purpose| words::purpose(look, purpose))) },
+            html! { (self::list(look, &terms.purposes, words::purpose)) },
             state(look, value),
             parts::day(terms.term.until_ms),
         ]
@@ -93,20 +103,13 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "A contract says what data may be used for, by whom and how. The ledger enforces \
-                 it on every request.",
-                "合同规定数据可用于何种目的、由谁使用及如何使用，每项申请均由账本强制执行。"
+                "A contract sets who may use which data, and for what. Every application is \
+                 checked against it.",
+                "合同规定数据的使用方、用途和保护要求，每项申请都须符合合同条款。"
             ))
         }
-        p .links {
-            a href="/requests" { (look.say("Requests", "申请")) }
-            a href="/requests/waiting" { (look.say("Waiting for a vote", "待审批")) }
-            a href="/releases" { (look.say("Releases", "数据发布")) }
-            a href="/jobs" { (look.say("Questions", "联合计算")) }
-            a href="/settlements" { (look.say("Settlements", "结算")) }
-            a href="/sandboxes" { (look.say("Sandboxes", "监管沙盒")) }
-            a href="/exports" { (look.say("Export", "数据出境")) }
-            a href="/contracts/new" { (look.say("Publish a contract", "发布合同")) }
+        @if look.viewer.has("steward") || look.viewer.trusted {
+            p { a .button href="/contracts/new" { (look.say("New contract", "新建合同")) } }
         }
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &[]))
@@ -115,157 +118,164 @@ async fn contracts(visit: Visit) -> Result<Response, Fault> {
 
 async fn contract(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Contract>>(format!("contracts/{}", part(&id))).await?;
+    let (look, value) = (&*visit, &found.value);
+    let id: ContractId = found.id.parse().map_err(|_| unreadable(&visit))?;
     let names = Names::ask(&visit).await?;
-    let datasets = super::datasets::links(&visit, &names, &found.value.terms.datasets).await?;
-    let requests = visit
-        .allowed::<List<Event>>(format!(
-            "events?limit=100&kind=request.submitted&about=contract/{}",
-            part(&id)
-        ))
-        .await?;
+    let datasets = super::datasets::links(&visit, &names, &value.terms.datasets).await?;
+    let path = format!("events?limit=100&kind=request.submitted&about=contract/{id}");
+    let requests = visit.allowed::<List<Event>>(path).await?.unwrap_or_default();
     let actor = Actor::find(&visit, visit.parameter(actor::CHOSEN).unwrap_or_default()).await?;
-    let (value, terms) = (&found.value, &found.value.terms);
-    let contract = found.id.parse().map_err(|_| unreadable(&visit))?;
-    let steps = match &actor {
-        Some(actor) => standing::section(&visit, contract, value, actor).await?,
-        None => html! {},
-    };
-    let tariff = super::settlements::of_contract(&visit, &id).await?;
-    let look = &*visit;
-    let label = value.label.to_string();
-    let requests = requests.unwrap_or_default();
-    Ok(visit.page(label.clone()).body(html! {
+    let steps = standing::section(&visit, id, value, actor.as_ref()).await?;
+    let oversight = super::freezes::actions(&visit, ObjectRef::contract(id)).await?;
+    let tariff = super::settlements::of_contract(&visit, &found.id).await?;
+    let title = titles::of(&visit, &format!("contract/{id}")).await;
+    Ok(visit.page(title.clone()).body(html! {
         p .kicker { (names.link(value.organisation)) }
-        h1 { bdi { (label) } }
-        p { (state(look, value)) }
-        @if !value.awaiting.is_empty() {
-            p {
-                (look.say("Not signed yet by", "尚未会签：")) " "
-                (names.links(&value.awaiting))
-            }
-        }
-        (self::terms(look, &names, terms))
+        h1 { bdi { (title) } }
+        p { (state(look, value)) " " (names.links(&value.awaiting)) }
+        (terms(look, &names, &value.terms))
+        (policy(look, value.policy.as_deref().unwrap_or_default()))
         (tariff)
-        @if value.standing == Standing::Open { (standing::links(look, contract, actor.as_ref())) }
-        @if let Some(policy) = &value.policy {
-            h2 { (look.say("Policy", "策略")) }
-            p {
-                (look.say(
-                    "It forbids some of what the terms allow:", "策略禁止条款允许的部分用途："
-                ))
-            }
-            pre .said { (policy) }
-        }
-        h2 { (look.say("Data", "数据")) }
+        (steps)
+        (oversight)
+        @if visit.viewer.trusted { (actor::choice(look, &names, actor.as_ref())) }
+        h2 { (look.say("Datasets", "数据集")) }
         (datasets)
-        @if actor.as_ref().is_none_or(
-            |actor| !actor.is_signed_in || standing::is_theirs(value, actor)
-        ) {
-            h2 { (look.say("Look after this contract", "管理此合同")) }
-            (actor::choice(look, &names, actor.as_ref()))
-            (steps)
-        }
-        @if let Some(actor) = actor.as_ref().filter(
-            |it| value.organisation == it.organisation
-        ) {
-            p {
-                a href=(super::publication::place(value, actor)) {
-                    (look.say("Write other terms", "修订条款"))
-                }
-            }
-        }
         @if !requests.items.is_empty() {
-            h2 { (look.say("Requests", "申请")) }
+            h2 { (look.say("Applications", "申请")) }
             (super::trail::entries(look, &requests.items, None))
         }
-        (evidence(look, &format!("/api/v1/contracts/{}", part(&id))))
+        p .note { (look.say("Identifier: ", "标识：")) (value.organisation) "/" (value.label) }
+        (evidence(look, &format!("/api/v1/contracts/{id}")))
     }))
+}
+
+/// The name of a de-identification plan, or of the disclosure rules for queries.
+pub(super) fn plan_name(look: &Look, plan: Digest) -> &'static str {
+    static BUILT_IN: LazyLock<Vec<([u8; 32], &builtin::Builtin)>> =
+        LazyLock::new(|| builtin::all().map(|one| (one.plan().digest(), one)).collect());
+    let (en, zh) = match AnswerPlan::parse(plan) {
+        Some(AnswerPlan::Exact(rules)) => match rules.preset {
+            Preset::Cms => ("Hide counts up to 10 (CMS)", "隐藏 10 人及以下的计数（CMS）"),
+            Preset::Essnet => ("Hide counts below 10 (ESSnet)", "隐藏不足 10 人的计数（ESSnet）"),
+            Preset::Datashield => {
+                ("Hide counts below 3 (DataSHIELD)", "隐藏不足 3 人的计数（DataSHIELD）")
+            }
+            Preset::Opensafely => ("Round counts to 5 (OpenSAFELY)", "计数按 5 取整（OpenSAFELY）"),
+        },
+        Some(_) => ("Add noise to each figure (cell key)", "对每个数值加入扰动（单元格密钥法）"),
+        None => match BUILT_IN.iter().find(|(digest, _)| *digest == plan.0) {
+            Some((_, found)) => (found.title.en, found.title.zh),
+            None => ("Custom plan", "自定义方案"),
+        },
+    };
+    look.say(en, zh)
+}
+
+/// A contract's Cedar policy, unless it is empty.
+pub(super) fn policy(look: &Look, text: &str) -> Markup {
+    html! {
+        @if !text.is_empty() { h2 { (look.say(
+            "Further restrictions",
+            "附加限制"
+        )) } pre .said { (text) } }
+    }
 }
 
 /// The terms of a contract in plain words.
 pub(super) fn terms(look: &Look, names: &Names, terms: &Terms) -> Markup {
+    let all = [scope(look, terms), protection(look, terms), procedure(look, names, terms)].concat();
     html! {
         p .lead { (purpose_and_recipients(look, names, terms)) }
-        ul .terms { @for term in sentences(look, names, terms) { li { (term) } } }
+        (parts::facts(all.into_iter().map(|(en, zh, value)| (look.say(en, zh).to_owned(), value))))
     }
 }
 
-/// The terms of a contract, one sentence each.
-fn sentences(look: &Look, names: &Names, terms: &Terms) -> Vec<Markup> {
-    let mut said = vec![html! {
-        (look.say("Classes of data: ", "数据类别："))
-        (list(&terms.classes, |class| words::class(look, class))) (look.say(".", "。"))
-    }];
-    said.push(match terms.consent {
-        ConsentMode::Required => html! {
-            (look.say("Only data of patients who have agreed. ", "仅限已授权患者的数据。"))
-            @match terms.on_withdrawal {
-                OnWithdrawal::Destroy => (
-                    look.say(
-                        "When one withdraws, what was released is destroyed.",
-                        "患者撤回后，已发布的数据须销毁。"
-                    )
-                ),
-                _ => (
-                    look.say(
-                        "When one withdraws, a new version without them replaces the release.",
-                        "患者撤回后，以不含其数据的新版本替换。"
-                    )
-                ),
-            }
-        },
-        ConsentMode::OptOut => html! {
-            (look.say(
-                "Data of all patients who have not objected.", "包含所有未反对的患者的数据。"
-            ))
-        },
-        ConsentMode::Waiver { .. } => html! {
-            (look.say("The law permits this use without consent.", "依法无需患者授权。"))
-        },
-    });
-    said.push(html! {
-        (look.say("De-identified by the plan ", "去标识化方案："))
-        (parts::id(&terms.plan.to_string()))
-        (look.say("; nobody may be found with a risk above ", "；重标识风险不超过 "))
-        (f64::from(terms.max_risk_ppm) / 10_000.0) " %"
-        (look.say(", and at least ", "，每次发布至少 ")) (parts::number(terms.min_cohort))
-        (parts::noun(
-            look, u64::from(terms.min_cohort), " patient is in each release.",
-            " patients are in each release.", " 名患者。"
-        ))
-    });
+/// A term's name in English and Chinese, and its value.
+type Term = (&'static str, &'static str, Markup);
+
+fn scope(look: &Look, terms: &Terms) -> Vec<Term> {
+    let delivered = match terms.release {
+        _ if AnswerPlan::parse(terms.plan).is_some() => look.say("Statistics only", "仅统计结果"),
+        ReleaseModel::ViewOnly => look.say("One patient's record, to view", "个人病历，仅供调阅"),
+        ReleaseModel::Public => look.say("Records for public release", "可完全公开的明细数据"),
+        _ => look.say("De-identified records", "去标识化的明细数据"),
+    };
+    let patients = match terms.consent {
+        ConsentMode::Required => look.say("Only those who consented", "仅已授权的患者"),
+        ConsentMode::OptOut => look.say("All who have not objected", "所有未拒绝的患者"),
+        ConsentMode::Waiver { .. } => look.say("All (consent waived)", "全部患者（免除知情同意）"),
+    };
+    let classes = list(look, &terms.classes, words::class);
+    let mut scope = vec![
+        ("Recipients get", "提供内容", html! { (delivered) }),
+        ("Patients included", "患者范围", html! { (patients) }),
+        ("Types of data", "数据类别", html! { (classes) }),
+    ];
+    if !terms.conditions.is_empty() {
+        let conditions = list(look, &terms.conditions, words::condition);
+        scope.push(("Conditions", "附加条件", html! { (conditions) }));
+    }
+    if terms.export == ExportRule::Assessed {
+        let rule = look.say("After a security assessment", "经安全评估可出境");
+        scope.push(("Transfer abroad", "数据出境", html! { (rule) }));
+    }
+    scope
+}
+
+fn protection(look: &Look, terms: &Terms) -> Vec<Term> {
+    let plan = html! { (plan_name(look, terms.plan)) };
+    let withdrawal = match terms.on_withdrawal {
+        _ if matches!(terms.consent, ConsentMode::Waiver { .. }) => look.say("No effect", "不影响"),
+        OnWithdrawal::Destroy => look.say("The release must be destroyed", "须销毁发布包"),
+        OnWithdrawal::Refresh => look.say("The release is reissued without them", "剔除后重新交付"),
+    };
+    let mut all = match AnswerPlan::parse(terms.plan).map(AnswerPlan::rules) {
+        Some(rules) => vec![
+            ("Disclosure rules", "披露控制规则", plan),
+            ("Minimum hospitals per query", "最少参与医院数", html! { (rules.hospitals) }),
+        ],
+        None => vec![
+            ("De-identification plan", "去标识化方案", plan),
+            ("If a patient opts out", "患者退出后", html! { (withdrawal) }),
+        ],
+    };
+    let risk = decimal(u64::from(terms.max_risk_ppm) * 100);
+    all.push(("Maximum re-identification risk", "重识别风险上限", html! { (risk) " %" }));
+    all.push(("Minimum number of patients", "最少患者数", html! { (terms.min_cohort) }));
     if terms.epsilon.total > 0 {
-        said.push(html! {
-            (look.say("Privacy budget: epsilon ", "隐私预算：总 ε 为 "))
-            (terms.epsilon.total as f64 / 1e6)
-            (look.say(" in all, ", "，每次申请 "))
-            (terms.epsilon.per_request as f64 / 1e6)
-            (look.say(" a request.", "。"))
-        });
+        let [each, total] = [terms.epsilon.per_request, terms.epsilon.total].map(decimal);
+        let budget = html! { (each) (look.say(" per application, total ", "／次，总额 ")) (total) };
+        all.push(("Privacy budget (ε)", "隐私预算（ε）", budget));
     }
-    let committee = terms.approvals.committee.iter();
-    said.push(match terms.approvals.needed {
-        0 => html! { (look.say("Decided at once, by the terms alone.", "符合条件即自动批准。")) },
-        needed => html! {
-            (needed) (look.say(" of ", " 票同意方可批准，委员会："))
-            (names.links(committee)) (look.say(" must approve each request.", "。"))
-        },
-    });
-    let price = terms.price.fen;
-    if price > 0 {
-        said.push(html! {
-            (look.say("Price: ¥ ", "价格：¥ ")) (format!("{:.2}", price as f64 / 100.0))
-            (look.say(" a request.", "／次。"))
-        });
+    all
+}
+
+fn procedure(look: &Look, names: &Names, terms: &Terms) -> Vec<Term> {
+    let Terms { approvals, term, price, .. } = terms;
+    let approval = html! {
+        @if approvals.needed == 0 { (look.say(
+            "Automatic if the terms are met",
+            "符合条款即自动批准"
+        )) }
+        (names.links(approvals.committee.iter()))
+        @if approvals.committee.len() > 1 {
+            (look.say(" (", "（须 ")) (approvals.needed) (look.say(" must approve)", " 家同意）"))
+        }
+    };
+    let access = html! {
+        (parts::span(look, term.access_ms)) (look.say(", then destroy within ", "，期满后 "))
+        (parts::span(look, term.destroy_ms)) (look.say("", "内销毁"))
+    };
+    let valid = html! { (parts::day(term.from_ms)) " – " (parts::day(term.until_ms)) };
+    let mut all = vec![
+        ("Approval", "审批方", approval),
+        ("Contract period", "合同期限", valid),
+        ("Access period", "使用期限", access),
+    ];
+    if price.fen > 0 {
+        let yuan = super::settlements::yuan(price.fen);
+        all.push(("Price per application", "每次申请价格", html! { (yuan) }));
     }
-    said.push(html! {
-        (look.say("From ", "有效期：")) (parts::day(terms.term.from_ms))
-        (look.say(" to ", " 至 ")) (parts::day(terms.term.until_ms))
-        (look.say("; each use lasts ", "；每次授权 "))
-        (parts::span(look, terms.term.access_ms))
-        (look.say(", and the data are destroyed within ", "，期满后 "))
-        (parts::span(look, terms.term.destroy_ms))
-        (look.say(" after that.", "内销毁。"))
-    });
-    said
+    all
 }

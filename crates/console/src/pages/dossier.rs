@@ -1,8 +1,13 @@
 //! The application of a request and the reasons for votes, as parts of its pages.
 
+use std::time::Duration;
+
 use maud::{Markup, html};
-use medveil_ledger::state::parameters::Parameters;
-use medveil_protocol::{Application, Dossier, Record};
+use medveil_ledger::{
+    Digest,
+    state::{job::JobQuestion, parameters::Parameters, request::Request},
+};
+use medveil_protocol::{Application, Dossier, Record, document::DocumentKind};
 
 use crate::{
     names::Names,
@@ -10,28 +15,47 @@ use crate::{
     visit::{Fault, Look, Visit, part},
 };
 
-/// The titles of requests, where the visitor may read them.
-pub(super) async fn titles(visit: &Visit, ids: Vec<&str>) -> Vec<Markup> {
-    let mut titles = Vec::new();
-    for batch in ids.chunks(10) {
-        let mut reads = Vec::new();
-        for id in batch {
-            reads.push(read(visit, id));
+/// Whether a request is only a feasibility count, which needs no decision.
+pub(super) async fn is_count(visit: &Visit, id: &str, request: &Request) -> bool {
+    if !DocumentKind::Selection.matches(request.ask.query) {
+        return false;
+    }
+    let dossier = tokio::time::timeout(Duration::from_secs(1), read(visit, id)).await;
+    let criteria = dossier.ok().and_then(|dossier| dossier.ok()??.criteria);
+    criteria.is_some_and(|criteria| super::application::cohort::is_count(&criteria))
+}
+
+/// The statistical query of a request, if it has one.
+pub(super) async fn question(visit: &Visit, id: &str) -> Result<Markup, Fault> {
+    let found = visit.allowed::<Record<JobQuestion>>(format!("jobs/{}/question", part(id))).await?;
+    Ok(html! {
+        @if let Some(question) = found {
+            h2 { (visit.say("The query", "查询内容")) }
+            (super::jobs::in_words(visit, &question.value.text))
         }
-        for dossier in futures::future::join_all(reads).await {
-            let application = dossier.ok().flatten().and_then(|dossier| dossier.application);
-            titles.push(html! {
-                @if let Some(found) = application { strong { bdi { (found.title) } } br; }
-            });
+    })
+}
+
+/// The ethics approval that a request names. `dossier.js` compares files with its digest.
+pub(super) fn ethics(look: &Look, digest: Option<Digest>) -> Markup {
+    let Some(digest) = digest else { return html! { (look.say("None", "无")) } };
+    html! {
+        div data-ethics=(digest) data-found=(look.say("Matches ", "与此文件一致："))
+            data-missing=(look.say("No matching file", "未找到一致的文件")) {
+            span role="status" { (look.say("Declared by the applicant", "申请方已声明")) }
+            details .more {
+                @let label = look.say("Compare with my copy", "与本地文件比对");
+                summary { (label) }
+                input type="file" aria-label=(label);
+            }
         }
     }
-    titles
 }
 
 pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
     let look = &**visit;
     let unavailable = html! { p .notice { (look.say(
-        "Some documents of this request are unavailable. Try again before you vote.",
+        "Some documents are unavailable. Try again before you vote.",
         "部分申请材料暂时无法取得，请稍后重试再审批。"
     )) } };
     let dossier = match read(visit, id).await {
@@ -53,7 +77,7 @@ pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
         }
         @if let Some(criteria) = &dossier.criteria {
             h2 { (look.say("Cohort criteria", "入组条件")) }
-            pre .said { (criteria) }
+            (super::application::cohort::describe(look, criteria))
             @if !are_criteria_enforced(visit).await {
                 p .notice { (look.say(
                     "Until the members adopt rules 3, an older node may ignore these criteria.",
@@ -65,8 +89,8 @@ pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
             @if let Some(reason) = &vote.reason {
                 p {
                     (names.link(vote.organisation))
-                    @if vote.approve { (look.say(" approved:", " 赞成，理由：")) }
-                    @else { (look.say(" rejected:", " 反对，理由：")) }
+                    @if vote.approve { (look.say(" approved:", "已批准，意见：")) }
+                    @else { (look.say(" refused:", "已驳回，意见：")) }
                 }
                 p .said.authored { bdi { (reason) } }
             }
@@ -79,7 +103,7 @@ fn application(look: &Look, id: &str, application: &Application) -> Markup {
     let files = html! {
         @if application.documents.is_empty() { (look.say("none", "无")) }
         @for file in &application.documents {
-            a download=(file.name)
+            a data-attachment download=(file.name)
                 href={ "/api/v1/requests/" (part(id)) "/documents/" (file.digest) "?content=1" } {
                 bdi { (file.name) }
             }
@@ -88,9 +112,9 @@ fn application(look: &Look, id: &str, application: &Application) -> Markup {
     };
     html! {
         section .panel {
-            h2 { bdi { (application.title) } }
+            h2 { (look.say("Aim", "研究目的")) }
+            p { (text(&application.aim)) }
             (parts::facts([
-                (look.say("Aim", "研究目的").into(), text(&application.aim)),
                 (look.say("Investigator", "课题负责人").into(), text(&application.investigator)),
                 (look.say("Documents", "附件").into(), files),
             ]))

@@ -31,6 +31,8 @@ fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
     // Oversight and operations.
 
     // Decisions of data owners and committees.
+    let approvals = Box::pin(super::approvals::todos(visit));
+    add(&["steward", "committee"], "Waiting for your decision", "待您审批", approvals);
 
     // Research.
     add(

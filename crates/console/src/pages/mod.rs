@@ -2,6 +2,7 @@
 
 mod alerts;
 pub(crate) mod application;
+mod approvals;
 mod ballot;
 mod catalogue;
 mod challenges;
@@ -18,6 +19,7 @@ mod electorate;
 mod evidence;
 mod exports;
 mod freezes;
+mod front_desk;
 mod home;
 mod incidents;
 mod jobs;
@@ -30,6 +32,7 @@ mod provenance;
 mod publication;
 mod releases;
 mod requests;
+mod reviews;
 mod sandboxes;
 mod search;
 mod settlements;
@@ -50,6 +53,7 @@ pub(crate) fn routes() -> Router<Console> {
     let subjects = [
         alerts::routes(),
         application::routes(),
+        approvals::routes(),
         ballot::routes(),
         challenges::routes(),
         contracts::routes(),
@@ -60,6 +64,7 @@ pub(crate) fn routes() -> Router<Console> {
         evidence::routes(),
         exports::routes(),
         freezes::routes(),
+        front_desk::routes(),
         home::routes(),
         incidents::routes(),
         jobs::routes(),
@@ -70,6 +75,7 @@ pub(crate) fn routes() -> Router<Console> {
         proposals::routes(),
         releases::routes(),
         requests::routes(),
+        reviews::routes(),
         sandboxes::routes(),
         search::routes(),
         settlements::routes(),

@@ -1,4 +1,4 @@
-//! A patient's handle as the hospital sees it, and another key for a lost wallet.
+//! A patient's handle as the hospital sees it, and the replacement of a lost passkey.
 
 use axum::{
     Router,
@@ -40,20 +40,20 @@ async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     )?;
     let look = &*visit;
     let (id, value) = (found.id.clone(), &found.value);
-    let title = look.say("Patient", "患者");
+    let title = look.say("Patient account", "患者账户");
     let state = match value.enrolment == Enrolment::Enrolled {
-        true => parts::mark(Tone::Good, look.say("open", "已启用")),
-        false => parts::mark(Tone::Waiting, look.say("not open yet", "尚未启用")),
+        true => parts::mark(Tone::Good, look.say("enrolled", "已开通")),
+        false => parts::mark(Tone::Waiting, look.say("not enrolled", "未开通")),
     };
     let guardians = &*value.guardians;
     Ok(visit.page(title).body(html! {
         p .kicker { (names.link(value.organisation)) }
-        h1 { (title) " " (parts::id(&id)) }
+        h1 { (title) }
         (parts::facts([
-            (look.say("Number of the wallet", "钱包编号").to_owned(), html! { code { (id) } }),
-            (look.say("Wallet", "钱包").to_owned(), state),
+            (look.say("Account number", "账户编号").to_owned(), html! { code { (id) } }),
+            (look.say("Status", "状态").to_owned(), state),
             (
-                look.say("Decisions in force", "生效中的决定").to_owned(),
+                look.say("Active consents and objections", "有效的授权与拒绝").to_owned(),
                 html! { (value.open.len()) }
             ),
             (look.say("Guardians", "监护人").to_owned(), html! {
@@ -62,9 +62,9 @@ async fn patient(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             }),
         ]))
         p .links {
-            a href={ "/wallet/" (id) } { (look.say("What the patient sees", "患者看到的页面")) }
+            a href={ "/wallet/" (id) } { (look.say("Open the patient's page", "查看患者页面")) }
         }
-        h2 { (look.say("A lost phone", "手机丢失")) }
+        h2 { (look.say("Replace a lost passkey", "更换丢失的通行密钥")) }
         @let offered = visit.parameter("wallet").unwrap_or_default();
         (recovery(look, &id, value.recovery.as_ref(), offered))
         (evidence(look, &format!("/api/v1/patients/{id}")))
@@ -79,19 +79,19 @@ fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> M
         @if let Some(asked) = asked {
             form .panel method="post" action=(action) {
                 p {
-                    (look.say("Another key was asked for: ", "已申请更换密钥："))
+                    (look.say("Replacement requested: ", "已申请更换密钥："))
                     code .name { (asked.key) }
                 }
                 @if asked.ready_ms <= now_ms {
                     input type="hidden" name="wallet" value=(asked.key);
-                    p { (look.say("The old key has not objected.", "旧密钥未提出异议。")) }
-                    button { (look.say("Make the new key valid", "使新密钥生效")) }
+                    p { (look.say("The patient has not blocked the change.", "患者未提出异议。")) }
+                    button { (look.say("Activate the new passkey", "启用新密钥")) }
                 } @else {
                     p {
                         (look.say(
-                            "A guardian can make it valid at once, in the patient's wallet. \
-                             Otherwise come back here after ",
-                            "监护人可在患者的钱包中使其立即生效；否则请在此时间之后回到本页："
+                            "A guardian can approve it now on the patient's page. Otherwise, \
+                             return here after ",
+                            "监护人可在患者页面立即确认；否则请在此时间后回到本页："
                         ))
                         (parts::time(asked.ready_ms))
                     }
@@ -101,18 +101,20 @@ fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> M
         form .panel method="post" action=(action) {
             p {
                 (look.say(
-                    "Make sure who stands before you. Give the patient this address to open on the \
-                     new phone. It makes a key there: ",
-                    "请先核实来人身份，再请患者在新手机上打开以下地址以生成密钥："
+                    "Check the patient's ID, then have them open this link on their new phone: ",
+                    "请核实患者身份，再请其用新手机打开此链接："
                 ))
                 a .name href={ "/wallet/lost?handle=" (id) } { "/wallet/lost?handle=" (id) }
             }
             label .field {
-                (look.say("The key that the new phone shows", "新手机上显示的密钥"))
+                (look.say(
+                    "Key shown on the new phone (scan or paste)",
+                    "新手机显示的密钥（扫码或粘贴）"
+                ))
                 input name="wallet" required value=(offered) autocomplete="off" spellcheck="false"
                     placeholder="webauthn:…";
             }
-            button .quiet { (look.say("Ask for this key", "申请更换为此密钥")) }
+            button .quiet { (look.say("Request replacement", "申请更换")) }
         }
     }
 }
@@ -120,14 +122,14 @@ fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> M
 /// Asks for the hospital's signature. The same action begins the change and ends it (PAT-5).
 async fn replace(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
     const NO_KEY: Text = Text {
-        en: "This is no key of a wallet. Compare it with the patient's phone",
-        zh: "这不是钱包的密钥，请与患者手机上显示的内容核对",
+        en: "Invalid key. Compare it with the patient's phone",
+        zh: "密钥无效，请与患者手机核对",
     };
     let actor = Actor::for_action(&visit, "patient.reenrol").await?;
     let found = visit.get::<Record<Patient>>(format!("patients/{}", part(&id))).await?;
     if found.value.organisation != actor.organisation {
         let title = Text {
-            en: "Only the patient's own hospital can ask for another key".to_owned(),
+            en: "Only the patient's own hospital can replace a passkey".to_owned(),
             zh: "只有患者所属医院可以申请更换密钥".to_owned(),
         };
         return Err(refused(&visit, "patient.not_yours", title));
@@ -139,23 +141,22 @@ async fn replace(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Res
     let waits = found.value.enrolment == Enrolment::Enrolled
         && found.value.recovery.is_none_or(|recovery| recovery.key != wallet);
     let asked = Asked {
-        title: look.say("Another key for a wallet", "更换钱包密钥"),
+        title: look.say("Replace the patient's passkey", "更换患者的通行密钥"),
         words: html! {
             p .sentence { code .name { (wallet) } }
             ul .notes {
                 li { (look.say(
-                    "Whoever has this key will decide on the patient's data. Sign only if you have \
-                     seen it on the patient's own phone.",
-                    "持有此密钥者将可决定该患者数据的使用。仅当您在患者本人的手机上亲眼看到它时，\
-                     方可签署。"
+                    "This key will control the patient's consents. Sign only if you saw it on the \
+                     patient's own phone.",
+                    "此密钥将用于管理该患者的授权。请确认它来自患者本人的手机后再签署。"
                 )) }
                 li {
                     @if waits { (look.say(
-                        "The old key can object for 72 hours. After that you sign once more. A \
-                         guardian can agree at once.",
-                        "旧密钥可在 72 小时内提出异议，此后须由您再次签署；监护人可立即同意。"
+                        "The patient can block the change for 72 hours, after which you sign \
+                         again. A guardian can approve it immediately.",
+                        "患者可在 72 小时内阻止更换，期满后须由您再次签署；监护人可立即确认。"
                     )) } @else {
-                        (look.say("It takes the place of the old key now.", "它将立即取代旧密钥。"))
+                        (look.say("It replaces the old key immediately.", "它将立即取代旧密钥。"))
                     }
                 }
                 li {

@@ -5,17 +5,19 @@ use maud::{Markup, html};
 use medveil_ledger::{
     Action, ContractId, Outcome, Text,
     action::{ContractCountersign, ContractSetStanding},
+    answer_rules::AnswerPlan,
     state::contract::{Contract, Standing},
 };
-use medveil_protocol::Record;
+use medveil_protocol::{ContractPlan, Record};
 
 use crate::{
     Console,
     actor::{self, Actor},
     names::Names,
+    parts,
     rehearsal::Rehearsal,
     signing::{self, Asked, unreadable},
-    visit::{Fault, Look, Visit, part},
+    visit::{Fault, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
@@ -36,40 +38,38 @@ struct Step {
 const STEPS: [Step; 4] = [
     Step {
         path: "countersign",
-        name: Text { en: "Agree to the terms", zh: "会签条款" },
+        name: Text { en: "Countersign", zh: "会签" },
         about: Text {
-            en: "Your organisation agrees that its data are used by these terms. Once all owners \
-                 have agreed, requests are granted.",
-            zh: "贵机构同意按上述条款使用其数据。所有数据方会签后，即可批准申请。",
+            en: "Your organisation agrees to share its data on these terms. The contract takes \
+                 effect once every data owner has signed.",
+            zh: "本机构同意按上述条款提供数据。所有数据方会签后合同生效。",
         },
         standing: None,
     },
     Step {
         path: "freeze",
-        name: Text { en: "Freeze", zh: "冻结" },
+        name: Text { en: "Freeze this contract", zh: "冻结合同" },
         about: Text {
-            en: "From this moment nothing is granted, released or used by this contract. Your \
+            en: "Approvals, releases and downloads under this contract stop immediately. Your \
                  organisation can lift the freeze.",
-            zh: "即刻起，不再依据此合同批准、发布或使用数据。贵机构可解除冻结。",
+            zh: "此合同下的审批、交付和下载将立即暂停。本机构可随时解除冻结。",
         },
         standing: Some(Standing::Frozen),
     },
     Step {
         path: "reopen",
-        name: Text { en: "Reopen", zh: "恢复" },
+        name: Text { en: "Lift the freeze", zh: "解除冻结" },
         about: Text {
-            en: "The freeze ends. Requests are taken, and releases can be used again.",
-            zh: "冻结解除，可重新提交申请并使用已发布的数据。",
+            en: "Applications and downloads resume.", zh: "恢复受理申请和下载数据。"
         },
         standing: Some(Standing::Open),
     },
     Step {
         path: "close",
-        name: Text { en: "Close for ever", zh: "永久关闭" },
+        name: Text { en: "Terminate", zh: "终止合同" },
         about: Text {
-            en: "Nothing is granted, released or used by this contract any more. It cannot be \
-                 opened again.",
-            zh: "不再依据此合同批准、发布或使用数据。关闭后不可恢复。",
+            en: "Approvals, releases and downloads under this contract end permanently.",
+            zh: "此合同下的审批、交付和下载将永久停止，无法恢复。",
         },
         standing: Some(Standing::Closed),
     },
@@ -85,46 +85,64 @@ impl Step {
 }
 
 /// Whether an organisation has published a contract or owns data in it.
-pub(super) fn is_theirs(contract: &Contract, actor: &Actor) -> bool {
+fn is_theirs(contract: &Contract, actor: &Actor) -> bool {
     contract.organisation == actor.organisation || actor.is_among(&contract.owners)
 }
 
-/// The steps that the visitor's organisation may take now. The ledger's own rules tell which.
+/// The steps that the ledger would accept from the actor now.
+async fn available(
+    visit: &Visit,
+    id: ContractId,
+    contract: &Contract,
+    actor: Option<&Actor>,
+) -> Result<Vec<&'static Step>, Fault> {
+    let owner = actor.filter(|actor| is_theirs(contract, actor));
+    let Some(account) = owner.and_then(|owner| owner.accounts.first()) else {
+        return Ok(Vec::new());
+    };
+    let (mut rehearsal, mut steps) = (Rehearsal::begin(visit).await?, Vec::new());
+    for step in &STEPS {
+        let result = rehearsal.act(visit, *account, step.action(id, contract.revision)).await?;
+        // Without access to the state, the visitor finds out after signing.
+        if result.is_none_or(|result| result.outcome == Outcome::Applied) {
+            steps.push(step);
+        }
+    }
+    Ok(steps)
+}
+
+/// The buttons on a contract's page.
 pub(super) async fn section(
     visit: &Visit,
     id: ContractId,
     contract: &Contract,
-    actor: &Actor,
+    actor: Option<&Actor>,
 ) -> Result<Markup, Fault> {
-    let Some(account) = actor.accounts.first().filter(|_| is_theirs(contract, actor)) else {
-        return Ok(html! {});
+    let (look, steps) = (&**visit, available(visit, id, contract, actor).await?);
+    let at = |path: String| actor.map_or(path.clone(), |actor| actor.at(&path));
+    let publisher = actor.filter(|actor| actor.organisation == contract.organisation);
+    let is_active = contract.standing == Standing::Open && contract.awaiting.is_empty();
+    let apply = match AnswerPlan::parse(contract.terms.plan) {
+        Some(_) => look.say("New query", "新建统计查询"),
+        None => look.say("Apply for data", "申请数据"),
     };
-    let revision = contract.revision;
-    let mut rehearsal = Rehearsal::begin(visit).await?;
-    let mut open = Vec::new();
-    for step in &STEPS {
-        let said = rehearsal.act(visit, *account, step.action(id, revision)).await?;
-        // A visitor who may not see the state learns only after signing whether they may do this.
-        if said.is_none_or(|said| said.outcome == Outcome::Applied) {
-            open.push(step);
+    Ok(html! { p .next {
+        @if is_active && !look.viewer.has("patient") {
+            a .button href=(at(format!("/contracts/{id}/apply"))) { (apply) }
         }
-    }
-    let look = &**visit;
-    let place = |step: &Step| actor.at(&format!("/contracts/{id}/change/{}", step.path));
-    Ok(html! {
-        @if !open.is_empty() {
-            p .next {
-                @for step in open {
-                    @let (is_first, is_last) = (
-                        step.standing.is_none(), step.standing == Some(Standing::Closed)
-                    );
-                    a .button .quiet[!is_first && !is_last] .danger[is_last] href=(place(step)) {
-                        (look.text(&step.name))
-                    }
-                }
+        @if let Some(publisher) = publisher.filter(|_| contract.standing != Standing::Closed) {
+            a .button.quiet href=(super::publication::place(contract, publisher)) {
+                (look.say("Amend", "修订条款"))
             }
         }
-    })
+        @for step in steps {
+            a .button .quiet[step.standing.is_some()]
+                .danger[step.standing == Some(Standing::Closed)]
+                href=(at(format!("/contracts/{id}/change/{}", step.path))) {
+                    (look.text(&step.name))
+                }
+        }
+    } })
 }
 
 /// Asks for the signature under a step.
@@ -137,14 +155,25 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     let names = Names::ask(&visit).await?;
     let (value, terms) = (&found.value, &found.value.terms);
     let look = &*visit;
+    let mut details = html! {};
+    if step.standing.is_none() {
+        let datasets = super::datasets::links(&visit, &names, &terms.datasets).await?;
+        let plan = plan(&visit, &id, value).await;
+        details = html! {
+            (super::contracts::terms(look, &names, terms))
+            (super::contracts::policy(look, value.policy.as_deref().unwrap_or_default()))
+            (datasets)
+            (plan)
+        };
+    }
     let asked = Asked {
         title: look.text(&step.name),
         words: html! {
             p .sentence {
-                (names.link(value.organisation)) ": " bdi { (value.label) }
+                (names.link(value.organisation)) " · " (parts::link("contract", &found.id))
             }
+            (details)
             p { (look.text(&step.about)) }
-            @if step.standing.is_none() { (super::contracts::terms(look, &names, terms)) }
         },
         signers: actor.accounts.clone(),
         back: actor.at(&back),
@@ -154,14 +183,22 @@ async fn ask(visit: Visit, Path((id, step)): Path<(String, String)>) -> Result<R
     signing::ask(&visit, step.action(contract, value.revision), asked).await
 }
 
-/// The links of a contract for whoever wants to use it or looks after it.
-pub(super) fn links(look: &Look, id: ContractId, actor: Option<&Actor>) -> Markup {
-    let at = |path: String| actor.map_or(path.clone(), |actor| actor.at(&path));
+/// The text of a contract's plan. Reading it also gives this node its own copy.
+async fn plan(visit: &Visit, id: &str, contract: &Contract) -> Markup {
+    if AnswerPlan::parse(contract.terms.plan).is_some() {
+        return html! {};
+    }
+    let plan = visit.get::<ContractPlan>(format!("contracts/{}/plan", part(id))).await.ok();
     html! {
-        p .next {
-            a .button href=(at(format!("/contracts/{id}/apply"))) {
-                (look.say("Apply for data", "申请数据"))
-            }
+        @match plan.and_then(|plan| plan.text.parse::<serde_json::Value>().ok()) {
+            Some(plan) => details {
+                summary { (visit.say("Full text of the plan", "方案全文")) }
+                pre .said { (format!("{plan:#}")) }
+            },
+            None => p .notice { (visit.say(
+                "The plan's text is unavailable. Ask the publisher for it before you sign.",
+                "暂时无法获取方案全文，请向订立机构索取后再会签。"
+            )) },
         }
     }
 }

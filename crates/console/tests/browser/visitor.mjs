@@ -79,7 +79,7 @@ export async function givePasskeys(page) {
 }
 
 /**
- * A patient opens a wallet with the hospital's code, and signs in with its passkey.
+ * A patient enrols a passkey with the hospital's code.
  * @param {import("playwright-core").Page} page
  * @param {string} hospital
  * @returns {Promise<string>} the handle
@@ -91,7 +91,6 @@ export async function enrol(page, hospital) {
   await page.fill("textarea[name=code]", code);
   await page.click('form[action="/wallet/code"] button');
   await page.click("form[data-enrol] button");
-  await page.click("button[data-passkey]", LONG);
   await page.waitForURL(`${MEDVEIL_URL}/wallet/${patient}`, LONG);
   return patient;
 }

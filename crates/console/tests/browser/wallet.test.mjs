@@ -5,7 +5,16 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { chromium } from "playwright-core";
-import { ELSEWHERE, LONG, enrol, giveKey, givePasskeys, invite, isFine, visitor } from "./visitor.mjs";
+import {
+  ELSEWHERE,
+  LONG,
+  enrol,
+  giveKey,
+  givePasskeys,
+  invite,
+  isFine,
+  visitor,
+} from "./visitor.mjs";
 
 const { CHROMIUM = "", MEDVEIL_URL = "" } = process.env;
 const PHONE = { locale: "en-GB", viewport: { width: 360, height: 800 }, ...ELSEWHERE };
@@ -22,12 +31,14 @@ after(() => browser.close());
 async function sign(page) {
   await page.click("form[data-sign] button");
   await page.waitForURL("**/signed/**", LONG);
-  assert.equal(await page.innerText("main .mark"), "Done");
+  assert.equal(await page.innerText("h1"), "Done");
   await page.click("main a.button");
 }
 
 test("a guardian decides for a patient, and agrees to the key of a new phone", async () => {
-  const people = await Promise.all([PHONE, PHONE, PHONE, ELSEWHERE].map((options) => visitor(browser, options)));
+  const people = await Promise.all(
+    [PHONE, PHONE, PHONE, ELSEWHERE].map((options) => visitor(browser, options)),
+  );
   const [child, parent, newPhone, steward] = people.map((person) => person.page);
   const handle = await enrol(child, "hospital-1");
   const guardian = await enrol(parent, "hospital-1");
@@ -83,15 +94,22 @@ test("a guardian decides for a patient, and agrees to the key of a new phone", a
   await newPhone.waitForURL(wallet, LONG);
   await newPhone.click("#consent-1 button.danger");
   await newPhone.waitForURL("**/signed/**", LONG);
-  assert.equal(await newPhone.innerText("main .mark"), "Done");
+  assert.equal(await newPhone.innerText("h1"), "Done");
 
   // The session of the lost phone ends.
-  for (const end = Date.now() + LONG.timeout; !child.url().includes("/sign-in"); await child.goto(wallet)) {
+  for (
+    const end = Date.now() + LONG.timeout;
+    !child.url().includes("/sign-in");
+    await child.goto(wallet)
+  ) {
     assert.ok(Date.now() < end, "the lost phone still opens the wallet");
     await child.waitForTimeout(500);
   }
   for (const { context, errors } of people) {
-    assert.deepEqual(errors.filter((error) => !/status of 40[13]/.test(error)), []);
+    assert.deepEqual(
+      errors.filter((error) => !/status of 40[13]/.test(error)),
+      [],
+    );
     await context.close();
   }
 });
@@ -107,13 +125,14 @@ test("a code opens one wallet, and a form that is sent again changes nothing", a
   };
   await enter();
   await page.click("form[data-enrol] button");
-  await page.click("button[data-passkey]", LONG);
   await page.waitForURL(`${MEDVEIL_URL}/wallet/${patient}`, LONG);
 
   // Two pages ask for a signature. The second is stale once the first is signed.
   await page.locator("details.choice summary").first().click();
   await page.click("details.choice[open] form button");
-  const stale = await page.locator("form[data-sign] input[data-key]").evaluate((draft) => draft.outerHTML);
+  const stale = await page
+    .locator("form[data-sign] input[data-key]")
+    .evaluate((draft) => draft.outerHTML);
   await page.goto(`${MEDVEIL_URL}/wallet/${patient}`);
   await page.locator("details.choice summary").nth(1).click();
   await page.click("details.choice[open] form button");
@@ -122,14 +141,15 @@ test("a code opens one wallet, and a form that is sent again changes nothing", a
   const data = (await signing).postData() ?? "";
   const headers = { "content-type": "application/x-www-form-urlencoded" };
   const again = await page.request.post(`${MEDVEIL_URL}/signed`, { data, headers });
-  assert.match(await again.text(), /It is on the ledger/);
+  assert.match(await again.text(), /Done/);
 
   await page.locator("details.choice summary").first().click();
   await page.click("details.choice[open] form button");
   await page.waitForSelector("form[data-sign] button:enabled");
   await page.locator("form[data-sign] input[data-key]").evaluate((draft, stale) => {
     const old = new DOMParser().parseFromString(stale, "text/html").querySelector("input");
-    for (const name of ["value", "data-digest"]) draft.setAttribute(name, old?.getAttribute(name) ?? "");
+    for (const name of ["value", "data-digest"])
+      draft.setAttribute(name, old?.getAttribute(name) ?? "");
   }, stale);
   await page.click("form[data-sign] button");
   await page.waitForSelector("text=The page that you signed was too old");

@@ -11,6 +11,8 @@ use tokio::task::spawn_blocking;
 use super::Custody;
 use crate::custodian::NodeLedger;
 
+type Desk<'a> = FrontDesk<'a, NodeLedger>;
+
 impl Custody {
     /// Runs `serve` on a blocking thread. Returns `None` if the member has no dataset.
     ///
@@ -18,7 +20,7 @@ impl Custody {
     /// The settings or the custodian's files cannot be used, or `serve` fails.
     pub async fn front_desk<T: Send + 'static>(
         &self,
-        serve: impl FnOnce(&mut FrontDesk<'_, NodeLedger>) -> Result<T, RegisterError> + Send + 'static,
+        serve: impl FnOnce(&mut Desk<'_>) -> Result<T, RegisterError> + Send + 'static,
     ) -> io::Result<Option<T>> {
         let (folder, ledger) = (self.0.folder.clone(), NodeLedger::new(self.agent().clone()));
         let mut index = self.0.patients.clone().lock_owned().await;

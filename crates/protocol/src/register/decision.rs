@@ -168,3 +168,62 @@ pub fn answer(decisions: &[RecordedDecision], used: &Use<'_>, study: Option<Stud
         Answer::Silent
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use medveil_ledger::role::Role;
+    use medveil_ledger::vocabulary::Purpose::{
+        self, DiseaseResearch, GeneralResearch, GeneticResearch, HealthResearch, PublicHealth,
+    };
+    use medveil_ledger::vocabulary::{Commerce, DataClass, DataClasses, Purposes, Recipients};
+
+    use super::*;
+
+    fn consent(purpose: Purpose, date_ms: u64) -> RecordedDecision {
+        let provision = Provision {
+            effect: Effect::Permit,
+            purposes: Purposes::new([purpose]).unwrap(),
+            recipients: Recipients::anyone(),
+            classes: DataClasses::new([DataClass::Conditions]).unwrap(),
+            commerce: Commerce::Excluded,
+            study: None,
+            from_ms: 0,
+            until_ms: 100,
+        };
+        let (kind, digest) = (DecisionKind::Consent, Digest([1; 32]));
+        RecordedDecision { kind, date_ms, form: "v1".into(), digest, provision }
+    }
+
+    fn decide(all: &[RecordedDecision], purpose: Purpose) -> Answer {
+        let used = Use {
+            purposes: &[purpose],
+            recipient: "institute-1".parse().unwrap(),
+            role: Role::Research,
+            classes: &all[0].provision.classes,
+            commercial: false,
+            study: None,
+            from_ms: 50,
+            until_ms: 60,
+        };
+        answer(all, &used, None)
+    }
+
+    #[test]
+    fn a_narrower_consent_supersedes_a_broader_one_even_on_the_same_day() {
+        for date_ms in [1, 2] {
+            let (broad, narrow) = (consent(HealthResearch, 1), consent(DiseaseResearch, date_ms));
+            assert!(narrow.narrows(&broad) && !broad.narrows(&narrow));
+            assert!(!consent(PublicHealth, date_ms).narrows(&broad));
+            let mut all = vec![broad.clone(), narrow.clone()];
+            assert_eq!(decide(&all, GeneticResearch), Answer::Permitted);
+
+            all.push(narrow.supersede(&broad));
+            assert_eq!(decide(&all, GeneticResearch), Answer::Denied);
+            assert_eq!(decide(&all, DiseaseResearch), Answer::Permitted);
+            assert!(narrow.is_in_force(&all, 50) && !broad.is_in_force(&all, 50));
+
+            all.push(consent(GeneralResearch, 3));
+            assert_eq!(decide(&all, GeneticResearch), Answer::Permitted);
+        }
+    }
+}

@@ -1,20 +1,20 @@
-//! A steward publishes a contract from a template, or other terms of one.
-//!
-//! ```text
-//! template, datasets, label --> all terms and a policy --> who would get what --> signature
-//!                                        ^------------------------'
-//! ```
+//! Creates a contract from a template, or amends one.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `terms` | the terms as a form, and what the template fixes |
-//! | `plan` | what the plan does to data, and changes of it |
-//! | `policy` | the faults of a policy, by line |
-//! | `trial` | who would get what, and what would be refused |
+//! | `draft` | title, template and datasets |
+//! | `defaults` | the initial terms, and those that the template fixes |
+//! | `terms_form`, `terms` | the form for the terms; reading it |
+//! | `plan` | previews, edits and stores the plan |
+//! | `policy` | errors in a Cedar policy, by line |
+//! | `trial` | a preview of who could get data |
 
+mod defaults;
+mod draft;
 mod plan;
 mod policy;
 mod terms;
+mod terms_form;
 mod trial;
 
 use axum::{
@@ -23,226 +23,62 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_ledger::{
-    Action, ChainId, ContractId, DatasetId, OrganisationId, Refusal, Slug,
-    action::{ContractPublish, ContractPublishWithPolicy},
-    state::{contract::Contract, dataset},
-    template::Template,
-    terms::Terms,
-};
-use medveil_protocol::{Record, status::Tip};
+use medveil_ledger::{ObjectRef, Refusal, state::contract::Contract, terms::Terms};
+use medveil_protocol::ContractTitle;
 
+use self::draft::Draft;
+use super::contracts;
 use crate::{
     Console,
     actor::{self, Actor},
-    fields::{Checked, Field},
+    documents,
+    fields::Checked,
     form::Form,
     names::Names,
     reasons::explain,
     signing::{self, Asked},
-    visit::{Fault, Look, Visit, part},
+    visit::{Fault, Visit, part},
 };
 
 pub(super) fn routes() -> Router<Console> {
     Router::new()
-        .route("/contracts/new", get(begin).post(publish))
+        .route("/contracts/new", get(begin).post(submit))
         .route("/contracts/new/plan", get(plan::start).post(plan::show))
         .route("/contracts/new/plan/file", post(plan::file))
 }
 
-/// The most datasets of a contract.
-const MOST: usize = 32;
+/// The longest URL that leads back to the filled-in form.
+const MAX_URL_BYTES: usize = 8_000;
 
-/// The longest address that leads back to the form, in bytes.
-const LONGEST: usize = 8_000;
-
-/// The choices that are made before the terms.
-struct Draft {
-    chain: ChainId,
-    publisher: OrganisationId,
-    label: Slug,
-    template: Template,
-    datasets: Vec<Dataset>,
-    now_ms: u64,
-    /// The contract as it is, if there is one with this label.
-    before: Option<Contract>,
-}
-
-/// A dataset that can be in a contract.
-#[derive(Clone)]
-struct Dataset {
-    id: DatasetId,
-    label: String,
-    owner: OrganisationId,
-}
-
-impl Draft {
-    fn revision(&self) -> u64 {
-        self.before.as_ref().map_or(0, |before| before.revision) + 1
-    }
-
-    /// The action that publishes these terms.
-    fn action(&self, terms: Terms, policy: &str) -> Action {
-        let (label, revision) = (self.label, self.revision());
-        match policy {
-            "" => ContractPublish { label, revision, terms }.into(),
-            policy => {
-                let policy = policy.to_owned();
-                ContractPublishWithPolicy { label, revision, terms, policy }.into()
-            }
-        }
-    }
-
-    /// Reads the choices of the first page.
-    async fn read(
-        visit: &Visit,
-        actor: &Actor,
-        known: &[Dataset],
-        checked: &mut Checked<'_>,
-    ) -> Result<Option<Self>, Fault> {
-        let look = &**visit;
-        let form = checked.form;
-        let template = Template::ALL.iter().find(|it| it.name() == form.get("template"));
-        let template = checked.need("template", template, look.say("Choose one.", "请选择。"));
-        let label = Slug::new(form.get("label")).ok();
-        let label = checked.need(
-            "label",
-            label,
-            look.say(
-                "Use letters from a to z, digits and hyphens.",
-                "只能使用小写字母、数字和连字符。",
-            ),
-        );
-        let datasets =
-            known.iter().filter(|it| form.all("dataset").any(|id| id == it.id.to_string()));
-        let datasets: Vec<Dataset> = datasets.cloned().collect();
-        if !datasets.iter().any(|dataset| dataset.owner == actor.organisation) {
-            checked.refuse(
-                "dataset",
-                look.say(
-                    "Choose at least one dataset of your own organisation.",
-                    "请至少选择一个本机构的数据集。",
-                ),
-            );
-        }
-        if datasets.len() > MOST {
-            checked.refuse(
-                "dataset",
-                look.say("Choose 32 datasets at most.", "最多选择 32 个数据集。"),
-            );
-        }
-        let (chain, Tip { time_ms: now_ms, .. }) = visit.tip().await?;
-        let Some((template, label)) = template.zip(label).filter(|_| !checked.is_wrong()) else {
-            return Ok(None);
-        };
-        let publisher = actor.organisation;
-        let id = ContractId::derive(chain, publisher, label);
-        let before = visit.find::<Record<Contract>>(format!("contracts/{id}")).await?;
-        let before = before.map(|before| before.value);
-        Ok(Some(Self { chain, publisher, label, template: *template, datasets, now_ms, before }))
-    }
-}
-
-/// The datasets of all members.
-async fn datasets(visit: &Visit) -> Result<Vec<Dataset>, Fault> {
-    let list = visit.all::<Record<dataset::Dataset>>("datasets", |_| true).await?;
-    let read = |item: &Record<dataset::Dataset>| {
-        let value = &item.value;
-        Some(Dataset {
-            id: item.id.parse().ok()?,
-            label: value.label.to_string(),
-            owner: value.organisation,
-        })
-    };
-    Ok(list.iter().filter_map(read).collect())
-}
-
-/// The choice of a template, and then the form with its terms.
 async fn begin(visit: Visit, form: Form) -> Result<Response, Fault> {
-    let names = Names::ask(&visit).await?;
-    let actor = Actor::find(&visit, form.get(actor::CHOSEN)).await?;
-    let known = datasets(&visit).await?;
-    let mut checked = Checked::new(&form);
-    if let Some(actor) = actor.as_ref().filter(|_| form.has("template"))
-        && let Some(draft) = Draft::read(&visit, actor, &known, &mut checked).await?
-    {
-        let page = TermsPage { visit: &visit, names: &names, actor, draft: &draft };
-        return Ok(page.show(&checked, html! {}));
+    step(&visit, &form, false).await
+}
+
+async fn submit(visit: Visit, form: Form) -> Result<Response, Fault> {
+    // The visitor returns from the plan editor.
+    if form.get("step") == "terms" {
+        return step(&visit, &plan::taken(&form), false).await;
     }
-    Ok(choice(&visit, &names, actor.as_ref(), &known, &checked))
+    step(&visit, &form, true).await
 }
 
-fn choice(
-    visit: &Visit,
-    names: &Names,
-    actor: Option<&Actor>,
-    known: &[Dataset],
-    checked: &Checked<'_>,
-) -> Response {
-    let look = &**visit;
-    let title = look.say("Publish a contract", "发布合同");
-    let status = if checked.is_wrong() { 422 } else { 200 };
-    visit.page(title).status(status).body(html! {
-        h1 { (title) }
-        p .lead { (look.say(
-            "A template gives you terms that fit together. You can change most of them on the next \
-             page.",
-            "模板提供一套相互协调的条款，其中大部分可在下一页修改。"
-        )) }
-        (actor::choice(look, names, actor))
-        @if let Some(actor) = actor {
-            @let own = |it: &&Dataset| it.owner == actor.organisation;
-            @let name = |it: &Dataset| format!("{}, {}", it.label, names.of(it.owner.as_str()));
-            @let check = |it: &Dataset| (
-                it.id.to_string(), name(it),
-                checked.form.all("dataset").any(|id| id == it.id.to_string())
-            );
-            form .panel {
-                (checked.summary(look))
-                (actor.field())
-                (checked.select(
-                    &Field {
-                        name: "template", label: look.say("Template", "模板"), ..Field::default()
-                    },
-                    Template::ALL.iter().map(
-                        |it| (it.name().to_owned(), template_name(look, *it))
-                    )))
-                (checked.text(&Field {
-                    name: "label",
-                    label: look.say("Name of the contract", "合同名称"),
-                    about: look.say("Such as diabetes-2026. Everybody can read it. With the name \
-                                     of one of your contracts, you publish other terms of it.",
-                                    "例如 diabetes-2026，公开可见。若与已有合同同名，\
-                                     则为修订其条款。"),
-                    ..Field::default()
-                }))
-                (checked.checks(
-                    "dataset", look.say("Your data", "本机构的数据集"),
-                    known.iter().filter(own).map(check)
-                ))
-                details {
-                    summary {
-                        (look.say(
-                            "Data of other hospitals, which must sign too",
-                            "其他医院的数据集（须其会签）"
-                        ))
-                    }
-                    (checked.checks(
-                        "dataset", look.say("Their data", "数据集"),
-                        known.iter().filter(|it| !own(it)).map(check)
-                    ))
-                }
-                p { button { (look.say("See the terms", "查看条款")) } }
-            }
-        }
-    })
+async fn step(visit: &Visit, form: &Form, has_terms: bool) -> Result<Response, Fault> {
+    let names = Names::ask(visit).await?;
+    let actor = Actor::find(visit, form.get(actor::CHOSEN)).await?;
+    let mut checked = Checked::new(form);
+    if let Some(actor) = actor.as_ref().filter(|_| has_terms || form.has("template"))
+        && let Some(draft) = Draft::read(visit, actor, &mut checked).await?
+    {
+        let page = TermsPage { visit, names: &names, actor, draft: &draft };
+        return if has_terms {
+            page.review(checked).await
+        } else {
+            Ok(page.show(&checked, html! {}))
+        };
+    }
+    draft::page(visit, &names, actor.as_ref(), &checked).await
 }
 
-fn template_name(look: &Look, template: Template) -> String {
-    look.say(&template.name().replace('-', " "), template.chinese()).to_owned()
-}
-
-/// The page with the terms.
 struct TermsPage<'a> {
     visit: &'a Visit,
     names: &'a Names,
@@ -251,154 +87,144 @@ struct TermsPage<'a> {
 }
 
 impl TermsPage<'_> {
-    /// The form with what was typed, and what came of it.
+    fn title<'t>(&'t self, form: &'t Form) -> &'t str {
+        let titles = [form.get("title"), self.draft.title_before.as_str()];
+        titles.into_iter().find(|title| !title.is_empty()).unwrap_or(self.draft.label.as_str())
+    }
+
+    /// Whether a colleague has published a revision since the form was opened.
+    fn is_stale(&self, form: &Form) -> bool {
+        form.has("revision") && form.get("revision") != self.draft.revision().to_string()
+    }
+
+    /// The form as it was typed, below the result of its last submission.
     fn show(&self, checked: &Checked<'_>, result: Markup) -> Response {
-        let (look, draft) = (&**self.visit, self.draft);
-        let title = template_name(look, draft.template);
+        let (look, draft, form) = (&**self.visit, self.draft, checked.form);
         let status = if checked.is_wrong() { 422 } else { 200 };
-        let policy = draft.before.as_ref().and_then(|before| before.policy.as_deref());
-        let policy = if checked.form.has("policy") {
-            checked.form.get("policy")
-        } else {
-            policy.unwrap_or_default()
-        };
-        self.visit.page(draft.label.to_string()).status(status).script("digest.js").body(html! {
-            p .kicker { (title) }
-            h1 { bdi { (draft.label) } }
-            @if draft.before.is_some() {
+        self.visit.page(self.title(form)).status(status).script("digest.js").body(html! {
+            p .kicker { (draft::template_name(look, draft.template)) }
+            h1 { bdi { (self.title(form)) } }
+            @if self.is_stale(form) {
+                p .notice role="alert" {
+                    (look.say(
+                        "A colleague changed this contract while you were editing. Your entries \
+                         are kept below; continuing replaces ",
+                        "在您编辑期间，同事已修改此合同。您填写的内容保留如下，继续提交将覆盖"
+                    ))
+                    a href={ "/contracts/" (draft.id()) } target="_blank" {
+                        (look.say("their version.", "对方的版本。"))
+                    }
+                }
+            } @else if draft.before.is_some() {
                 p .notice { (look.say(
-                    "This contract exists. You publish other terms of it, and requests that still \
-                     wait must be made again.",
-                    "此合同已存在。您将发布新版条款，尚待审批的申请须重新提交。"
+                    "You are amending a contract. Pending applications will have to be \
+                     resubmitted.",
+                    "您正在修订合同。修订后，待审批的申请须重新提交。"
                 )) }
             }
             (result)
-            form #terms method="post" action="/contracts/new" data-again="terms" {
+            form #terms .panel method="post" action="/contracts/new" data-again="terms" {
+                // Pressing Enter uses the first button.
+                button hidden name="step" value="sign" {}
                 (checked.summary(look))
                 (self.actor.field())
-                input type="hidden" name="template" value=(draft.template.name());
-                input type="hidden" name="label" value=(draft.label);
-                @for dataset in &draft.datasets {
-                    input type="hidden" name="dataset" value=(dataset.id);
+                (draft.hidden())
+                input type="hidden" name="revision" value=(draft.revision());
+                @if draft.before.is_some() { input type="hidden" name="amends" value=(draft.id()); }
+                @if self.actor.is_signed_in {
+                    (draft::title_field(look, checked, &draft.title_before))
                 }
-                p {
-                    (look.say("Data: ", "数据集："))
-                    @for (at, dataset) in draft.datasets.iter().enumerate() {
-                        @if at > 0 { ", " } bdi { (dataset.label) }
-                        " (" (self.names.of(dataset.owner.as_str())) ")"
-                    }
-                }
-                (terms::form(look, self.names, draft, checked))
-                h2 { (look.say("Policy", "策略")) }
-                label .field.broad {
-                    (look.say(
-                        "Further limits, in Cedar. Leave it empty if the terms are enough.",
-                        "以 Cedar 编写的附加限制，无需时留空。"
-                    ))
-                    textarea .code name="policy" rows="8" spellcheck="false" { (policy) }
-                    (checked.fault("policy"))
-                }
+                (terms_form::form(look, self.names, draft, checked))
                 p .next {
+                    button name="step" value="sign" { (look.say("Review and sign", "核对并签署")) }
                     button .quiet name="step" value="try" {
-                        (look.say("See who would get what", "试算：谁可获得什么"))
+                        (look.say("Preview who gets access", "预览适用机构"))
                     }
-                    button name="step" value="sign" { (look.say("Publish", "发布")) }
                 }
             }
         })
     }
-}
 
-/// Tries the terms, or asks for the signature that publishes them.
-async fn publish(visit: Visit, form: Form) -> Result<Response, Fault> {
-    // A visitor who has looked at the plan comes back to the terms.
-    let is_back = form.get("step") == "terms";
-    let form = if is_back { plan::taken(&form) } else { form };
-    let names = Names::ask(&visit).await?;
-    let known = datasets(&visit).await?;
-    let mut checked = Checked::new(&form);
-    let actor = Actor::find(&visit, form.get(actor::CHOSEN)).await?;
-    let Some(actor) = actor else { return Ok(choice(&visit, &names, None, &known, &checked)) };
-    let Some(draft) = Draft::read(&visit, &actor, &known, &mut checked).await? else {
-        return Ok(choice(&visit, &names, Some(&actor), &known, &checked));
-    };
-    let look = &*visit;
-    let page = TermsPage { visit: &visit, names: &names, actor: &actor, draft: &draft };
-    if is_back {
-        return Ok(page.show(&checked, html! {}));
+    /// Validates and tries the terms, then asks for the signature.
+    async fn review(&self, mut checked: Checked<'_>) -> Result<Response, Fault> {
+        let Self { visit, names, actor, draft } = *self;
+        let (look, form) = (&**visit, checked.form);
+        let is_renamed = !["", draft.title_before.as_str()].contains(&form.get("title"));
+        let title = if is_renamed { draft::read_title(look, &mut checked) } else { None };
+        let terms = terms::read(look, draft, &mut checked);
+        let policy_error = policy::fault(look, &policy_text(form));
+        if policy_error.is_some() {
+            checked.refuse("policy", look.say("See the error above.", "错误详情见上方。"));
+        }
+        let Some(terms) = checked.need("terms", terms, "").filter(|_| !checked.is_wrong()) else {
+            return Ok(self.show(&checked, policy_error.unwrap_or_default()));
+        };
+        if let Err(refusal) = terms.check(draft.now_ms) {
+            checked.refuse("", refusal.name());
+            let notice = html! { p .notice role="alert" {
+                strong { (look.say("These terms conflict. ", "条款相互矛盾。")) }
+                (explain(look, names, &Refusal::of(&refusal)))
+            } };
+            return Ok(self.show(&checked, notice));
+        }
+        let action = draft.action(terms.clone(), &policy_text(form));
+        let trial = trial::table(visit, names, actor, draft, &terms, action).await?;
+        let findings = html! { (plan::remarks(look, form)) (trial.shown) };
+        if form.get("step") != "sign" || trial.is_refused || self.is_stale(form) {
+            return Ok(self.show(&checked, findings));
+        }
+        self.sign(form, terms, title, findings).await
     }
-    let terms = terms::read(look, &draft, &mut checked);
-    let policy = form.get("policy").replace("\r\n", "\n");
-    let mut result = html! {};
-    if let Some(fault) = policy::fault(look, &policy) {
-        checked.refuse(
-            "policy",
-            look.say("This policy cannot be used. See above.", "此策略无法使用，见上方说明。"),
-        );
-        result = fault;
-    }
-    if terms.is_none() {
-        checked.refuse("terms", "");
-    }
-    let Some(terms) = terms.filter(|_| !checked.is_wrong()) else {
-        return Ok(page.show(&checked, result));
-    };
-    if let Err(refusal) = terms.check(draft.now_ms) {
-        checked.refuse("", refusal.name());
-        let refusal = Refusal::of(&refusal);
-        return Ok(page.show(
-            &checked,
-            html! { p .notice {
-                strong { (look.say("These terms do not fit together. ", "条款相互矛盾。")) }
-                (explain(look, &names, &refusal))
-            } },
-        ));
-    }
-    let action = draft.action(terms.clone(), &policy);
-    let trial = trial::table(&visit, &names, &actor, &draft, &terms, action.clone()).await?;
-    let remarks = plan::remarks(look, &form);
-    if form.get("step") != "sign" || trial.is_refused {
-        return Ok(page.show(&checked, html! { (remarks) (trial.shown) }));
-    }
-    let others = draft.datasets.iter().map(|it| it.owner).filter(|it| *it != draft.publisher);
-    let others: std::collections::BTreeSet<OrganisationId> = others.collect();
-    // All that was typed comes back with the form, unless it is too long for an address.
-    let typed = format!("/contracts/new?{}", form.query_without("step"));
-    let back = if typed.len() <= LONGEST { typed } else { actor.at("/contracts/new") };
-    let asked = Asked {
-        title: look.say("Sign the contract", "签署合同"),
-        words: html! {
-            p .sentence { (names.of(draft.publisher.as_str())) ": " bdi { (draft.label) } }
-            (super::contracts::terms(look, &names, &terms))
-            @if !policy.is_empty() { pre .said { (policy) } }
-            (remarks)
-            p {
-                @if others.is_empty() {
-                    (look.say(
-                        "From the moment of your signature, requests are decided by these terms.",
-                        "自您签署之时起，申请即按上述条款裁决。"
-                    ))
-                } @else {
-                    (look.say(
-                        "Nothing is granted before these have signed, too: ",
-                        "以下数据方会签前不会批准任何申请："
-                    ))
-                    @for (at, other) in others.iter().enumerate() {
-                        @if at > 0 { ", " } (names.of(other.as_str()))
+
+    /// Stores the plan and the title first, so that the ledger never names a missing document.
+    async fn sign(
+        &self,
+        form: &Form,
+        terms: Terms,
+        title: Option<ContractTitle>,
+        findings: Markup,
+    ) -> Result<Response, Fault> {
+        let Self { visit, names, actor, draft } = *self;
+        let (look, policy) = (&**visit, policy_text(form));
+        let plan_notice = plan::store(visit, form, terms.plan).await?;
+        let title = documents::store_content(visit, title).await?;
+        let mut others = draft.owners();
+        others.remove(&draft.publisher);
+        let typed = format!("/contracts/new?{}", form.query_without("step"));
+        let asked = Asked {
+            title: look.say("Sign the contract", "签署合同"),
+            words: html! {
+                h2 { bdi { (self.title(form)) } }
+                (contracts::terms(look, names, &terms))
+                (contracts::policy(look, &policy))
+                (plan_notice)
+                (findings)
+                p {
+                    @if others.is_empty() {
+                        (look.say("The contract takes effect when you sign.", "合同签署后即生效。"))
+                    } @else {
+                        (look.say(
+                            "It takes effect once countersigned by ",
+                            "经以下机构会签后生效："
+                        ))
+                        (names.links(&others))
                     }
-                    (look.say(".", "。"))
                 }
-            }
-            details { summary { (look.say("Who would get what", "谁可获得什么")) } (trial.shown) }
-        },
-        signers: actor.accounts.clone(),
-        back,
-        at_once: false,
-    };
-    signing::ask(&visit, action, asked).await
+            },
+            signers: actor.accounts.clone(),
+            back: if typed.len() <= MAX_URL_BYTES { typed } else { actor.at("/contracts/new") },
+            at_once: false,
+        };
+        let attach = |_| Some(signing::attach(ObjectRef::contract(draft.id()), title?));
+        signing::ask_with(visit, draft.action(terms, &policy), attach, asked).await
+    }
 }
 
-/// The address at which other terms of a contract are written.
+fn policy_text(form: &Form) -> String {
+    form.get("policy").replace("\r\n", "\n")
+}
+
+/// The URL for amending a contract.
 pub(super) fn place(contract: &Contract, actor: &Actor) -> String {
     let terms = &contract.terms;
     let datasets: String = terms.datasets.iter().map(|id| format!("&dataset={id}")).collect();

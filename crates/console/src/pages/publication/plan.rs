@@ -1,8 +1,6 @@
-//! The plan of a contract: what it does to each kind of data, shown on people who do not exist, and
-//! changed there.
+//! Previews and edits a contract's plan on fictitious patients.
 //!
-//! The form has all terms of the contract as hidden fields, and gives them back with the plan. So
-//! nothing is kept on the node, and nothing that was typed is lost.
+//! The terms pass through as hidden fields, so the node keeps no draft.
 
 use axum::{
     http::header,
@@ -11,6 +9,7 @@ use axum::{
 use maud::{Markup, html};
 use medveil_deid::plan::{Plan as Rules, builtin};
 use medveil_ledger::Digest;
+use medveil_protocol::{ContractPlan, Empty, build};
 
 use crate::{
     actor::{self, Actor},
@@ -23,7 +22,7 @@ use crate::{
         made_up::MadeUp,
     },
     signing,
-    visit::{Fault, Look, Visit},
+    visit::{Fault, Look, Visit, part},
 };
 
 /// The page for the plan.
@@ -31,7 +30,7 @@ pub(super) const PATH: &str = "/contracts/new/plan";
 
 /// The field with a plan that is not built in.
 pub(super) const OWN: &str = "own-plan";
-/// The field with the number of people among whom the plan hides each one.
+/// The field for k.
 const GROUP: &str = "group";
 
 /// The plan that the terms name, with the changes of the form. `None` if its text is not here:
@@ -82,7 +81,7 @@ pub(super) fn taken(form: &Form) -> Form {
     }
 }
 
-/// Whether everybody has this plan already.
+/// Whether every node has this plan.
 fn is_built_in(plan: &Plan) -> bool {
     let digest = Rules::read(plan.text().as_bytes()).map(|plan| plan.digest());
     digest.is_ok_and(|digest| builtin::of_digest(&digest).is_some())
@@ -90,12 +89,12 @@ fn is_built_in(plan: &Plan) -> bool {
 
 /// Shows the plan, with the changes so far.
 pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
-    // A trial takes some work, which is done for those only who can publish.
+    // A preview is costly, so it is only for those who can publish.
     if Actor::find(&visit, form.get(actor::CHOSEN)).await?.is_none() {
         return Ok(signing::leave(&visit, "/contracts/new"));
     }
-    let look = &*visit;
-    let title = look.say("What the plan does", "方案的效果");
+    let (look, form) = (&*visit, with_current_plan(&visit, form).await);
+    let title = look.say("De-identification plan", "去标识化方案");
     let plan = match chosen(&form) {
         Some(Ok(plan)) => plan,
         other => {
@@ -105,9 +104,8 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
                 @match failed {
                     Some(failed) => (failure::explained(look, &failed)),
                     None => p { (look.say(
-                        "The contract has only the digest of its plan, and this node does not know \
-                         the text. Paste it into the field for a plan of your own.",
-                        "合同仅记录方案摘要，本节点没有其文本。请将文本粘贴到“自定义方案”栏。"
+                        "No reachable node has this plan. Paste its text under Advanced.",
+                        "当前无法获取此方案，请在“高级设置”中粘贴方案文本。"
                     )) },
                 }
                 (back(look, &form))
@@ -125,15 +123,15 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
     };
     let terms = form.without(is_own);
     Ok(visit.page(title).script("plan.js").body(html! {
-        p .kicker { bdi { (form.get("label")) } }
+        p .kicker { bdi { (form.get("title")) } }
         h1 { (title) }
         p .lead { (look.say(
-            "Each hospital de-identifies its data by this plan before anybody gets them. Here you \
-             see it on people who do not exist.",
+            "Each hospital applies this plan before it shares data. This preview uses fictitious \
+             patients.",
             "各医院在交付数据前均按此方案去标识化。此处以虚构患者演示其效果。"
         )) }
         form #plan .editor method="post" action=(PATH) data-again=""
-            data-busy=(look.say("Trying…", "正在试算……"))
+            data-busy=(look.say("Updating…", "正在更新……"))
                 data-done=(look.say("The figures are up to date.", "指标已更新。")) {
             (terms.hidden())
             div #outcome .outcome {
@@ -144,13 +142,13 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
             @if let Some(group) = plan.group() {
                 label .field {
                     (look.say(
-                        "Hide each person among at least so many", "每个人至少隐藏在多少人之中"
+                        "Minimum group size (k)", "最小等价组人数（k）"
                     ))
                     input name=(GROUP) inputmode="numeric" value=(group);
                     small {
                         (look.say(
-                            "What is kept becomes coarser until that holds.",
-                            "保留的内容会进一步概括，直至满足此要求。"
+                            "Values are generalised until at least k patients look alike.",
+                            "系统会泛化数据，使每位患者至少与 k−1 人无法区分。"
                         ))
                     }
                 }
@@ -162,7 +160,7 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
                             strong { (column.title(look)) }
                             small { (look.say("such as ", "例如 ")) bdi { (column.name) } }
                             @if plan.is_changed(column) {
-                                small .own { (look.say("changed by you", "已由您修改")) }
+                                small .own { (look.say("edited", "已修改")) }
                             }
                         }
                         div .how { (action::fields(look, at, column, &plan.action(column))) }
@@ -172,12 +170,12 @@ pub(super) async fn show(visit: Visit, form: Form) -> Result<Response, Fault> {
             }
             (action::classes(look))
             p .next {
-                button .quiet { (look.say("Try it", "试算")) }
+                button .quiet { (look.say("Update the preview", "更新预览")) }
                 button name="step" value="terms" formaction="/contracts/new" {
-                    (look.say("Take this plan into the contract", "将此方案写入合同"))
+                    (look.say("Use this plan", "使用此方案"))
                 }
                 button .quiet formaction={ (PATH) "/file" } {
-                    (look.say("Save it as a file", "保存为文件"))
+                    (look.say("Download the plan", "下载方案"))
                 }
             }
             p .told role="status" {}
@@ -193,7 +191,7 @@ fn back(look: &Look, form: &Form) -> Markup {
             (form.without(is_own).hidden())
             p {
                 button .quiet name="step" value="terms" {
-                    (look.say("Back to the terms, without changes", "不作更改，返回条款"))
+                    (look.say("Discard changes", "放弃修改"))
                 }
             }
         }
@@ -212,15 +210,15 @@ fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
                     (look.say("The contract allows a risk of at most ", "合同规定的风险上限为 "))
                     (percent) " %"
                     (look.say(
-                        ", and this plan hides each person among ", "，而此方案仅将每个人隐藏在 "
+                        ", but this plan has k = ", "，而此方案的 k = "
                     )) (group)
                     (look.say(
-                        " only. A release with more risk is not made. Hide them among at least ",
-                        " 人之中。超出上限的数据不会发布。请至少隐藏在 "
+                        ". Releases above the limit are refused. Raise k to ",
+                        "。超出上限的数据不予交付。请将 k 提高到 "
                     ))
                     strong { (100_000_000_u64.div_ceil(limit)) }
                     (look.say(
-                        ", or allow more risk in the terms.", " 人之中，或在条款中提高风险上限。"
+                        ", or raise the contract's limit.", "，或放宽合同的风险上限。"
                     ))
                 }
             }
@@ -228,7 +226,7 @@ fn promise(look: &Look, plan: &Plan, percent: &str) -> Markup {
     }
 }
 
-/// Says which kinds of data tell who the people are, and stay as they are.
+/// Warns of identifiers that the plan keeps.
 fn identified(look: &Look, plan: &Plan) -> Markup {
     let kept = plan.kept_identifiers(&MadeUp::get().columns);
     let names = kept.iter().map(|column| format!("{} ({})", column.title(look), column.name));
@@ -242,21 +240,42 @@ pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
         @if let Some(plan) = &plan {
             (promise(look, plan, form.get("risk")))
             (identified(look, plan))
-            @if !is_built_in(plan) {
-                p .notice { (look.say(
-                    "The ledger has only the digest of your plan. Save its text as a file, and put \
-                     it on your node with `medveil contract plan --attach`. Without it no \
-                     release is made.",
-                    "账本仅记录方案摘要。请将方案文本保存为文件，\
-                     并用 `medveil contract plan --attach` 提交，\
-                     否则无法生成发布数据。"
-                )) }
-            }
         }
     }
 }
 
-/// The plan as a file, for the nodes that make the releases.
+/// Stores a custom plan at this node, from which other owners fetch it. Returns a warning if the
+/// visitor may not store one here.
+pub(super) async fn store(visit: &Visit, form: &Form, digest: Digest) -> Result<Markup, Fault> {
+    if form.get(OWN).is_empty() || builtin::of_digest(&digest.0).is_some() {
+        return Ok(html! {});
+    }
+    let plan = build!(ContractPlan { text: form.get(OWN).to_owned() });
+    match visit.post::<Empty>(format!("plans/{digest}"), plan).await {
+        Err(fault) if matches!(fault.problem.status, 401 | 403) => Ok(html! {
+            p .notice role="alert" { (visit.say(
+                "Your custom plan was not saved, and no data can be released without it. Sign in \
+                 at your own hospital's node to create this contract.",
+                "自定义方案未能保存，缺少方案将无法交付数据。请登录本院节点后再订立此合同。"
+            )) }
+        }),
+        stored => stored.map(|_| html! {}),
+    }
+}
+
+/// Adds the custom plan of the contract that is being amended.
+async fn with_current_plan(visit: &Visit, form: Form) -> Form {
+    if chosen(&form).is_some() {
+        return form;
+    }
+    let path = format!("contracts/{}/plan", part(form.get("amends")));
+    match visit.get::<ContractPlan>(path).await {
+        Ok(plan) => form.with(OWN, &plan.text),
+        Err(_) => form,
+    }
+}
+
+/// Downloads the plan.
 pub(super) async fn file(visit: Visit, form: Form) -> Result<Response, Fault> {
     let Some(Ok(plan)) = chosen(&form) else { return show(visit, form).await };
     let headers = [

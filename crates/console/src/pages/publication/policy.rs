@@ -11,7 +11,7 @@ use crate::visit::Look;
 /// The number of lines that are shown before and after a fault.
 const AROUND: usize = 2;
 
-/// Why the ledger would refuse a policy. An empty text is none.
+/// Why the ledger would refuse a policy. An empty text means no policy.
 pub(super) fn fault(look: &Look, text: &str) -> Option<Markup> {
     let fault = if text.is_empty() { return None } else { Policies::compile(text).err()? };
     let at = fault.position();
@@ -23,7 +23,7 @@ pub(super) fn fault(look: &Look, text: &str) -> Option<Markup> {
     Some(html! {
         div .notice role="alert" {
             p {
-                strong { (look.say("The policy has a mistake. ", "策略有误。")) }
+                strong { (look.say("The policy is invalid. ", "策略有误。")) }
                 @if look.is_chinese() { (refusal.chinese()) "：" }
                 bdi { (told) }
             }

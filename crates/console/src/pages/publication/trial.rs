@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use medveil_ledger::{
     AccountId, Action, ContractId, Digest, OrganisationId, Outcome, Refusal,
-    action::RequestSubmit,
+    action::{JobSubmit, RequestSubmit},
+    answer_rules::FEWEST_TOGETHER,
     bounded::BoundedSet,
     state::{
         contract::Contract,
@@ -59,9 +60,8 @@ pub(super) async fn table(
     let told = |shown| Ok(Trial { shown, is_refused: false });
     let look = &**visit;
     let unknown = html! { p .notice { (look.say(
-        "Your account may not see all that the ledger looks at, so nobody can tell here who would \
-         get what.",
-        "您的账户无权查看裁决所依据的全部信息，无法试算。"
+        "Your account cannot read everything that this preview needs.",
+        "当前账户权限不足，无法预览。"
     )) } };
     let mut rehearsal = Rehearsal::begin(visit).await?;
     let Some(account) = actor.accounts.first() else { return told(unknown) };
@@ -74,7 +74,7 @@ pub(super) async fn table(
         return Ok(Trial { shown, is_refused: true });
     }
     rehearsal.apply(&said);
-    let contract = ContractId::derive(draft.chain, draft.publisher, draft.label);
+    let contract = draft.id();
     let settle = |contract: &mut Contract| {
         contract.awaiting.clear();
         contract.terms.approvals.needed = 0;
@@ -94,7 +94,7 @@ pub(super) async fn table(
         }
         for purpose in terms.purposes.iter().copied() {
             let ask = ask(contract, draft, terms, purpose, patient);
-            let said = rehearsal.act(visit, asker, RequestSubmit { ask }).await?;
+            let said = rehearsal.act(visit, asker, submission(draft, id, ask)).await?;
             let Some(said) = said else { return told(unknown) };
             let refusal = match said.outcome {
                 Outcome::Applied => None,
@@ -104,6 +104,19 @@ pub(super) async fn table(
         }
     }
     told(show(look, names, terms, &answers))
+}
+
+/// An application, or a query to one dataset of each other hospital.
+fn submission(draft: &Draft, member: OrganisationId, ask: Ask) -> Action {
+    if !draft.is_for_queries {
+        return RequestSubmit { ask }.into();
+    }
+    let others = draft.datasets.iter().filter(|dataset| dataset.owner != member);
+    let by_owner: BTreeMap<_, _> = others.map(|dataset| (dataset.owner, dataset.id)).collect();
+    let count = if by_owner.len() < usize::from(FEWEST_TOGETHER) { 1 } else { by_owner.len() };
+    let datasets = BoundedSet::new(by_owner.into_values().take(count)).unwrap_or(ask.datasets);
+    let ask = Ask { datasets, query: JobSubmit::query(""), ..ask };
+    JobSubmit { ask, question: String::new(), reader: Digest([1; 32]) }.into()
 }
 
 /// A patient of the first dataset's hospital, without any consent.
@@ -159,10 +172,10 @@ fn ask(
 
 fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup {
     let columns = [
-        (look.say("Who", "机构"), false),
-        (look.say("For what", "用途"), false),
-        (look.say("Answer", "结果"), false),
-        (look.say("Why", "原因"), false),
+        (look.say("Organisation", "机构"), false),
+        (look.say("Purpose", "用途"), false),
+        (look.say("Outcome", "结果"), false),
+        (look.say("Reason", "原因"), false),
     ];
     let rows = rows(answers).into_iter().map(|(members, purposes, refusal)| {
         let purposes = purposes.iter().map(|it| words::purpose(look, it.name()));
@@ -180,14 +193,14 @@ fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup
             html! { span { (why) } },
         ]
     });
-    let title = look.say("Who would get what", "谁可获得什么");
+    let title = look.say("Who gets access", "适用机构");
     html! {
         section #trial {
             h2 { (title) }
             p { (look.say(
-                "As if every member applied now, with an approval of an ethics committee, once all \
-                 owners have signed. Nothing is published yet.",
-                "假设所有数据方均已会签，各成员现在提交申请并附伦理批件。合同尚未发布。"
+                "The outcome if each member applied today with ethics approval, once all data \
+                 owners have signed.",
+                "假设各数据方均已会签，各成员今天持伦理批件申请，结果如下。"
             )) }
             (parts::table(look, title, &columns, rows))
         }
@@ -204,11 +217,11 @@ fn answer(
     let needed = terms.approvals.needed;
     match refusal {
         None if needed > 0 => (
-            parts::mark(Tone::Good, look.say("after a vote", "审批后获得")),
+            parts::mark(Tone::Good, look.say("needs approval", "须经审批")),
             html! { (look.say("Approvals needed: ", "所需赞成票：")) (needed) },
         ),
         None => (
-            parts::mark(Tone::Good, look.say("gets the data", "获得数据")),
+            parts::mark(Tone::Good, look.say("approved", "自动批准")),
             html! { (look.say("The terms allow it.", "条款允许。")) },
         ),
         Some(refusal) if refusal.name == "decision.no_consent" => (
@@ -216,13 +229,13 @@ fn answer(
             html! { (look.say("Each patient decides.", "由每位患者决定。")) },
         ),
         Some(refusal) => (
-            parts::mark(Tone::Bad, look.say("refused", "被拒绝")),
+            parts::mark(Tone::Bad, look.say("not eligible", "不符合条件")),
             // The sentence with its values is about one member.
             if refusal.name == "decision.recipient" && members > 1 {
                 html! {
                     (look.say(
-                        "They are not among those who may use data by this contract.",
-                        "均不在此合同的使用者之列。"
+                        "The contract does not list them as recipients.",
+                        "不在合同规定的使用方范围内。"
                     ))
                 }
             } else {

@@ -48,15 +48,13 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
     let (open, withdrawn): (Vec<_>, Vec<_>) =
         patient.consents.iter().partition(|given| given.consent.withdrawn.is_none());
     html! {
-        h2 { (look.say("What I permit and forbid", "我允许和禁止的用途")) }
+        h2 { (look.say("My consents and objections", "我的授权与拒绝")) }
         @if open.is_empty() {
             p {
                 (look.say(
-                    "You permit nothing. Your data are not used for studies that need your \
-                     consent. Other studies may include you unless you forbid research below, and \
-                     those with a waiver of consent even then.",
-                    "您尚未授权。凡需您授权的研究均不会使用您的数据。其他研究可能默认纳入，\
-                     除非您在下方禁止；获准免除同意的研究不受此限。"
+                    "You have no active online choices. Forms that you signed at the hospital may \
+                     still apply.",
+                    "您目前没有线上授权或拒绝。您在医院签署的纸质表单可能仍然有效。"
                 ))
             }
         }
@@ -64,7 +62,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
             section .panel id={ "consent-" (given.consent.number) } {
                 h3 {
                     (capital(&number(look, given.consent.number))) " "
-                    @if is_over(given) { (parts::mark(Tone::Plain, look.say("Over", "已到期"))) }
+                    @if is_over(given) { (parts::mark(Tone::Plain, look.say("Expired", "已到期"))) }
                 }
                 (sentences(look, names, &given.consent.provisions))
                 (overruled::note(look, patient, &given.consent.provisions, now_ms()))
@@ -75,7 +73,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                         a .button.quiet href={
                             (patient.path()) "/consents/" (given.consent.number)
                         } {
-                            (look.say("Permit less", "缩小范围"))
+                            (look.say("Narrow this consent", "缩小授权范围"))
                         }
                     }
                 }
@@ -97,18 +95,18 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
     }
 }
 
-/// One consent, for those whom the trail leads to it.
+/// One consent, as linked from the audit log.
 async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let resource = format!("consents/{}", crate::visit::part(&id));
     let (found, names) =
         futures::try_join!(visit.get::<Record<Consent>>(&resource), Names::of(&visit))?;
     let consent = &found.value;
     let look = &*visit;
-    let title = look.say("A patient's decision", "患者的决定");
+    let title = look.say("Patient consent", "患者授权");
     let state = match consent.withdrawn {
         Some(_) => parts::mark(Tone::Bad, look.say("withdrawn", "已撤回")),
         None if consent.provisions.iter().all(|provision| provision.until_ms <= now_ms()) => {
-            parts::mark(Tone::Plain, look.say("Over", "已到期"))
+            parts::mark(Tone::Plain, look.say("Expired", "已到期"))
         }
         None => parts::mark(Tone::Good, look.say("in force", "生效中")),
     };
@@ -117,7 +115,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         h1 { (title) }
         section .panel { (sentences(look, &names, &consent.provisions)) }
         (parts::facts([
-            (look.say("State", "状态").to_owned(), state),
+            (look.say("Status", "状态").to_owned(), state),
             (
                 look.say("Patient", "患者").to_owned(),
                 parts::link("patient", &found.value.patient)
@@ -126,7 +124,7 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
                 look.say("Signed by", "签署者").to_owned(),
                 parts::link("account", &found.value.signed_by)
             ),
-            (look.say("Changed", "更新时间").to_owned(), parts::time(found.time_ms)),
+            (look.say("Last changed", "更新时间").to_owned(), parts::time(found.time_ms)),
         ]))
         (crate::pages::ledger::evidence(look, &resource))
     }))
@@ -138,7 +136,7 @@ fn is_over(given: &Given) -> bool {
 }
 
 /// The time of this machine, in milliseconds since 1970.
-fn now_ms() -> u64 {
+pub(super) fn now_ms() -> u64 {
     u64::try_from(Utc::now().timestamp_millis()).unwrap_or_default()
 }
 
@@ -161,28 +159,25 @@ async fn withdraw(visit: Visit, Path(handle): Path<String>, form: Form) -> Resul
     let forbids = provisions.any(|provision| provision.effect == Effect::Deny);
     let look = &*visit;
     let asked = Asked {
-        title: look.say("Withdraw this decision", "撤回此决定"),
+        title: look.say("Confirm withdrawal", "确认撤回"),
         words: html! {
             (sentences(look, &names, &given.consent.provisions))
             p { (look.say(
-                "From the moment of your signature, this no longer holds. Nobody gets new data \
-                 because of it, and nobody may ask you why. What a study has already calculated \
-                 stays.",
-                "自您签署之时起，上述内容不再有效。任何机构不得再据此获取数据，也不得询问原因。\
-                 研究已得出的结果不受影响。"
+                "This choice ends as soon as you sign. You need not give a reason. Finished \
+                 research results are not affected.",
+                "签署后上述内容立即失效，无需说明理由。已得出的研究结果不受影响。"
             )) }
             @if is_permitting(given) {
                 p { (look.say(
-                    "Some studies include everybody who has not objected. To be in none of them, \
-                     decide for “No research at all” afterwards.",
-                    "部分研究默认纳入未反对的患者。若不愿被纳入，请随后选择“禁止一切研究”。"
+                    "Some studies include every patient who has not objected. You can stop those \
+                     in the next step.",
+                    "部分研究默认纳入所有未拒绝的患者，您可在下一步一并停止。"
                 )) }
             }
             @if forbids {
                 p { strong { (look.say(
-                    "What this forbids can then be used again, if another of your decisions or the \
-                     law permits it.",
-                    "撤回后，若您的其他决定或法律允许，此前禁止的用途将可重新进行。"
+                    "Your data may then be used for these purposes again.",
+                    "撤回后，您的数据可能重新用于上述用途。"
                 )) } }
             }
         },
@@ -214,14 +209,14 @@ async fn page(
     let given = patient.consents.iter().find(|given| given.consent.number == number);
     let given = given.ok_or_else(|| unknown(visit))?;
     let look = &**visit;
-    let title = look.say("Permit less", "缩小授权范围");
+    let title = look.say("Narrow this consent", "缩小授权范围");
     let permits = given.consent.provisions.iter().enumerate();
     let permits = permits.filter(|(_, provision)| provision.effect == Effect::Permit);
     Ok(visit.page(title).status(if wrong.is_some() { 422 } else { 200 }).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "Take away what you no longer want to permit. Nothing can be added here.",
-            "取消勾选您不再允许的内容。此处不能增加授权。"
+            "Untick anything that you no longer want to allow.",
+            "请取消勾选您不再同意的内容。"
         )) }
         form method="post" {
             @if let Some(wrong) = wrong { p .wrong role="alert" { (wrong) } }
@@ -229,7 +224,7 @@ async fn page(
                 section .panel {
                     p .sentence { (sentence(look, &names, provision)) }
                     (checkboxes(
-                        look.say("For what", "用途"),
+                        look.say("Purposes", "用途"),
                         &format!("purpose-{at}"),
                         narrower(provision).map(
                             |it| (
@@ -239,19 +234,19 @@ async fn page(
                         ),
                     ))
                     p { small { (look.say(
-                        "A wide purpose includes the narrower ones. To keep only these, untick the \
-                         wide one.",
-                        "较宽的用途包含较窄的用途。如只保留后者，请取消勾选较宽的用途。"
+                        "A broad purpose includes the more specific ones. Untick it to keep only \
+                         those.",
+                        "大类用途包含其下各项。如只保留其中几项，请取消勾选大类。"
                     )) } }
                     (checkboxes(
-                        look.say("Which data", "数据类别"),
+                        look.say("Types of data", "数据类别"),
                         &format!("class-{at}"),
                         provision.classes.iter().map(
                             |it| (it.name(), phrases::class(look, *it), true)
                         ),
                     ))
                     (checkboxes(
-                        look.say("Who", "使用者"),
+                        look.say("Who may use them", "使用方"),
                         &format!("who-{at}"),
                         phrases::recipients(look, &names, &provision.recipients).iter()
                             .map(|(id, name)| (id.as_str(), name.as_str(), true)),
@@ -295,16 +290,16 @@ async fn narrow(
     };
     let Some(provisions) = provisions else {
         let wrong = look.say(
-            "Leave at least one choice in each group. To permit nothing, withdraw the consent.",
+            "Keep at least one item in each group, or withdraw the consent instead.",
             "每组至少保留一项。如需全部取消，请撤回授权。",
         );
         return page(&visit, &handle, number, Some(wrong)).await;
     };
     let names = Names::of(&visit).await?;
     let asked = Asked {
-        title: look.say("Permit less", "缩小授权范围"),
+        title: look.say("Narrow this consent", "缩小授权范围"),
         words: html! {
-            p { (look.say("From now on, this holds instead:", "今后以下列内容为准：")) }
+            p { (look.say("Your consent will change to:", "授权将变更为：")) }
             (sentences(look, &names, &provisions))
         },
         signers: patient.signers(),
@@ -347,7 +342,7 @@ fn narrowed(old: &[Provision], form: &Form, now_ms: u64) -> Option<Vec<Provision
 }
 
 fn unknown(visit: &Visit) -> Fault {
-    const TITLE: Text = Text { en: "There is no such consent", zh: "授权不存在" };
+    const TITLE: Text = Text { en: "Consent not found", zh: "授权不存在" };
     visit.fault(Problem::new(404, "consent.unknown", TITLE))
 }
 

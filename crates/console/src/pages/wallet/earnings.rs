@@ -16,15 +16,16 @@ use crate::{
 
 pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, Fault> {
     let look = &**visit;
-    let title = look.say("What my data have earned", "我的数据收益");
+    let title = look.say("Payments for my data", "我的数据收益");
     let found =
         match visit.allowed::<Earnings>(format!("patients/{}/earnings", patient.handle)).await {
+            Ok(Some(found)) if found.known && found.items.is_empty() => return Ok(html! {}),
             Ok(Some(found)) => found,
-            // Those who supervise may open a wallet, and may not see this.
+            // Regulators may open a patient's page, but may not see this.
             Ok(None) => return Ok(html! {}),
             // A patient must be able to withdraw while the custodian's file cannot be read.
             Err(_) => {
-                let said = look.say("This cannot be read now.", "暂时无法读取。");
+                let said = look.say("Temporarily unavailable.", "暂时无法读取。");
                 return Ok(html! { h2 { (title) } p .empty { (said) } });
             }
         };
@@ -35,7 +36,7 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
             unknown.insert(label(visit, &contract).await?);
         }
         let state = match (item.reward == Reward::PremiumDiscount, item.paid) {
-            (true, _) => parts::mark(Tone::Good, look.say("voucher for a premium", "保费抵扣券")),
+            (true, _) => parts::mark(Tone::Good, look.say("premium voucher", "保费抵扣券")),
             (_, true) => parts::mark(
                 Tone::Good,
                 look.say("paid to your hospital for you", "已拨付至医院代发"),
@@ -55,24 +56,19 @@ pub(super) async fn section(visit: &Visit, patient: &Patient) -> Result<Markup, 
         (look.say("Settled", "结算日期"), false),
         (look.say("Contract", "合同"), false),
         (look.say("Amount", "金额"), true),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
         (look.say("Reference", "凭证号"), false),
     ];
     Ok(html! {
         h2 { (title) }
         @if !found.known {
             p .empty { (look.say(
-                "This site has no record of it. Only your hospital knows which releases you are \
-                 in: open the wallet at its site.",
-                "本站点没有相关记录。只有您的医院知道哪些发布包含您，请在该医院的站点打开钱包。"
+                "To see any payments, sign in at your hospital's own site.",
+                "请登录您所在医院的网站查看收益。"
             )) }
-        } @else if rows.is_empty() {
-            p .empty {
-                (look.say("Nothing has been settled for you so far.", "迄今尚无您的结算收益。"))
-            }
         } @else {
             p {
-                (look.say("In all: ", "累计：")) strong { (yuan(found.fen)) }
+                (look.say("Total: ", "累计：")) strong { (yuan(found.fen)) }
                 (look.say(
                     ". This list is not on the ledger. Your hospital keeps it.",
                     "。此明细不上链，由您的医院保管。"

@@ -1,4 +1,4 @@
-//! A new wallet: the code on paper, a passkey on this device, and the two bound together.
+//! Enrolment: the hospital's one-time code binds a new passkey to the patient's account.
 
 use axum::{
     Router,
@@ -7,7 +7,9 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_ledger::{
-    AccountId, PublicKey, SigningKey, Suite, action::PatientEnrol, state::patient::Patient,
+    AccountId, PublicKey, SigningKey, Suite,
+    action::PatientEnrol,
+    state::patient::{Enrolment, Patient},
 };
 use medveil_protocol::{Record, enrolment::Code};
 
@@ -15,7 +17,7 @@ use super::phrases::Names;
 use crate::{
     Console,
     form::Form,
-    signing::{self, key_file, messages, unreadable},
+    signing::{self, messages, unreadable},
     visit::{Fault, Look, Visit},
     words,
 };
@@ -27,15 +29,21 @@ pub(super) fn routes() -> Router<Console> {
         .route("/wallet/key", post(bind).get(back))
 }
 
-async fn start(visit: Visit) -> Response {
-    page(&visit, "", None)
+async fn start(visit: Visit) -> Result<Response, Fault> {
+    let patient = visit.session().await?.filter(|session| session.roles == ["patient"]);
+    Ok(match patient.and_then(|patient| patient.account) {
+        Some(handle) if visit.parameter("new").is_none() => {
+            signing::leave(&visit, &format!("/wallet/{handle}"))
+        }
+        _ => page(&visit, "", None),
+    })
 }
 
 async fn back(visit: Visit) -> Response {
     signing::leave(&visit, "/wallet")
 }
 
-/// The start page of wallets, perhaps with what is wrong with the code.
+/// The start page, with the error in a typed code, if any.
 fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
     let look = &**visit;
     let title = look.say("My data", "我的数据");
@@ -43,8 +51,8 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
     visit.page(title).script("wallet.js").status(status).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "See who used your medical data, and decide who may.",
-            "查看谁使用了您的医疗数据，并决定谁可以使用。"
+            "See how your medical data are used, and manage your consent.",
+            "查看医疗数据的使用情况，管理您的授权。"
         )) }
         p {
             a href="/wallet/explained" {
@@ -54,13 +62,14 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
                 ))
             }
         }
-        section data-wallets hidden {
-            h2 { (look.say("My wallets", "我的钱包")) }
-            ul .ways {}
-        }
         section .panel {
-            h2 { (look.say("I have a code from my hospital", "我有医院提供的登记码")) }
-            form method="post" action="/wallet/code" {
+            h2 { (look.say("First time here?", "首次使用")) }
+            p { (look.say(
+                "Scan the QR code from your hospital with your phone's camera, or type the code \
+                 printed below it.",
+                "请用手机相机扫描医院提供的二维码，或输入二维码下方的登记码。"
+            )) }
+            form method="post" action="/wallet/code" data-private {
                 label .field {
                     (look.say("Code", "登记码"))
                     textarea .code name="code" rows="3" required autocomplete="off"
@@ -69,8 +78,7 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
                         aria-invalid=[wrong.map(|_| "true")]
                             aria-describedby="code-help code-fault" { (typed) }
                     small #code-help { (look.say(
-                        "Eleven groups of five letters and digits. Capitals and hyphens do not \
-                         matter.",
+                        "Eleven groups of five characters. Case and hyphens do not matter.",
                         "共十一组，每组五个字母或数字，不区分大小写，可省略连字符。"
                     )) }
                 }
@@ -78,20 +86,11 @@ fn page(visit: &Visit, typed: &str, wrong: Option<&str>) -> Response {
                 button { (look.say("Continue", "继续")) }
             }
         }
-        section .panel data-open {
-            h2 { (look.say("I have a wallet already", "我已有钱包")) }
-            p { (look.say(
-                "Your passkey or key file opens it in this browser too.",
-                "使用通行密钥或密钥文件即可在此浏览器中打开。"
-            )) }
-            p .wrong role="alert" {}
-            button .quiet type="button" disabled {
-                (look.say("Open with a passkey", "用通行密钥打开"))
-            }
-            (key_file(look))
+        section .panel {
+            h2 { (look.say("Already set up?", "已经开通？")) }
+            p { a .button.quiet href="/sign-in?next=/wallet" { (look.say("Sign in", "登录")) } }
             p { a href="/wallet/lost" { (look.say("I have lost my phone", "我的手机丢了")) } }
         }
-        (messages(look))
     })
 }
 
@@ -118,25 +117,34 @@ async fn invitation(visit: &Visit, code: &str) -> Result<Result<Invitation, Stri
         let status = visit.get::<Record<Patient>>(format!("patients/{handle}")).await.err();
         let wrong = match status.map(|fault| fault.problem.status) {
             None => look.say(
-                "This code has been used. If it was not you, tell the hospital at once: somebody \
-                 else has opened your wallet.",
-                "此登记码已被使用。如非本人操作，请立即联系医院：有人打开了您的钱包。",
+                "This code has been used. If you used it, sign in below. If not, contact your \
+                 hospital immediately.",
+                "此登记码已被使用。如是本人使用，请在下方登录；否则请立即联系医院。",
             ),
             Some(404) => look.say(
-                "No hospital here has made this code. Is it for another network?",
-                "本网络中没有医院签发过此登记码，是否属于其他网络？",
+                "This code was not issued here. Check the web address on your letter.",
+                "此登记码并非本平台签发，请核对邀请函上的网址。",
             ),
             // The node does not tell strangers which handles there are.
             Some(_) => look.say(
-                "This code has been used, or no hospital here has made it. If you have not used \
-                 it, tell the hospital at once: somebody else may have opened your wallet.",
-                "此登记码已被使用，或并非本网络的医院签发。如您尚未使用过，请立即联系医院：\
-                 可能有人打开了您的钱包。",
+                "This code has been used, or was not issued here. If you used it, sign in below. \
+                 If not, contact your hospital immediately.",
+                "此登记码已被使用，或并非本平台签发。如是本人使用，请在下方登录；\
+                 否则请立即联系医院。",
             ),
         };
         return Ok(Err(wrong.to_owned()));
     };
     let found = invited.get::<Record<Patient>>(format!("patients/{handle}")).await?;
+    let now_ms = visit.tip().await?.1.time_ms;
+    if matches!(found.value.enrolment, Enrolment::Invited { until_ms } if until_ms <= now_ms) {
+        invited.sign_out().await;
+        let wrong = look.say(
+            "This code has expired. Ask the front desk for a new one.",
+            "登记码已过期，请到服务台重新领取。",
+        );
+        return Ok(Err(wrong.to_owned()));
+    }
     let hospital = found.value.organisation.to_string();
     Ok(Ok(Invitation { key, handle, hospital, invited }))
 }
@@ -152,22 +160,22 @@ async fn code(visit: Visit, form: Form) -> Result<Response, Fault> {
     let names = Names::of(&visit).await?;
     let look = &*visit;
     let hospital = names.say(look, &invitation.hospital);
-    let title = look.say("Open my wallet", "启用我的钱包");
+    let title = look.say("Set up My data", "开通“我的数据”");
     Ok(visit.page(title).script("enrol.js").body(html! {
         p .kicker { (hospital) }
         h1 { (title) }
         (about(look, hospital))
-        form .panel method="post" action="/wallet/key" data-enrol
+        form .panel method="post" action="/wallet/key" data-enrol data-private
             data-handle=(invitation.handle) data-hospital=(hospital) {
             input type="hidden" name="code" value=(typed);
             input type="hidden" name="wallet";
             p { (look.say(
-                "This device now makes a key for your wallet. It asks for your fingerprint, your \
-                 face or your PIN, which stay on the device.",
-                "本设备将为您的钱包生成密钥，并要求验证指纹、面容或 PIN。这些信息不会离开本设备。"
+                "You will sign in with a passkey instead of a password. Your fingerprint, face or \
+                 PIN unlocks it, and never leaves this device.",
+                "您将使用通行密钥登录，无需设置密码。验证所用的指纹、面容或锁屏密码不会上传。"
             )) }
             p .wrong role="alert" {}
-            button disabled { (look.say("Make my key", "生成我的密钥")) }
+            button disabled { (look.say("Create a passkey", "创建通行密钥")) }
         }
         (messages(look))
     }))
@@ -177,13 +185,13 @@ fn about(look: &Look, hospital: &str) -> Markup {
     html! {
         ul {
             li {
-                (look.say("The code is right. It belongs to ", "登记码正确，签发医院：")) (hospital)
+                (look.say("You were invited by ", "邀请医院：")) (hospital)
                 (look.say(".", "。"))
             }
             li {
                 (look.say(
-                    "Your name is not in the wallet, only a random number.",
-                    "钱包中没有您的姓名，只有一个随机编号。"
+                    "Your account has a random number, not your name.",
+                    "账户只使用随机编号，不含您的姓名。"
                 ))
             }
             li {
@@ -209,7 +217,7 @@ async fn bind(visit: Visit, form: Form) -> Result<Response, Fault> {
     let wallet = form.get("wallet").parse::<PublicKey>().ok();
     let Some(wallet) = wallet.filter(|key| key.suite() == Suite::WebAuthn && key.check()) else {
         invitation.invited.sign_out().await;
-        let wrong = look.say("The key of this device cannot be read.", "无法读取本设备的密钥。");
+        let wrong = look.say("This device's passkey is not supported.", "不支持本设备的通行密钥。");
         return Ok(page(&visit, typed, Some(wrong)));
     };
     let Invitation { key, handle, invited, .. } = invitation;

@@ -14,98 +14,91 @@ type Answer = [(&'static str, &'static str); 2];
 
 const ANSWERS: [Answer; 9] = [
     [
-        ("What are my data?", "什么是我的数据？"),
+        ("Which data is this about?", "涉及哪些数据？"),
         (
-            "Whenever you see a doctor, the hospital writes down why you came, what the tests \
-             showed and what you were given. These notes stay in the hospital. They are not on the \
-             internet, and not in this wallet.",
-            "每次就诊，医院都会记录您就诊的原因、检查结果和用药。这些记录保存在医院，不在互联网上，\
-             也不在此钱包中。",
+            "Your medical records: visits, diagnoses, test results and medicines. The hospital \
+             keeps them. These pages show how they are used, not what they contain.",
+            "您的就诊、诊断、检查和用药记录。这些病历由医院保管。本网站只显示使用情况，\
+             不显示病历内容。",
         ),
     ],
     [
         ("What does sharing mean?", "共享意味着什么？"),
         (
-            "Scientists want to find out, for example, which medicine helps whom. For that they \
-             compare the notes of many people. If you agree, the hospital adds yours, without your \
-             name, and with details made vaguer: your age group instead of your birthday.",
-            "科研人员希望了解哪种药物对哪些人有效，为此需要比较许多人的记录。如果您同意，\
-             医院会加入您的记录，但不含姓名，并对细节作模糊处理，例如只给出年龄段而不是生日。",
+            "Researchers compare many patients' records, for example to learn which medicine works \
+             best. The hospital first de-identifies the records as the contract requires, for \
+             example by removing names and replacing birth dates with age groups.",
+            "研究者需要比较大量病历，例如了解哪种药物疗效更好。医院会先按合同要求去标识化，\
+             例如删除姓名、将出生日期改为年龄段。",
         ),
     ],
     [
         ("Who decides?", "由谁决定？"),
         (
-            "That depends on the study. Some need your yes: you say for what, for whom and for how \
-             long. Others include everybody who has not said no. A no always wins over a yes. But \
-             the law or an ethics committee can waive consent, such as when a dangerous disease \
-             spreads. Then your no does not count, and your wallet says so.",
-            "视研究而定。有些须经您同意，由您指定用途、使用者和期限；有些默认纳入所有未反对的人。\
-             禁止始终优先于允许。但法律或伦理委员会可以免除同意，例如危险传染病流行时；\
-             此时您的禁止不起作用，钱包会注明。",
+            "Some studies need your consent. Others include every patient who has not objected. An \
+             objection that you make here overrides any consent. The law or an ethics committee \
+             can waive consent, for example in an epidemic. Your objection then does not apply, \
+             and the study is marked accordingly.",
+            "有的研究须经您授权，有的默认纳入所有未拒绝的患者。您在此作出的拒绝优先于任何授权。\
+             依法或经伦理委员会批准可免除知情同意（如传染病流行期间），此时拒绝不适用，\
+             页面会予以注明。",
         ),
     ],
     [
         ("Can I change my mind?", "我可以改变主意吗？"),
         (
-            "Yes, at any time, and nobody may ask why. From that moment on nobody gets new data \
-             because of your old yes. What a study has already found out cannot be taken back.",
-            "可以，随时都行，任何人不得询问原因。从那一刻起，不会再有人凭您过去的同意获得新数据；\
-             但研究已得出的结果无法收回。",
+            "Yes, at any time and without a reason. Withdrawing a consent ends the uses that rely \
+             on it. To leave opt-out studies too, choose “Stop sharing my data”. Finished results \
+             cannot be undone.",
+            "可以随时撤回，无需说明理由。撤回后，依据该授权的使用即告停止；\
+             如需同时退出默认纳入的研究，请选择“停止共享我的数据”。已得出的研究结果无法收回。",
         ),
     ],
     [
-        ("Could somebody find out that it is me?", "别人会认出我吗？"),
+        ("Could someone identify me?", "别人会认出我吗？"),
         (
-            "It is made hard, but nobody can promise that it is impossible. If you have a very \
-             rare disease, for example, a few details can be enough. That is why the hospital \
-             measures this risk for each study and leaves out records that stand out too much. \
-             Whoever tries to find out who you are breaks the contract.",
-            "我们让这件事变得很难，但没有人能保证绝对不可能。例如，如果您患有非常罕见的疾病，\
-             少量细节就可能暴露身份。因此医院会为每项研究测算风险，并剔除过于特殊的记录。\
-             试图查明您身份的人即违反合同。",
+            "It is unlikely, but not impossible: with a very rare disease, a few details can be \
+             enough. The hospital therefore measures this risk before it shares data, and must \
+             stay within the contract's limit.",
+            "可能性较小，但无法完全排除。例如罕见病患者，仅凭少量信息就可能被认出。\
+             因此医院每次提供数据前都会评估风险，且不得超过合同规定的上限。",
         ),
     ],
     [
-        ("How do I know that the rules are kept?", "我怎么知道规则得到遵守？"),
+        ("How are the rules enforced?", "如何保证规则得到遵守？"),
         (
-            "Every yes, every no and every use is written into a shared book, the ledger. \
-             Hospitals and authorities keep it together, and each has a copy. Nobody can secretly \
-             change or tear out a page, since the others would notice. So you can check who used \
-             your data. What somebody does with data that they have already received is not in the \
-             book. For that there are contracts, checks and courts.",
-            "每次同意、拒绝和使用都会记入一本共同的账本。医院和监管机构共同保管，各有一份，\
-             谁也无法偷偷修改或撕掉一页，因为其他成员会发现。因此您可以查证谁使用了您的数据。\
-             数据交付之后的使用情况不在账本中，由合同、检查和法院来约束。",
+            "Online consents and every release are recorded on a ledger that hospitals and \
+             regulators keep together. No single member can alter it. The ledger cannot see what a \
+             recipient does after a download; contracts, audits and the law govern that.",
+            "线上授权和每次数据交付都记入由医院与监管机构共同维护的账本，任何一方都无法单独篡改。\
+             账本无法记录接收方下载后的行为，这部分依靠合同、审计和法律约束。",
         ),
     ],
     [
-        ("What does everybody see about me?", "别人能看到我的什么？"),
+        ("What can others see about me?", "别人能看到我的哪些信息？"),
         (
-            "In the book you are a long random number. Members see that this number has agreed to \
-             health research, for example. Only your hospital knows that the number is you. At \
-             another hospital you have another number.",
-            "在账本中，您只是一个很长的随机编号。成员可以看到该编号同意了健康研究等内容，\
-             但只有您的医院知道编号对应的是您。在另一家医院，您会有另一个编号。",
+            "The ledger identifies you by a random number. Members can see the consents given \
+             under it, but only your hospital has the link to your name. You have a different \
+             number at each hospital.",
+            "账本只用随机编号代表您。成员机构能看到该编号下的授权，\
+             但编号与姓名的对应关系仅由您的医院保管。您在每家医院的编号各不相同。",
         ),
     ],
     [
         ("What if I lose my phone?", "手机丢了怎么办？"),
         (
-            "Go to your hospital. It asks for a new key for you. That takes three days, so that \
-             you can stop it if it was not you. It is faster if you have a guardian, such as your \
-             mother or father, who agrees.",
-            "请到您的医院申请新密钥。更换需要三天，以便在并非本人申请时您可以阻止。\
-             如果您有监护人（例如父母）同意，则会更快。",
+            "Ask the front desk for a new passkey. The change takes three days, so that you can \
+             block it if someone else asked. A guardian can approve it immediately.",
+            "请到医院服务台申请更换通行密钥。更换需等待三天，以便您阻止他人冒名申请；\
+             监护人确认后可立即生效。",
         ),
     ],
     [
-        ("Do I get worse treatment if I say no?", "如果我拒绝，治疗会受影响吗？"),
+        ("Will saying no affect my treatment?", "如果我拒绝，治疗会受影响吗？"),
         (
-            "It must not matter. Sharing is a gift, not the price of a treatment. If somebody \
-             tells you otherwise, ask the health authority for help.",
-            "不应有任何影响。共享是一种馈赠，而不是就诊的代价。如果有人另有说法，\
-             请向卫生主管部门求助。",
+            "It must not. Sharing is never a condition of treatment. If you are told otherwise, \
+             contact your health authority.",
+            "不应有任何影响。共享数据不是就诊的条件。如遇相反要求，可向卫生健康主管部门反映。",
         ),
     ],
 ];
@@ -125,6 +118,6 @@ async fn explained(visit: Visit) -> Response {
                 p { (look.say(answer.0, answer.1)) }
             }
         }
-        p { a .button href="/wallet" { (look.say("To my wallet", "前往我的钱包")) } }
+        p { a .button href="/wallet" { (look.say("Go to My data", "前往“我的数据”")) } }
     })
 }

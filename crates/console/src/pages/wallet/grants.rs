@@ -48,11 +48,11 @@ const TEMPLATES: [Template; 5] = [
     Template {
         name: "research",
         title: Text {
-            en: "Any research on health, not for profit", zh: "任何非营利的健康研究"
+            en: "Allow non-commercial health research", zh: "同意用于非商业医学研究"
         },
         about: Text {
-            en: "Scientists may learn from my data. Nobody earns money with them.",
-            zh: "科研人员可以从我的数据中学习，但不得用于营利。",
+            en: "Researchers may use my de-identified data, but not commercially.",
+            zh: "研究者可使用我的去标识化数据，但不得用于商业目的。",
         },
         effect: Effect::Permit,
         purposes: &[
@@ -63,31 +63,32 @@ const TEMPLATES: [Template; 5] = [
         ],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 1825,
+        days: 730,
     },
     Template {
         name: "disease",
         title: Text {
-            en: "Research on my disease only", zh: "仅限针对我所患疾病的研究"
+            en: "Allow research on specific diseases", zh: "同意用于特定疾病研究"
         },
         about: Text {
-            en: "The ledger does not know which disease you have. It permits studies of one \
-                 disease, and the hospital hands over your data only if they fit the study.",
-            zh: "账本不记录您所患的疾病。它只允许针对单一疾病的研究，仅当您的病历符合研究条件时，\
-                 医院才会提供数据。",
+            en: "This covers any study of a specific disease. It cannot be limited to one disease, \
+                 because that would reveal your diagnosis.",
+            zh: "适用于各类针对特定疾病的研究。为避免泄露您的诊断，授权中不指定病种。",
         },
         effect: Effect::Permit,
         purposes: &[Purpose::DiseaseResearch, Purpose::ClinicalTrial, Purpose::DrugDevelopment],
         classes: DataClass::ALL,
         one_hospital: false,
-        days: 1825,
+        days: 730,
     },
     Template {
         name: "doctor",
-        title: Text { en: "My doctor elsewhere", zh: "其他医院的医生" },
+        title: Text {
+            en: "Share with doctors at another hospital", zh: "同意其他医院的医生调阅"
+        },
         about: Text {
-            en: "Doctors of one other hospital may see my history, for my treatment alone.",
-            zh: "另一家医院的医生可以查看我的病史，仅用于为我诊疗。",
+            en: "Doctors at the hospital I choose may see my records, only to treat me.",
+            zh: "所选医院的医生可调阅我的病历，仅限诊疗使用。",
         },
         effect: Effect::Permit,
         purposes: &[Purpose::TeleConsultation, Purpose::Referral, Purpose::EmergencyCare],
@@ -97,12 +98,11 @@ const TEMPLATES: [Template; 5] = [
     },
     Template {
         name: "genes",
-        title: Text { en: "Nothing genetic", zh: "禁止使用基因数据" },
+        title: Text { en: "Object to use of my genetic data", zh: "拒绝使用基因数据" },
         about: Text {
-            en: "Nobody gets the data of my genes, whatever else I permit, unless consent is \
-                 waived. My genes also say something about my family.",
-            zh: "除获准免除同意的情形外，无论我还授权了什么，任何人都不得获取我的基因数据。\
-                 基因也会透露家人的信息。",
+            en: "This overrides my other consents, except where consent is waived. Genetic data \
+                 also reveal information about my relatives.",
+            zh: "此项优先于我的其他授权，免除知情同意的情形除外。基因数据也涉及亲属的隐私。",
         },
         effect: Effect::Deny,
         // A denial of any purpose denies all of them.
@@ -113,13 +113,11 @@ const TEMPLATES: [Template; 5] = [
     },
     Template {
         name: "objection",
-        title: Text { en: "No research at all", zh: "禁止一切研究" },
+        title: Text { en: "Object to all research", zh: "拒绝用于任何研究" },
         about: Text {
-            en: "Nobody gets my data for studies, not even for those that include everybody who \
-                 has not objected. Only a waiver by law or by an ethics committee overrides this. \
-                 It does not affect my treatment.",
-            zh: "任何机构不得将我的数据用于研究，包括默认纳入未反对者的研究；\
-                 依法或经伦理委员会批准免除同意的除外。这不影响我的诊疗。",
+            en: "My data are left out of all studies, unless the law or an ethics committee waives \
+                 consent. My treatment is not affected.",
+            zh: "我的数据不再用于研究，依法或经伦理委员会批准免除知情同意的除外。不影响我的诊疗。",
         },
         effect: Effect::Deny,
         purposes: &[Purpose::GeneralResearch],
@@ -132,7 +130,7 @@ const TEMPLATES: [Template; 5] = [
 /// The common consents, each with its form.
 pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
     html! {
-        h2 { (look.say("Permit or forbid something else", "新增授权或禁止")) }
+        h2 { (look.say("Give consent or object", "新增授权或拒绝")) }
         @for template in &TEMPLATES {
             details .panel.choice {
                 summary { (look.text(&template.title)) }
@@ -140,18 +138,16 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                 form method="post" action={ (patient.path()) "/grant" } {
                     input type="hidden" name="template" value=(template.name);
                     @if template.purposes.len() > 1 {
-                        (checkboxes(look.say("For what", "用途"), "purpose",
+                        (checkboxes(look.say("Purposes", "用途"), "purpose",
                         template.purposes.iter().enumerate().map(|(at, it)| {
                             (it.name(), phrases::purpose(look, *it), at == 0)
                         })))
                     }
                     @if template.effect == Effect::Permit {
                         (recipients(look, patient, names, template))
-                    }
-                    @if template.effect == Effect::Permit {
-                        (checkboxes(look.say("Which data", "数据类别"), "class",
+                        (checkboxes(look.say("Types of data", "数据类别"), "class",
                         template.classes.iter().map(|it| {
-                            (it.name(), phrases::class(look, *it), true)
+                            (it.name(), phrases::class(look, *it), !phrases::is_sensitive(*it))
                         })))
                     }
                     (term(look, "days", Some(template.days)))
@@ -162,35 +158,18 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
     }
 }
 
-/// Offers the objection after a withdrawal, which alone does not stop opt-out studies. `wallet` is
-/// the path of the patient's wallet.
-pub(crate) fn offer_objection(look: &Look, wallet: &str) -> Markup {
-    let [.., objection] = &TEMPLATES;
-    html! {
-        form .panel method="post" action={ (wallet) "/grant" } {
-            p { (look.say(
-                "A withdrawal does not stop studies that include everybody who has not objected.",
-                "撤回授权后，默认纳入未反对者的研究仍可使用您的数据。"
-            )) }
-            input type="hidden" name="template" value=(objection.name);
-            input type="hidden" name="days" value=(objection.days);
-            button { (look.say("Also object to all research", "同时禁止一切研究")) }
-        }
-    }
-}
-
 /// The choice of who may use the data.
 fn recipients(look: &Look, patient: &Patient, names: &Names, template: &Template) -> Markup {
     let hospitals = names.of_role(look, Role::Hospital);
     let hospitals = hospitals.filter(|(id, _)| *id != patient.hospital);
     html! {
         label .field {
-            (look.say("Who", "使用者"))
+            (look.say("Who may use them", "使用方"))
             select name="who" {
                 @if template.one_hospital {
                     @for (id, name) in hospitals { option value=(id) { (name) } }
                 } @else {
-                    option value="anyone" { (look.say("Every member", "任何成员机构")) }
+                    option value="anyone" { (look.say("Any member organisation", "任何成员机构")) }
                     @for role in [Role::Research, Role::Hospital, Role::PublicHealth] {
                         option value=(role.name()) {
                             (look.say("Only ", "仅限")) (phrases::role(look, role))
@@ -226,14 +205,15 @@ pub(super) fn term(look: &Look, field: &str, default: Option<u32>) -> Markup {
         (7, look.say("A week", "一周")),
         (30, look.say("A month", "一个月")),
         (365, look.say("A year", "一年")),
+        (730, look.say("Two years", "两年")),
         (1825, look.say("Five years", "五年")),
         (3650, look.say("Ten years", "十年")),
     ];
     html! {
         label .field {
-            (look.say("For how long", "期限"))
+            (look.say("Duration", "期限"))
             select name=(field) {
-                @if default.is_none() { option value="" { (look.say("As before", "保持不变")) } }
+                @if default.is_none() { option value="" { (look.say("Unchanged", "保持不变")) } }
                 @for (days, name) in terms {
                     option value=(days) selected[default == Some(days)] { (name) }
                 }
@@ -259,8 +239,8 @@ async fn grant(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<R
     let now_ms = now(&visit).await?;
     let provision = provision(&form, now_ms).ok_or_else(|| {
         const TITLE: Text = Text {
-            en: "Choose at least one purpose, one class of data and who may use them",
-            zh: "请至少选择一种用途、一类数据及使用者",
+            en: "Choose at least one purpose, type of data and recipient",
+            zh: "请至少选择一种用途、一类数据和一个使用方",
         };
         visit.fault(Problem::new(422, "request.malformed", TITLE))
     })?;
@@ -280,12 +260,13 @@ pub(super) async fn sign(
     let number = patient.value.consents.checked_add(1);
     let provisions = Provisions::new(vec![provision]).map_err(|_| unreadable(&visit))?;
     let asked = Asked {
-        title: look.say("Sign your decision", "签署您的决定"),
+        title: look.say("Confirm your choice", "确认您的选择"),
         words: html! {
             (sentences(look, &names, &provisions))
             (overruled::note(look, &patient, &provisions, now_ms))
+            @if provisions[0].effect == Effect::Deny { (super::opt_out::limits(look)) }
             p { (look.say(
-                "You can withdraw this at any time, without a reason.",
+                "You can change your mind at any time, without giving a reason.",
                 "您可以随时撤回，无需说明理由。"
             )) }
         },
@@ -406,7 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn a_consent_without_a_choice_is_none() {
+    fn a_consent_with_an_empty_choice_is_invalid() {
         assert_eq!(given("template=research&who=anyone&class=conditions&days=30"), None);
         assert_eq!(given("template=doctor&purpose=referral&class=notes&days=30"), None);
         assert_eq!(given("template=other&days=30"), None);

@@ -19,20 +19,21 @@ pub(super) fn routes() -> Router<Console> {
 
 /// The guardians, and the form that changes them.
 pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
-    let guardians = patient.signers().split_off(1);
+    let guardians = patient.guardians();
     html! {
+        h2 { (look.say("Guardians", "监护人")) }
         @if guardians.is_empty() {
             p {
                 (look.say(
-                    "You have no guardians. Nobody else can decide for you.",
-                    "您没有监护人，其他人无法代您决定。"
+                    "You have not named a guardian.",
+                    "您尚未指定监护人。"
                 ))
             }
         } @else {
             p { (look.say(
-                "These guardians may give and withdraw consents for you. For that they need the \
-                 address of this page.",
-                "以下监护人可代您给予或撤回授权，为此他们需要本页的网址。"
+                "These guardians can give and withdraw consent for you. Send them the link to this \
+                 page.",
+                "以下监护人可代您授权或撤回。请将本页链接发给他们。"
             )) }
             (list(&guardians))
         }
@@ -41,23 +42,23 @@ pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
             form method="post" action={ (patient.path()) "/guardians" } {
                 label .field {
                     (look.say(
-                        "The numbers of their wallets, one a line", "监护人的钱包编号，每行一个"
+                        "Their account numbers or page links, one per line",
+                        "监护人的账户编号或页面链接，每行一个"
                     ))
                     textarea .code name="guardians" rows="4" autocomplete="off" spellcheck="false" {
                         @for guardian in &guardians { (guardian) "\n" }
                     }
                     small { (look.say(
-                        "At most four people with a wallet at your hospital. Leave it empty for \
-                         nobody.",
-                        "最多四人，且须在同一医院拥有钱包。留空表示不设监护人。"
+                        "Up to four people with an account at your hospital. Leave empty to remove \
+                         all.",
+                        "最多四人，须已在同一医院开通账户。留空即取消全部监护人。"
                     )) }
                 }
                 button .quiet { (look.say("Continue", "继续")) }
             }
-        }
-        p .note {
-            (look.say("The number of this wallet: ", "本钱包的编号：")) code .name {
-                (patient.handle)
+            p .note {
+                (look.say("Your account number: ", "您的账户编号："))
+                code .name { (patient.handle) }
             }
         }
     }
@@ -70,8 +71,8 @@ fn list(guardians: &[AccountId]) -> Markup {
 /// Asks for the signature that names other guardians. Only the patient can give it (PAT-4).
 async fn name(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<Response, Fault> {
     const WRONG: Text = Text {
-        en: "Give the numbers of up to four other wallets. Each has 64 digits and letters",
-        zh: "请填写最多四个他人的钱包编号，每个编号共 64 位",
+        en: "Enter up to four other people's account numbers, each of 64 characters",
+        zh: "请填写他人的账户编号（64 位），最多四个",
     };
     let patient = Patient::find(&visit, &handle).await?;
     let wrong = || visit.fault(Problem::new(422, "request.malformed", WRONG));
@@ -87,13 +88,13 @@ async fn name(visit: Visit, Path(handle): Path<String>, form: Form) -> Result<Re
         title: look.say("Choose guardians", "指定监护人"),
         words: html! {
             @if named.is_empty() {
-                p .sentence { (look.say("Nobody else decides for me.", "任何人都不得代我决定。")) }
+                p .sentence { (look.say("Remove all my guardians.", "取消全部监护人。")) }
             } @else {
                 p .sentence { (look.say(
-                    "These people, and nobody else, may see who used my data, give and withdraw \
-                     consents for me, and agree to a new key if I lose my phone:",
-                    "仅以下人员可以查看谁使用了我的数据、代我给予或撤回授权，\
-                     并在我丢失手机时同意更换密钥："
+                    "These people may see who used my data, give and withdraw consent for me, and \
+                     approve a new passkey if I lose my phone:",
+                    "以下人员可查看我的数据使用记录、代我授权或撤回，\
+                     并在我丢失手机时确认更换通行密钥："
                 )) }
                 (list(&named))
             }

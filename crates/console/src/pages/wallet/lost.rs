@@ -34,25 +34,25 @@ async fn lost(visit: Visit) -> Response {
     })
 }
 
-/// The first step: which wallet it is.
+/// The first step: which account it is.
 fn number(look: &Look, typed: &str, is_wrong: bool) -> Markup {
     html! {
         p .lead { (look.say(
-            "Your decisions stay as they are. Go to your hospital with your new phone and your \
-             identity card.",
-            "您的授权保持不变。请携带新手机和身份证件前往您的医院。"
+            "Your consents still apply. Take your new phone and your ID to the hospital's front \
+             desk.",
+            "您的授权不受影响。请携带新手机和身份证件到医院服务台办理。"
         )) }
         form .panel action="/wallet/lost" {
             label .field {
-                (look.say("The number of your wallet", "您的钱包编号"))
+                (look.say("Account number", "账户编号"))
                 input name="handle" required value=(typed) autocomplete="off" spellcheck="false"
                     aria-invalid=[is_wrong.then_some("true")];
-                small { (look.say("The hospital tells it to you.", "医院会告知此编号。")) }
+                small { (look.say("The front desk can look it up.", "可向服务台查询。")) }
             }
             @if is_wrong {
                 p .wrong role="alert" { (look.say(
-                    "The number of a wallet has 64 digits and letters from a to f.",
-                    "钱包编号共 64 位，由数字和字母 a 至 f 组成。"
+                    "An account number has 64 characters: digits and the letters a to f.",
+                    "账户编号共 64 位，由数字和字母 a 至 f 组成。"
                 )) }
             }
             button { (look.say("Continue", "继续")) }
@@ -67,12 +67,12 @@ fn new_key(look: &Look, handle: AccountId) -> Markup {
             input type="hidden" name="handle" value=(handle);
             input type="hidden" name="wallet";
             p { (look.say(
-                "This phone now makes a new key for your wallet. Do not do this on a phone that \
-                 can still open the wallet: it would forget its key.",
-                "本手机将为您的钱包生成新密钥。请勿在仍能打开钱包的手机上操作，否则原密钥会被覆盖。"
+                "Create a new passkey on this phone. If this phone can still sign in, stop here: \
+                 its passkey would be overwritten.",
+                "即将在本机创建新的通行密钥。如果本机仍能登录，请勿继续，否则原密钥会被覆盖。"
             )) }
             p .wrong role="alert" {}
-            button disabled { (look.say("Make my key", "生成我的密钥")) }
+            button disabled { (look.say("Create a passkey", "创建通行密钥")) }
         }
         (messages(look))
     }
@@ -83,10 +83,12 @@ fn made(look: &Look, handle: AccountId, key: PublicKey) -> Markup {
     html! {
         section .panel {
             h2 { (look.say("Show this to the hospital", "请向医院出示")) }
+            (crate::qr::code(&key.to_string(), look.say("New public key", "新公钥")))
             p .sentence { code .name data-new-key { (key) } }
             p {
                 (look.say(
-                    "It is no secret. You can also send them ", "它不是秘密。您也可以向医院发送"
+                    "This is not secret. You can also send the hospital ",
+                    "此内容无需保密。您也可以向医院发送"
                 ))
                 a href={ "/patients/" (handle) "?wallet=" (key) } {
                     (look.say("this link", "此链接"))
@@ -95,13 +97,13 @@ fn made(look: &Look, handle: AccountId, key: PublicKey) -> Markup {
             }
         }
         p { (look.say(
-            "The new key is valid after three days, so that nobody can take your wallet behind \
-             your back. If you have a guardian who agrees, it is valid at once.",
-            "新密钥将在三天后生效，以防他人在您不知情时接管钱包。若监护人同意，则立即生效。"
+            "To protect your account, the hospital can activate the new passkey only after three \
+             days. A guardian can approve it immediately.",
+            "为防止账户被冒领，医院须等待三天才能启用新密钥；监护人确认后可立即生效。"
         )) }
         p {
             a .button.quiet href={ "/wallet/" (handle) } {
-                (look.say("Then open my wallet", "生效后打开我的钱包"))
+                (look.say("Go to My data", "前往“我的数据”"))
             }
         }
     }

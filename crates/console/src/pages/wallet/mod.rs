@@ -1,20 +1,17 @@
-//! A patient's wallet: who used the data, what the patient permits, and how to change that.
+//! "My data": who has used a patient's data, and the patient's consents.
 //!
 //! | file | subject |
 //! |---|---|
-//! | `enrolment` | a new wallet for the code on paper |
-//! | `uses` | who used the patient's data, and who was refused |
-//! | `cohorts` | releases and jobs over many patients, which may include this one |
-//! | `notices` | incidents that may affect the patient |
-//! | `earnings` | what the data have earned |
-//! | `consents` | the consents in force; withdrawing and narrowing them |
-//! | `recorded` | decisions that the hospital has recorded; overruling them |
-//! | `grants` | new consents |
-//! | `guardians` | who may decide for the patient |
-//! | `lost` | a key on a new phone |
-//! | `overruled` | permissions without effect, because the patient forbids the same |
-//! | `explained` | what sharing means, in plain words |
-//! | `phrases` | purposes, classes of data and consents as sentences |
+//! | `enrolment`, `lost` | the first passkey; its replacement |
+//! | `uses` | requests for this patient alone |
+//! | `cohorts`, `presence` | releases and queries; whether they include the patient |
+//! | `notices`, `earnings` | incident notices; payments |
+//! | `consents`, `grants` | withdrawing and narrowing consents; giving them |
+//! | `opt_out` | stopping all sharing |
+//! | `recorded` | paper forms that the hospital has recorded |
+//! | `overruled` | consents that an objection overrides |
+//! | `guardians` | people who may act for the patient |
+//! | `explained`, `phrases` | an introduction; plain-language terms |
 
 mod cohorts;
 mod consents;
@@ -25,12 +22,14 @@ mod grants;
 mod guardians;
 mod lost;
 mod notices;
+mod opt_out;
 mod overruled;
-mod phrases;
-mod recorded;
+pub(super) mod phrases;
+mod presence;
+pub(super) mod recorded;
 mod uses;
 
-pub(crate) use grants::offer_objection;
+pub(crate) use opt_out::offer_objection;
 
 use axum::{
     Router,
@@ -43,12 +42,13 @@ use medveil_ledger::{
     AccountId, Text,
     action::{PatientObject, PatientReenrol},
     state::{
-        account::Account,
         consent::Consent,
         patient::{self, Enrolment},
     },
 };
-use medveil_protocol::{Event, List, PatientConsents, Record, register::RecordedDecisions};
+use medveil_protocol::{
+    Event, Inclusion, List, PatientConsents, Record, register::RecordedDecisions,
+};
 
 use self::phrases::Names;
 use super::{ledger, trail};
@@ -73,19 +73,22 @@ pub(super) fn routes() -> Router<Console> {
         grants::routes(),
         guardians::routes(),
         lost::routes(),
+        opt_out::routes(),
         recorded::routes(),
     ]
     .into_iter()
     .fold(wallet, Router::merge)
 }
 
-/// A patient's record on the ledger, with keys and consents.
+/// A patient's record on the ledger, with their consents.
 struct Patient {
     handle: AccountId,
     hospital: String,
     value: patient::Patient,
-    /// The keys that sign for the patient.
-    keys: Vec<String>,
+    /// The signed-in account.
+    visitor: Option<AccountId>,
+    /// The release versions for which the hospital can say whether they include the patient.
+    inclusions: Vec<Inclusion>,
     /// Every consent, the newest first.
     consents: Vec<Given>,
     /// What the hospital has recorded; `None` if the visitor cannot read it here.
@@ -102,24 +105,25 @@ struct Given {
 
 impl Patient {
     async fn find(visit: &Visit, handle: &str) -> Result<Self, Fault> {
-        const TITLE: Text = Text { en: "There is no such wallet", zh: "钱包不存在" };
+        const TITLE: Text = Text { en: "Patient account not found", zh: "未找到患者账户" };
         let unknown = || visit.fault(Problem::new(404, "patient.unknown", TITLE));
         let handle: AccountId = handle.parse().map_err(|_| unknown())?;
         let found = visit
             .find::<Record<patient::Patient>>(format!("patients/{handle}"))
             .await?
             .ok_or_else(unknown)?;
-        let account = visit.get::<Record<Account>>(format!("accounts/{handle}")).await?;
         let list = visit.get::<PatientConsents>(format!("patients/{handle}/consents")).await?;
         let mut consents: Vec<Given> = list.items.into_iter().map(Given::from).collect();
         consents.sort_by_key(|given| std::cmp::Reverse(given.consent.number));
         // A patient must be able to withdraw while the register cannot be read.
         let recorded = visit.get::<RecordedDecisions>(format!("patients/{handle}/recorded")).await;
-        let keys = account.value.keys.iter();
+        let inclusions = visit.get::<List<Inclusion>>(format!("patients/{handle}/releases")).await;
+        let visitor = visit.session().await?.and_then(|session| session.account);
         Ok(Self {
             handle,
             hospital: found.value.organisation.to_string(),
-            keys: keys.map(|(key, _)| key.to_string()).collect(),
+            visitor,
+            inclusions: inclusions.map(|list| list.items).unwrap_or_default(),
             value: found.value,
             consents,
             recorded: recorded.ok().filter(|recorded| recorded.known),
@@ -130,14 +134,19 @@ impl Patient {
         self.value.enrolment == Enrolment::Enrolled
     }
 
-    /// The path of the wallet's page.
+    /// The path of the patient's page.
     fn path(&self) -> String {
         format!("/wallet/{}", self.handle)
     }
 
-    /// The accounts that may sign for the patient: their own, and those of the guardians.
+    fn guardians(&self) -> Vec<AccountId> {
+        self.value.guardians.iter().copied().collect()
+    }
+
+    /// The visitor, if they may sign for the patient; otherwise everyone who may.
     fn signers(&self) -> Vec<AccountId> {
-        std::iter::once(self.handle).chain(self.value.guardians.iter().copied()).collect()
+        let all = [vec![self.handle], self.guardians()].concat();
+        self.visitor.filter(|visitor| all.contains(visitor)).map_or(all, |visitor| vec![visitor])
     }
 }
 
@@ -147,17 +156,16 @@ impl From<Record<Consent>> for Given {
     }
 }
 
-/// The handle in what somebody has typed: the number of a wallet, or the address of its page.
+/// Parses a handle, or the URL of a patient's page.
 fn handle_of(typed: &str) -> Option<AccountId> {
     let path = typed.split(['?', '#']).next()?;
     path.rsplit('/').next()?.to_ascii_lowercase().parse().ok()
 }
 
-/// The links to the page about a use and to its evidence, which the patient can keep.
+/// The link to the evidence of a use, which the patient can keep.
 fn proof(look: &Look, resource: &str) -> Markup {
     html! {
-        a href={ "/" (resource) } { (look.say("Check", "核验")) } " · "
-        a href={ "/evidence/" (resource) } download { (look.say("Save", "保存")) }
+        a href={ "/evidence/" (resource) } download { (look.say("Download proof", "下载存证")) }
     }
 }
 
@@ -172,16 +180,16 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
     let names = Names::of(&visit).await?;
     let look = &*visit;
     let hospital = names.say(look, &patient.hospital);
-    let title = look.say("Who used my data", "谁使用了我的数据");
+    let title = look.say("My data", "我的数据");
     if !patient.is_enrolled() {
-        return Ok(visit.page(title).body(html! {
+        return Ok(visit.page(title).script("wallet.js").body(html! {
             p .kicker { (hospital) }
-            h1 { (look.say("This wallet is not open yet", "此钱包尚未启用")) }
+            h1 { (look.say("This account is not set up yet", "账户尚未开通")) }
             p { (look.say(
-                "It is opened with the code that the hospital has handed over.",
-                "请使用医院提供的登记码启用。"
+                "Scan the QR code from your hospital, or enter its code.",
+                "请扫描医院提供的二维码，或输入登记码。"
             )) }
-            p { a .button href="/wallet" { (look.say("Enter the code", "输入登记码")) } }
+            p { a .button href="/wallet?new=1" { (look.say("Enter the code", "输入登记码")) } }
         }));
     }
     let notices = notices::section(&visit, &patient, &names).await?;
@@ -192,27 +200,24 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
         .get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle))
         .await?;
     Ok(visit.page(title).script("wallet.js").body(html! {
-        p .kicker { (look.say("My data at ", "我在")) (hospital) (look.say("", "的数据")) }
+        p .kicker { (hospital) }
         h1 { (title) }
         (recovery(look, &patient))
         (notices)
-        (uses)
+        (opt_out::section(look, &patient))
         (cohorts)
-        (earnings)
+        (uses)
         (consents::section(look, &patient, &names))
         (recorded::section(look, &patient, &names))
         (grants::section(look, &patient, &names))
-        (people(look, &patient, hospital))
-        details .more {
-            summary {
-                (look.say(
-                    "Everything that the ledger has about this wallet",
-                    "账本上与此钱包有关的全部记录"
-                ))
-            }
+        (earnings)
+        (guardians::section(look, &patient))
+        details {
+            summary { (look.say("Account history", "账户操作记录")) }
             (trail::entries(look, &log.items, None))
         }
         (ledger::evidence(look, &format!("/api/v1/patients/{}/consents", patient.handle)))
+        p { a href="/wallet?new=1" { (look.say("Enter another code", "输入其他登记码")) } }
     }))
 }
 
@@ -221,27 +226,27 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
     html! {
         @if let Some(recovery) = &patient.value.recovery {
             section .panel.alarm role="alert" {
-                h2 { (look.say("Is somebody taking over your wallet?", "有人要接管您的钱包吗？")) }
+                h2 { (look.say("Did you ask for a new passkey?", "是您本人申请更换通行密钥吗？")) }
                 p {
                     (look.say(
-                        "The hospital has asked for another key for it, as it does when a phone is \
-                         lost. If you did not want this, stop it before ",
-                        "医院已申请更换此钱包的密钥，通常是因为手机丢失。如果这不是您的意愿，\
-                         请在此时间之前阻止："
+                        "Your hospital is replacing your passkey, as it would for a lost phone. If \
+                         you did not ask for this, block it before ",
+                        "医院正在为您更换通行密钥（通常用于手机丢失）。如非本人申请，\
+                         请在此时间前阻止："
                     ))
                     (parts::time(recovery.ready_ms)) (look.say(".", "。"))
                 }
                 form method="post" action={ (patient.path()) "/object" } {
-                    button .danger { (look.say("Stop it", "阻止更换")) }
+                    button .danger { (look.say("Block the change", "阻止更换")) }
                 }
-                @if patient.signers().len() > 1 {
+                @if !patient.value.guardians.is_empty() {
                     p { (look.say(
-                        "Guardians can make the new key valid at once.",
-                        "监护人可使新密钥立即生效。"
+                        "A guardian can approve the change immediately.",
+                        "监护人确认后可立即生效。"
                     )) }
                     form method="post" action={ (patient.path()) "/agree" } {
                         button .quiet {
-                            (look.say("I am a guardian, and this is right", "我是监护人，情况属实"))
+                            (look.say("Approve as guardian", "以监护人身份确认"))
                         }
                     }
                 }
@@ -250,41 +255,15 @@ fn recovery(look: &Look, patient: &Patient) -> Markup {
     }
 }
 
-/// Lists the signers for the patient: this browser, other devices, guardians.
-fn people(look: &Look, patient: &Patient, hospital: &str) -> Markup {
-    let guardians = patient.signers().split_off(1);
-    let ids: Vec<String> = guardians.iter().map(AccountId::to_string).collect();
-    html! {
-        h2 { (look.say("Who can decide for me", "谁可以代我决定")) }
-        p data-keys=(patient.keys.join(" ")) data-handle=(patient.handle)
-            data-hospital=(hospital) data-guardians=(ids.join(" "))
-            data-guardian=(look.say(
-                "You are a guardian. This browser can sign for this wallet.",
-                "您是监护人，此浏览器可为该钱包签署。"
-            ))
-            data-here=(
-                look.say("This browser can sign for this wallet.", "此浏览器可为该钱包签署。")
-            )
-            data-elsewhere=(look.say(
-                "This browser has no key for this wallet. You can look at everything. To change \
-                 something, use the device with your passkey, or your key file.",
-                "此浏览器没有该钱包的密钥。您可以查看全部内容；如需更改，\
-                 请使用存有通行密钥的设备或密钥文件。"
-            )) {}
-        (guardians::section(look, patient))
-    }
-}
-
 /// Objects to another key. Only the patient's present key can do so.
 async fn object(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fault> {
     let patient = Patient::find(&visit, &handle).await?;
     let look = &*visit;
     let asked = Asked {
-        title: look.say("Keep my key", "保留我的密钥"),
+        title: look.say("Keep my passkey", "保留原通行密钥"),
         words: html! { p { (look.say(
-            "The key of your wallet stays as it is. The other key that the hospital has asked for \
-             gets no rights.",
-            "您的钱包密钥保持不变。医院申请的另一把密钥不会获得任何权限。"
+            "Your passkey stays valid, and the replacement is cancelled.",
+            "原通行密钥继续有效，更换申请将被取消。"
         )) } },
         signers: vec![patient.handle],
         back: patient.path(),
@@ -299,14 +278,13 @@ async fn agree(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fau
     let wallet = patient.value.recovery.as_ref().map(|recovery| recovery.key);
     let look = &*visit;
     let asked = Asked {
-        title: look.say("Agree to another key", "同意更换密钥"),
+        title: look.say("Approve the new passkey", "同意更换通行密钥"),
         words: html! { p { (look.say(
-            "The wallet gets the key that the hospital has asked for, and the old key ends at \
-             once. Agree only if the patient is with you or has told you about it.",
-            "钱包将立即改用医院申请的密钥，旧密钥随即失效。仅当患者在您身边或已亲自告知您时，\
-             方可同意。"
+            "The old passkey stops working immediately. Approve only if the patient has asked you \
+             in person.",
+            "原通行密钥将立即失效。请向患者本人核实后再确认。"
         )) } },
-        signers: patient.signers().split_off(1),
+        signers: patient.guardians(),
         back: patient.path(),
         at_once: false,
     };
@@ -314,7 +292,7 @@ async fn agree(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fau
     signing::ask(&visit, PatientReenrol { patient: patient.handle, wallet }, asked).await
 }
 
-/// A reload of a page that came after a form leads back to the wallet.
+/// A reload of a page that came after a form leads back to the patient's page.
 async fn back(visit: Visit, Path(handle): Path<String>) -> Response {
     signing::leave(&visit, &format!("/wallet/{}", crate::visit::part(&handle)))
 }

@@ -1,7 +1,6 @@
 //! The hospital's notices of incidents that may affect the patient.
 //!
-//! A notice names a release, never a patient. The wallet shows it unless the patient's consents
-//! prove that the patient is in no version of that release.
+//! A notice names a release, never a patient. It is shown unless no version includes the patient.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +12,9 @@ use medveil_ledger::state::{
 use medveil_protocol::{Event, List, Record};
 
 use super::{
-    Patient, cohorts,
+    Patient,
     phrases::{self, Names},
+    presence::{Used, in_release},
 };
 use crate::{
     parts,
@@ -23,9 +23,6 @@ use crate::{
 
 /// The number of the hospital's newest notices that are looked at.
 const NEWEST: usize = 100;
-
-/// The number of versions of a release that are looked at. With more, the notice is shown.
-const VERSIONS: u64 = 20;
 
 pub(super) async fn section(
     visit: &Visit,
@@ -61,14 +58,14 @@ pub(super) async fn section(
     Ok(html! {
         @if !notices.is_empty() {
             section #notices .panel.alarm {
-                h2 { (look.say("Your data may have got out", "您的数据可能已经外泄")) }
+                h2 { (look.say("Your data may have been exposed", "您的数据可能已泄露")) }
                 @for notice in &notices { (notice) }
                 p { (look.say(
-                    "Distrust calls and messages that mention your health and ask for money, \
-                     passwords or codes. You can withdraw your consents below. Your hospital can \
-                     tell you whether your data were among them, and what is being done.",
-                    "请警惕提及您的健康状况并索要钱款、密码或验证码的来电和信息。\
-                     您可以在下方撤回授权。其中是否确有您的数据、正在采取哪些措施，可向医院查询。"
+                    "Be wary of calls or messages that mention your health and ask for money, \
+                     passwords or codes. You can stop sharing below. Your hospital can tell you \
+                     whether you are affected and what it is doing.",
+                    "请警惕提及您的健康状况并索要钱款、密码或验证码的来电和短信。\
+                     您可在下方停止共享，并向医院了解是否受影响及处置进展。"
                 )) }
             }
         }
@@ -92,15 +89,15 @@ async fn shared(
     let (request, look) = (&request.value, &**visit);
     let subject = &request.ask.subject;
     let whose = if *subject == Subject::Cohort {
-        if !may_be_in_any(visit, patient, &release, request).await? {
+        if in_release(visit, patient, &release, request).await? == Used::No {
             return Ok(None);
         }
         look.say(
-            "Data of many patients, perhaps yours too, given to ",
+            "It concerns a group of patients that may include you. Shared with ",
             "涉及多名患者的数据（可能包含您），接收方为",
         )
     } else if matches!(subject, Subject::Patient { patient: id, .. } if *id == patient.handle) {
-        look.say("Data of you alone, given to ", "涉及您本人的数据，接收方为")
+        look.say("It concerns your individual record. Shared with ", "涉及您本人的数据，接收方为")
     } else {
         return Ok(None);
     };
@@ -108,32 +105,6 @@ async fn shared(
     let classes = phrases::join(look, classes.iter().map(|class| phrases::class(look, *class)));
     let recipient = names.say(look, request.organisation.as_str());
     Ok(Some(html! { (whose) (recipient) (look.say(": ", "：")) (classes) (look.say(".", "。")) }))
-}
-
-/// Whether the patient may be in some version of a release. Who withdrew later was in an earlier
-/// one.
-async fn may_be_in_any(
-    visit: &Visit,
-    patient: &Patient,
-    release: &Record<Release>,
-    request: &Request,
-) -> Result<bool, Fault> {
-    let latest = release.version;
-    if latest > VERSIONS {
-        return Ok(true);
-    }
-    for version in 1..=latest {
-        let then = visit
-            .get::<Record<Release>>(format!("releases/{}?version={version}", part(&release.id)))
-            .await?;
-        if cohorts::presence(visit, patient, then.value.figures.cohort_at, request)
-            .await?
-            .is_possible()
-        {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// The cause of an incident in plain words.
@@ -146,8 +117,8 @@ fn happened(look: &Look, cause: &str) -> &'static str {
         "recipient-breach" => {
             look.say("A recipient lost or misused data.", "接收方泄露或滥用了数据。")
         }
-        "key-fault" => look.say("Somebody may have stolen a key.", "有密钥可能被盗。"),
+        "key-fault" => look.say("A key may have been stolen.", "有密钥可能被盗。"),
         "not-destroyed" => look.say("Data were not destroyed in time.", "数据未按期销毁。"),
-        _ => look.say("Somebody broke the rules.", "有人违反了规定。"),
+        _ => look.say("The rules were breached.", "发生了违规行为。"),
     }
 }

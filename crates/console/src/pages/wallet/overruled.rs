@@ -26,25 +26,25 @@ pub(super) fn note(
                 p .notice {
                     strong {
                         @if purposes.len() == permit.purposes.len() {
-                            (look.say("This permission has no effect. ", "此授权不会生效。"))
+                            (look.say("This consent has no effect. ", "此授权不会生效。"))
                         } @else {
                             (look.say(
-                                "This permission has no effect for ", "此授权对以下用途不会生效："
+                                "This consent has no effect for ", "此授权对以下用途不会生效："
                             ))
                             (join(look, purposes.iter().map(|it| phrases::purpose(look, *it))))
                             (look.say(". ", "。"))
                         }
                     }
                     (look.say(
-                        "You forbid the same, and a “no” always wins: ",
-                        "您已禁止同样的用途，而禁止始终优先："
+                        "Your objection takes precedence: ",
+                        "您已拒绝此用途，以拒绝为准："
                     ))
                     @for (at, denial) in denials.iter().enumerate() {
                         @if at > 0 { (look.say(", ", "、")) }
                         a href={ (patient.path()) "#consent-" (denial) } { (number(look, *denial)) }
                     }
                     (look.say(
-                        ". To permit it, withdraw that decision.", "。如要允许，请撤回该决定。"
+                        ". Withdraw it if you want to allow this use.", "。如要同意，请先撤回该项。"
                     ))
                 }
             }

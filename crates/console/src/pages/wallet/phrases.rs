@@ -15,10 +15,10 @@ use medveil_protocol::{List, Record};
 use crate::visit::{Fault, Language, Look, Visit};
 
 /// The names of organisations, by their ids.
-pub(super) struct Names(BTreeMap<String, (String, String)>);
+pub(crate) struct Names(BTreeMap<String, (String, String)>);
 
 impl Names {
-    pub(super) async fn of(visit: &Visit) -> Result<Self, Fault> {
+    pub(crate) async fn of(visit: &Visit) -> Result<Self, Fault> {
         let members = visit.get::<List<Record<Organisation>>>("members?limit=500").await?;
         let name = |member: &Record<Organisation>| {
             let value = &member.value;
@@ -61,36 +61,36 @@ pub(super) fn purpose(look: &Look, purpose: Purpose) -> &'static str {
     let en = match purpose {
         Purpose::NoRestriction => "any purpose",
         Purpose::GeneralResearch => "research of any kind",
-        Purpose::HealthResearch => "research on health",
-        Purpose::DiseaseResearch => "research on one disease",
-        Purpose::GeneticResearch => "research on genes",
-        Purpose::DrugDevelopment => "the development of medicines",
-        Purpose::AncestryResearch => "research on ancestry",
-        Purpose::PopulationResearch => "research on groups of people",
+        Purpose::HealthResearch => "health research",
+        Purpose::DiseaseResearch => "research on specific diseases",
+        Purpose::GeneticResearch => "genetic research",
+        Purpose::DrugDevelopment => "drug development",
+        Purpose::AncestryResearch => "ancestry research",
+        Purpose::PopulationResearch => "population research",
         Purpose::MethodDevelopment => "the development of methods and software",
         Purpose::ResearchControl => "comparison with other patients in research",
         Purpose::ClinicalTrial => "a clinical trial",
         Purpose::RealWorldStudy => "studies of everyday treatment",
-        Purpose::ModelTraining => "the training of artificial intelligence",
+        Purpose::ModelTraining => "training AI models",
         Purpose::ClinicalCare => "my treatment",
-        Purpose::TeleConsultation => "advice by a doctor elsewhere",
+        Purpose::TeleConsultation => "remote consultations",
         Purpose::Referral => "my treatment at another hospital",
-        Purpose::TeleMonitoring => "the monitoring of my health from a distance",
-        Purpose::EmergencyCare => "first aid",
-        Purpose::PublicHealth => "the protection of everybody's health",
+        Purpose::TeleMonitoring => "remote monitoring",
+        Purpose::EmergencyCare => "emergency care",
+        Purpose::PublicHealth => "public health",
         Purpose::InfectiousDiseaseReport => "reports of infectious diseases",
-        Purpose::HealthSurveillance => "statistics on health",
+        Purpose::HealthSurveillance => "health statistics",
         Purpose::PublicHealthEmergency => "emergencies such as epidemics",
-        Purpose::Pharmacovigilance => "the safety of medicines",
+        Purpose::Pharmacovigilance => "drug safety monitoring",
         Purpose::Insurance => "insurance",
-        Purpose::BasicInsurance => "the basic health insurance",
+        Purpose::BasicInsurance => "basic health insurance",
         Purpose::Underwriting => "the decision whether to insure me",
         Purpose::Claims => "the handling of insurance claims",
-        Purpose::Actuarial => "the calculation of insurance prices",
-        Purpose::Operations => "the management of hospitals",
-        Purpose::QualityControl => "checks of the quality of treatment",
-        Purpose::MedicalEducation => "the teaching of doctors and nurses",
-        Purpose::Oversight => "supervision",
+        Purpose::Actuarial => "insurance pricing",
+        Purpose::Operations => "hospital management",
+        Purpose::QualityControl => "quality control",
+        Purpose::MedicalEducation => "medical education",
+        Purpose::Oversight => "regulatory oversight",
     };
     look.say(en, purpose.chinese())
 }
@@ -102,17 +102,22 @@ pub(super) fn class(look: &Look, class: DataClass) -> &'static str {
         DataClass::Encounters => "visits",
         DataClass::Conditions => "diagnoses",
         DataClass::Observations => "test results",
-        DataClass::VitalSigns => "pulse, blood pressure and the like",
+        DataClass::VitalSigns => "vital signs",
         DataClass::Medications => "medicines",
         DataClass::Procedures => "operations and treatments",
         DataClass::Imaging => "X-rays and other images",
-        DataClass::Pathology => "tissue samples",
-        DataClass::Genomics => "genes",
+        DataClass::Pathology => "pathology results",
+        DataClass::Genomics => "genetic data",
         DataClass::Notes => "doctors' notes",
         DataClass::Claims => "bills",
-        DataClass::Restricted => "especially sensitive details",
+        DataClass::Restricted => "highly sensitive records",
     };
     look.say(en, class.chinese())
+}
+
+/// Whether a class is left unticked until the patient chooses it.
+pub(crate) fn is_sensitive(class: DataClass) -> bool {
+    matches!(class, DataClass::Genomics | DataClass::Restricted)
 }
 
 /// Organisations of a role.
@@ -123,7 +128,7 @@ pub(super) fn role(look: &Look, role: Role) -> &'static str {
         Role::Research => "research institutes",
         Role::PublicHealth => "public health offices",
         Role::Insurer => "insurers",
-        Role::Operator => "operators of computers",
+        Role::Operator => "IT operators",
     };
     look.say(en, role.chinese())
 }
@@ -141,28 +146,30 @@ pub(super) fn sentence(look: &Look, names: &Names, provision: &Provision) -> Str
         Effect::Deny => what(look, classes).replacen("all my data", "any of my data", 1),
     };
     let until = match provision.until_ms {
-        u64::MAX => look.say("further notice", "另行决定时").to_owned(),
+        u64::MAX => "further notice".to_owned(),
         until_ms => day(until_ms),
     };
     match look.language {
         Language::En => {
             let who = match (effect, anyone) {
-                (Effect::Permit, true) => "Every member may use".to_owned(),
+                (Effect::Permit, true) => "Any member organisation may use".to_owned(),
                 (Effect::Permit, false) => format!("{} may use", capital(&who)),
-                (Effect::Deny, true) => "Nobody may use".to_owned(),
+                (Effect::Deny, true) => "No member organisation may use".to_owned(),
                 (Effect::Deny, false) => format!("{} must not use", capital(&who)),
             };
             let profit = match (effect, commerce) {
-                (_, Commerce::Only) => ", to earn money",
-                (_, Commerce::Excluded) => ", not to earn money",
-                (Effect::Permit, Commerce::Included) => ", also to earn money",
+                (_, Commerce::Only) => " (commercial use)",
+                (_, Commerce::Excluded) => " (non-commercial use)",
+                (Effect::Permit, Commerce::Included) => " (including commercial use)",
                 (Effect::Deny, Commerce::Included) => "",
             };
-            let study = if study.is_some() { ", in one study alone" } else { "" };
+            let study = if study.is_some() { ", in one specific study" } else { "" };
             format!("{who} {what} for {purposes}{profit}{study}, until {until}.")
         }
         Language::Zh => {
             let who = if anyone { "任何成员机构" } else { &who };
+            let is_open = provision.until_ms == u64::MAX;
+            let term = if is_open { "长期有效".to_owned() } else { format!("{until} 到期") };
             let may = if *effect == Effect::Permit { "可以" } else { "不得" };
             let profit = match (effect, commerce) {
                 (_, Commerce::Only) => "（商业用途）",
@@ -171,12 +178,12 @@ pub(super) fn sentence(look: &Look, names: &Names, provision: &Provision) -> Str
                 (Effect::Deny, Commerce::Included) => "",
             };
             let study = if study.is_some() { "，仅限某一项研究" } else { "" };
-            format!("{who}{may}将我的{what}用于{purposes}{profit}{study}，至 {until} 止。")
+            format!("{who}{may}将我的{what}用于{purposes}{profit}{study}，{term}。")
         }
     }
 }
 
-/// The classes of a provision in one phrase. Almost all are told by those that are missing.
+/// The classes of a provision in one phrase. A nearly complete set lists its exceptions.
 fn what(look: &Look, classes: &DataClasses) -> String {
     let missing = DataClass::ALL.iter().filter(|class| !classes.contains(*class));
     let missing: Vec<&str> = missing.map(|it| class(look, *it)).collect();

@@ -13,7 +13,7 @@ use medveil_ledger::{
     state::consent::{Answer, MAX_TERM_MS},
     vocabulary::{Effect, Provision, StudyId, Use},
 };
-use medveil_protocol::register::{RecordedDecision, answer};
+use medveil_protocol::register::{DecisionKind, RecordedDecision, answer};
 
 use super::{
     Patient, back, grants,
@@ -24,6 +24,7 @@ use crate::{
     form::Form,
     node::Problem,
     pages::evidence::file,
+    parts::{self, Tone},
     signing::unreadable,
     visit::{Fault, Look, Visit},
 };
@@ -35,36 +36,61 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
-    let title = look.say("Recorded by my hospital", "医院代录的决定");
-    let mut decisions: Vec<_> = decisions(patient).collect();
+    let title = look.say("Forms I signed at the hospital", "我在医院签署的表单");
+    let mut decisions: Vec<_> = decisions(patient).cloned().collect();
     decisions.sort_by_key(|decision| std::cmp::Reverse(decision.date_ms));
     html! {
         @if patient.recorded.is_none() {
             h2 { (title) }
             p .empty { (look.say(
-                "Paper forms cannot be shown here. Open the wallet at your hospital's site.",
-                "此处无法显示纸质表单，请在医院的站点打开钱包。"
+                "To see your paper forms, sign in at your hospital's own site.",
+                "请登录您所在医院的网站查看纸质表单。"
             )) }
         } @else if !decisions.is_empty() {
             h2 { (title) }
             p { (look.say(
-                "Your hospital entered these from your forms, newest first. Anything that you sign \
-                 in this wallet takes precedence.",
-                "以下内容由医院根据您的表单录入，最新的在前。您在此钱包中签署的决定优先。"
+                "Your online choices take precedence over these forms.",
+                "如与线上选择不一致，以线上选择为准。"
             )) }
-            @for decision in decisions {
+            @for decision in &decisions {
+                @let is_current = decision.is_in_force(&decisions, super::consents::now_ms());
                 form .panel method="post" action={ (patient.path()) "/overrule" } {
-                    p .kicker { (date(decision)) " · " bdi { (decision.form) } }
-                    p { (sentence(look, names, &decision.provision)) }
-                    @if decision.provision.effect == Effect::Permit {
+                    (describe(look, names, decision, is_current))
+                    @if is_current && decision.provision.effect == Effect::Permit {
                         input type="hidden" name="decision" value=(id(decision));
-                        button .danger { (look.say("Forbid this", "禁止此用途")) }
+                        button .danger { (look.say("Object to this use", "拒绝此用途")) }
                     }
                 }
             }
             p { a href={ (patient.path()) "/recorded" } download {
-                (look.say("Save the proof", "保存证明"))
+                (look.say("Download proof", "下载存证"))
             } }
+        }
+    }
+}
+
+/// A recorded decision, in the patient's words.
+pub(crate) fn describe(
+    look: &Look,
+    names: &Names,
+    decision: &RecordedDecision,
+    is_current: bool,
+) -> Markup {
+    let kind = match decision.kind {
+        DecisionKind::Objection => look.say("Objection", "拒绝"),
+        DecisionKind::Withdrawal | DecisionKind::Superseded => look.say("Withdrawal", "撤回"),
+        _ => look.say("Consent", "同意"),
+    };
+    html! {
+        p .kicker {
+            (kind) " · " (date(decision)) " · " bdi { (decision.form) } " "
+            @if !is_current { (parts::mark(Tone::Plain, look.say("no longer applies", "已失效"))) }
+        }
+        p {
+            @if decision.kind == DecisionKind::Superseded {
+                (look.say("Apart from the new consent: ", "除新授权允许的范围外："))
+            }
+            (sentence(look, names, &decision.provision))
         }
     }
 }
@@ -100,8 +126,7 @@ async fn overrule(visit: Visit, Path(handle): Path<String>, form: Form) -> Resul
 
 async fn download(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fault> {
     let extract = Patient::find(&visit, &handle).await?.recorded.and_then(|found| found.extract);
-    const TITLE: Text =
-        Text { en: "No recorded decisions here", zh: "此处没有代录的决定" };
+    const TITLE: Text = Text { en: "No paper forms found", zh: "未找到纸质表单" };
     let extract =
         extract.ok_or_else(|| visit.fault(Problem::new(404, "object.not_found", TITLE)))?;
     let bytes = serde_json::to_vec_pretty(&extract).map_err(|_| unreadable(&visit))?;

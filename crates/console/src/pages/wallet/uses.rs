@@ -10,8 +10,8 @@ use medveil_protocol::{Event, List, Record};
 
 use super::{
     Patient,
-    cohorts::in_force,
     phrases::{self, Names},
+    presence::in_force,
 };
 use crate::{
     parts::{self, Tone},
@@ -46,27 +46,17 @@ pub(super) async fn section(
     }
     let look = &**visit;
     let columns = [
-        (look.say("When", "时间"), false),
-        (look.say("Who", "机构"), false),
-        (look.say("For what", "用途"), false),
-        (look.say("What happened", "结果"), false),
-        (look.say("Why", "依据"), false),
-        (look.say("Proof", "证明"), false),
+        (look.say("Time", "时间"), false),
+        (look.say("Organisation", "机构"), false),
+        (look.say("Purpose", "用途"), false),
+        (look.say("Outcome", "结果"), false),
+        (look.say("Basis", "依据"), false),
+        (look.say("Proof", "存证"), false),
     ];
-    let caption = look.say("Uses of my data alone", "针对我本人数据的使用");
+    let caption = look.say("Requests for my individual record", "个人病历调阅记录");
     Ok(html! {
-        p .lead { (look.say(
-            "Whoever looks at the data of you alone leaves an entry here. So does everybody who \
-             tried and was refused.",
-            "任何机构查看您本人的数据都会在此留痕；尝试查看但被拒绝的，也会留痕。"
-        )) }
-        @if rows.is_empty() {
-            p .empty {
-                (look.say(
-                    "Nobody has looked at the data of you alone.", "尚无机构单独查看过您的数据。"
-                ))
-            }
-        } @else {
+        @if !rows.is_empty() {
+            h2 { (caption) }
             (parts::table(look, caption, &columns, rows))
         }
     })
@@ -88,8 +78,8 @@ async fn row(
             let why = basis(visit, patient, event, &request.value).await?;
             let seen = html! {
                 span {
-                    (parts::mark(Tone::Plain, look.say("Seen", "已查看"))) " "
-                    (look.say("could be seen until ", "可查看至 "))
+                    (parts::mark(Tone::Plain, look.say("Access granted", "已允许调阅"))) " "
+                    (look.say("until ", "有效期至 "))
                     (parts::time(facts.number("until_ms")))
                 }
             };
@@ -101,11 +91,10 @@ async fn row(
                 Some(Action::RequestSubmit(submit)) => Some(submit.ask),
                 _ => None,
             };
-            let refused =
-                parts::mark(Tone::Good, look.say("Refused, saw nothing", "已拒绝，未获取数据"));
+            let refused = parts::mark(Tone::Good, look.say("Refused", "已拒绝"));
             let why = match facts.text("reason").unwrap_or_default() {
-                "decision.no_consent" => look.say("You had not permitted it.", "您当时没有授权。"),
-                "decision.denied" => look.say("You have forbidden it.", "您已禁止。"),
+                "decision.no_consent" => look.say("You had not consented.", "您当时未授权。"),
+                "decision.denied" => look.say("You had objected.", "您当时已拒绝。"),
                 other => words::reason(look, other),
             };
             (ask, refused, html! { (why) })
@@ -148,16 +137,16 @@ async fn basis(
             // Some contracts rest on the law instead. Then the contract says so.
             None => {
                 a href={ "/contracts/" (request.ask.contract) } {
-                    (look.say("no consent: see the contract", "无需授权：见合同"))
+                    (look.say("See the contract", "见合同"))
                 }
             }
         }
     })
 }
 
-/// The name of a consent. Some only forbid, so people read of decisions.
+/// The name of a consent or objection.
 pub(super) fn number(look: &Look, number: u32) -> String {
-    format!("{}{number}", look.say("my decision ", "我的决定 "))
+    format!("{}{number}", look.say("my choice ", "我的选择 "))
 }
 
 /// The parts of a request that consents depend on.

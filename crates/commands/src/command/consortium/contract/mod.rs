@@ -21,12 +21,13 @@ use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::state::parameters::Parameters;
 use medveil_ledger::template::Template;
 use medveil_ledger::vocabulary::{Disease, Diseases};
-use medveil_ledger::{ContractId, Named as _, OrganisationId, Slug};
-use medveil_protocol::Record;
+use medveil_ledger::{ContractId, Digest, Named as _, ObjectRef, OrganisationId, Slug};
+use medveil_protocol::{ContractTitle, Record, build, document::Document};
 use serde_json::{Value, json};
 
 use self::terms::TermsArgs;
 use super::arguments::{ListArgs, TransactionArgs, vocabulary};
+use super::documents;
 use super::output::{self, decode, get};
 use super::references::IdOrLabel;
 use crate::console::{Console, Lang};
@@ -172,6 +173,9 @@ pub struct PublishArgs {
     /// The publisher's name for it: a-z, 0-9 and hyphens. Labels are public
     #[arg(long)]
     pub label: Slug,
+    /// The public title for the console; separate Chinese and English with ` | `
+    #[arg(long, value_name = "TEXT", conflicts_with = "no_wait")]
+    pub title: Option<String>,
     /// The content.
     #[command(flatten)]
     pub terms: TermsArgs,
@@ -311,6 +315,13 @@ fn check_cell_key(signer: &Signer, console: &Console) -> Result<(), Failure> {
     Err(Failure::Refused(message.to_owned()))
 }
 
+fn store_title(signer: &Signer, title: String, console: &Console) -> Result<Digest, Failure> {
+    let document = Document::encode(&build!(ContractTitle { title }));
+    let document = document.map_err(|error| documents::invalid(&error, console))?;
+    documents::store(signer, std::slice::from_ref(&document), console)?;
+    Ok(document.digest())
+}
+
 fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     let publisher: OrganisationId = signer.state(console)?.organisation;
@@ -362,6 +373,7 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
     if let Some(name) = &args.terms.plan {
         plan::share(&args.terms.derived_plan(name)?, &args.common.sign, console);
     }
+    let title = args.title.clone().map(|title| store_title(&signer, title, console)).transpose()?;
     let template = terms.template;
     let label = args.label;
     if args.signed_consent {
@@ -372,6 +384,9 @@ fn publish(args: &PublishArgs, console: &Console) -> Result<(), Failure> {
         None => ContractPublish { label, revision, terms }.into(),
     };
     let answer = signer.act(action, console)?;
+    if let Some(digest) = title {
+        documents::bind(&signer, ObjectRef::contract(contract), digest, console)?;
+    }
     let found =
         signer.client().get_as::<Record<Contract>>(&format!("/api/v1/contracts/{contract}"));
     let awaiting: Vec<String> =

@@ -217,7 +217,7 @@ fn render(
     wallet: &str,
     console: &Console,
 ) -> Result<Markup, Failure> {
-    let title = console.text("Decide who may use your health data", "您的健康数据，由您决定");
+    let title = console.text("Manage your health data online", "在线管理您的健康数据");
     let steps = console.text(
         "Scan the QR code, or open this address and type the code below:",
         "请扫描二维码，或打开以下地址并输入下方的登记码：",

@@ -1,0 +1,162 @@
+//! The front desk: staff look a patient up, record a paper form, or issue a QR code.
+//!
+//! Record numbers travel only in form posts, and these forms keep no drafts.
+
+mod paper;
+
+use axum::{
+    Router,
+    response::Response,
+    routing::{get, post},
+};
+use maud::{Markup, html};
+use medveil_protocol::{
+    build,
+    front_desk::{PatientFile, PatientInvitation, PatientLookup},
+};
+
+use super::wallet::{phrases::Names, recorded::describe};
+use crate::{
+    Console,
+    actor::Actor,
+    fields::Checked,
+    form::Form,
+    parts, qr, signing,
+    visit::{Fault, Look, Visit},
+};
+
+pub(super) fn routes() -> Router<Console> {
+    Router::new()
+        .route("/front-desk", get(start).post(look_up))
+        .route("/front-desk/form", post(paper::record).get(back))
+        .route("/front-desk/invitation", post(invite).get(back))
+}
+
+async fn back(visit: Visit) -> Response {
+    signing::leave(&visit, "/front-desk")
+}
+
+async fn start(visit: Visit) -> Result<Response, Fault> {
+    Actor::for_action(&visit, "consent.record").await?;
+    let title = visit.say("Front desk", "服务台");
+    Ok(visit.page(title).body(html! {
+        h1 { (title) }
+        p .lead { (visit.say(
+            "Record a signed consent form, or give a patient a QR code for managing consent \
+             online.",
+            "录入患者签署的知情同意书，或发放二维码供患者在线管理授权。"
+        )) }
+        (search(&visit, ""))
+    }))
+}
+
+fn search(look: &Look, record: &str) -> Markup {
+    html! {
+        form .filters method="post" action="/front-desk" data-private {
+            label {
+                (look.say("Record number", "病案号"))
+                input name="record" value=(record) required maxlength="256" autocomplete="off";
+            }
+            button .quiet[!record.is_empty()] { (look.say("Find patient", "查找患者")) }
+        }
+    }
+}
+
+fn lookup(form: &Form) -> PatientLookup {
+    build!(PatientLookup { record: form.get("record").to_owned() })
+}
+
+async fn look_up(visit: Visit, form: Form) -> Result<Response, Fault> {
+    let file = visit.post("front-desk/lookups", lookup(&form)).await?;
+    page(&visit, &file, &Checked::new(&form), html! {}).await
+}
+
+/// A patient's file below a notice, with the form as it was typed.
+async fn page(
+    visit: &Visit,
+    file: &PatientFile,
+    checked: &Checked<'_>,
+    notice: Markup,
+) -> Result<Response, Fault> {
+    let (names, now_ms) = (Names::of(visit).await?, visit.tip().await?.1.time_ms);
+    let (look, record) = (&**visit, checked.form.get("record"));
+    let title = look.say("Front desk", "服务台");
+    let status = if checked.is_wrong() { 422 } else { 200 };
+    Ok(visit.page(title).status(status).script("digest.js").body(html! {
+        h1 { (title) (look.say(": ", "：")) bdi { (record) } }
+        (search(look, record))
+        (notice)
+        (checked.summary(look))
+        (online_access(look, file, record))
+        (paper::form(look, file, checked))
+        h2 { (look.say("Forms on file", "已录入的表单")) }
+        @if file.decisions.is_empty() { p .empty { (look.say("None so far.", "暂无记录。")) } }
+        @for decision in &file.decisions {
+            section .panel {
+                (describe(look, &names, decision, decision.is_in_force(&file.decisions, now_ms)))
+            }
+        }
+    }))
+}
+
+fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
+    html! {
+        @if file.known == Some(false) {
+            p .notice role="alert" { (look.say(
+                "No dataset has this record number. Check its spelling, case and leading zeros: a \
+                 form under the wrong number has no effect.",
+                "各数据集中均无此病案号。请核对拼写、大小写和前导零，病案号有误的表单不会生效。"
+            )) }
+        } @else if file.known.is_none() {
+            p .notice role="alert" { (look.say(
+                "The record number could not be checked, because a dataset is unavailable.",
+                "有数据集暂时无法读取，未能核对病案号。"
+            )) }
+        }
+        @if file.decides_online {
+            p .notice { (look.say(
+                "This patient has made choices online. They take precedence over paper forms, even \
+                 a withdrawal. Ask the patient to change them under My data.",
+                "该患者作出过线上选择，其效力优先于纸质表单（包括撤回）。如需变更，\
+                 请患者在“我的数据”中操作。"
+            )) }
+        }
+        @if let Some(account) = file.account {
+            p {
+                (look.say("This patient has online access. ", "该患者已开通线上账户。"))
+                a href={ "/patients/" (account) } { (look.say("Manage account", "管理账户")) }
+            }
+        } @else if file.known == Some(true) {
+            form .panel method="post" action="/front-desk/invitation" data-private {
+                h2 { (look.say("Online access", "开通线上账户")) }
+                p { (look.say("Check the patient's ID first.", "请先核实患者身份。")) }
+                input type="hidden" name="record" value=(record);
+                button .quiet { (look.say("Issue a QR code", "生成二维码")) }
+            }
+        }
+    }
+}
+
+/// The invitation, to scan from the screen or to print.
+async fn invite(visit: Visit, form: Form) -> Result<Response, Fault> {
+    let PatientInvitation { code, page, until_ms, .. } =
+        visit.post("front-desk/invitations", lookup(&form)).await?;
+    let (look, code) = (&*visit, code.expose_secret());
+    let title = look.say("Manage your health data online", "在线管理您的健康数据");
+    Ok(visit.page(title).body(html! {
+        p .kicker { (look.say("Record number ", "病案号 ")) bdi { (form.get("record")) } }
+        h1 { (title) }
+        p .lead { (look.say("Scan this with your phone's camera.", "请用手机相机扫码。")) }
+        (qr::code(&format!("{page}#{code}"), look.say("QR code", "二维码")))
+        p { (look.say("Or type this code at ", "也可访问以下网址并输入登记码：")) (page) }
+        p { code .name { (code) } }
+        p {
+            (look.say(
+                "Keep it private: anyone who has it can act in your name. It works once, until ",
+                "请妥善保管，持码人即可代您操作。仅限使用一次，有效期至 "
+            ))
+            (parts::day(until_ms)) (look.say(".", "。"))
+        }
+        p .pages { a .button href="/front-desk" { (look.say("Next patient", "下一位患者")) } }
+    }))
+}

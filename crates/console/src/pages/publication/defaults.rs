@@ -1,0 +1,100 @@
+//! The initial terms of a draft, and the choices that its template leaves.
+
+use medveil_deid::plan::{Plan, builtin};
+use medveil_ledger::{
+    DatasetId, Digest,
+    answer_rules::{AnswerPlan, AnswerRules, FEWEST_TOGETHER, Preset},
+    bounded::BoundedSet,
+    template::{Particulars, Template},
+    terms::{ReleaseModel, Terms},
+    vocabulary::StudyId,
+};
+
+use super::Draft;
+
+/// How long a hospital may take for one step of a query.
+const STEP_TIMEOUT_S: u32 = 600;
+
+/// The terms of the contract that is being amended, or else of the template.
+pub(super) fn beginning(draft: &Draft) -> Terms {
+    let before = draft.before.as_ref().map(|before| before.terms.clone());
+    match before.filter(|before| {
+        before.template == draft.template
+            && AnswerPlan::parse(before.plan).is_some() == draft.is_for_queries
+    }) {
+        Some(before) => Terms { datasets: datasets(draft), ..before },
+        None => of_template(draft),
+    }
+}
+
+fn of_template(draft: &Draft) -> Terms {
+    let plan = usual_plan(draft.template);
+    let terms = draft.template.terms(&Particulars {
+        owner: draft.publisher,
+        datasets: datasets(draft),
+        plan: Digest(plan.digest()),
+        ethics: Digest([0; 32]),
+        now_ms: draft.now_ms,
+        committee: BoundedSet::new([draft.publisher]).expect("a committee may have one member"),
+    });
+    let study = StudyId::derive(draft.chain, draft.publisher, draft.label);
+    let study = (draft.template == Template::MultiCentreStudy).then_some(study);
+    let terms = Terms { study, ..terms };
+    if draft.is_for_queries {
+        return Terms { plan: plans(draft)[0], release: ReleaseModel::Enclave, ..terms };
+    }
+    // With less risk than the plan promises, no release would ever be made.
+    let promised = plan.privacy.as_ref().and_then(|privacy| privacy.max_risk).unwrap_or(0.0);
+    let promised = (promised * 1_000_000.0).ceil() as u32;
+    let fitting = Terms { max_risk_ppm: terms.max_risk_ppm.max(promised), ..terms.clone() };
+    if fitting.template.check(&fitting).is_ok() { fitting } else { terms }
+}
+
+pub(super) fn datasets(draft: &Draft) -> BoundedSet<DatasetId, 1, 32> {
+    let datasets = draft.datasets.iter().map(|dataset| dataset.id);
+    BoundedSet::new(datasets).expect("the first page has checked their number")
+}
+
+/// The built-in plan for the data of a template.
+fn usual_plan(template: Template) -> Plan {
+    let name = match template {
+        Template::DiabetesStudy => "diabetes-research",
+        Template::TeleConsultation | Template::ReferralExchange => "tele-consultation",
+        Template::PublicHealthReport => "public-health-report",
+        _ => "gbt-37964-controlled",
+    };
+    builtin::find(name).expect("this plan is built in").plan()
+}
+
+/// A template's terms, for testing which changes it allows.
+pub(super) struct Fixed(Terms);
+
+impl Fixed {
+    pub(super) fn of(draft: &Draft) -> Self {
+        Self(of_template(draft))
+    }
+
+    /// Whether the terms still fit the template after a change.
+    pub(super) fn allows(&self, change: impl FnOnce(&mut Terms)) -> bool {
+        let mut terms = self.0.clone();
+        change(&mut terms);
+        terms.template.check(&terms).is_ok()
+    }
+}
+
+/// The plans to choose from. For queries they are disclosure rules, the default first.
+pub(super) fn plans(draft: &Draft) -> Vec<Digest> {
+    if !draft.is_for_queries {
+        return builtin::all().map(|builtin| Digest(builtin.plan().digest())).collect();
+    }
+    let is_joint = draft.owners().len() >= usize::from(FEWEST_TOGETHER);
+    let hospitals = if is_joint { FEWEST_TOGETHER } else { 1 };
+    let usual =
+        AnswerRules { preset: Preset::Cms, hospitals, noise: false, patience_s: STEP_TIMEOUT_S };
+    let before = draft.before.as_ref().and_then(|before| AnswerPlan::parse(before.terms.plan));
+    let rules = before.map_or(usual, AnswerPlan::rules);
+    let noisy = (draft.rules >= AnswerPlan::CELL_KEY_RULES).then_some(AnswerPlan::CellKey(rules));
+    let exact =
+        Preset::ALL.iter().map(|&preset| AnswerPlan::Exact(AnswerRules { preset, ..rules }));
+    noisy.into_iter().chain(exact).map(AnswerPlan::to_digest).collect()
+}

@@ -1,0 +1,389 @@
+//! The form for a contract's terms: four main choices, and the rest in folds.
+
+use maud::{Markup, html};
+use medveil_ledger::{
+    Digest, OrganisationId,
+    bounded::BoundedSet,
+    role::Role,
+    terms::{ConsentMode, ExportRule, OnWithdrawal, ReleaseModel, Terms},
+    vocabulary::{Condition, DataClass, Purpose},
+};
+
+use super::{
+    Draft,
+    defaults::{Fixed, beginning, plans},
+    plan,
+    terms::{DAY_MS, HOUR_MS, day_of},
+};
+use crate::{
+    fields::{Checked, Field, decimal},
+    names::Names,
+    pages::contracts::plan_name,
+    parts,
+    visit::Look,
+    words,
+};
+
+/// A label in English and Chinese.
+type Label = (&'static str, &'static str);
+
+struct TermsForm<'a> {
+    look: &'a Look,
+    names: &'a Names,
+    draft: &'a Draft,
+    checked: &'a Checked<'a>,
+    /// The initial values.
+    terms: Terms,
+    fixed: Fixed,
+}
+
+pub(super) fn form(look: &Look, names: &Names, draft: &Draft, checked: &Checked<'_>) -> Markup {
+    let (terms, fixed) = (beginning(draft), Fixed::of(draft));
+    let form = TermsForm { look, names, draft, checked, terms, fixed };
+    let fold = |(en, zh): Label, fields: &[&str], body: Markup| {
+        html! { details open[checked.has_fault(fields)] { summary { (look.say(en, zh)) } (body) } }
+    };
+    html! {
+        (form.consent())
+        (form.plan())
+        (form.approval())
+        (form.date("until", ("End date", "截止日期"), form.terms.term.until_ms))
+        (fold(("Purposes and recipients", "用途与使用方"), &["purpose", "role"], form.uses()))
+        (fold(("Data and conditions", "数据与条件"), &["class", "study"], form.conditions()))
+        (fold(("Privacy limits", "隐私保护"), &["risk", "cohort", "epsilon"], form.privacy()))
+        (fold(("Committee", "审批委员会"), &["committee", "needed"], form.committee()))
+        (fold(("Time limits", "时限与频次"), &["from", "access", "destroy", "rate"], form.times()))
+        (fold(("Pricing", "定价与分成"), &["price", "share"], form.pricing()))
+        (fold(("Regulatory sandbox", "监管沙盒"), &["sandbox"], form.sandbox()))
+        (fold(("Advanced", "高级设置"), &["policy", plan::OWN], form.advanced()))
+    }
+}
+
+impl TermsForm<'_> {
+    fn consent(&self) -> Markup {
+        let waiver = ConsentMode::Waiver { ethics: Digest([0; 32]) };
+        let modes = [
+            ("required", ("Only those who consented", "仅已授权的患者"), ConsentMode::Required),
+            ("opt-out", ("All who have not objected", "所有未拒绝的患者"), ConsentMode::OptOut),
+            ("waiver", ("All (consent waived)", "全部患者（免除知情同意）"), waiver),
+        ];
+        let modes: Vec<_> = modes
+            .into_iter()
+            .filter(|(.., mode)| self.fixed.allows(|terms| terms.consent = mode.clone()))
+            .map(|(name, label, _)| (name, label))
+            .collect();
+        let (initial, ethics) = match self.terms.consent {
+            ConsentMode::Required => ("required", None),
+            ConsentMode::OptOut => ("opt-out", None),
+            ConsentMode::Waiver { ethics } => ("waiver", (ethics.0 != [0; 32]).then_some(ethics)),
+        };
+        let ethics = parts::text(ethics);
+        let basis = self.field("ethics", ("Waiver or legal basis", "豁免批件或法律依据"), &ethics);
+        html! {
+            (self.choice("consent", ("Patients included", "患者范围"), initial, modes.clone()))
+            @if modes.iter().any(|(name, _)| *name == "waiver") {
+                div .waiver { (self.checked.document(self.look, &basis)) }
+            }
+        }
+    }
+
+    fn plan(&self) -> Markup {
+        let (look, mut plans) = (self.look, plans(self.draft));
+        if !plans.contains(&self.terms.plan) {
+            plans.push(self.terms.plan);
+        }
+        let plans = plans.into_iter().map(|plan| (plan.to_string(), plan_name(look, plan).into()));
+        let initial = self.terms.plan.to_string();
+        if self.draft.is_for_queries {
+            let field = self.field("plan", ("Disclosure rules", "披露控制规则"), &initial);
+            return self.checked.select(&field, plans);
+        }
+        let field = self.field("plan", ("De-identification plan", "去标识化方案"), &initial);
+        html! {
+            @if self.checked.form.get(plan::OWN).is_empty() {
+                (self.checked.select(&field, plans))
+            } @else {
+                div .field {
+                    (field.label)
+                    strong { (look.say("Custom plan", "自定义方案")) }
+                    small { (look.say(
+                        "To discard it, clear its text under Advanced.",
+                        "如需弃用，请在“高级设置”中清空方案文本。"
+                    )) }
+                }
+            }
+            button .quiet formaction=(plan::PATH) {
+                (look.say("Preview or edit the plan", "预览或修改方案"))
+            }
+        }
+    }
+
+    fn approval(&self) -> Markup {
+        let initial = if self.terms.approvals.needed == 0 { "automatic" } else { "committee" };
+        let choices = [
+            ("committee", ("A committee reviews each application", "委员会逐项审批")),
+            ("automatic", ("Automatic if the terms are met", "符合条款即自动批准")),
+        ];
+        self.choice("approval", ("Approval", "审批方式"), initial, choices)
+    }
+
+    fn uses(&self) -> Markup {
+        let Self { look, terms, fixed, .. } = self;
+        let only = |purpose: Purpose| BoundedSet::new([purpose]).expect("one is allowed");
+        let purposes = Purpose::ALL
+            .iter()
+            .filter(|purpose| fixed.allows(|terms| terms.purposes = only(**purpose)))
+            .map(|one| {
+                (one.name(), words::purpose(look, one.name()), terms.purposes.contains(one))
+            });
+        let roles = Role::ALL.iter().map(|role| {
+            (role.name(), words::role(look, role.name()), terms.recipients.roles().contains(role))
+        });
+        let members = Vec::from_iter(terms.recipients.organisations().iter().copied());
+        html! {
+            (self.checks("purpose", ("Purposes", "用途"), purposes))
+            (self.checks("role", ("Who may apply", "可申请的机构类型"), roles))
+            (self.members("member", ("Also these members", "另行指定机构"), &members))
+        }
+    }
+
+    fn conditions(&self) -> Markup {
+        let Self { look, terms, fixed, .. } = self;
+        let classes = DataClass::ALL.iter().map(|class| {
+            (class.name(), words::class(look, class.name()), terms.classes.contains(class))
+        });
+        let (free, required): (Vec<&Condition>, Vec<_>) = Condition::ALL.iter().partition(|one| {
+            fixed.allows(|terms| {
+                let others = terms.conditions.iter().filter(|other| other != one).copied();
+                terms.conditions = BoundedSet::new(others).expect("there are fewer than before");
+            })
+        });
+        let free = free.into_iter().map(|one| {
+            (one.name(), words::condition(look, one.name()), terms.conditions.contains(one))
+        });
+        let mut commerce = vec![("no", ("Not allowed", "不允许"))];
+        if fixed.allows(|terms| terms.commercial = true) {
+            commerce.push(("yes", ("Allowed", "允许")));
+        }
+        let commercial = if terms.commercial { "yes" } else { "no" };
+        let export = terms.export.name();
+        let exports = [
+            (ExportRule::Forbidden.name(), ("Not allowed", "不得出境")),
+            (ExportRule::Assessed.name(), ("After a security assessment", "经安全评估可出境")),
+        ];
+        let study = ("Study, as sponsor/name", "所属研究（发起机构/名称）");
+        html! {
+            (self.checks("class", ("Types of data", "数据类别"), classes))
+            (self.checks("condition", ("Conditions", "附加条件"), free))
+            @for condition in required {
+                p {
+                    (look.say("Required by the template: ", "模板要求："))
+                    (words::condition(look, condition.name()))
+                }
+                input type="hidden" name="condition" value=(condition.name());
+            }
+            div .fields {
+                (self.choice("commercial", ("Commercial use", "商业用途"), commercial, commerce))
+                (self.choice("export", ("Transfer abroad", "数据出境"), export, exports))
+                (self.text("study", study, parts::text(terms.study)))
+            }
+        }
+    }
+
+    fn privacy(&self) -> Markup {
+        let (terms, budget) = (&self.terms, self.terms.epsilon);
+        let withdrawal = [
+            (OnWithdrawal::Refresh.name(), ("Reissue without them", "剔除后重新交付")),
+            (OnWithdrawal::Destroy.name(), ("Destroy the release", "销毁发布包")),
+        ];
+        let models = ReleaseModel::ALL
+            .iter()
+            .filter(|model| !self.draft.is_for_queries || **model == ReleaseModel::Enclave)
+            .filter(|model| self.fixed.allows(|terms| terms.release = **model))
+            .map(|model| (model.name(), (model.name(), model.chinese())));
+        let numbers = [
+            (
+                "risk",
+                ("Maximum re-identification risk (%)", "重识别风险上限（%）"),
+                u64::from(terms.max_risk_ppm) * 100,
+            ),
+            (
+                "epsilon",
+                ("Privacy budget per application (ε)", "单次申请隐私预算（ε）"),
+                budget.per_request,
+            ),
+            ("epsilon-total", ("Total privacy budget (ε)", "隐私预算总额（ε）"), budget.total),
+            (
+                "epsilon-recipient",
+                ("Per recipient, over all contracts (ε)", "单个机构累计上限（ε）"),
+                budget.per_recipient,
+            ),
+        ];
+        let initial = terms.on_withdrawal.name();
+        html! { div .fields {
+            (self.choice("withdrawal", ("After a withdrawal", "撤回授权后"), initial, withdrawal))
+            (self.choice("release", ("Release model", "共享方式"), terms.release.name(), models))
+            (self.text("cohort", ("Minimum number of patients", "最少患者数"), terms.min_cohort))
+            @for (name, label, millionths) in numbers {
+                (self.text(name, label, decimal(millionths)))
+            }
+        } }
+    }
+
+    fn committee(&self) -> Markup {
+        let members = Vec::from_iter(self.terms.approvals.committee.iter().copied());
+        html! {
+            (self.members("committee", ("Committee members", "委员会成员"), &members))
+            (self.text("needed", ("Approvals needed", "所需赞成票数"), self.terms.approvals.needed))
+        }
+    }
+
+    fn times(&self) -> Markup {
+        let Terms { term, rate, .. } = &self.terms;
+        let span =
+            |name, en, zh, ms| span(self.look, self.checked, name, self.look.say(en, zh), ms);
+        let per_account = ("Applications per account", "每个账户的申请次数");
+        let per_member = ("Applications per organisation", "每个机构的申请次数");
+        html! { div .fields {
+            (self.date("from", ("Start date", "开始日期"), term.from_ms))
+            (span("access", "Access period", "使用期限", term.access_ms))
+            (span("destroy", "Then destroy within", "期满后销毁时限", term.destroy_ms))
+            (self.text("rate-account", per_account, rate.per_account))
+            (self.text("rate-organisation", per_member, rate.per_organisation))
+            (span("rate-window", "Counted over", "计数周期", rate.window_ms))
+        } }
+    }
+
+    fn pricing(&self) -> Markup {
+        let price = &self.terms.price;
+        let percent = |share: u16| decimal(u64::from(share) * 10_000);
+        let yuan = decimal(price.fen.saturating_mul(10_000));
+        let share = |owner: OrganisationId| {
+            let suffix = self.look.say(": share (%)", "分成（%）");
+            self.checked.text(&Field {
+                name: &format!("share-{owner}"),
+                label: &format!("{}{suffix}", self.names.of(owner.as_str())),
+                default: &percent(price.organisations.get(&owner).copied().unwrap_or(0)),
+                ..Field::default()
+            })
+        };
+        let patients = percent(price.patients);
+        html! { div .fields {
+            (self.text("price", ("Price per application (yuan)", "每次申请价格（元）"), yuan))
+            (self.text("share-patients", ("Patients' share (%)", "患者分成（%）"), patients))
+            @for owner in self.draft.owners() { (share(owner)) }
+        } }
+    }
+
+    fn sandbox(&self) -> Markup {
+        let sandbox = self.terms.sandbox;
+        let members = parts::text(sandbox.map(|sandbox| sandbox.participants));
+        let records = parts::text(sandbox.map(|sandbox| sandbox.records));
+        let until_ms = sandbox.map_or(self.terms.term.until_ms, |sandbox| sandbox.until_ms);
+        html! { div .fields {
+            (self.text("sandbox-participants", ("Maximum participants", "参与机构上限"), members))
+            (self.text("sandbox-records", ("Maximum records", "记录数上限"), records))
+            (self.date("sandbox-until", ("Sandbox ends", "沙盒结束日期"), until_ms))
+        } }
+    }
+
+    fn advanced(&self) -> Markup {
+        let policy = self.draft.before.as_ref().and_then(|before| before.policy.as_deref());
+        let area = |name: &str, (en, zh): Label, initial: Option<&str>| {
+            let text = self.checked.form.all(name).next().or(initial).unwrap_or_default();
+            html! { label .field.broad {
+                (self.look.say(en, zh))
+                textarea .code name=(name) rows="6" spellcheck="false" { (text) }
+                (self.checked.fault(name))
+            } }
+        };
+        html! {
+            @if !self.draft.is_for_queries {
+                (area(plan::OWN, ("Plan text (TOML or JSON)", "方案文本（TOML 或 JSON）"), None))
+            }
+            (area("policy", ("Further restrictions (Cedar)", "附加限制（Cedar 策略）"), policy))
+        }
+    }
+
+    fn field<'f>(&self, name: &'f str, (en, zh): Label, default: &'f str) -> Field<'f> {
+        Field { name, label: self.look.say(en, zh), default, ..Field::default() }
+    }
+
+    fn text(&self, name: &str, label: Label, initial: impl ToString) -> Markup {
+        self.checked.text(&self.field(name, label, &initial.to_string()))
+    }
+
+    fn date(&self, name: &str, label: Label, ms: u64) -> Markup {
+        self.checked.text(&Field { kind: "date", ..self.field(name, label, &day_of(ms)) })
+    }
+
+    /// A drop-down, or plain text if the template leaves only one choice.
+    fn choice(
+        &self,
+        name: &str,
+        label: Label,
+        initial: &str,
+        choices: impl IntoIterator<Item = (&'static str, Label)>,
+    ) -> Markup {
+        let (look, field) = (self.look, self.field(name, label, initial));
+        let choices: Vec<(String, String)> = choices
+            .into_iter()
+            .map(|(value, (en, zh))| (value.into(), look.say(en, zh).into()))
+            .collect();
+        let [(value, text)] = choices.as_slice() else {
+            return self.checked.select(&field, choices);
+        };
+        html! { div .field {
+            (field.label)
+            strong { (text) }
+            small { (look.say("Fixed by the template", "模板规定，不可修改")) }
+            input type="hidden" name=(name) value=(value);
+        } }
+    }
+
+    fn checks<'c>(
+        &self,
+        name: &str,
+        (en, zh): Label,
+        choices: impl Iterator<Item = (&'c str, String, bool)>,
+    ) -> Markup {
+        let form = self.checked.form;
+        let is_new = !form.has("purpose") && !form.has("policy");
+        let choices = choices.map(|(value, text, initial)| {
+            let is_on = if is_new { initial } else { form.all(name).any(|sent| sent == value) };
+            (value.to_owned(), text, is_on)
+        });
+        self.checked.checks(name, self.look.say(en, zh), choices)
+    }
+
+    fn members(&self, name: &str, label: Label, initial: &[OrganisationId]) -> Markup {
+        let has = |id: &str| initial.iter().any(|member| member.as_str() == id);
+        self.checks(name, label, self.names.all().map(|(id, text)| (id, text.to_owned(), has(id))))
+    }
+}
+
+/// A span of time: a number, and its unit.
+fn span(look: &Look, checked: &Checked<'_>, name: &str, label: &str, ms: u64) -> Markup {
+    let (number, unit) =
+        if ms.is_multiple_of(DAY_MS) { (ms / DAY_MS, "days") } else { (ms / HOUR_MS, "hours") };
+    let unit_name = format!("{name}-unit");
+    let (typed, unit) = match checked.form.has(name) {
+        true => (checked.form.get(name).to_owned(), checked.form.get(&unit_name)),
+        false => (number.to_string(), unit),
+    };
+    let units = [("days", look.say("days", "天")), ("hours", look.say("hours", "小时"))];
+    html! {
+        div .field {
+            label for=(name) { (label) }
+            span .pair {
+                input #(name) name=(name) value=(typed) inputmode="numeric";
+                select name=(unit_name) aria-label=(look.say("Unit", "单位")) {
+                    @for (value, name) in units {
+                        option value=(value) selected[value == unit] { (name) }
+                    }
+                }
+            }
+            (checked.fault(name))
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Stops all sharing. A withdrawal alone does not, since opt-out contracts need no consent.
+
+use axum::{Router, extract::Path, response::Response, routing::post};
+use maud::{Markup, html};
+use medveil_ledger::{
+    state::consent::MAX_TERM_MS,
+    vocabulary::{
+        Commerce, DataClass, DataClasses, Effect, Provision, Purpose, Purposes, Recipients,
+        provision::is_narrower,
+    },
+};
+
+use super::{Patient, back, consents::now_ms, grants};
+use crate::{
+    Console, parts,
+    visit::{Fault, Look, Visit},
+};
+
+pub(super) fn routes() -> Router<Console> {
+    Router::new().route("/wallet/{handle}/stop", post(stop).get(back))
+}
+
+/// Says whether sharing is stopped, and offers to stop it.
+pub(super) fn section(look: &Look, patient: &Patient) -> Markup {
+    // The ledger's clock may be a little ahead of this one.
+    let soon_ms = now_ms() + 60_000;
+    let wanted = [objection(soon_ms, soon_ms + 1)];
+    let active = patient.consents.iter().filter(|given| given.consent.withdrawn.is_none());
+    let stopped = active
+        .flat_map(|given| given.consent.provisions.iter())
+        .filter(|provision| is_narrower(std::slice::from_ref(*provision), &wanted));
+    html! {
+        @if let Some(until_ms) = stopped.map(|provision| provision.until_ms).max() {
+            section .notice.good {
+                p { strong {
+                    (look.say("Sharing is stopped until ", "已停止共享，有效期至 "))
+                    (parts::day(until_ms))
+                } }
+                (limits(look))
+            }
+        } @else {
+            (offer_objection(look, &patient.path()))
+        }
+    }
+}
+
+/// The form that stops sharing. `page` is the path of the patient's page.
+pub(crate) fn offer_objection(look: &Look, page: &str) -> Markup {
+    html! {
+        form .panel method="post" action={ (page) "/stop" } {
+            p { (look.say(
+                "Some studies include every patient who has not objected, even after a consent is \
+                 withdrawn. To stay out of those too, stop sharing.",
+                "部分研究默认纳入所有未拒绝的患者，撤回授权后仍可能使用您的数据。如不愿参与，\
+                 请停止共享。"
+            )) }
+            button .danger { (look.say("Stop sharing my data", "停止共享我的数据")) }
+        }
+    }
+}
+
+/// What an objection cannot do.
+pub(super) fn limits(look: &Look) -> Markup {
+    html! {
+        p { (look.say(
+            "Uses for which the law or an ethics committee waives consent can continue. Copies \
+             already downloaded are governed by their contract, and finished results remain.",
+            "依法或经伦理委员会批准免除知情同意的用途不受影响。已下载的数据按合同处理，\
+             已得出的研究结果无法收回。"
+        )) }
+    }
+}
+
+async fn stop(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fault> {
+    let (patient, now_ms) = (Patient::find(&visit, &handle).await?, grants::now(&visit).await?);
+    grants::sign(visit, patient, objection(now_ms, now_ms + MAX_TERM_MS)).await
+}
+
+/// Denies every purpose except the patient's own care.
+fn objection(from_ms: u64, until_ms: u64) -> Provision {
+    let branches = Purpose::ALL.iter().copied().filter(|purpose| {
+        purpose.parents() == [Purpose::NoRestriction] && *purpose != Purpose::ClinicalCare
+    });
+    Provision {
+        effect: Effect::Deny,
+        purposes: Purposes::new(branches).expect("purposes have few top-level branches"),
+        recipients: Recipients::anyone(),
+        classes: DataClasses::new(DataClass::ALL.iter().copied()).expect("all classes fit"),
+        commerce: Commerce::Included,
+        study: None,
+        from_ms,
+        until_ms,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_ledger::{role::Role, vocabulary::Use};
+
+    use super::*;
+
+    #[test]
+    fn stopping_denies_every_purpose_but_care() {
+        let stop = objection(0, 10);
+        for purpose in Purpose::ALL {
+            let used = Use {
+                purposes: &[*purpose],
+                recipient: "institute-1".parse().unwrap(),
+                role: Role::Research,
+                classes: &stop.classes,
+                commercial: purpose.is_commercial(),
+                study: None,
+                from_ms: 1,
+                until_ms: 2,
+            };
+            assert_eq!(stop.denies(&used), !purpose.is_within(Purpose::ClinicalCare), "{purpose}");
+        }
+    }
+}
