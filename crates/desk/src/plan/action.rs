@@ -1,7 +1,7 @@
 //! An action as a form: its name, and its settings with what they mean.
 
 use maud::{Markup, html};
-use medveil_deid::action::{CLASSES, METHODS, Parameter, Shape, method};
+use medveil_deid::action::{CLASSES, METHODS, Method, Parameter, Shape, method};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
 
@@ -20,9 +20,11 @@ struct Setting {
 /// The fields of a column. Their names begin with the column's number.
 pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup {
     let chosen = name_of(action);
-    let offered =
-        METHODS.iter().filter(|it| it.name == chosen || !NOT_FOR_COLUMNS.contains(&it.name));
-    let (common, others): (Vec<_>, Vec<_>) =
+    let offered = METHODS
+        .iter()
+        .copied()
+        .filter(|it| it.name == chosen || !NOT_FOR_COLUMNS.contains(&it.name));
+    let (common, others): (Vec<&Method>, Vec<&Method>) =
         offered.partition(|it| it.title.is_some() || it.name == "round");
     let option = |name: &str| {
         let label = labels::action(look, name);

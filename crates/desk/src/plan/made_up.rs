@@ -91,7 +91,7 @@ impl MadeUp {
         timeout(LONGEST, run).await.unwrap_or_else(|_| Err(late()))
     }
 
-    fn tried(&self) -> Tried {
+    fn tried(&self) -> usize {
         self.rows.rows.len()
     }
 
