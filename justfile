@@ -75,9 +75,16 @@ odbc-speed:
     crates/databases/tests/servers.sh cargo test --release --workspace --test databases -- --ignored --nocapture rows_a_second
 
 # The pages in a real browser: needs node, npm and Chromium.
-browser:
+browser *FILES:
     cargo build
-    crates/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" "${CARGO_TARGET_DIR:-target}/browser"
+    crates/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" "${CARGO_TARGET_DIR:-target}/browser" {{ FILES }}
+
+# Retakes the manual's screenshots in both languages: needs the same, and a Chinese font.
+screenshots:
+    cargo build
+    for lang in en zh; do IMAGES="$PWD/docs/images" LANGS=$lang DEMO_LANG=$lang \
+        crates/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" \
+        "${CARGO_TARGET_DIR:-target}/browser" screenshots.mjs || exit; done
 
 # The pages for a node that runs elsewhere, for work on them: only their crate is compiled.
 pages NODE="http://127.0.0.1:8080" PORT="8090":

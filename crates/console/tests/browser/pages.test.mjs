@@ -1,147 +1,169 @@
 // @ts-check
-// The pages in a real browser: each can be read by everybody, and a patient decides on their data.
+// What all pages share: menus, names, times, proofs, and the protection of half-filled forms.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import fs from "node:fs";
-import { after, before, test } from "node:test";
-import { chromium } from "playwright-core";
-import { faults, givePasskeys, invite, key, visitor } from "./visitor.mjs";
+import { test } from "node:test";
+import { DEMO, browser, task } from "./harness.mjs";
+import { User } from "./user.mjs";
+import { faults, invite, visitor } from "./visitor.mjs";
 
-const { CHROMIUM = "", MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_URL = "" } = process.env;
+const { MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_URL = "" } = process.env;
+const NAME = ["Contract name", "合同名称"];
+const REVIEW = ["Review and sign", "核对并签署"];
 
-/** @type {import("playwright-core").Browser} */
-let browser;
-before(async () => {
-  browser = await chromium.launch({ executablePath: CHROMIUM });
-});
-after(() => browser.close());
+/** @param {User} u */
+const menuOf = (u) => u.page.locator("header nav a").allTextContents();
 
-/** @param {string} kind */
-async function first(kind) {
-  const answer = await fetch(`${MEDVEIL_URL}/api/v1/${kind}?limit=1`);
-  const { items } = await answer.json();
-  return `/${kind}/${items[0].id}`;
+/** @param {User} u */
+const stored = (u) => u.page.evaluate(() => JSON.stringify(localStorage));
+
+/** Another tab of the same browser, on the home page. @param {User} u */
+async function newTab(u) {
+  const page = await u.page.context().newPage();
+  await page.goto(MEDVEIL_URL);
+  return new User(page, u.run);
 }
 
-test("every page can be read on a phone and a desktop, in both languages and colours", async () => {
-  const paths = ["/", "/datasets", "/contracts", "/contracts/new?as=hospital-1", "/requests", "/requests/waiting?as=hospital-1", "/releases", "/challenges", "/custody"];
-  paths.push("/trail", "/trail?purpose=health-research&data=restricted", "/incidents", "/alerts", "/ledger", "/transactions", "/members", "/proposals", "/node", "/design");
-  paths.push("/sources", "/jobs", "/settlements", "/sandboxes", "/exports");
-  paths.push("/wallet", "/wallet/explained", "/wallet/lost", "/sign-in", "/search?q=visits", "/no-such-page");
-  paths.push(await first("members"), await first("transactions"), await first("accounts"));
-  /** @type {[string, "light" | "dark", number][]} */
-  const looks = [["en-GB", "light", 1280], ["zh-CN", "dark", 360]];
-  for (const [locale, colorScheme, width] of looks) {
-    const { context, page, errors } = await visitor(browser, { locale, colorScheme, viewport: { width, height: 800 } });
-    for (const path of paths) {
-      const answer = await page.goto(MEDVEIL_URL + path);
-      assert.equal(answer?.status(), path === "/no-such-page" ? 404 : 200, path);
-      assert.deepEqual(await faults(page), [], `${path}, ${locale}, ${colorScheme}, ${width}`);
+/** @param {User} u */
+const newContract = (u) => u.click(["Offer data", "对外提供数据"]);
+
+task("home", "each role has its own menu and pending work", async ({ actAs, say }) => {
+  const committee = await actAs("committee");
+  await committee.see(DEMO.waiting);
+  const researcher = await actAs("researcher");
+  await researcher.see(["Your work", "我的工作台"]);
+  assert.ok(!(await researcher.text()).includes(DEMO.waiting[0]));
+  assert.doesNotMatch(String(await menuOf(researcher)), /Approvals|Audit|Node|审批|审计|节点/);
+  const patient = await actAs("patient", { phone: true });
+  assert.deepEqual(await menuOf(patient), say(["My data", "How it works"], ["我的数据", "使用说明"]));
+  assert.equal(await patient.page.getByRole("searchbox").count(), 0);
+});
+
+task("names", "a page has titles and local times, and folds its proof", async ({ actAs, say }) => {
+  const u = await actAs("steward");
+  await u.menu(["Releases", "发布包"]);
+  await u.click(DEMO.released);
+  await u.see(DEMO.dataset);
+  const time = u.scope.locator("time", { hasText: ":" }).first();
+  const at = new Date((await time.getAttribute("datetime")) ?? "");
+  const timeZone = say("America/New_York", "Asia/Shanghai");
+  assert.equal(await time.textContent(), at.toLocaleString("sv", { timeZone }));
+  assert.doesNotMatch(await u.text(), /[\da-f]{10}…/);
+  await u.scope.getByText(say("Proof and technical", "存证与技术细节")).last().click();
+  const file = await u.download(["Download the evidence", "下载证据文件"]);
+  execFileSync(MEDVEIL, ["verify", file, "--genesis", `${MEDVEIL_DEMO}/genesis.toml`]);
+
+  // The title has just been resolved for the steward, but an uninvolved member may not read it.
+  const outsider = await actAs("visitor", { url: `${MEDVEIL_URL}/sign-in?next=/releases` });
+  const key = `${MEDVEIL_DEMO}/hospital-2/keys/administrator.key`;
+  await outsider.upload(["key file", "密钥文件"], key);
+  await outsider.see(DEMO.dataset);
+  assert.ok(!(await outsider.text()).includes(DEMO.released[0]));
+});
+
+task("draft", "a closed tab loses nothing, and stores no plain text", async ({ actAs }) => {
+  const [first, text] = [await actAs("steward"), '未完成 <b>"unfinished"'];
+  await newContract(first);
+  await first.fill(NAME, text);
+  await first.page.waitForFunction(() => localStorage.length);
+  assert.match(await stored(first), /^\{"medveil-draft-[\da-f]+":"[\da-f]+"\}$/);
+  assert.ok(!(await stored(first)).includes(Buffer.from("unfinished").toString("hex")));
+  const cookies = await first.page.context().cookies();
+  assert.equal(cookies.find(({ name }) => name === "medveil-draft")?.expires, -1);
+  await first.page.close();
+
+  const u = await newTab(first);
+  await newContract(u);
+  await u.click(["Restore", "恢复"]);
+  assert.equal(await u.scope.getByLabel(/Contract name|合同名称/).inputValue(), text);
+  await u.menu(["Account", "账户"]);
+  await u.click(["Sign out", "退出登录"]);
+  await u.see(["Use a passkey", "使用通行密钥"]);
+  assert.equal(await stored(u), "{}");
+});
+
+task("private", "a record number is never stored, and leaving it asks first", async ({ actAs }) => {
+  const u = await actAs("front-desk");
+  await u.menu(["Front desk", "服务台"]);
+  await u.scope.getByLabel(/Record number|病案号/).pressSequentially("P123");
+  const asked = u.page.waitForEvent("dialog");
+  await u.page.close({ runBeforeUnload: true });
+  await (await asked).dismiss();
+  assert.equal(await stored(u), "{}");
+});
+
+task("expiry", "a form outlasts its session and the network", async ({ actAs, unique }) => {
+  const u = await actAs("steward");
+  const context = u.page.context();
+  await newContract(u);
+  await u.fill(NAME, unique);
+  await u.check(DEMO.dataset);
+  await context.setOffline(true);
+  await u.click(REVIEW);
+  await u.see(["cannot be reached", "无法连接服务器"]);
+  await context.setOffline(false);
+  await u.page.evaluate(() => fetch("/api/v1/sessions/current", { method: "DELETE" }));
+  await u.click(REVIEW);
+  await u.see(["Your session has ended", "登录已失效"]);
+  await u.shot("expired");
+  const opened = context.waitForEvent("page");
+  await u.click(["Sign in again", "重新登录"]);
+  await new User(await opened, u.run).sign();
+  await u.click(REVIEW);
+  await u.see(/^(Sign|签署)$/);
+  await u.see(unique);
+});
+
+task("menus", "every menu entry opens an accessible page", async ({ actAs, lang }) => {
+  const inspected = new Set();
+  for (const person of ["operator", "regulator", "steward", "researcher", "patient", "visitor"]) {
+    const u = await actAs(person, { phone: lang === "zh" });
+    await u.page.emulateMedia({ colorScheme: lang === "zh" ? "dark" : "light" });
+    await u.inspect();
+    const links = await u.page.locator("header nav a, .ways a").all();
+    const paths = new Set(await Promise.all(links.map((link) => link.getAttribute("href"))));
+    for (const url of [...paths].map((path) => new URL(path ?? "", u.page.url()))) {
+      const status = await u.page.evaluate(async (url) => (await fetch(url)).status, url.href);
+      assert.equal(status, 200, `${person}: ${url}`);
+      if (inspected.has(url.pathname)) continue;
+      inspected.add(url.pathname);
+      await u.page.goto(url.href);
+      await u.inspect();
     }
-    assert.deepEqual(errors.filter((error) => !error.includes("404")), []);
-    await context.close();
   }
 });
 
-test("a steward sees that the node reads its sources", async () => {
-  const { context, page } = await visitor(browser, { locale: "en-GB" });
-  await page.goto(`${MEDVEIL_URL}/datasets`);
-  await page.click("text=Sources of this node");
-  await page.click("tbody tr:has-text('good') a");
-  await page.waitForSelector("text=Who may ask for it");
+test("pages outside the menus are accessible on a phone", async () => {
+  const viewport = { width: 360, height: 800 };
+  const { context, page } = await visitor(await browser(), { viewport });
+  for (const path of ["/", "/design", "/transactions", "/blocks/2", "/search?q=hba1c", "/none"]) {
+    const response = await page.goto(MEDVEIL_URL + path);
+    assert.equal(response?.status(), path === "/none" ? 404 : 200, path);
+    assert.deepEqual(await faults(page), [], path);
+  }
   await context.close();
 });
 
-test("the keyboard alone leads past the navigation to a dataset, and paper has no navigation", async () => {
-  const { context, page } = await visitor(browser, { locale: "en-GB" });
-  await page.goto(`${MEDVEIL_URL}/datasets`);
-  await page.keyboard.press("Tab");
-  await page.keyboard.press("Enter");
-  const focused = page.locator("main tbody a[href^='/datasets/']:focus");
-  for (let tabs = 0; tabs < 5 && !(await focused.count()); tabs++) await page.keyboard.press("Tab");
+test("the keyboard skips the menu, and so does a printout", async () => {
+  const { context, page } = await visitor(await browser(), {});
+  await page.goto(MEDVEIL_URL);
+  for (const key of ["Tab", "Enter", "Tab"]) await page.keyboard.press(key);
+  const focused = page.locator("main a:focus");
   assert.notEqual(await focused.evaluate((link) => getComputedStyle(link).outlineStyle), "none");
-  await page.keyboard.press("Enter");
-  await page.waitForSelector("text=Who may ask for it");
   await page.emulateMedia({ media: "print" });
-  assert.ok(!(await page.locator("header nav").first().isVisible()));
+  assert.ok(!(await page.locator("header nav").isVisible()));
   assert.ok(await page.locator("h1").isVisible());
   await context.close();
 });
 
-test("the trail shows what happens while one looks", async () => {
-  const { context, page } = await visitor(browser, { locale: "en-GB" });
+test("new events appear live, with names and local times", async () => {
+  const { context, page } = await visitor(await browser(), { locale: "en-GB" });
   await page.goto(`${MEDVEIL_URL}/trail`);
   await page.waitForSelector(".live.on");
-  const before = await page.locator(".events li").first().getAttribute("data-id");
-  invite("hospital-1");
-  await page.waitForFunction((id) => {
-    const first = document.querySelector(".events li");
-    return first instanceof HTMLElement && first.dataset.id !== id;
-  }, before);
+  const { patient } = invite("hospital-1");
+  const text = await page.locator(`.new:has([href*="${patient}"])`).first().innerText();
+  assert.match(text, /Linhai First People's Hospital/);
+  assert.doesNotMatch(text, /UTC/);
   await context.close();
-});
-
-test("a patient opens a wallet with a passkey, permits research and withdraws it", async () => {
-  const { patient, code } = invite("hospital-1");
-  const { context, page, errors } = await visitor(browser, { locale: "en-GB", viewport: { width: 360, height: 800 } });
-  await givePasskeys(page);
-  await page.goto(`${MEDVEIL_URL}/wallet`);
-  await page.fill("textarea[name=code]", code.toLowerCase());
-  await page.click("text=Continue");
-  await page.click("text=Make my key");
-  await page.waitForURL(`**/wallet/${patient}`);
-
-  const consents = async () => {
-    const answer = await fetch(`${MEDVEIL_URL}/api/v1/patients/${patient}/consents`);
-    return (await answer.json()).items.map((/** @type {any} */ item) => item.value.withdrawn !== null);
-  };
-  await page.click('summary:has-text("Any research")');
-  await page.locator('details[open] button:has-text("Continue")').click();
-  await page.click("text=Sign with this device");
-  await page.waitForURL("**/signed/**");
-  assert.deepEqual(await consents(), [false]);
-
-  await page.goto(`${MEDVEIL_URL}/wallet/${patient}`);
-  await page.locator("#consent-1 >> text=Withdraw").click();
-  await page.waitForURL("**/signed/**");
-  assert.deepEqual(await consents(), [true]);
-
-  await page.click("text=Also object to all research");
-  await page.click("text=Sign with this device");
-  await page.waitForURL("**/signed/**", { timeout: 60_000 });
-  assert.deepEqual((await consents()).sort(), [false, true]);
-  assert.deepEqual(errors, []);
-  await context.close();
-});
-
-test("a member signs in and proposes a freeze", async () => {
-  const { context, page, errors } = await visitor(browser, { locale: "en-GB" });
-  await page.goto(`${MEDVEIL_URL}/members/regulator-2`);
-  await page.click("text=Propose a freeze");
-  // Nobody is signed in yet. The page says so, and leads back afterwards.
-  await page.click("main a.button");
-  await page.setInputFiles("[data-key-file]", key("hospital-1"));
-  await page.waitForURL("**/freeze?object=**");
-  await page.selectOption("select[name=cause]", "leak");
-  await page.setInputFiles("form input[type=file]", { name: "why.txt", mimeType: "text/plain", buffer: Buffer.from("why") });
-  await page.click("text=Continue");
-  await page.waitForSelector("form[data-sign]");
-  assert.match((await page.textContent("main")) ?? "", /first vote for it/);
-  await page.setInputFiles("[data-key-file]", key("hospital-1"));
-  await page.waitForURL("**/signed/**");
-  await page.click("main >> text=Back");
-  await page.locator("tbody a").first().click();
-  await page.waitForSelector("text=has voted");
-  assert.deepEqual(errors.filter((error) => !error.includes("401")), []);
-  await context.close();
-});
-
-test("evidence and the trail are files", async () => {
-  const evidence = await fetch(`${MEDVEIL_URL}/evidence/members/hospital-1`);
-  const file = `${MEDVEIL_DEMO}/member.evidence`;
-  fs.writeFileSync(file, Buffer.from(await evidence.arrayBuffer()));
-  execFileSync(MEDVEIL, ["verify", file, "--genesis", `${MEDVEIL_DEMO}/genesis.toml`]);
-  const trail = await (await fetch(`${MEDVEIL_URL}/trail.csv`)).text();
-  assert.ok(trail.split("\r\n").length > 5);
 });
