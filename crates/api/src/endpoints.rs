@@ -118,6 +118,16 @@ endpoints! {
     Member GET "/api/v1/challenges/{id}" "a challenge with its answers" "单项审计质询及答复";
     Member GET "/api/v1/incidents" "incidents" "安全事件列表";
     Member GET "/api/v1/incidents/{id}" "an incident" "单个安全事件";
+    Member GET "/api/v1/cases" "your organisation's incident statements" "本机构的事件陈述";
+    Member POST "/api/v1/cases" "stores or revises a statement" "保存或修订事件陈述";
+    Member GET "/api/v1/cases/{id}" "a statement with its revisions" "单份事件陈述及修订记录";
+    Watch GET "/api/v1/releases/{id}/patients"
+        "the patients of a version (default 1), for the owner's administrators after notifying them"
+        "某版本（默认第 1 版）的患者名单，仅限数据方管理员在通知患者后读取";
+    Watch GET "/api/v1/backups" "recent backups, for the node's own member" "本节点的近期备份";
+    Member GET "/api/v1/staff" "staff accounts, with a session" "员工账户（须登录）";
+    Member POST "/api/v1/staff/{id}"
+        "records an account's holder, with an administrator's session" "管理员登录后登记账户持有人";
     Watch GET "/api/v1/alerts" "alerts of this node's early warning" "本节点的预警列表";
     Watch GET "/api/v1/alerts/{id}" "an alert with its events" "单项预警及相关事件";
     Watch POST "/api/v1/alerts/{id}/acknowledge"

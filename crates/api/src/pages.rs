@@ -40,8 +40,13 @@ impl Node for Here {
         Box::pin(async move {
             let Ok(response) = router.call(Request::from_parts(parts, body)).await;
             let status = response.status().as_u16();
+            let media_type = response.headers().get(header::CONTENT_TYPE);
+            let is_text = media_type.is_some_and(|it| it.as_bytes().starts_with(b"text/plain"));
             let bytes = to_bytes(response.into_body(), MAX_ANSWER).await;
-            let answer = bytes.ok().and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
+            let answer = bytes.ok().and_then(|bytes| match is_text {
+                true => str::from_utf8(&bytes).ok().map(Value::from),
+                false => serde_json::from_slice(&bytes).ok(),
+            });
             match answer {
                 Some(answer) if status < 400 => Ok(answer),
                 Some(problem) => Err(PageProblem::read(status, &problem)),

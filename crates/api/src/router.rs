@@ -40,7 +40,7 @@ use crate::{
     },
     alerts, answers,
     app::App,
-    audits, beacon, blocks, budgets, catalogue, cohort_counts, contracts, custody, decisions,
+    audits, backups, beacon, blocks, budgets, cases, catalogue, cohort_counts, contracts, custody, decisions,
     destructions, documents, downloads,
     endpoints::{self, ENDPOINTS},
     entity_tag::Known,
@@ -111,6 +111,11 @@ pub(crate) fn router(app: App) -> Router {
         .route("/challenges/{id}", get(by_id::<Challenge>))
         .route("/incidents", get(objects::incidents))
         .route("/incidents/{id}", get(by_id::<Incident>))
+        .route("/cases", get(cases::list).post(cases::post))
+        .route("/cases/{id}", get(cases::get))
+        .route("/releases/{id}/patients", get(cases::patients))
+        .route("/backups", get(backups::list))
+        .route("/staff", get(staff::list_in_session))
         .route("/alerts", get(alerts::list))
         .route("/alerts/{id}", get(alerts::get))
         .route("/alerts/{id}/acknowledge", post(alerts::acknowledge))
@@ -190,7 +195,7 @@ pub(crate) fn router(app: App) -> Router {
         .route("/api/v1/documents", post(documents::post))
         .route("/internal/v1/documents/{id}", post(documents::sealed))
         .route("/api/v1/members/{id}/staff", get(staff::list))
-        .route("/api/v1/staff/{id}", put(staff::put))
+        .route("/api/v1/staff/{id}", put(staff::put).post(staff::post))
         .merge(openapi::routes())
         .merge(fhir::routes())
         .merge(beacon::routes())

@@ -1,7 +1,9 @@
-//! The staff directory. Its requests are signed, so that names stay private on an open node too.
+//! The staff directory. It needs a signature or a session, so names stay private on an open node.
 
 use axum::{
+    Extension,
     extract::{Path, Request, State},
+    http::Uri,
     response::Response,
 };
 use medveil_ledger::{
@@ -9,14 +11,16 @@ use medveil_ledger::{
     role::{Capacity, Role},
     state::{account::Account, organisation::Organisation},
 };
-use medveil_protocol::{List, Person, StaffAccount, build};
+use medveil_protocol::{Empty, List, Person, StaffAccount, build};
 
 use crate::{
-    access::find,
+    access::{find, level, sessions::Session, visitor::Reader},
     app::App,
+    body,
     custody::{UnsignedAnswer, not_allowed, on_disk, respond},
     problem::Problem,
-    query::{bad_path, hex_id},
+    query::{Params, bad_path, hex_id},
+    reply,
 };
 
 /// Lists an organisation's staff, for their colleagues and for regulators.
@@ -45,7 +49,7 @@ pub(crate) async fn put(
     request: Request,
 ) -> Response {
     let app = &app;
-    respond(app, request, |custody, caller, body| async move {
+    respond(app, request, |_, caller, body| async move {
         let id: AccountId = hex_id(&id)?;
         let is_colleague = find::<Account>(app, &id).await?.is_some_and(|account| {
             account.organisation == caller.organisation && account.capacity != Capacity::Patient
@@ -53,24 +57,100 @@ pub(crate) async fn put(
         if caller.capacity != Capacity::Administrator || !is_colleague {
             return Err(not_allowed(caller));
         }
-        let invalid = |detail| Problem::of("request.malformed").detail(detail);
-        let person = serde_json::from_slice(&body).ok().filter(|person: &Person| {
-            person.name.iter().chain(&person.login).all(|text| Person::is_valid_text(text))
-        });
-        let person = person.ok_or_else(|| invalid("a name or login has 1 to 200 characters"))?;
-        if let Some(login) = &person.login {
-            // The provider vouches only for the staff of the node's own organisation.
-            if caller.organisation != custody.organisation() {
-                return Err(invalid("a login can be set only at the organisation's own node"));
-            }
-            if with_login(app, login).await?.iter().any(|(other, _)| *other != id) {
-                return Err(invalid("another open account has this login"));
-            }
-        }
-        let directory = app.node().staff();
-        on_disk(move || directory.set(id, person)).await.map(|()| UnsignedAnswer::done())
+        let person = parse(&body)?;
+        store(app, caller.organisation, id, person).await.map(|()| UnsignedAnswer::done())
     })
     .await
+}
+
+/// Like [`list`], with a session. Defaults to the reader's own organisation.
+pub(crate) async fn list_in_session(
+    State(app): State<App>,
+    uri: Uri,
+    reader: Option<Extension<Reader>>,
+) -> Result<Response, Problem> {
+    let chosen = Params::read(&uri, &["organisation"])?.parse("organisation", "an organisation")?;
+    let session = signed_in(reader)?;
+    let organisation = chosen.unwrap_or(session.organisation);
+    if organisation != session.organisation && !session.roles.has(level::Role::Regulator) {
+        return Err(Problem::of("access.role").detail("this is for colleagues and regulators"));
+    }
+    Ok(reply::json(&List::new(accounts(&app, organisation).await?, None)))
+}
+
+/// Like [`put`], with a session. A name may precede its account, which the browser opens next.
+pub(crate) async fn post(
+    State(app): State<App>,
+    Path(id): Path<String>,
+    reader: Option<Extension<Reader>>,
+    request: Request,
+) -> Result<Response, Problem> {
+    let (parts, body) = request.into_parts();
+    let body = body::read(&app, false, &parts.headers, body, 8 << 10).await?;
+    Params::read(&parts.uri, &[])?;
+    let (id, person, session) = (hex_id(&id)?, parse(&body.bytes)?, signed_in(reader)?);
+    let account = find::<Account>(&app, &id).await?;
+    let employer = account.as_ref().map_or(session.organisation, |account| account.organisation);
+    require_administrator(&app, &session, employer).await?;
+    if account.map_or(person.login.is_some(), |account| account.capacity == Capacity::Patient) {
+        return Err(invalid("this is not a staff account"));
+    }
+    // Otherwise a single sign-on session could grant itself another account.
+    let directory = app.node().staff();
+    let known = on_disk(move || directory.people()).await?.remove(&id).unwrap_or_default();
+    if known.login != person.login && !session.is_from_key() {
+        return Err(Problem::of("access.role").detail("sign in with your key to change a login"));
+    }
+    store(&app, employer, id, person).await?;
+    Ok(reply::json(&Empty::default()))
+}
+
+pub(crate) fn signed_in(reader: Option<Extension<Reader>>) -> Result<Session, Problem> {
+    reader.map(|Extension(Reader(session))| session).ok_or_else(|| Problem::of("access.sign_in"))
+}
+
+/// Refuses everybody but the administrators of an organisation who are not frozen.
+pub(crate) async fn require_administrator(
+    app: &App,
+    session: &Session,
+    organisation: OrganisationId,
+) -> Result<(), Problem> {
+    let account = find::<Account>(app, &session.account).await?.filter(|account| {
+        (account.organisation, account.capacity) == (organisation, Capacity::Administrator)
+            && account.frozen.is_none()
+    });
+    let detail = "this is for the organisation's administrators";
+    account.map(drop).ok_or_else(|| Problem::of("access.role").detail(detail))
+}
+
+fn invalid(detail: &'static str) -> Problem {
+    Problem::of("request.malformed").detail(detail)
+}
+
+fn parse(body: &[u8]) -> Result<Person, Problem> {
+    let person = serde_json::from_slice(body).ok().filter(|person: &Person| {
+        person.name.iter().chain(&person.login).all(|text| Person::is_valid_text(text))
+    });
+    person.ok_or_else(|| invalid("a name or login has 1 to 200 characters"))
+}
+
+async fn store(
+    app: &App,
+    employer: OrganisationId,
+    id: AccountId,
+    person: Person,
+) -> Result<(), Problem> {
+    if let Some(login) = &person.login {
+        // The provider vouches only for the staff of the node's own organisation.
+        if app.custody().is_none_or(|custody| custody.organisation() != employer) {
+            return Err(invalid("a login can be set only at the organisation's own node"));
+        }
+        if with_login(app, login).await?.iter().any(|(other, _)| *other != id) {
+            return Err(invalid("another open account has this login"));
+        }
+    }
+    let directory = app.node().staff();
+    on_disk(move || directory.set(id, person)).await
 }
 
 /// The open accounts with this login.

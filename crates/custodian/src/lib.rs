@@ -108,6 +108,7 @@ mod records;
 mod recovery;
 pub mod register;
 mod release;
+mod release_patients;
 mod renewal;
 mod run;
 pub mod selection;
@@ -128,6 +129,7 @@ pub use ledger::{Done, Ledger, LedgerError, Reader, Tip};
 pub use plan_store::PlanStore;
 pub use reason::Reason;
 pub use recovery::Unrecovered;
+pub use release_patients::release_patients;
 pub use settings::{
     DatabaseSource, DatasetSettings, GenotypeSettings, PacsSource, Place, Settings,
 };

@@ -260,28 +260,30 @@ impl Draft<'_> {
                 lines.push(line);
             }
         }
-        lines.push(self.say(
-            "Copies that were already taken cannot be called back.",
-            "已被取走的副本无法收回。",
-        ));
+        lines.push(
+            self.say(
+                "Copies that were already taken cannot be recalled.",
+                "已被取走的副本无法收回。",
+            ),
+        );
         lines
     }
 
     fn advice(&self) -> Vec<String> {
         vec![
             self.say(
-                "- Distrust calls and messages that mention your health and ask for money, \
+                "- Be wary of calls and messages that mention your health and ask for money, \
                  passwords or codes.",
                 "- 对提及您的健康状况并索要钱款、密码或验证码的来电和信息保持警惕。",
             ),
             self.say(
-                "- Check statements of your insurance for treatments that you did not get.",
+                "- Check your insurance statements for treatments that you did not receive.",
                 "- 核对医保和保险记录，留意并非本人接受的诊疗。",
             ),
             self.say(
-                "- Look at your consents in your wallet, or ask us. You can withdraw them at any \
+                "- Review your consents under My data, or ask us. You can withdraw them at any \
                  time.",
-                "- 在钱包中查看您的授权，或向我们查询。您可以随时撤回授权。",
+                "- 在“我的数据”中查看您的授权，或向我们查询。您可以随时撤回授权。",
             ),
         ]
     }

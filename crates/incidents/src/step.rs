@@ -51,25 +51,23 @@ impl Remedy {
     pub const fn text(self) -> Text {
         let (en, zh) = match self {
             Remedy::OpenIncident => ("open the incident on the ledger", "在账本上立案"),
-            Remedy::NoteCase => {
-                ("put the statement's digest on the ledger", "将事件陈述的摘要上链")
-            }
+            Remedy::NoteCase => ("record the statement on the ledger", "将事件陈述上链存证"),
             Remedy::ReplaceKeys => ("replace all keys of the account", "更换该账户的全部密钥"),
             Remedy::HandOverKey => ("hand the new key to its user", "将新密钥交给使用人"),
             Remedy::CloseAccount => ("close the account", "关闭该账户"),
             Remedy::RevokeCertificate => ("revoke the key's certificate", "吊销该密钥的证书"),
             Remedy::FreezeAccount => ("freeze the account", "冻结该账户"),
-            Remedy::ReviewAccount => ("check an account that it has made", "核查由其开立的账户"),
+            Remedy::ReviewAccount => ("review the accounts that it opened", "核查由其开立的账户"),
             Remedy::FreezeOrganisation => ("freeze the organisation", "冻结该机构"),
             Remedy::Suspend => ("suspend the organisation", "暂停该机构的成员资格"),
-            Remedy::Reshare => ("make new key shares without it", "重新生成密钥份额并将其排除"),
+            Remedy::Reshare => ("renew the key shares without it", "重新生成密钥份额并将其排除"),
             Remedy::FreezeContract => ("freeze the contract", "冻结该合同"),
             Remedy::CorrectContract => ("correct or close the contract", "修订或终止该合同"),
             Remedy::OrderDestruction => ("order the destruction of the data", "下令销毁该数据"),
             Remedy::Attest => ("have members destroy their copies", "各成员销毁所持副本"),
             Remedy::RetireKey => ("retire the data key", "废止该数据密钥"),
-            Remedy::Reseal => ("seal the data under a new key", "用新密钥重新加密该数据"),
-            Remedy::Notify => ("tell patients in their wallets", "通过钱包通知患者"),
+            Remedy::Reseal => ("re-encrypt the data with a new key", "用新密钥重新加密该数据"),
+            Remedy::Notify => ("notify patients on their My data page", "在“我的数据”中通知患者"),
         };
         Text { en, zh }
     }

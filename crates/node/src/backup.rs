@@ -23,7 +23,7 @@ use sha2::{Digest as _, Sha256};
 use walkdir::WalkDir;
 
 use crate::{
-    Folder, Refusal, Settings,
+    Folder, Refusal, Settings, backup_history,
     control::{self, Request, Response},
     files::{create_private, replace, sync_folder},
 };
@@ -35,8 +35,16 @@ const INDEX: &str = "index.sqlite";
 const LOCK: &str = "backup.lock";
 
 /// Entries of `data` that belong to one run or one copy of the chain.
-const TRANSIENT: [&str; 7] =
-    ["engine", "agent", INDEX, "lock", "operator.token", "starts.toml", "restored.snapshot"];
+const TRANSIENT: [&str; 8] = [
+    "engine",
+    "agent",
+    INDEX,
+    "lock",
+    "operator.token",
+    "starts.toml",
+    "restored.snapshot",
+    backup_history::FILE,
+];
 
 /// The time limit for the custodian's present turn, and for the snapshot.
 const TIMEOUT: Duration = Duration::from_secs(6 * 3600);
@@ -54,8 +62,12 @@ impl Folder {
     /// # Errors
     /// [`Refusal`] if `out` exists or lies in the folder, or if a file cannot be copied.
     pub fn backup(&self, out: &Path) -> Result<Option<u64>, Refusal> {
-        let settings = self.settings()?;
         let out = &std::path::absolute(out).map_err(fault(out))?;
+        backup_history::record(&self.data(), out, || self.write_backup(out))
+    }
+
+    fn write_backup(&self, out: &Path) -> Result<Option<u64>, Refusal> {
+        let settings = self.settings()?;
         require_absent(out)?;
         let parent = out.parent().unwrap_or(out).canonicalize().map_err(fault(out))?;
         let parts = parts(self.root(), &settings);

@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
 use crate::{
     alerts::AlertSettings,
-    refusal::{Refusal, toml_fault},
+    refusal::{Refusal, parse_toml},
 };
 
 /// A number between two inclusive bounds.
@@ -338,16 +338,6 @@ pub(crate) fn api_section(path: &Path) -> Result<Option<ApiSection>, Refusal> {
     let text = std::fs::read_to_string(path).map_err(|error| Refusal::file(path, error))?;
     let sections: Sections = parse_toml(&text, &path.display().to_string())?;
     Ok(sections.api)
-}
-
-pub(crate) fn parse_toml<T: serde::de::DeserializeOwned>(
-    text: &str,
-    path: &str,
-) -> Result<T, Refusal> {
-    toml::from_str(text).map_err(|error| {
-        let (line, fault) = toml_fault(text, &error);
-        Refusal::Configuration { path: path.into(), line, fault }
-    })
 }
 
 /// The values in a member's first `node.toml`. All other settings are in it as comments with their

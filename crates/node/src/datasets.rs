@@ -6,7 +6,7 @@ use std::{io::ErrorKind, path::PathBuf};
 use medveil_custodian::DatasetSettings;
 use medveil_ledger::Slug;
 
-use crate::{Folder, Refusal, Settings, config::parse_toml};
+use crate::{Folder, Refusal, Settings, refusal::parse_toml};
 
 impl Folder {
     /// The settings file of an added dataset.

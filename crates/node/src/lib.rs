@@ -34,6 +34,7 @@
 //! | `backup`, [`Degraded`] | backups of a folder; losses that a restore has left |
 //! | [`status`], [`control`] | reports of the node; commands from its own machine |
 //! | [`OperatorToken`] | how local programs prove themselves to the HTTP API |
+//! | [`cases`], `backup_history`, `json_file` | incident statements; past backups; their files |
 //! | [`alerts`] | early warning of misuse |
 //! | [`agent`] | the node's account, which acts on the ledger |
 //! | [`services`], [`custody`], [`custodian`] | the services that use the account |
@@ -46,7 +47,9 @@ pub mod account_key;
 pub mod agent;
 pub mod alerts;
 mod backup;
+mod backup_history;
 pub mod card;
+pub mod cases;
 pub mod clock;
 pub mod config;
 #[cfg(unix)]
@@ -61,6 +64,7 @@ pub mod documents;
 mod files;
 pub mod folder;
 pub mod index;
+mod json_file;
 pub mod keys;
 pub mod marker;
 pub mod network;

@@ -19,6 +19,7 @@ use medveil_ledger::{
     },
     x509::{CertificateDer, pem},
 };
+use medveil_protocol::card::is_local;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
@@ -399,11 +400,6 @@ fn local_wallet(http: impl Iterator<Item = SocketAddr>) -> RelyingParty {
         origins.push("http://localhost:8080".into());
     }
     RelyingParty { id: "localhost".into(), origins }
-}
-
-pub(crate) fn is_local(address: &Address) -> bool {
-    address.as_str().starts_with("localhost:")
-        || address.as_str().parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
 }
 
 /// A new network.

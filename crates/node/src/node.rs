@@ -119,6 +119,7 @@ pub struct Node {
     openings: Arc<OnceLock<PathBuf>>,
     alerts: Arc<OnceLock<Alerts>>,
     staff: Arc<Directory>,
+    data: Arc<PathBuf>,
     oidc: Option<Arc<OidcSettings>>,
 }
 
@@ -182,6 +183,7 @@ impl Node {
             openings,
             alerts,
             staff,
+            data: Arc::new(config.data),
             oidc,
         })
     }
@@ -198,6 +200,10 @@ impl Node {
     /// The holders of accounts.
     pub fn staff(&self) -> Arc<Directory> {
         self.staff.clone()
+    }
+
+    pub(crate) fn data(&self) -> &std::path::Path {
+        &self.data
     }
 
     /// The rules of the chain.

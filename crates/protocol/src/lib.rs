@@ -23,6 +23,7 @@
 //! | `block`, `transaction`, `event`, `audit` | the chain and its audit trails |
 //! | `request`, `patient`, `study`, `alert` | data requests, patients, studies, misuse alerts |
 //! | `contract`, [`front_desk`] | titles and plans of contracts; paper forms and invitations |
+//! | [`card`], `case`, `backup` | members' public keys; incident statements; the backup history |
 //! | `job_review` | answers that await output checking |
 //! | `session`, `staff`, [`status`] | signing in; the staff directory; the node's own state |
 //! | [`custody`] | the custody interface, its messages and request signatures |
@@ -35,7 +36,10 @@ mod account_key;
 mod alert;
 mod application;
 mod audit;
+mod backup;
 mod block;
+pub mod card;
+mod case;
 mod catalogue;
 mod contract;
 pub mod custody;
@@ -68,7 +72,9 @@ pub use account_key::{AccountKey, TokenPlace};
 pub use alert::{Alert, AlertDetail, Dismissal};
 pub use application::{Application, Attachment, CommitteeVote, Dossier, VoteReason};
 pub use audit::{AuditEntry, AuditValue, Trail, TrailItem};
+pub use backup::Backup;
 pub use block::{Block, BlockSummary};
+pub use case::{CaseFile, CaseRevision};
 pub use catalogue::{CatalogueEntry, Description, Variable, Years};
 pub use contract::{ContractPlan, ContractTitle};
 pub use custody::{Committee, Partials};
@@ -107,6 +113,6 @@ pub use transaction::{
 #[doc(hidden)]
 pub mod internal {
     pub use crate::message::Message;
-    pub use crate::refusal::line_at;
+    pub use crate::refusal::{line_at, parse_toml, toml_fault};
     pub use crate::system::{now_ms, replace};
 }

@@ -421,6 +421,21 @@ pub fn line_at(text: &str, offset: usize) -> usize {
     1 + before.iter().filter(|byte| **byte == b'\n').count()
 }
 
+/// Parses the TOML file `path`.
+pub fn parse_toml<T: serde::de::DeserializeOwned>(text: &str, path: &str) -> Result<T, Refusal> {
+    toml::from_str(text).map_err(|error| {
+        let (line, fault) = toml_fault(text, &error);
+        Refusal::Configuration { path: path.into(), line, fault }
+    })
+}
+
+/// The line and the message of a fault in TOML. The text of the line is left out, since it may be
+/// secret.
+pub fn toml_fault(text: &str, error: &toml::de::Error) -> (usize, String) {
+    let line = error.span().map_or(1, |span| line_at(text, span.start));
+    (line, error.message().replace('\n', " "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -55,6 +55,13 @@ pub(crate) struct Session {
     checked: Instant,
 }
 
+impl Session {
+    /// Whether it began with a signature. Single sign-on always lists the roles that it allows.
+    pub(crate) fn is_from_key(&self) -> bool {
+        self.allowed == Roles::ALL
+    }
+}
+
 /// The sessions of a node.
 #[derive(Default)]
 pub(crate) struct Sessions {

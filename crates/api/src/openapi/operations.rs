@@ -129,6 +129,16 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/challenges/{id}", Op::record::<Challenge>()),
         ("GET /api/v1/incidents", Op::list::<Record<Incident>>(LIST)),
         ("GET /api/v1/incidents/{id}", Op::record::<Incident>()),
+        ("GET /api/v1/cases", Op::list::<CaseFile>(&[])),
+        ("POST /api/v1/cases", Op::json::<CaseFile>().takes::<CaseRevision>()),
+        ("GET /api/v1/cases/{id}", Op::json::<CaseFile>()),
+        (
+            "GET /api/v1/releases/{id}/patients",
+            Op::json::<BTreeMap<String, Option<medveil_ledger::AccountId>>>().with(&["version"]),
+        ),
+        ("GET /api/v1/backups", Op::list::<Backup>(&[])),
+        ("GET /api/v1/staff", Op::list::<StaffAccount>(&["organisation"])),
+        ("POST /api/v1/staff/{id}", Op::json::<Empty>().takes::<Person>()),
         (
             "GET /api/v1/alerts",
             Op::list::<Alert>(&["alert-status", "rule", "alert-about", "limit", "cursor"]),

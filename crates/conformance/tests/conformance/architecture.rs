@@ -58,6 +58,7 @@ const ORDER: &[&str] = &[
     "medveil-vitals",
     "medveil-vault",
     "medveil-protocol",
+    "medveil-response",
     "medveil-custodian",
     "medveil-engine",
     "medveil-simulation",

@@ -78,11 +78,14 @@ pub(super) fn play(play: &mut Play<'_>) -> Result<(), Failure> {
     play.judge(Criterion::Finished, is_finished);
 
     let second = respond(&stage, Mode::Real)?;
-    play.judge(Criterion::Repeatable, second.signed == 0 && second.incident == first.incident);
+    play.judge(
+        Criterion::Repeatable,
+        second.frontend.signing.signed == 0 && second.incident == first.incident,
+    );
     play.judge_report(&second.follow_up(&case, &stage.genesis, Some(&owner))?, &stage.genesis)?;
     // It is the key to nothing once the nodes are gone.
     let _ = std::fs::remove_file(papers.key_file());
-    play.finish(&second.signer, &case, &stage.genesis)
+    play.finish(&second.frontend.signing.signer, &case, &stage.genesis)
 }
 
 /// Once the response says that the harm is stopped, tries it: the planted access must be refused,

@@ -50,10 +50,10 @@ pub(super) fn play(play: &mut Play<'_>, object: &str, args: &RunArgs) -> Result<
     }
     play.judge_report(&findings, &genesis)?;
     if play.drill.answers > 0 {
-        let answered = answers(play, responder.signer.client(), &case)?;
+        let answered = answers(play, responder.frontend.signing.signer.client(), &case)?;
         play.judge(Criterion::Answered, answered);
     }
-    play.finish(&responder.signer, &case, &genesis)
+    play.finish(&responder.frontend.signing.signer, &case, &genesis)
 }
 
 /// Waits until enough other organisations have put a note into the drill's trail, or the time is

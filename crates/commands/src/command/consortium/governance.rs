@@ -6,9 +6,10 @@ use clap::{Args, Subcommand};
 use medveil_ledger::action::{GovernancePropose, GovernanceVote, ValidatorRotate};
 use medveil_ledger::state::proposal::Proposal;
 use medveil_ledger::state::validators::Address;
-use medveil_ledger::{Measure, ObjectKind, OrganisationId};
+use medveil_ledger::{Measure, OrganisationId};
 use medveil_node::keys::{KeyFile, Kind};
-use medveil_protocol::{ProposalRecord, Record, Transaction};
+use medveil_protocol::{ProposalRecord, Record};
+pub use medveil_response::proposal_number as number_of;
 use serde_json::json;
 
 use super::arguments::{ListArgs, TransactionArgs};
@@ -204,12 +205,6 @@ fn propose(measure: Measure, common: &TransactionArgs, console: &Console) -> Res
         Lang::Zh => format!("议案 {name}：`{}`，{}", spec.name, spec.doc.zh),
     };
     done(&answer, json!({ "proposal": number, "measure": spec.name }), &said, common.json, console)
-}
-
-/// The number of the proposal that a final transaction made, taken from its events.
-pub fn number_of(transaction: &Transaction) -> Option<u64> {
-    let mut objects = transaction.events.iter().flatten().map(|event| event.object);
-    objects.find(|object| object.kind == ObjectKind::Proposal)?.as_number()
 }
 
 fn vote(args: &VoteArgs, console: &Console) -> Result<(), Failure> {

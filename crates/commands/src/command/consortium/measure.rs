@@ -310,15 +310,14 @@ pub(super) fn measure<'a>(
 
 fn admission(path: &Path, console: &Console) -> Result<AdmitOrganisation, Failure> {
     let card = Card::read(path).map_err(|refusal| refused(&refusal, console))?;
-    if card.seat.is_some() && card.claim.is_none() {
+    let Some(measure) = card.admission() else {
         return Err(Failure::unusable(console.text(
             "this is a founder's card; a later member makes its card with --genesis",
             "这是创始成员的成员卡；后加入的成员须用 --genesis 生成成员卡",
         )));
-    }
+    };
     console.note(format_args!("{}  {}", card.fingerprint(), card.organisation));
-    let Card { organisation, name, role, administrators, claim: seat, .. } = card;
-    Ok(AdmitOrganisation { organisation, name, role, administrators, seat })
+    Ok(measure)
 }
 
 fn read_measure(path: &Path) -> Result<Measure, Failure> {

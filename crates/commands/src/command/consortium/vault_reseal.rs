@@ -32,11 +32,6 @@ pub struct ResealArgs {
     pub json: bool,
 }
 
-/// Whether a label is one that a custodian gives to a release.
-pub(super) fn is_release(label: &str) -> bool {
-    label.strip_prefix("r-").is_some_and(|id| id.len() == 24 && hex::decode(id).is_ok())
-}
-
 /// Runs the command.
 pub(super) fn run(args: &ResealArgs, console: &Console) -> Result<(), Failure> {
     let client = custody_client(&args.sign, console)?;
@@ -77,7 +72,7 @@ fn seal_anew(
     console: &Console,
 ) -> Result<Option<u64>, CustodyError> {
     let kept = client.registered(object, Some(version))?.ok_or(CustodyError::Unknown)?.value;
-    if is_release(kept.label.as_str()) {
+    if medveil_response::is_release_label(kept.label.as_str()) {
         return Ok(None);
     }
     let manifest = client.manifest(&custody::subject(object, version))?;

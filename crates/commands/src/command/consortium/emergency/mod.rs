@@ -3,19 +3,13 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `responder` | the signer's rights; the steps that all emergencies share |
-//! | `remedies` | the steps of each kind |
-//! | `inquiry` | follows the trail and collects evidence |
+//! | `responder` | signs the steps of `medveil-response` |
 //! | `follow_up` | writes the notices, the report and the list of patients |
-//! | `protection` | new data keys, and notices in wallets |
 //! | `papers` | the folder of a case |
 //! | `report` | `medveil incident export`, and the check of a report |
 
 pub mod follow_up;
-mod inquiry;
 pub mod papers;
-mod protection;
-mod remedies;
 pub mod report;
 pub mod responder;
 
@@ -138,7 +132,8 @@ pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         console.json(&json!({
             "emergency": case.emergency, "object": object, "incident": responder.incident,
-            "dry_run": args.dry_run, "signed": responder.signed, "steps": responder.steps,
+            "dry_run": args.dry_run, "signed": responder.frontend.signing.signed,
+            "steps": responder.steps,
             "affected": findings.affected, "listed_patients": findings.listed,
             "patients": {
                 "at_least": findings.affected.at_least(), "at_most": findings.affected.at_most()

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use medveil_incidents::{Checked, DRILL, Dossier, DossierError};
 use medveil_ledger::IncidentId;
+use medveil_response::Inquiry;
 use serde_json::{Value, json};
 
 use super::super::evidence;
-use super::inquiry::Inquiry;
 use super::papers::{Papers, read_text};
+use super::responder::Terminal;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -51,7 +52,8 @@ pub fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
     let case = case.transpose()?;
     let client = args.node.client()?;
     let genesis = super::genesis_of(&client, args.genesis.as_deref(), console)?;
-    let mut inquiry = Inquiry::new(&client, &genesis, console);
+    let terminal = Terminal { client, console, signing: () };
+    let mut inquiry = Inquiry::new(&terminal, &genesis, console.language());
     let (focus, affected) = inquiry.find(Some(args.incident), case.as_ref(), None)?;
     inquiry.tell(focus, &affected)?;
     let checked = inquiry.dossier.prove(&genesis).map_err(|fault| {

@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_client::Client;
 use medveil_evidence::{Subject, Value as Record};
 use medveil_incidents::{Affected, Case, Dossier, Records};
 use medveil_ledger::state::dataset::Dataset;
@@ -14,15 +13,11 @@ use medveil_ledger::{
     AccessId, AccountId, Genesis, IncidentId, ObjectKind, ObjectRef, OrganisationId, ReleaseId,
 };
 use medveil_protocol::Event;
+use medveil_words::{Language, Words};
 use serde::de::DeserializeOwned;
 
-use super::super::evidence::error_text;
-use super::super::output::text;
-use super::super::trail::pages;
-use super::responder::{RECENT, target};
-use crate::console::Console;
-use crate::failure::Failure;
-use crate::node_failure::IntoFailure as _;
+use crate::frontend::{Api, invalid_id, newest, refused};
+use crate::response::{RECENT, target};
 
 /// The greatest number of items that are read of one list.
 const MAX_ITEMS: usize = 10_000;
@@ -40,25 +35,23 @@ const ROUTINE: &[&str] = &["committee.posted", "custody.partial-posted"];
 type Acts = BTreeMap<(u64, u64), String>;
 
 /// An inquiry into an incident.
-pub(super) struct Inquiry<'a> {
-    client: &'a Client,
+pub struct Inquiry<'a, A> {
+    api: &'a A,
     genesis: &'a Genesis,
-    console: &'a Console,
-    pub(super) dossier: Dossier,
-    pub(super) records: Records,
+    pub dossier: Dossier,
+    pub records: Records,
     asked: BTreeSet<String>,
     /// The acts that led to the incident, and those of the response.
     past: Acts,
     response: Acts,
 }
 
-impl<'a> Inquiry<'a> {
-    pub(super) fn new(client: &'a Client, genesis: &'a Genesis, console: &'a Console) -> Self {
+impl<'a, A: Api> Inquiry<'a, A> {
+    pub fn new(api: &'a A, genesis: &'a Genesis, language: Language) -> Self {
         Inquiry {
-            client,
+            api,
             genesis,
-            console,
-            dossier: Dossier::new(console.language()),
+            dossier: Dossier::new(language),
             records: Records::default(),
             asked: BTreeSet::new(),
             past: Acts::new(),
@@ -67,12 +60,12 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Finds what an incident affects. Acts of an account after the height `safe_from` are its own.
-    pub(super) fn find(
+    pub fn find(
         &mut self,
         incident: Option<IncidentId>,
         case: Option<&Case>,
         safe_from: Option<u64>,
-    ) -> Result<(ObjectRef, Affected), Failure> {
+    ) -> Result<(ObjectRef, Affected), A::Error> {
         (self.dossier.incident, self.dossier.case) = (incident, case.cloned());
         let mut about = None;
         if let Some(id) = incident {
@@ -83,11 +76,10 @@ impl<'a> Inquiry<'a> {
             self.access(AccessId(access.id))?;
         }
         let about = about.map(|object| Dossier::focus(object, &self.records));
-        let focus = case.map(|case| case.object).or(about).ok_or_else(|| {
-            Failure::Refused(
-                self.console.text("there is no such incident", "该事件不存在").to_owned(),
-            )
-        })?;
+        let focus = case
+            .map(|case| case.object)
+            .or(about)
+            .ok_or_else(|| refused(self.api, "there is no such incident", "该事件不存在"))?;
         let since = case.and_then(|case| case.since_ms);
         self.follow(focus, since, safe_from.unwrap_or(u64::MAX))?;
         let affected = Affected::of(focus, &self.records, self.dossier.incomplete);
@@ -97,7 +89,7 @@ impl<'a> Inquiry<'a> {
         Ok((focus, affected))
     }
 
-    fn follow(&mut self, focus: ObjectRef, since: Option<u64>, until: u64) -> Result<(), Failure> {
+    fn follow(&mut self, focus: ObjectRef, since: Option<u64>, until: u64) -> Result<(), A::Error> {
         let from = since.unwrap_or(0);
         match (focus.kind, focus.as_organisation()) {
             (ObjectKind::Account, _) => {
@@ -115,7 +107,7 @@ impl<'a> Inquiry<'a> {
                     &format!("releases?organisation={name}"),
                     true,
                 )? {
-                    self.release(id_of(&item.id)?, None)?;
+                    self.release(self.parse(&item.id)?, None)?;
                 }
                 for item in self.list::<medveil_protocol::Record<Dataset>>(
                     &format!("datasets?organisation={name}"),
@@ -143,7 +135,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// The accesses and requests for keys that a filter of events selects.
-    fn uses(&mut self, filter: &str, until: u64) -> Result<(), Failure> {
+    fn uses(&mut self, filter: &str, until: u64) -> Result<(), A::Error> {
         self.accesses(filter, until)?;
         let mut seen = BTreeSet::new();
         let events =
@@ -159,20 +151,20 @@ impl<'a> Inquiry<'a> {
         Ok(())
     }
 
-    fn accesses(&mut self, filter: &str, until: u64) -> Result<(), Failure> {
+    fn accesses(&mut self, filter: &str, until: u64) -> Result<(), A::Error> {
         let mut seen = BTreeSet::new();
         let events = self.list::<Event>(&format!("events?kind=access.granted&{filter}"), true)?;
         for event in events.iter().rev().filter(|event| event.height <= until) {
             note(&mut self.past, [event]);
             // One access proves that a version got out.
             if seen.insert((event.facts.text("release"), event.facts.number("version"))) {
-                self.access(id_of(&text(event.transaction))?)?;
+                self.access(self.parse(&text(event.transaction))?)?;
             }
         }
         Ok(())
     }
 
-    fn access(&mut self, id: AccessId) -> Result<(), Failure> {
+    fn access(&mut self, id: AccessId) -> Result<(), A::Error> {
         self.need(format!("accesses/{id}"))?;
         let found = self.records.latest(Subject::Access(id)).map(|period| period.value.clone());
         match found {
@@ -185,21 +177,21 @@ impl<'a> Inquiry<'a> {
     }
 
     /// An object in custody, and the release that it holds.
-    fn custody_object(&mut self, id: &str) -> Result<(), Failure> {
+    fn custody_object(&mut self, id: &str) -> Result<(), A::Error> {
         self.need(format!("custody/{id}"))?;
-        let found = self.records.latest(Subject::Custody(id_of(id)?));
+        let found = self.records.latest(Subject::Custody(self.parse(id)?));
         let Some(Record::Custody(kept)) = found.map(|period| &period.value) else { return Ok(()) };
         let path = format!("releases?organisation={}", kept.organisation);
         for item in self.list::<medveil_protocol::Record<Release>>(&path, true)? {
             if text(item.value.figures.custody) == id {
-                self.release(id_of(&item.id)?, None)?;
+                self.release(self.parse(&item.id)?, None)?;
             }
         }
         Ok(())
     }
 
     /// A release with its request, in one version or in all.
-    fn release(&mut self, id: ReleaseId, version: Option<u64>) -> Result<(), Failure> {
+    fn release(&mut self, id: ReleaseId, version: Option<u64>) -> Result<(), A::Error> {
         self.need(format!("releases/{id}"))?;
         let Some(request) = self.records.release(id).map(|release| release.request) else {
             return Ok(());
@@ -215,7 +207,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Adds the transactions of the time line, with the accounts that signed them.
-    pub(super) fn tell(&mut self, focus: ObjectRef, affected: &Affected) -> Result<(), Failure> {
+    pub fn tell(&mut self, focus: ObjectRef, affected: &Affected) -> Result<(), A::Error> {
         let mut past = BTreeSet::from([format!("object={focus}")]);
         for exposure in affected.releases.iter().take(MAX_HISTORIES) {
             past.insert(format!("about={}", ObjectRef::release(exposure.release)));
@@ -272,24 +264,24 @@ impl<'a> Inquiry<'a> {
         self.name(named)
     }
 
-    fn name(&mut self, organisations: BTreeSet<OrganisationId>) -> Result<(), Failure> {
+    fn parse<T: std::str::FromStr>(&self, id: &str) -> Result<T, A::Error> {
+        id.parse().map_err(|_| invalid_id(self.api))
+    }
+
+    fn name(&mut self, organisations: BTreeSet<OrganisationId>) -> Result<(), A::Error> {
         organisations.iter().try_for_each(|name| self.prove(format!("members/{name}")).map(drop))
     }
 
     /// The items of a list, newest first. If a `vital` one is cut or hidden, more may be affected.
-    fn list<T: DeserializeOwned>(&mut self, path: &str, vital: bool) -> Result<Vec<T>, Failure> {
+    fn list<T: DeserializeOwned>(&mut self, path: &str, vital: bool) -> Result<Vec<T>, A::Error> {
         let limit = if vital { MAX_ITEMS } else { RECENT };
-        let (items, more) =
-            match pages(self.client, &format!("/api/v1/{path}"), limit, self.console) {
-                Err(Failure::Refused(_)) => (Vec::new(), true),
-                other => other?,
-            };
+        let (items, more) = newest(self.api, path, limit)?;
         self.dossier.incomplete |= vital && more;
         Ok(items)
     }
 
     /// Adds evidence without which more may be affected than is found.
-    fn need(&mut self, path: String) -> Result<(), Failure> {
+    fn need(&mut self, path: String) -> Result<(), A::Error> {
         if !self.asked.contains(&path) && !self.prove(path)? {
             self.dossier.incomplete = true;
         }
@@ -297,20 +289,20 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Adds the evidence under a path, once. Returns whether the node gave it now.
-    fn prove(&mut self, path: String) -> Result<bool, Failure> {
+    fn prove(&mut self, path: String) -> Result<bool, A::Error> {
         let answer = match self.asked.insert(path.clone()) {
-            true => self.client.get_evidence(&format!("/api/v1/{path}")),
+            true => self.api.evidence(&path),
             false => return Ok(false),
         };
-        let file = match answer.map_err(|error| error.failure(self.console)) {
+        let file = match answer {
             // The account may not see it, or the node does not have the block any more.
-            Err(Failure::Refused(_)) => return Ok(false),
+            Err(error) if A::is_refusal(&error) => return Ok(false),
             other => other?,
         };
         let reading = medveil_evidence::read(&file, self.genesis).map_err(|error| {
-            let refused =
-                self.console.text("the node's evidence does not hold", "节点给出的证据不成立");
-            Failure::Refused(format!("{refused}: {}", error_text(&error, self.console)))
+            let Words { en, zh } = error.words();
+            let en = format!("the node's evidence is invalid: {en}");
+            refused(self.api, en, format!("节点提供的证据无效：{zh}"))
         })?;
         self.records.add(&reading);
         self.dossier.exhibits.push(file);
@@ -328,6 +320,6 @@ fn note<'e>(acts: &mut Acts, events: impl IntoIterator<Item = &'e Event>) {
     }
 }
 
-fn id_of<T: std::str::FromStr<Err: std::fmt::Display>>(id: &str) -> Result<T, Failure> {
-    id.parse().map_err(Failure::unusable)
+fn text(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
 }

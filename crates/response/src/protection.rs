@@ -1,4 +1,4 @@
-//! The steps that follow from who is affected: new data keys, and notices in patients' wallets.
+//! The steps that follow from who is affected: new data keys, and notices to patients.
 
 use medveil_incidents::{Affected, Case, Emergency, Progress, Remedy, Step};
 use medveil_ledger::action::{CustodyRetire, IncidentNotify};
@@ -10,16 +10,15 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::{Action, CustodyId, ObjectRef, OrganisationId};
 use medveil_protocol::{Event, Record};
 
-use super::remedies::again;
-use super::responder::Responder;
-use crate::failure::Failure;
+use crate::remedies::again;
+use crate::{Frontend, Response};
 
-impl Responder<'_> {
+impl<F: Frontend> Response<F> {
     /// Has everything sealed anew whose data key a stolen key has asked for.
     ///
     /// # Errors
     /// The node cannot be asked.
-    pub fn reseal(&mut self, case: &Case, affected: &Affected) -> Result<(), Failure> {
+    pub fn reseal(&mut self, case: &Case, affected: &Affected) -> Result<(), F::Error> {
         if case.emergency != Emergency::StolenKey {
             return Ok(());
         }
@@ -53,7 +52,7 @@ impl Responder<'_> {
         id: CustodyId,
         owner: OrganisationId,
         exposed: Option<u64>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), F::Error> {
         let object = ObjectRef::custody(id);
         let kept = self.get::<Record<Custody>>(&format!("custody/{id}"))?;
         let latest = kept.version;
@@ -65,6 +64,7 @@ impl Responder<'_> {
         };
         let retired =
             retired.iter().find(is_enough).and_then(|event| event.facts.number("version"));
+        let name = self.frontend.name(owner);
         let version = retired.or(exposed).unwrap_or(latest);
         let step = |remedy, progress| Step::new(remedy, object, progress);
         if retired.is_some() {
@@ -75,32 +75,32 @@ impl Responder<'_> {
             self.take_later(Remedy::RetireKey, object, CustodyRetire { object: id, version })?;
         } else if latest <= version {
             let waits = step(Remedy::RetireKey, Progress::Waits).saying(
-                format!("for an administrator of {owner} or of a regulator"),
-                format!("须由 {owner} 或监管机构的管理员办理"),
+                format!("for an administrator of {name} or of a regulator"),
+                format!("须由 {name} 或监管机构的管理员办理"),
             );
             self.steps.push(waits.then(again(case)));
         }
         let waits = step(Remedy::Reseal, Progress::Waits);
         self.steps.push(if latest > version {
             step(Remedy::Reseal, Progress::Before)
-        } else if super::super::vault_reseal::is_release(kept.value.label.as_str()) {
+        } else if is_release_label(kept.value.label.as_str()) {
             waits.saying(
-                format!("for the custodian of {owner}, which does it by itself"),
-                format!("由 {owner} 的托管程序自动执行"),
+                format!("for the custodian of {name}, which does it automatically"),
+                format!("由 {name} 的托管程序自动执行"),
             )
         } else {
             waits
-                .saying(format!("for {owner}"), format!("须由 {owner} 办理"))
+                .saying(format!("for {name}"), format!("须由 {name} 办理"))
                 .then(format!("medveil vault reseal {id}"))
         });
         Ok(())
     }
 
-    /// Puts notices into the wallets of the signer's own patients.
+    /// Notifies the signer's own patients.
     ///
     /// # Errors
     /// The node cannot be asked.
-    pub fn notify(&mut self, affected: &Affected) -> Result<(), Failure> {
+    pub fn notify(&mut self, affected: &Affected) -> Result<(), F::Error> {
         let Some(incident) = self.incident else { return Ok(()) };
         let (own, about) = (self.organisation, ObjectRef::incident(incident));
         let affected = affected.of_owner(own);
@@ -128,7 +128,7 @@ impl Responder<'_> {
         remedy: Remedy,
         object: ObjectRef,
         action: impl Into<Action>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), F::Error> {
         let action: Action = action.into();
         let needed = action.spec().edition();
         if self.get::<Record<Parameters>>("parameters/current")?.value.rules >= needed {
@@ -140,4 +140,9 @@ impl Responder<'_> {
         self.steps.push(step);
         Ok(())
     }
+}
+
+/// Whether a label is one that a custodian gives to a release.
+pub fn is_release_label(label: &str) -> bool {
+    label.strip_prefix("r-").is_some_and(|id| id.len() == 24 && hex::decode(id).is_ok())
 }

@@ -1,0 +1,37 @@
+//! The patients of a release, for breach notices.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use medveil_deid::cell::identity;
+use medveil_ledger::{AccountId, ReleaseId};
+use rusqlite::{Connection, OpenFlags, params};
+
+use crate::files::private_file;
+use crate::store::StoreError;
+
+/// The hospital ids of the patients selected for a version of a release, each with its handle if it
+/// has one. The custodian in `folder` may be running.
+///
+/// # Errors
+/// [`StoreError`] if its database cannot be read.
+pub fn release_patients(
+    folder: &Path,
+    release: ReleaseId,
+    version: u64,
+) -> Result<BTreeMap<String, Option<AccountId>>, StoreError> {
+    let db = Connection::open_with_flags(private_file(folder), OpenFlags::SQLITE_OPEN_READ_ONLY)?;
+    let patient = |row: &rusqlite::Row<'_>| row.get(0).map(|id: String| identity(&id).into_owned());
+    let mut members =
+        db.prepare("SELECT patient FROM member WHERE release = ?1 AND version = ?2")?;
+    let mut patients = BTreeMap::new();
+    for id in members.query_map(params![release.0, version.cast_signed()], patient)? {
+        patients.insert(id?, None);
+    }
+    let mut ties = db.prepare("SELECT patient, handle FROM tie")?;
+    for tie in ties.query_map([], |row| Ok((patient(row)?, AccountId(row.get(1)?))))? {
+        let (id, handle) = tie?;
+        patients.entry(id).and_modify(|known| *known = Some(handle));
+    }
+    Ok(patients)
+}
