@@ -83,7 +83,10 @@ fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<
             (look.say(" spent, ", "，申请 ")) (epsilon("asked")) (look.say(" requested.", "。"))
         },
         "decision.epsilon" => html! {
-            (look.say("You requested a privacy budget of ", "申请的隐私预算为 ε ")) (epsilon("asked"))
+            (look.say(
+                "You requested a privacy budget of ",
+                "申请的隐私预算为 ε "
+            )) (epsilon("asked"))
             (look.say("; the limit is ", "，单次上限为 ")) (epsilon("allowed"))
             (look.say(".", "。"))
         },
@@ -140,7 +143,10 @@ fn with_values(look: &Look, names: &Names, name: &str, facts: &Facts) -> Option<
             ))
         },
         "decision.rate" => html! {
-            (look.say("You have reached the limit of ", "申请次数已达上限：最多 ")) (number("limit"))
+            (look.say(
+                "You have reached the limit of ",
+                "申请次数已达上限：最多 "
+            )) (number("limit"))
             (noun("limit", " application in ", " applications in ", " 次 / "))
             (parts::span(look, facts.number("window_ms").unwrap_or(0)))
             (look.say(".", "。"))
@@ -232,6 +238,10 @@ fn advice(look: &Look, name: &str) -> Option<&'static str> {
             ("Withdraw it, or wait for its release.", "请撤回该申请，或等待数据交付。")
         }
         "decision.revision" => ("Review them and apply again.", "请阅读新条款后重新申请。"),
+        "release.stale" => (
+            "The hospital rebuilds the release automatically. Download the new version later.",
+            "医院会自动重新生成发布包，请稍后下载新版本。",
+        ),
         "decision.rate" => ("Try again later.", "请稍后再试。"),
         "decision.awaiting" => ("Try again once it has signed.", "请待其会签后再申请。"),
         _ => return None,

@@ -410,7 +410,13 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let action = found.map_or("", |found| &found.action.name);
     let back = local(visit.parameter("back").unwrap_or_default());
     // The page of a request or contract tells itself what has come of it.
-    let tells = ["request.", "contract."].iter().any(|kind| action.starts_with(kind));
+    let tells =
+        ["request.", "contract.", "governance."].iter().any(|kind| action.starts_with(kind));
+    let shows_result =
+        ["/cases/", "/staff", "/destructions/"].iter().any(|it| back.starts_with(it));
+    if shows_result && found.is_some() && refused.is_none() {
+        return Ok(leave(look, back));
+    }
     let event = found.and_then(|found| found.events.as_ref()?.first());
     let object = event.and_then(|event| parts::place(&event.object.to_string()));
     if let Some(place) = object.filter(|_| tells && refused.is_none()) {

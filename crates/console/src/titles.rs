@@ -19,7 +19,7 @@ use medveil_ledger::{
         organisation::Organisation, release::Release,
     },
 };
-use medveil_protocol::{CatalogueEntry, ContractTitle, Dossier, Record};
+use medveil_protocol::{CatalogueEntry, ContractTitle, Dossier, List, Record, StaffAccount};
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, timeout_at};
 
@@ -148,7 +148,12 @@ async fn account(visit: &Visit, id: &str) -> Option<String> {
         return Some(untitled(visit, "patient", id));
     }
     let member = organisation(visit, account.organisation.as_str()).await?;
-    Some(format!("{member} · {}", words::capacity(visit, account.capacity.name())))
+    let path = format!("staff?organisation={}", account.organisation);
+    let staff = visit.get::<List<StaffAccount>>(path).await.unwrap_or_default().items;
+    let holder = staff.into_iter().find(|entry| entry.account.to_string() == id);
+    // Only the organisation's own node has names. Elsewhere the id tells colleagues apart.
+    let unnamed = || format!("{} {id:.4}", words::capacity(visit, account.capacity.name()));
+    Some(format!("{member} · {}", holder.and_then(|it| it.person.name).unwrap_or_else(unnamed)))
 }
 
 fn untitled(look: &Look, kind: &str, id: &str) -> String {

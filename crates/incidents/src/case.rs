@@ -189,6 +189,30 @@ impl Case {
     /// The greatest number of characters of a text.
     pub const MAX_TEXT: usize = 4000;
 
+    /// A real case under Chinese law, of which nothing else is known yet. `salt` must be random.
+    pub fn new(
+        emergency: Emergency,
+        object: ObjectRef,
+        organisation: OrganisationId,
+        discovered_ms: u64,
+        salt: Digest,
+    ) -> Case {
+        Case {
+            format: Case::FORMAT,
+            drill: false,
+            emergency,
+            object,
+            leaked_by: None,
+            organisation,
+            discovered_ms,
+            since_ms: None,
+            description: None,
+            contact: None,
+            laws: vec![Law::Cn],
+            salt,
+        }
+    }
+
     /// Reads and checks a case.
     ///
     /// # Errors

@@ -56,6 +56,7 @@ assets! {
     "enrol.js" "text/javascript; charset=utf-8";
     "wallet.js" "text/javascript; charset=utf-8";
     "sign_in.js" "text/javascript; charset=utf-8";
+    "public_files.js" "text/javascript; charset=utf-8";
     "challenge.js" "text/javascript; charset=utf-8";
     "figures.js" "text/javascript; charset=utf-8";
     "drop.js" "text/javascript; charset=utf-8";

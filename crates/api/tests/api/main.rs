@@ -13,6 +13,7 @@ mod again;
 mod alerts;
 mod beacon;
 mod beside_nginx;
+mod cases;
 mod description;
 mod enrolment;
 mod explorer;

@@ -161,6 +161,9 @@ impl Site {
             format!("/freeze?object=dataset/{}", self.life.dataset),
             format!("/incidents/report?object=release/{}", self.life.release),
             format!("/wallet/lost?handle={}", self.handle(OWN)),
+            format!("/cases/statement?object=release/{}", self.life.release),
+            "/cases/choose?kind=leaked-release".to_owned(),
+            "/cases/choose?kind=stolen-key".to_owned(),
             "/trail?purpose=tele-consultation".to_owned(),
             "/search?q=visits".to_owned(),
         ]);

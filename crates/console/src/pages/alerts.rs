@@ -1,4 +1,4 @@
-//! Alerts: what the node's early warning has found, and what people decide on it.
+//! Alerts: signs of misuse, and the decisions on them.
 
 use axum::{
     Router,
@@ -18,6 +18,7 @@ use crate::{
     Console,
     form::Form,
     parts::{self, Tone},
+    todo::Todo,
     visit::{Fault, Look, Visit, part},
 };
 
@@ -30,9 +31,20 @@ pub(super) fn routes() -> Router<Console> {
         .route("/alerts/{id}/dismiss", post(dismiss))
 }
 
-/// The link to the alerts, for pages about what happens.
-pub(super) fn way(look: &Look) -> Markup {
-    html! { a href="/alerts" { (look.say("Early warning", "预警")) } }
+/// The unresolved alerts, new ones first.
+pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
+    let mut todos = Vec::new();
+    for state in ["open", "acknowledged"] {
+        let list = visit.get::<List<Alert>>(format!("alerts?status={state}&limit=50")).await?;
+        todos.extend(list.items.iter().map(|alert| Todo {
+            title: html! { (title(visit, alert)) },
+            detail: parts::object(&alert.about.to_string()),
+            href: format!("/alerts/{}", alert.id),
+            state: status(visit, state),
+            time_ms: Some(alert.raised_ms),
+        }));
+    }
+    Ok(todos)
 }
 
 const STATUSES: [(&str, &str, &str, Tone); 4] = [
@@ -72,10 +84,10 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
     let look = &*visit;
     let columns = [
         (look.say("Raised", "触发时间"), false),
-        (look.say("Warning", "预警内容"), false),
-        (look.say("About", "对象"), false),
-        (look.say("Level", "级别"), false),
-        (look.say("State", "状态"), false),
+        (look.say("Alert", "预警内容"), false),
+        (look.say("Subject", "涉及对象"), false),
+        (look.say("Severity", "级别"), false),
+        (look.say("Status", "状态"), false),
     ];
     let rows = list.items.iter().map(|alert| {
         let id = alert.id.to_string();
@@ -87,7 +99,7 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
             status(look, &alert.status),
         ]
     });
-    let name = look.say("Early warning", "预警");
+    let name = look.say("Alerts", "预警");
     let table = parts::table(look, name, &columns, rows);
     let mut kept = vec![("status", chosen.as_str())];
     kept.extend(visit.parameter("about").map(|about| ("about", about)));
@@ -95,9 +107,9 @@ async fn alerts(visit: Visit) -> Result<Response, Fault> {
     Ok(visit.page(name).body(html! {
         h1 { (name) }
         p .lead { (look.say(
-            "This node looks for signs of misuse in all that happens on the ledger. A warning is \
-             no proof: look at its events before you decide.",
-            "本节点在账本的全部活动中查找滥用迹象。预警并非定论，请先查看相关事件再作决定。"
+            "This node monitors the ledger for signs of misuse. An alert is not proof, so review \
+             its events first.",
+            "本节点持续监测滥用迹象。预警仅是线索，请核实相关记录后再作处理。"
         )) }
         p .links {
             a href="/alerts" aria-current=[chosen.is_empty().then_some("true")] {
@@ -128,19 +140,20 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
         @if is_open {
             (decisions(look, &found, &place))
         }
-        h2 { (look.say("Its events", "相关事件")) }
+        h2 { (look.say("Related events", "相关记录")) }
         (entries(look, &events, None))
         @if found.alert.total as usize > events.len() {
             p .note {
-                (look.say("In all there are ", "共有 ")) (parts::number(found.alert.total))
-                (look.say(" events. The trail has the others.", " 个事件，其余见审计轨迹。"))
+                (look.say("There are ", "共有 ")) (parts::number(found.alert.total))
+                (look.say(" events in all; see the audit log.", " 条记录，其余见审计日志。"))
             }
         }
         p .links {
             a href={ (place) "/file.json" }
-            download { (look.say("The warning as a file", "下载预警文件")) }
-            a href="/alerts" { (look.say("All warnings", "全部预警")) }
+            download { (look.say("Download the alert", "下载预警文件")) }
+            a href="/alerts" { (look.say("All alerts", "全部预警")) }
         }
+        (parts::technical(look, html! { code { (found.alert.rule) } }))
     }))
 }
 
@@ -149,25 +162,23 @@ fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
     let fact = |en, zh, value| (look.say(en, zh).to_owned(), value);
     let within = alert.within.as_deref().unwrap_or_default();
     let mut facts = vec![
-        fact("About", "对象", parts::object(&alert.about.to_string())),
-        fact("Level", "级别", html! { (level(look, &alert.level)) }),
+        fact("Subject", "涉及对象", parts::object(&alert.about.to_string())),
+        fact("Severity", "级别", html! { (level(look, &alert.level)) }),
         fact("Raised", "触发时间", parts::time(alert.raised_ms)),
         fact(
-            "Counted",
-            "计数",
+            "Occurrences",
+            "发生次数",
             html! {
                 (parts::number(alert.found))
                 @if !within.is_empty() { (look.say(" within ", "，统计时段 ")) (within) }
-                (look.say("; it warns from ", "；预警阈值 ")) (parts::number(alert.limit))
-                (look.say(" on", ""))
+                (look.say("; threshold ", "；预警阈值 ")) (parts::number(alert.limit))
             },
         ),
-        fact("Rule", "规则", parts::id(&alert.rule.to_string())),
     ];
     if alert.decided_ms.is_some() {
         facts.push(fact(
-            "Decided",
-            "处理",
+            "Handled",
+            "处理记录",
             html! {
                 (parts::time(alert.decided_ms))
                 @if let Some(account) = &alert.account {
@@ -181,7 +192,7 @@ fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
     }
     if let Some((height, index)) = alert.freeze.as_deref().and_then(|it| it.split_once(':')) {
         let event = format!("/events/{}/{}", part(height), part(index));
-        facts.push(fact("Freeze", "冻结", html! { a href=(event) { (height) ":" (index) } }));
+        facts.push(fact("Freeze", "冻结", html! { a href=(event) { (look.say("View", "查看")) } }));
     }
     facts
 }
@@ -193,7 +204,7 @@ fn decisions(look: &Look, detail: &AlertDetail, place: &str) -> Markup {
         section .panel {
             @if detail.alert.status == "open" {
                 form method="post" action={ (place) "/acknowledge" } {
-                    button { (look.say("I look into it", "由我处理")) }
+                    button { (look.say("Investigate", "开始核查")) }
                 }
             }
             @for actor in detail.actors.iter().map(ToString::to_string) {
@@ -201,21 +212,20 @@ fn decisions(look: &Look, detail: &AlertDetail, place: &str) -> Markup {
                     a .button href={
                         "/freeze?object=" (part(&actor)) "&cause=" (Cause::Breach) "&details="
                         (digest)
-                    } { (look.say("Freeze", "提议冻结")) }
+                    } { (look.say("Propose a freeze", "提议冻结")) }
                     " " (parts::object(&actor))
                 }
             }
             p .note { (look.say(
-                "You sign once to propose a freeze and vote for it. The ledger has the digest of \
-                 the warning's file below: keep the file.",
-                "签名一次即提出冻结议案并投赞成票。账本记录下方预警文件的摘要，请妥善保存该文件。"
+                "A freeze needs a vote. It cites the alert's file, so download and keep it.",
+                "冻结须经成员表决，并以预警文件为佐证，请下载留存。"
             )) }
             form method="post" action={ (place) "/dismiss" } {
                 label .field {
-                    (look.say("Nothing is wrong, because", "未发现问题，理由"))
+                    (look.say("Reason for dismissing", "排除理由"))
                     textarea name="reason" rows="2" maxlength="500" required {}
                     small { (look.say(
-                        "Your reason stays on this node. Write nothing about a patient.",
+                        "Stored on this node only. Do not name patients.",
                         "理由仅保存在本节点，请勿填写患者信息。"
                     )) }
                 }

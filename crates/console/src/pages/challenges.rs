@@ -17,7 +17,7 @@ use medveil_ledger::{
 };
 use medveil_protocol::{List, Record};
 
-use super::{incidents, ledger::evidence};
+use super::{block_time, incidents, ledger::evidence};
 use crate::{
     Console,
     actor::{self, Actor},
@@ -48,7 +48,7 @@ fn verdict(look: &Look, value: &Challenge) -> Markup {
             (parts::mark(Tone::Bad, look.say("failed", "未通过"))) " "
             (look.say(&verdict.name().replace('-', " "), verdict.chinese()))
         },
-        (None, true) => parts::mark(Tone::Waiting, look.say("awaits an answer", "等待答复")),
+        (None, true) => parts::mark(Tone::Waiting, look.say("awaiting an answer", "等待答复")),
         (None, false) => parts::mark(Tone::Waiting, look.say("answered", "已答复")),
     }
 }
@@ -65,12 +65,12 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
     )?;
     let look = &*visit;
     let columns = [
-        (look.say("Asked", "时间"), false),
-        (look.say("By", "审计方"), false),
-        (look.say("Of", "被审计方"), false),
+        (look.say("Started", "时间"), false),
+        (look.say("Auditor", "审计方"), false),
+        (look.say("Data owner", "数据方"), false),
         (look.say("Rows", "抽查行数"), true),
         (look.say("Verdict", "结论"), false),
-        (look.say("Challenge", "质询"), false),
+        (look.say("Spot check", "抽查"), false),
     ];
     let rows = challenges.items.iter().map(|item| {
         let value = &item.value;
@@ -83,22 +83,21 @@ async fn challenges(visit: Visit) -> Result<Response, Fault> {
             parts::link("challenge", &item.id),
         ]
     });
-    let title = look.say("Challenges and incidents", "质询与事件");
+    let title = look.say("Spot checks", "抽查");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead {
             (look.say(
-                "An auditor draws rows of a release at random, and runs the contract's plan on \
-                 them again.",
-                "审计方随机抽取已发布数据的若干行，并重新执行合同规定的方案。"
+                "An auditor samples rows of a release and checks them against the contract's plan.",
+                "审计方随机抽取发布包中的记录，核验其是否按合同方案处理。"
             ))
         }
         p {
             a href="/releases" {
-                (look.say("Choose a release to challenge", "选择要质询的数据发布"))
+                (look.say("Choose a release to check", "选择要抽查的发布包"))
             }
         }
-        (parts::table(look, look.say("Challenges", "质询"), &columns, rows))
+        (parts::table(look, look.say("Spot checks", "抽查"), &columns, rows))
         (parts::next(look, &challenges, &[]))
         h2 { (look.say("Latest incidents", "最新安全事件")) }
         (incidents::table(look, &names, &latest))
@@ -111,22 +110,20 @@ async fn challenge(visit: Visit, Path(id): Path<String>) -> Result<Response, Fau
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let value = &found.value;
-    let title = look.say("Challenge", "质询");
+    let title = look.say("Spot check", "抽查");
+    let due = block_time::deadline(&visit, value.due).await?;
     Ok(visit.page(title).body(html! {
-        h1 { (title) " " (parts::id(&id)) }
+        h1 { (title) }
         p { (verdict(look, value)) }
         (parts::facts([
             (look.say("Auditor", "审计方").to_owned(), names.link(value.organisation)),
-            (look.say("Owner of the data", "数据方").to_owned(), names.link(value.owner)),
-            (look.say("Release", "发布").to_owned(), parts::link("release", &value.release)),
+            (look.say("Data owner", "数据方").to_owned(), names.link(value.owner)),
+            (look.say("Release", "发布包").to_owned(), parts::link("release", &value.release)),
             (
-                look.say("Rows drawn", "抽查行数").to_owned(),
+                look.say("Sample size", "抽查行数").to_owned(),
                 html! { (parts::number(value.rows)) }
             ),
-            (
-                look.say("Answer due at block", "答复截止区块").to_owned(),
-                html! { (parts::number(value.due)) }
-            ),
+            (look.say("Answer due", "答复期限").to_owned(), due),
         ]))
         @if value.verdict.is_none() { (check(look, &id, value)) }
         (evidence(look, &format!("/api/v1/challenges/{}", part(&id))))
@@ -140,9 +137,9 @@ fn check(look: &Look, id: &str, value: &Challenge) -> Markup {
     html! {
         h2 { (look.say("For the auditor: check the rows", "审计方：核验抽查的记录")) }
         p { (look.say(
-            "The program runs the contract's plan on the opened rows again and posts the verdict. \
-             Run it where the secret file of this challenge lies:",
-            "程序对已开启的记录重新执行合同方案，并提交结论。请在存放本次质询密钥文件的目录中运行："
+            "This command reruns the plan on the sample and records the verdict. Run it in the \
+             folder with the secret file:",
+            "以下命令对样本重新执行方案并提交结论，请在密钥文件所在目录运行："
         )) }
         pre .said {
             "chmod 600 " (secret) "\n"
@@ -175,9 +172,9 @@ impl Challenged {
             let contract = visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?;
             if !actor.is_among(&contract.value.terms.approvals.committee) {
                 let title = Text {
-                    en: "Only regulators and the committee of the contract may challenge a release"
+                    en: "Only regulators and the committee of the contract may check a release"
                         .to_owned(),
-                    zh: "仅监管机构及合同委员会成员可对数据发布提出质询".to_owned(),
+                    zh: "仅监管机构及合同委员会成员可抽查发布包".to_owned(),
                 };
                 return Err(actor::refused(visit, "challenge.not_auditor", title));
             }
@@ -196,14 +193,14 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let (release, _) = Challenged::find(&visit, &id).await?;
     let names = Names::ask(&visit).await?;
     let look = &*visit;
-    let title = look.say("Challenge a release", "对数据发布提出质询");
+    let title = look.say("Spot-check a release", "抽查发布包");
     Ok(visit.page(title).script("challenge.js").body(html! {
         h1 { (title) }
         p .lead {
             (look.say("Check for yourself whether ", "亲自核验 ")) bdi {
                 (names.of(&release.owner))
             }
-            (look.say(" has kept to the contract.", " 是否遵守了合同。"))
+            (look.say(" complied with the contract.", " 是否遵守了合同。"))
         }
         form .panel method="post" action={ "/releases/" (release.id) "/challenge" } data-challenge {
             fieldset {
@@ -212,9 +209,12 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
                     label .check {
                         input type="radio" name="rows" value=(rows) checked[rows == 300];
                         span {
-                            (rows) (look.say(" rows: finds ", " 行：若有 ")) (share)
+                            (rows) (look.say(
+                                " rows: detects an error rate of ",
+                                " 行：若有 "
+                            )) (share)
                             (look.say(
-                                " of wrong ones with 95 % probability",
+                                " with 95 % probability",
                                 " 的记录有误，有 95 % 的把握发现"
                             ))
                         }
@@ -238,8 +238,8 @@ async fn choose(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
 /// Asks for the signature that draws the rows.
 async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Response, Fault> {
     const TITLE: Text = Text {
-        en: "Choose the rows again; your browser has made no key",
-        zh: "请重新选择；浏览器未生成密钥",
+        en: "The browser generated no key; try again",
+        zh: "浏览器未能生成密钥，请重试",
     };
     let (release, actor) = Challenged::find(&visit, &id).await?;
     let names = Names::ask(&visit).await?;
@@ -249,34 +249,31 @@ async fn draw(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
     let (rows, reader): (u32, Digest) = chosen?;
     let look = &*visit;
     let owner = names.of(&release.owner);
+    let due = block_time::deadline(&visit, visit.tip().await?.1.height + ANSWER_HEIGHTS).await?;
     let asked = Asked {
-        title: look.say("Challenge this release", "对此数据发布提出质询"),
+        title: look.say("Start the spot check", "发起抽查"),
         words: html! {
             p .sentence {
-                bdi { (owner) } (look.say(" has to open ", " 须开启 ")) (parts::number(rows))
-                (look.say(" rows for you. Your signature draws them, so nobody can know or choose \
-                           them before.",
+                bdi { (owner) } (look.say(" must disclose ", " 须提供 ")) (parts::number(rows))
+                (look.say(" rows to you. Your signature seeds the sample, so nobody can choose it.",
                           " 行记录。记录由您的签名随机抽取，事先无人能够预知或选择。"))
             }
             ul .notes {
                 li {
-                    (look.say("The answer is due within ", "须在 ")) (parts::number(ANSWER_HEIGHTS))
+                    (look.say("The answer is due ", "答复期限：")) (due)
                     (look.say(
-                        " blocks. After that you can declare that the release has failed.",
-                        " 个区块内答复；逾期后，您可判定该发布未通过。"
+                        ". After that, you can declare the check failed.",
+                        "。逾期可判定为未通过。"
                     ))
                 }
                 li {
                     (look.say(
-                        "Every member sees the challenge and its verdict. Only you can read the \
-                         rows.",
-                        "所有成员均可看到质询及结论，但只有您能读取记录。"
+                        "All members see the check and its verdict. Only you can read the rows.",
+                        "全体成员可见抽查及结论，样本仅您可读。"
                     ))
                 }
-                li { (look.say("A challenge cannot be taken back. The release stays in use until \
-                                the verdict; if it fails, nobody may use it any more.",
-                               "质询无法撤回。作出结论前，该发布仍可使用；若未通过，\
-                                则任何人不得再使用。")) }
+                li { (look.say("A check cannot be withdrawn. If it fails, the release is blocked.",
+                               "抽查不可撤回。若未通过，发布包将被停用。")) }
                 li {
                     (look.say("Keep this file: ", "请保管文件：")) code {
                         "challenge-of-" (reader.to_string()[..16]) ".secret"

@@ -20,7 +20,7 @@ use medveil_protocol::Record;
 
 use crate::{
     names::{Names, in_language},
-    parts, records,
+    parts, records, titles,
     visit::{Fault, Look, Visit},
     words,
 };
@@ -32,64 +32,56 @@ pub(super) struct Change {
     after: Markup,
 }
 
-/// The title of a measure: `Freeze Linhai First People's Hospital`.
-pub(super) fn title(look: &Look, names: &Names, measure: &Measure) -> String {
-    let member = |id: &dyn std::fmt::Display| names.of(&id.to_string()).to_owned();
+/// The title of a measure, such as `Freeze dataset “Outpatient visits”`.
+pub(super) fn title(look: &Look, measure: &Measure) -> Markup {
+    let member = |id: &OrganisationId| parts::name("organisation", id);
+    let text = |text: &str| html! { bdi { (text) } };
     let (en, zh, of) = match measure {
         Measure::AdmitOrganisation(it) => {
-            ("Admit ", "接纳", in_language(look, it.name.as_str()).to_owned())
+            ("Admit ", "接纳", text(in_language(look, it.name.as_str())))
         }
         Measure::SuspendOrganisation(it) => ("Suspend ", "暂停", member(&it.organisation)),
         Measure::ReinstateOrganisation(it) => ("Reinstate ", "恢复", member(&it.organisation)),
         Measure::RemoveOrganisation(it) => ("Remove ", "移除", member(&it.organisation)),
-        Measure::SeatValidator(it) => ("Give a vote to ", "授予席位：", member(&it.organisation)),
-        Measure::UnseatValidator(it) => {
-            ("Take the vote from ", "取消席位：", member(&it.organisation))
-        }
+        Measure::SeatValidator(it) => ("Give a seat to ", "授予席位：", member(&it.organisation)),
+        Measure::UnseatValidator(it) => ("Unseat ", "取消席位：", member(&it.organisation)),
         Measure::ChangeParameters(it) => {
-            let names: Vec<&str> = it.changes.keys().map(|parameter| parameter.name()).collect();
-            ("Change ", "更改参数：", names.join(", "))
+            let names: Vec<&str> = it.changes.keys().map(|it| parameter_name(look, *it)).collect();
+            ("Change: ", "调整参数：", text(&names.join(look.say(", ", "、"))))
         }
-        Measure::Freeze(it) => ("Freeze ", "冻结", thing(look, names, it.object)),
-        Measure::Unfreeze(it) => {
-            ("End the freeze of ", "解除冻结：", thing(look, names, it.object))
-        }
+        Measure::Freeze(it) => ("Freeze ", "冻结", thing(look, it.object)),
+        Measure::Unfreeze(it) => ("Unfreeze ", "解冻", thing(look, it.object)),
         Measure::ResetAccount(it) => {
-            let account = ObjectRef::account(it.account);
-            ("Give other keys to ", "重置密钥：", thing(look, names, account))
+            ("Reset the keys of ", "重置密钥：", parts::name("account", &it.account))
         }
         Measure::AdmitIssuer(it) => {
-            ("Admit the certification authority ", "接纳证书签发机构：", issuer(&it.certificate))
+            ("Trust the CA ", "接纳证书签发机构：", text(&issuer(&it.certificate)))
         }
         Measure::RemoveIssuer(it) => {
-            ("Remove the certification authority ", "移除证书签发机构：", short(&it.issuer))
+            ("Remove the CA ", "移除证书签发机构：", parts::id(&it.issuer.to_string()))
         }
         Measure::RevokeCertificate(it) => {
-            ("Revoke the certificate ", "吊销证书：", short(&it.certificate))
+            ("Revoke certificate ", "吊销证书：", parts::id(&it.certificate.to_string()))
         }
         Measure::ChangeOrigins(_) => {
-            ("Change where passkeys work", "更改可使用通行密钥的来源", String::new())
+            ("Change the passkey sites", "调整通行密钥的适用网址", html! {})
         }
     };
-    format!("{}{of}", look.say(en, zh))
+    html! { (look.say(en, zh)) (of) }
 }
 
-/// An object, for people: the name of an organisation, or its kind and the beginning of its id.
-pub(super) fn thing(look: &Look, names: &Names, object: ObjectRef) -> String {
+/// The kind and title of an object, without a link.
+pub(super) fn thing(look: &Look, object: ObjectRef) -> Markup {
     let name = object.to_string();
-    let id = name.split_once('/').map_or("", |(_, id)| id);
-    let kind = match object.kind {
-        ObjectKind::Organisation => return names.of(id).to_owned(),
-        ObjectKind::Account => look.say("account", "账户"),
-        ObjectKind::Dataset => look.say("dataset", "数据集"),
-        _ => look.say("contract", "合同"),
-    };
-    format!("{kind} {}", short(&id))
-}
-
-/// The beginning of a digest.
-fn short(id: &dyn std::fmt::Display) -> String {
-    format!("{}…", id.to_string().chars().take(10).collect::<String>())
+    let (kind, id) = name.split_once('/').unwrap_or_default();
+    html! {
+        @match words::object_kind(look, kind) {
+            Some(noun) => {
+                (noun.to_lowercase()) (look.say(" “", "“")) (parts::name(kind, &id)) "”"
+            }
+            None => (parts::name(kind, &id)),
+        }
+    }
 }
 
 /// The name of a certification authority.
@@ -101,7 +93,7 @@ fn issuer(certificate: &CertificateDer) -> String {
 /// Changes as a table, the old value beside the new one.
 pub(super) fn table(look: &Look, changes: Vec<Change>) -> Markup {
     let columns = [
-        (look.say("What", "内容"), false),
+        (look.say("Item", "项目"), false),
         (look.say("Before", "变更前"), false),
         (look.say("After", "变更后"), false),
     ];
@@ -121,7 +113,7 @@ pub(super) async fn of(
     let look: &Look = visit;
     let at = at.map_or_else(String::new, |height| format!("?at={height}"));
     let state = |word: &str| html! { (word) };
-    let active = || state(look.say("takes part", "正常参与"));
+    let active = || state(look.say("active", "正常"));
     let member = |id: &dyn std::fmt::Display| {
         let id = id.to_string();
         format!("{} ({id})", names.of(&id))
@@ -138,12 +130,17 @@ pub(super) async fn of(
                     after: html! { bdi { (admit.name) } " (" (admit.organisation) "), " (role) },
                 },
                 Change {
-                    what: look.say("Keys of its administrators", "管理员密钥").to_owned(),
+                    what: look.say("Administrators", "管理员人数").to_owned(),
                     before: none(),
-                    after: html! { @for key in &admit.administrators { code { (key) } " " } },
+                    after: html! {
+                        (admit.administrators.len())
+                        (parts::technical(look, html! {
+                            @for key in &admit.administrators { code .name { (key) } " " }
+                        }))
+                    },
                 },
                 Change {
-                    what: look.say("Vote", "表决权").to_owned(),
+                    what: look.say("Voting seat", "表决席位").to_owned(),
                     before: none(),
                     after: seat(look, admit.seat.as_ref()),
                 },
@@ -152,16 +149,18 @@ pub(super) async fn of(
         Measure::SuspendOrganisation(it) => one(
             member(&it.organisation),
             active(),
-            state(look.say("suspended: takes no part and has no vote", "暂停：不参与，无表决权")),
+            state(look.say("suspended, without a vote", "暂停成员资格及表决权")),
         ),
         Measure::ReinstateOrganisation(it) => one(
             member(&it.organisation),
             state(look.say("suspended", "已暂停")),
             html! { (active()) "; " (seat(look, it.seat.as_ref())) },
         ),
-        Measure::RemoveOrganisation(it) => {
-            one(member(&it.organisation), active(), state(look.say("removed for ever", "永久移除")))
-        }
+        Measure::RemoveOrganisation(it) => one(
+            member(&it.organisation),
+            active(),
+            state(look.say("permanently removed", "永久移除")),
+        ),
         Measure::SeatValidator(it) => {
             let now =
                 visit.allowed::<Record<ValidatorSet>>(format!("validators/current{at}")).await?;
@@ -179,25 +178,31 @@ pub(super) async fn of(
                 visit.allowed::<Record<Parameters>>(format!("parameters/current{at}")).await?;
             let now = |parameter| now.as_ref().map(|now| now.value.get(parameter));
             let change = |(parameter, value): (&Parameter, &u64)| Change {
-                what: meaning(look, *parameter),
-                before: html! { (parts::optional_number(now(*parameter))) },
-                after: html! { (parts::number(*value)) },
+                what: parameter_name(look, *parameter).to_owned(),
+                before: now(*parameter)
+                    .map(|now| parameter_value(look, *parameter, now))
+                    .unwrap_or_default(),
+                after: parameter_value(look, *parameter, *value),
             };
             it.changes.iter().map(change).collect()
         }
         Measure::Freeze(it) => {
             let (free, frozen) = frozen_or_not(look, it.object.kind);
-            one(thing(look, names, it.object), state(free), state(frozen))
+            one(titles::of(visit, &it.object.to_string()).await, state(free), state(frozen))
         }
         Measure::Unfreeze(it) => {
             let (free, frozen) = frozen_or_not(look, it.object.kind);
-            one(thing(look, names, it.object), state(frozen), state(free))
+            one(titles::of(visit, &it.object.to_string()).await, state(frozen), state(free))
         }
         Measure::ResetAccount(it) => {
             let now =
                 visit.allowed::<Record<Account>>(format!("accounts/{}{at}", it.account)).await?;
             let keys = now.map(|now| keys_of(&now.value.keys)).unwrap_or_default();
-            one(format!("account/{}", it.account), keys, keys_of(&it.keys))
+            one(
+                titles::of(visit, &format!("account/{}", it.account)).await,
+                keys,
+                keys_of(&it.keys),
+            )
         }
         Measure::AdmitIssuer(it) => one(
             issuer(&it.certificate),
@@ -234,8 +239,7 @@ pub(super) async fn of(
                 false => html! { @for origin in &origins { code { (origin) } " " } },
             };
             one(
-                look.say("Further places where passkeys work", "可使用通行密钥的其他来源")
-                    .to_owned(),
+                look.say("Additional passkey sites", "通行密钥的其他适用网址").to_owned(),
                 list(now.origins.iter().map(ToString::to_string).collect()),
                 list(it.origins.iter().map(ToString::to_string).collect()),
             )
@@ -243,22 +247,36 @@ pub(super) async fn of(
     })
 }
 
-/// The description of a parameter.
-pub(super) fn meaning(look: &Look, parameter: Parameter) -> String {
-    let zh = match parameter {
-        Parameter::MaxTransactionBytes => "单笔交易的最大字节数",
-        Parameter::MaxBlockBytes => "单个区块的最大字节数（交易、回执和事件）",
-        Parameter::MaxBlockTransactions => "单个区块的最大交易数",
-        Parameter::ExpiryWindow => "交易有效期上限（区块数）",
-        Parameter::ProposalLifetime => "议案可表决的区块数",
-        Parameter::MinValidators => "验证者的最少数量",
-        Parameter::IdleIntervalMs => "空闲时的出块间隔（毫秒）",
-        Parameter::MinIntervalMs => "最短出块间隔（毫秒）",
-        Parameter::RequireCertificates => "机构的 SM2 密钥是否须有证书（1 是，0 否）",
-        Parameter::RsaPasskeys => "是否允许 RSA 通行密钥（1 是，0 否）",
-        Parameter::Rules => "规则的版次：1 为 Medveil 0.1 的规则，2 增加了更多操作",
+pub(super) fn parameter_name(look: &Look, parameter: Parameter) -> &'static str {
+    let (en, zh) = match parameter {
+        Parameter::MaxTransactionBytes => ("Maximum transaction size", "单笔交易大小上限"),
+        Parameter::MaxBlockBytes => ("Maximum block size", "区块大小上限"),
+        Parameter::MaxBlockTransactions => ("Maximum transactions per block", "单个区块交易数上限"),
+        Parameter::ExpiryWindow => ("Transaction validity", "交易有效期"),
+        Parameter::ProposalLifetime => ("Voting period", "表决期限"),
+        Parameter::MinValidators => ("Minimum number of validators", "验证节点数下限"),
+        Parameter::IdleIntervalMs => ("Block interval when idle", "空闲时出块间隔"),
+        Parameter::MinIntervalMs => ("Minimum block interval", "最短出块间隔"),
+        Parameter::RequireCertificates => ("SM2 keys need certificates", "SM2 密钥须有证书"),
+        Parameter::RsaPasskeys => ("RSA passkeys allowed", "允许 RSA 通行密钥"),
+        Parameter::Rules => ("Rules edition", "规则版本"),
     };
-    look.say(parameter.doc(), zh).trim_end_matches('.').to_owned()
+    look.say(en, zh)
+}
+
+/// A parameter's value with its unit.
+pub(super) fn parameter_value(look: &Look, parameter: Parameter, value: u64) -> Markup {
+    let unit = match parameter {
+        Parameter::RequireCertificates | Parameter::RsaPasskeys => {
+            let answer = if value == 0 { look.say("no", "否") } else { look.say("yes", "是") };
+            return html! { (answer) };
+        }
+        Parameter::MaxTransactionBytes | Parameter::MaxBlockBytes => look.say(" bytes", " 字节"),
+        Parameter::ExpiryWindow | Parameter::ProposalLifetime => look.say(" blocks", " 个区块"),
+        Parameter::IdleIntervalMs | Parameter::MinIntervalMs => look.say(" ms", " 毫秒"),
+        Parameter::MaxBlockTransactions | Parameter::MinValidators | Parameter::Rules => "",
+    };
+    html! { (parts::number(value)) (unit) }
 }
 
 /// The vote of a member, with the node that casts it.
@@ -266,10 +284,10 @@ fn seat(look: &Look, seat: Option<&SeatClaim>) -> Markup {
     html! {
         @match seat {
             Some(seat) => {
-                (look.say("votes, with the node at ", "有表决权，节点地址："))
+                (look.say("yes, with the node at ", "有，节点地址："))
                 code { (seat.address) }
             }
-            None => (look.say("no vote", "无表决权")),
+            None => (look.say("none", "无")),
         }
     }
 }
@@ -284,7 +302,7 @@ fn address(validators: Option<&Record<ValidatorSet>>, organisation: Organisation
 fn keys_of(keys: &KeySet) -> Markup {
     html! {
         @for (key, used) in keys.iter() {
-            div { code { (key) } " " small { (used) } }
+            div { code .name { (key) } " " small { (used) } }
         }
     }
 }
@@ -293,28 +311,28 @@ fn keys_of(keys: &KeySet) -> Markup {
 pub(super) fn frozen_or_not(look: &Look, kind: ObjectKind) -> (&str, &str) {
     match kind {
         ObjectKind::Account => (
-            look.say("acts as usual", "正常操作"),
-            look.say("frozen: can do nothing but vote", "冻结：仅可参与表决"),
+            look.say("active", "正常"),
+            look.say("frozen, and can only vote", "冻结，仅可参与表决"),
         ),
         ObjectKind::Organisation => (
-            look.say("acts as usual", "正常操作"),
+            look.say("active", "正常"),
             look.say(
-                "frozen: its accounts can do nothing but vote; its patients go on as before",
-                "冻结：其账户仅可参与表决；其患者不受影响",
+                "frozen, and its staff can only vote; patients are unaffected",
+                "冻结，其员工仅可参与表决，患者不受影响",
             ),
         ),
         ObjectKind::Dataset => (
             look.say("in use", "正常使用"),
             look.say(
-                "frozen: no new versions; nothing of it is granted, released or used",
-                "冻结：不接受新版本；不得批准、发布或使用",
+                "frozen, with no new versions, approvals or downloads",
+                "冻结，暂停更新、审批和下载",
             ),
         ),
         _ => (
             look.say("in force", "有效"),
             look.say(
-                "frozen: nothing under it is granted, released or used",
-                "冻结：不得据此批准、发布或使用数据",
+                "frozen, with no approvals or downloads under it",
+                "冻结，暂停该合同下的审批和下载",
             ),
         ),
     }
@@ -343,12 +361,12 @@ pub(super) fn grounds(measure: &Measure) -> Option<&Grounds> {
 /// A reason, for people.
 pub(super) fn cause(look: &Look, cause: Cause) -> &str {
     let en = match cause {
-        Cause::Request => "the organisation asks for it",
-        Cause::Breach => "a rule was broken",
-        Cause::Compromise => "keys or machines are in the wrong hands",
-        Cause::Leak => "data have leaked, or may leak",
-        Cause::Unavailable => "the node fails too often",
-        Cause::Order => "an authority orders it",
+        Cause::Request => "requested by the organisation",
+        Cause::Breach => "breach of the rules",
+        Cause::Compromise => "compromised keys or systems",
+        Cause::Leak => "actual or suspected data leak",
+        Cause::Unavailable => "unreliable node",
+        Cause::Order => "ordered by an authority",
     };
     look.say(en, cause.chinese())
 }

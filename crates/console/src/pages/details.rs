@@ -16,13 +16,12 @@ pub(super) fn field(look: &Look) -> Markup {
     html! {
         input type="hidden" name="details";
         label .field {
-            (look.say("The document with your reasons", "说明理由的文件"))
-            input type="file" disabled required data-digest="details";
+            (look.say("Supporting document (optional)", "佐证材料（选填）"))
+            input type="file" disabled data-digest="details";
             small { (look.say(
-                "It does not leave your computer. The ledger has its digest, with which you can \
-                 prove later that you had it. Keep the file unchanged.",
-                "文件不会离开您的电脑。账本仅记录其摘要，日后可据此证明文件的存在。请保留原文件，\
-                 勿作修改。"
+                "The file stays on your computer, and only its digest is recorded. Keep it \
+                 unchanged.",
+                "文件不会上传，只有摘要上链存证。请保留原件，勿作修改。"
             )) }
         }
     }
@@ -30,8 +29,15 @@ pub(super) fn field(look: &Look) -> Markup {
 
 /// The digest that a form has brought.
 pub(super) fn read(visit: &Visit, form: &Form) -> Result<Digest, Fault> {
-    const TITLE: Text =
-        Text { en: "Choose the document with your reasons", zh: "请选择说明理由的文件" };
-    let digest = form.get("details").parse();
+    const TITLE: Text = Text { en: "Select the document again", zh: "请重新选择佐证材料" };
+    let digest = match form.get("details") {
+        "" => Ok(none()),
+        text => text.parse(),
+    };
     digest.map_err(|_| visit.fault(Problem::new(422, "request.malformed", TITLE)))
+}
+
+/// The digest of an empty file, which stands for no document.
+pub(super) fn none() -> Digest {
+    medveil_incidents::sha256(&[])
 }

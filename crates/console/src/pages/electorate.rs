@@ -1,5 +1,6 @@
 //! The members that vote on the consortium's measures, and how many votes a measure needs.
 
+use maud::{Markup, html};
 use medveil_ledger::{
     OrganisationId, Text,
     measure::Class,
@@ -13,7 +14,7 @@ use medveil_protocol::Record;
 use crate::{
     actor::{self, Actor},
     records,
-    visit::{Fault, Visit},
+    visit::{Fault, Look, Visit},
 };
 
 /// The members that have a vote now (GOV-2).
@@ -53,6 +54,23 @@ impl Electorate {
             Class::Unfreeze => thresholds.unfreeze,
         };
         Some(threshold.needed(self.voters.len() as u64))
+    }
+
+    /// Tells a proposer what their signature does.
+    pub(super) fn explain(&self, look: &Look, class: Class) -> Markup {
+        let voters = self.voters.len();
+        html! { p {
+            (look.say(
+                "Your signature is the first vote in favour, and cannot be withdrawn. ",
+                "签署即提出议案并投出第一张赞成票，不可撤回。"
+            ))
+            @if let Some(needed) = self.needed(class) {
+                (look.say(
+                    &format!("The proposal takes effect with {needed} of {voters} votes."),
+                    &format!("{voters} 家成员中有 {needed} 家赞成即生效。")
+                ))
+            }
+        } }
     }
 
     /// Whether the visitor's organisation has a vote.

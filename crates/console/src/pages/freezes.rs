@@ -8,16 +8,22 @@ use medveil_ledger::{
     Digest, Measure, ObjectKind, ObjectRef, Text,
     action::GovernancePropose,
     measure::{Cause, Class, Freeze, Grounds, Unfreeze},
+    state::{release::Release, request::Request},
 };
+use medveil_protocol::Record;
+use serde::de::IgnoredAny;
 
 use super::{
-    changes::{cause, frozen_or_not, is_frozen},
+    cases,
+    changes::{cause, frozen_or_not, is_frozen, thing},
     details,
     electorate::Electorate,
+    incidents, proposals,
 };
 use crate::{
     Console,
     form::Form,
+    menu,
     node::Problem,
     parts,
     signing::{self, Asked},
@@ -28,20 +34,87 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/freeze", get(choose).post(propose))
 }
 
-/// An object's freeze notice, and the oversight links that the visitor may use.
+/// An object's freeze or destruction notice, and the oversight links that the visitor may use.
 pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, Fault> {
-    let (name, frozen) = (object.to_string(), is_frozen(visit, object).await?);
-    Ok(html! { p .links { (way(visit, &name, frozen)) (super::incidents::way(visit, &name)) } })
+    if !menu::is_staff(visit) {
+        return Ok(html! {});
+    }
+    let may = |role| visit.viewer.has(role) || visit.viewer.account.is_none();
+    let supervises = ["steward", "regulator", "operator"].into_iter().any(may);
+    // Only supervisors may read freezes.
+    let mut frozen = Vec::new();
+    for target in if supervises { targets(visit, object).await? } else { Vec::new() } {
+        frozen.extend(is_frozen(visit, target).await?.then_some(target));
+    }
+    let is_destroyed = object.kind == ObjectKind::Release
+        && visit.allowed::<IgnoredAny>(format!("destructions/{object}")).await?.is_some();
+    let name = object.to_string();
+    Ok(html! {
+        @for target in &frozen {
+            p .notice {
+                (visit.say(
+                    "Frozen by vote: ",
+                    "经表决已冻结："
+                )) (parts::object(&target.to_string()))
+            }
+        }
+        @if is_destroyed {
+            p .notice { a href={ "/destructions/" (name) } {
+                (visit.say("This release is under a destruction order.", "此发布包已被下令销毁。"))
+            } }
+        }
+        p .links {
+            @if may("regulator") || may("operator") {
+                a href={ "/freeze?object=" (part(&name)) } {
+                    (title(visit, frozen.contains(&object)))
+                }
+            }
+            (cases::report_link(visit, object))
+            @if matches!(object.kind, ObjectKind::Release | ObjectKind::Account) {
+                (incidents::way(visit, &name))
+            }
+            @if supervises {
+                a href={ "/trail?about=" (part(&name)) } { (visit.say("Full history", "完整记录")) }
+            }
+        }
+    })
 }
 
-/// The link to a freeze of an object, or to its end.
-pub(super) fn way(look: &Look, object: &str, is_frozen: bool) -> Markup {
-    html! {
-        a href={ "/freeze?object=" (part(object)) } {
-            @if is_frozen { (look.say("Propose to end the freeze", "提议解除冻结")) }
-            @else { (look.say("Propose a freeze", "提议冻结")) }
+/// What to freeze to stop an object. Applications and releases have no freeze of their own.
+async fn targets(visit: &Visit, object: ObjectRef) -> Result<Vec<ObjectRef>, Fault> {
+    let id = hex::encode(object.id);
+    let (request, dataset) = match object.kind {
+        ObjectKind::Request => (id, None),
+        ObjectKind::Release => {
+            let release = visit.get::<Record<Release>>(format!("releases/{id}")).await?.value;
+            (release.request.to_string(), Some(release.dataset))
         }
-    }
+        _ => return Ok(vec![object]),
+    };
+    let request = visit.get::<Record<Request>>(format!("requests/{request}")).await?.value;
+    let mut targets = vec![
+        ObjectRef::contract(request.ask.contract),
+        ObjectRef::organisation(request.organisation),
+    ];
+    let datasets = request.ask.datasets.iter().copied();
+    targets
+        .extend(datasets.filter(|id| dataset.is_none_or(|own| own == *id)).map(ObjectRef::dataset));
+    Ok(targets)
+}
+
+fn choose_target(visit: &Visit, targets: &[ObjectRef]) -> Response {
+    let title = visit.say("What should be frozen?", "请选择冻结范围");
+    visit.page(title).body(html! {
+        h1 { (title) }
+        ul .ways {
+            @for target in targets {
+                li { a href={ "/freeze?object=" (part(&target.to_string())) } {
+                    strong { (thing(visit, *target)) }
+                    span { (frozen_or_not(visit, target.kind).1) }
+                } }
+            }
+        }
+    })
 }
 
 /// The object of a freeze (GOV-10).
@@ -60,10 +133,23 @@ fn object(visit: &Visit, text: &str) -> Result<ObjectRef, Fault> {
 
 /// Asks for the reason of a freeze. The end of one needs none.
 async fn choose(visit: Visit) -> Result<Response, Fault> {
-    let object = object(&visit, visit.parameter("object").unwrap_or_default())?;
+    let named = visit.parameter("object").unwrap_or_default();
+    if let Ok(object) = named.parse()
+        && let several @ [_, _, ..] = targets(&visit, object).await?.as_slice()
+    {
+        return Ok(choose_target(&visit, several));
+    }
+    let object = object(&visit, named)?;
     let electorate = Electorate::find(&visit).await?;
     electorate.voter(&visit, "governance.propose").await?;
     let frozen = is_frozen(&visit, object).await?;
+    // A second proposal would split the votes.
+    let pending =
+        proposals::open(&visit).await?.into_iter().find(|open| match &open.value.measure {
+            Measure::Freeze(it) => it.object == object && !frozen,
+            Measure::Unfreeze(it) => it.object == object && frozen,
+            _ => false,
+        });
     let look = &*visit;
     // The page of an alert leads here with its reasons.
     let given = |name| visit.parameter(name).unwrap_or_default();
@@ -75,7 +161,12 @@ async fn choose(visit: Visit) -> Result<Response, Fault> {
         p .lead { (parts::object(&object.to_string())) }
         p {
             (look.say("Now: ", "目前：")) (if frozen { stopped } else { free }) br;
-            (look.say("Afterwards: ", "之后：")) strong { (if frozen { free } else { stopped }) }
+            (look.say("If approved: ", "通过后：")) strong { (if frozen { free } else { stopped }) }
+        }
+        @if let Some(open) = pending {
+            p .notice { a href={ "/proposals/" (open.id) } {
+                (look.say("This is already proposed. Go to the vote.", "已有相同议案，前往表决。"))
+            } }
         }
         @if frozen {
             form .panel method="post" action="/freeze" {
@@ -86,7 +177,7 @@ async fn choose(visit: Visit) -> Result<Response, Fault> {
         } @else {
             form .panel method="post" action="/freeze" {
                 label .field {
-                    (look.say("Why", "理由"))
+                    (look.say("Reason", "理由"))
                     select name="cause" required {
                         option value="" { (look.say("Choose a reason", "请选择理由")) }
                         @for why in Cause::ALL {
@@ -99,10 +190,10 @@ async fn choose(visit: Visit) -> Result<Response, Fault> {
                 @match details {
                     Some(digest) => {
                         input type="hidden" name="details" value=(digest);
-                        p {
-                            (look.say("The file with your reasons: ", "说明理由的文件："))
-                            (parts::id(&digest.to_string()))
-                        }
+                        p .note { (look.say(
+                            "The alert's file is recorded as the supporting document.",
+                            "预警文件将作为佐证材料存证。"
+                        )) }
                     }
                     None => (details::field(look)),
                 }
@@ -116,7 +207,7 @@ async fn choose(visit: Visit) -> Result<Response, Fault> {
 
 fn title(look: &Look, frozen: bool) -> &str {
     match frozen {
-        true => look.say("Propose to end a freeze", "提议解除冻结"),
+        true => look.say("Propose to unfreeze", "提议解除冻结"),
         false => look.say("Propose a freeze", "提议冻结"),
     }
 }
@@ -133,10 +224,8 @@ async fn propose(visit: Visit, form: Form) -> Result<Response, Fault> {
         false => {
             let chosen = Cause::ALL.iter().find(|cause| cause.name() == form.get("cause"));
             let cause = chosen.copied().ok_or_else(|| {
-                const TITLE: Text = Text {
-                    en: "A freeze needs a reason: choose one",
-                    zh: "冻结须说明理由，请选择",
-                };
+                const TITLE: Text =
+                    Text { en: "Select a reason for the freeze", zh: "请选择冻结理由" };
                 visit.fault(Problem::new(422, "freeze.cause", TITLE))
             })?;
             let grounds = Grounds { cause, details: details::read(&visit, &form)? };
@@ -150,34 +239,7 @@ async fn propose(visit: Visit, form: Form) -> Result<Response, Fault> {
         title: title(look, frozen),
         words: html! {
             p .sentence { (parts::object(&name)) ": " (if frozen { free } else { stopped }) }
-            ul .notes {
-                li {
-                    (look.say(
-                        "Your signature puts it to the vote and is the first vote for it. ",
-                        "您的签名将提出议案，并计为第一张赞成票。"
-                    ))
-                    @if let Some(needed) = electorate.needed(class) {
-                        (look.say("It takes effect as soon as ", "共 ")) (needed)
-                        (look.say(" of ", " 票赞成即生效，有表决权的成员为 "))
-                        (electorate.voters.len())
-                        (parts::noun(
-                            look, needed, " member is for it.", " members are for it.", " 个。"
-                        ))
-                    }
-                }
-                li {
-                    (look.say(
-                        "Every member sees the proposal, its reason and your vote.",
-                        "所有成员均可看到该议案、理由及您的表决。"
-                    ))
-                }
-                li {
-                    (look.say(
-                        "A proposal cannot be taken back. Members end a freeze by another vote.",
-                        "议案无法撤回。解除冻结须另行表决。"
-                    ))
-                }
-            }
+            (electorate.explain(look, class))
         },
         signers: actor.accounts,
         back: "/proposals".to_owned(),

@@ -29,6 +29,17 @@ fn sections<'a>(visit: &'a Visit) -> Vec<Section<'a>> {
         }
     };
     // Oversight and operations.
+    let watch = &["regulator", "operator"];
+    add(watch, "Alerts", "预警", Box::pin(super::alerts::todos(visit)));
+    add(watch, "Recent incidents", "近期安全事件", Box::pin(super::incidents::todos(visit)));
+    add(watch, "Awaiting your vote", "待表决议案", Box::pin(super::proposals::todos(visit)));
+    add(&["operator"], "Your node", "节点运维", Box::pin(super::status::todos(visit)));
+    add(
+        &["researcher"],
+        "Data to destroy",
+        "待销毁数据",
+        Box::pin(super::destructions::todos(visit)),
+    );
 
     // Decisions of data owners and committees.
     let approvals = Box::pin(super::approvals::todos(visit));

@@ -5,11 +5,18 @@ use maud::{Markup, html};
 use medveil_ledger::{
     ObjectKind, ObjectRef, Text,
     action::IncidentReport,
-    state::incident::{Incident, IncidentCause},
+    state::{
+        access::Access,
+        incident::{Incident, IncidentCause},
+    },
 };
 use medveil_protocol::{List, Record};
 
-use super::details;
+use super::{
+    block_time,
+    cases::{self, Stored},
+    changes, details,
+};
 use crate::{
     Console,
     actor::Actor,
@@ -18,6 +25,7 @@ use crate::{
     node::Problem,
     parts,
     signing::{self, Asked},
+    todo::{self, Todo},
     visit::{Fault, Look, Visit, part},
 };
 
@@ -28,23 +36,85 @@ pub(super) fn routes() -> Router<Console> {
         .route("/incidents/{id}", get(incident))
 }
 
+/// How long an incident stays on the home page, and a case counts as a response to it.
+const RECENT_MS: u64 = 30 * 86_400_000;
+
+/// The newest incidents of the last 30 days.
+pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
+    let from = visit.tip().await?.1.time_ms.saturating_sub(RECENT_MS);
+    let list =
+        visit.get::<List<Record<Incident>>>(format!("incidents?limit=20&from={from}")).await?;
+    let mut todos = Vec::new();
+    for Record { id, value, time_ms, .. } in list.items {
+        let detail = changes::thing(visit, subject(visit, &value).await?);
+        let (title, href) = (html! { (name(visit, value.cause)) }, format!("/incidents/{id}"));
+        todos.push(Todo { title, detail, href, state: html! {}, time_ms });
+    }
+    Ok(todos)
+}
+
+fn own_case(look: &Look, stored: &Stored) -> Todo {
+    Todo {
+        title: html! { (stored.title(look)) },
+        detail: changes::thing(look, stored.case.object),
+        href: stored.path(),
+        state: html! {},
+        time_ms: Some(stored.case.discovered_ms),
+    }
+}
+
+/// The object of an incident; for an access, its release.
+async fn subject(visit: &Visit, incident: &Incident) -> Result<ObjectRef, Fault> {
+    let object = incident.object;
+    if object.kind != ObjectKind::Access {
+        return Ok(object);
+    }
+    let access =
+        visit.allowed::<Record<Access>>(format!("accesses/{}", hex::encode(object.id))).await?;
+    Ok(access.map_or(object, |access| ObjectRef::release(access.value.release)))
+}
+
+/// The page of the visitor's case about an incident, or the form that joins the response.
+fn response_path(
+    own: &[Stored],
+    incident: &Record<Incident>,
+    subject: ObjectRef,
+) -> Option<String> {
+    let is_about = |Stored { case, .. }: &&Stored| {
+        let is_recent =
+            incident.time_ms.is_some_and(|at| at.abs_diff(case.discovered_ms) < RECENT_MS);
+        case.digest() == incident.value.details || case.object == subject && is_recent
+    };
+    if let Some(stored) = own.iter().find(is_about) {
+        return Some(stored.path());
+    }
+    let by = match incident.value.cause {
+        IncidentCause::RecipientBreach => "&by=recipient",
+        IncidentCause::ReleaseFault => "&by=owner",
+        IncidentCause::KeyFault | IncidentCause::ContractFault => "",
+        IncidentCause::OperatorAct | IncidentCause::NotDestroyed => return None,
+    };
+    let form = cases::emergency_of(subject.kind).map(|_| cases::statement_path(subject))?;
+    Some(format!("{form}&incident={}{by}", incident.id))
+}
+
 /// Explains a cause, and names the party that is responsible (INC-1).
 fn about(cause: IncidentCause) -> Text {
     match cause {
         IncidentCause::ContractFault => Text {
             en: "The contract allowed too much. Its publisher is liable.",
-            zh: "合同允许的范围过大。发布合同的机构承担责任。",
+            zh: "合同的许可范围过宽，由订立方承担责任。",
         },
         IncidentCause::ReleaseFault => Text {
-            en: "The release did not follow its contract. The owner of the data is liable.",
-            zh: "数据发布未遵守合同。数据方承担责任。",
+            en: "The release violated its contract. The data owner is liable.",
+            zh: "发布包不符合合同约定，由数据方承担责任。",
         },
         IncidentCause::RecipientBreach => Text {
             en: "The recipient misused or leaked the data, and is liable.",
             zh: "接收方滥用或泄露数据，由接收方承担责任。",
         },
         IncidentCause::KeyFault => Text {
-            en: "A key was not protected. Whoever had to keep it is liable.",
+            en: "A key was not kept safe. Its holder's organisation is liable.",
             zh: "密钥保管不当。负责保管的机构承担责任。",
         },
         IncidentCause::OperatorAct => Text {
@@ -52,9 +122,8 @@ fn about(cause: IncidentCause) -> Text {
             zh: "人员或节点行为不当。其所属机构承担责任。",
         },
         IncidentCause::NotDestroyed => Text {
-            en: "The recipient has not destroyed the data in time. The ledger accepts this only if \
-                 it shows so itself.",
-            zh: "接收方逾期未销毁数据。仅在账本记录证实时才会受理。",
+            en: "The recipient missed the deadline of a destruction order.",
+            zh: "接收方未在销毁令规定的期限内销毁数据。",
         },
     }
 }
@@ -72,14 +141,22 @@ fn causes(kind: ObjectKind) -> &'static [IncidentCause] {
 }
 
 fn name(look: &Look, cause: IncidentCause) -> String {
-    look.say(&cause.name().replace('-', " "), cause.chinese()).to_owned()
+    let (en, zh) = match cause {
+        IncidentCause::ContractFault => ("Faulty contract", "合同缺陷"),
+        IncidentCause::ReleaseFault => ("Faulty or leaked release", "发布包有误或由数据方泄露"),
+        IncidentCause::RecipientBreach => ("Leak or misuse by a recipient", "接收方泄露或滥用"),
+        IncidentCause::KeyFault => ("Compromised key", "密钥失窃"),
+        IncidentCause::OperatorAct => ("Misconduct", "违规操作"),
+        IncidentCause::NotDestroyed => ("Data not destroyed in time", "逾期未销毁"),
+    };
+    look.say(en, zh).to_owned()
 }
 
 /// The link to a report about an object.
 pub(super) fn way(look: &Look, object: &str) -> Markup {
     html! {
         a href={ "/incidents/report?object=" (part(object)) } {
-            (look.say("Report an incident", "报告安全事件"))
+            (look.say("Report a violation", "报告违规"))
         }
     }
 }
@@ -90,15 +167,15 @@ pub(super) fn table(look: &Look, names: &Names, incidents: &List<Record<Incident
         (look.say("Opened", "立案时间"), false),
         (look.say("Cause", "原因"), false),
         (look.say("Liable", "责任方"), false),
-        (look.say("Incident", "事件"), false),
+        (look.say("Reported by", "报告方"), false),
     ];
     let rows = incidents.items.iter().map(|item| {
         let value = &item.value;
         vec![
             parts::time(item.time_ms),
-            html! { (name(look, value.cause)) },
+            html! { a href={ "/incidents/" (item.id) } { (name(look, value.cause)) } },
             names.link(value.liable),
-            parts::link("incident", &item.id),
+            names.link(value.organisation),
         ]
     });
     parts::table(look, look.say("Incidents", "安全事件"), &columns, rows)
@@ -112,17 +189,14 @@ async fn incidents(visit: Visit) -> Result<Response, Fault> {
     let names = Names::ask(&visit).await?;
     let look = &*visit;
     let title = look.say("Incidents", "安全事件");
+    let own: Vec<Todo> = Stored::all(&visit).await?.iter().map(|it| own_case(look, it)).collect();
     Ok(visit.page(title).body(html! {
         h1 { (title) }
-        p .lead { (look.say(
-            "Who is liable follows from what the ledger has recorded. Nobody can claim it.",
-            "责任方由账本记录推定，任何人都无法自行指定。"
-        )) }
-        p { (look.say(
-            "To report one, open the page of what it is about: a release, its use, a contract, an \
-             account or an object in custody.",
-            "如需报告，请打开相关对象的页面：数据发布、数据使用、合同、账户或托管对象。"
-        )) }
+        (cases::entry_points(look))
+        @if !own.is_empty() {
+            (todo::section(look, look.say("Your responses", "本机构的处置记录"), &own))
+        }
+        h2 { (look.say("All reported incidents", "全部已报告事件")) }
         (table(look, &names, &list))
         (parts::next(look, &list, &[]))
     }))
@@ -134,29 +208,26 @@ async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let look = &*visit;
     let value = &found.value;
     let title = look.say("Incident", "安全事件");
+    let (subject, acted_ms) =
+        (subject(&visit, value).await?, block_time::past(&visit, value.act_at).await);
+    let response = response_path(&Stored::all(&visit).await?, &found, subject);
     Ok(visit.page(title).body(html! {
-        h1 { (title) ": " (name(look, value.cause)) }
+        p .kicker { (title) }
+        h1 { (name(look, value.cause)) }
+        p .lead { (parts::object(&subject.to_string())) }
         (parts::facts([
             (look.say("Liable", "责任方").to_owned(), names.link(value.liable)),
-            (
-                look.say("About", "对象").to_owned(),
-                parts::object(&value.object.to_string())
-            ),
             (look.say("Reported by", "报告方").to_owned(), names.link(value.organisation)),
-            (
-                look.say("Act at block", "行为区块").to_owned(),
-                html! { (parts::number(value.act_at)) }
-            ),
+            (look.say("Act in question", "涉事行为时间").to_owned(), parts::time(acted_ms)),
             (look.say("Opened", "立案时间").to_owned(), parts::time(found.time_ms)),
-            (
-                look.say("Digest of the evidence", "证据文件摘要").to_owned(),
-                parts::id(&value.details.to_string())
-            ),
         ]))
-        p .note { (look.say(
-            "The ledger keeps an incident for ever. It is not closed, and what follows from it is \
-             agreed outside of the ledger.",
-            "账本永久保存安全事件，不设结案；后续处理在账本之外进行。"
+        @if let Some(path) = response {
+            p .next { a .button href=(path) { (look.say("Respond", "进入处置")) } }
+        }
+        p .note title=(value.details) { (look.say(
+            "The consortium's rules derive the liable party from the reported cause. The reporter \
+             holds the evidence.",
+            "责任方由联盟规则根据报告的原因确定，证据由报告方保管。"
         )) }
         (super::ledger::evidence(look, &format!("/api/v1/incidents/{}", part(&id))))
     }))
@@ -165,9 +236,8 @@ async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
 /// The object of a report, which must be one that can have an incident.
 fn object(visit: &Visit, text: &str) -> Result<ObjectRef, Fault> {
     const TITLE: Text = Text {
-        en: "An incident is about a contract, a release, its use, an account or an object in \
-             custody",
-        zh: "安全事件须针对合同、数据发布、数据使用、账户或托管对象",
+        en: "Select a contract, release, access, account or stored object",
+        zh: "请选择合同、发布包、访问记录、账户或存储对象",
     };
     let object = text.parse().ok().filter(|object: &ObjectRef| !causes(object.kind).is_empty());
     object.ok_or_else(|| visit.fault(Problem::new(422, "incident.kind", TITLE)))
@@ -227,7 +297,7 @@ async fn report(visit: Visit, form: Form) -> Result<Response, Fault> {
                         "证据文件由您保管，账本仅记录其摘要。"
                     ))
                 }
-                li { (look.say("It cannot be taken back.", "提交后无法撤回。")) }
+                li { (look.say("A report cannot be withdrawn.", "提交后无法撤回。")) }
             }
         },
         signers: actor.accounts,

@@ -3,6 +3,7 @@
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
 use medveil_ledger::{
+    ObjectRef,
     role::Capacity,
     state::{
         dataset::Dataset,
@@ -10,13 +11,14 @@ use medveil_ledger::{
         validators::ValidatorSet,
     },
 };
-use medveil_protocol::{AccountRecord, Event, List, Record};
+use medveil_protocol::{AccountRecord, Event, List, Record, StaffAccount};
 
-use super::{freezes, incidents, trail::entries};
+use super::{freezes, staff, trail::entries};
 use crate::{
     Console,
     names::{Names, in_language},
     parts::{self, Tone},
+    signing::unreadable,
     visit::{Fault, Look, Visit, part},
     words,
 };
@@ -39,9 +41,9 @@ async fn members(visit: Visit) -> Result<Response, Fault> {
     let columns = [
         (look.say("Name", "名称"), false),
         (look.say("Role", "角色"), false),
-        (look.say("Votes", "表决权"), false),
-        (look.say("State", "状态"), false),
-        (look.say("Since", "加入时间"), false),
+        (look.say("Voting seat", "表决席位"), false),
+        (look.say("Status", "状态"), false),
+        (look.say("Joined", "加入时间"), false),
     ];
     let rows = members.items.iter().map(|member| {
         let (id, value) = (member.id.clone(), &member.value);
@@ -53,7 +55,7 @@ async fn members(visit: Visit) -> Result<Response, Fault> {
                 " " small { (id) }
             },
             html! { (words::role(look, value.role.name())) },
-            html! { (if votes(&member.id) { look.say("votes", "有") } else { "–" }) },
+            html! { (if votes(&member.id) { look.say("yes", "有") } else { "–" }) },
             standing(look, value),
             parts::day(member.created.as_ref().map(|created| created.time_ms)),
         ]
@@ -63,16 +65,21 @@ async fn members(visit: Visit) -> Result<Response, Fault> {
         h1 { (title) }
         p .lead {
             (look.say(
-                "They run the ledger together. What concerns all of them is put to the vote.",
-                "成员共同运行账本，涉及全体的事项须经表决。"
+                "Members run the ledger together, and vote on changes to the consortium.",
+                "各成员共同维护账本，重大事项由表决决定。"
             ))
         }
-        p .links {
-            a href="/proposals" { (look.say("Votes", "议案与表决")) }
-            a href="/node" { (look.say("This node and the network", "本节点与网络")) }
-        }
+        (admission_link(look))
         (parts::table(look, title, &columns, rows))
     }))
+}
+
+pub(super) fn admission_link(look: &Look) -> Markup {
+    html! {
+        @if look.viewer.has("operator") {
+            p { a .button href="/admission" { (look.say("Admit a member", "接纳新成员")) } }
+        }
+    }
 }
 
 /// Whether an organisation may act.
@@ -96,32 +103,36 @@ async fn member(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault>
     let look = &*visit;
     let value = &member.value;
     let name = value.name.to_string();
+    let object = ObjectRef::organisation(id.parse().map_err(|_| unreadable(&visit))?);
+    let oversight = freezes::actions(&visit, object).await?;
+    let accounts =
+        visit.allowed::<List<StaffAccount>>(format!("staff?organisation={}", part(&id))).await?;
     let columns = [(look.say("Dataset", "数据集"), false), (look.say("Records", "记录数"), true)];
     Ok(visit.page(in_language(look, &name)).script("live.js").body(html! {
         p .kicker { (words::role(look, value.role.name())) }
-        h1 { bdi { (name) } }
+        h1 { bdi { (in_language(look, &name)) } }
         (parts::facts([
             (look.say("Id", "编号").to_owned(), html! { code { (id) } }),
-            (look.say("State", "状态").to_owned(), standing(look, value)),
-            (look.say("Since", "加入时间").to_owned(), parts::day(first.time_ms)),
+            (look.say("Status", "状态").to_owned(), standing(look, value)),
+            (look.say("Joined", "加入时间").to_owned(), parts::day(first.time_ms)),
         ]))
-        p .links { (freezes::way(look, &format!("organisation/{id}"), value.frozen.is_some())) }
+        (oversight)
+        @if let Some(list) = accounts {
+            h2 { (look.say("Staff", "员工")) }
+            (staff::table(look, list.items, false))
+        }
         h2 { (look.say("Data", "数据")) }
         (parts::table(look, look.say("Data", "数据"), &columns,
         datasets.items.iter().map(|dataset| vec![
-            html! {
-                a href={ "/datasets/" (part(&dataset.id)) } {
-                    bdi { (dataset.value.label) }
-                }
-            },
+            parts::link("dataset", &dataset.id),
             html! { (parts::number(dataset.value.fingerprint.count)) },
         ])))
         @if let Some(events) = events {
-            h2 { (look.say("What it did", "该机构的操作")) }
+            h2 { (look.say("Recent activity", "近期操作")) }
             (entries(look, &events.items, Some(&format!("organisation={}&", part(&id)))))
             p {
                 a href={ "/trail?organisation=" (part(&id)) } {
-                    (look.say("All of it", "全部记录"))
+                    (look.say("All activity", "全部记录"))
                 }
             }
         }
@@ -138,20 +149,19 @@ async fn account(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let look = &*visit;
     let value = &account.value;
     let title = look.say("Account", "账户");
-    let state = match (value.closed, value.frozen) {
-        (Some(_), _) => parts::mark(Tone::Bad, look.say("closed", "已关闭")),
-        (_, Some(_)) => parts::mark(Tone::Waiting, look.say("frozen", "已冻结")),
-        _ => parts::mark(Tone::Good, look.say("active", "正常")),
-    };
+    let state = staff::state(look, value.closed, value.frozen);
+    let object = ObjectRef::account(id.parse().map_err(|_| unreadable(&visit))?);
+    let oversight = freezes::actions(&visit, object).await?;
     Ok(visit.page(title).body(html! {
-        h1 { (title) " " (parts::id(&id)) }
+        p .kicker { (title) }
+        h1 { (parts::name("account", &id)) }
         (parts::facts([
             (look.say("Organisation", "机构").to_owned(), names.link(value.organisation)),
             (
-                look.say("Acts as", "身份").to_owned(),
+                look.say("Role", "身份").to_owned(),
                 html! { (words::capacity(look, value.capacity.name())) }
             ),
-            (look.say("State", "状态").to_owned(), state),
+            (look.say("Status", "状态").to_owned(), state),
             (
                 look.say("Transactions", "交易数").to_owned(),
                 html! { (parts::number(account.extra.nonce)) }
@@ -160,17 +170,18 @@ async fn account(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         p .links {
             @if value.capacity == Capacity::Patient {
                 a href={ "/patients/" (part(&id)) } {
-                    (look.say("Wallet and guardians", "钱包与监护人"))
+                    (look.say("Patient and guardians", "患者与监护人"))
                 }
             }
-            (freezes::way(look, &format!("account/{id}"), value.frozen.is_some()))
-            (incidents::way(look, &format!("account/{id}")))
         }
-        h2 { (look.say("Keys", "密钥")) }
-        (parts::facts(value.keys.iter().map(|(key, used_for)| {
-            (used_for.to_string(), html! { code { (key) } })
-        })))
-        h2 { (look.say("What it did", "该账户的操作")) }
+        (oversight)
+        details {
+            summary { (look.say("Public keys", "公钥")) }
+            (parts::facts(value.keys.iter().map(|(key, used_for)| {
+                (used_for.to_string(), html! { code { (key) } })
+            })))
+        }
+        h2 { (look.say("Recent activity", "近期操作")) }
         (entries(look, &events.items, None))
         (super::ledger::evidence(look, &format!("/api/v1/accounts/{}", part(&id))))
     }))

@@ -1,9 +1,12 @@
 //! The pages, one file for each subject.
 
+mod admission;
 mod alerts;
 pub(crate) mod application;
 mod approvals;
 mod ballot;
+mod block_time;
+mod cases;
 mod catalogue;
 mod challenges;
 mod changes;
@@ -11,7 +14,9 @@ mod citation;
 mod contracts;
 mod custody;
 mod datasets;
+mod deliveries;
 mod design;
+mod destructions;
 mod details;
 mod dossier;
 mod downloads;
@@ -25,6 +30,7 @@ mod incidents;
 mod jobs;
 mod ledger;
 mod members;
+mod new_key;
 mod patients;
 mod progress;
 mod proposals;
@@ -38,6 +44,7 @@ mod search;
 mod settlements;
 mod sign_in;
 mod sources;
+mod staff;
 mod standing;
 mod status;
 mod trail;
@@ -51,16 +58,20 @@ use crate::{Console, node::Problem, page, visit::Visit};
 
 pub(crate) fn routes() -> Router<Console> {
     let subjects = [
+        admission::routes(),
         alerts::routes(),
         application::routes(),
         approvals::routes(),
         ballot::routes(),
+        cases::routes(),
         challenges::routes(),
         contracts::routes(),
         custody::routes(),
         datasets::routes(),
+        deliveries::routes(),
         design::routes(),
         downloads::routes(),
+        destructions::routes(),
         evidence::routes(),
         exports::routes(),
         freezes::routes(),
@@ -81,6 +92,7 @@ pub(crate) fn routes() -> Router<Console> {
         settlements::routes(),
         sign_in::routes(),
         sources::routes(),
+        staff::routes(),
         standing::routes(),
         status::routes(),
         trail::routes(),

@@ -14,7 +14,7 @@ use medveil_ledger::{
 };
 use medveil_protocol::{List, ProposalRecord, Record};
 
-use super::{changes, electorate::Electorate, ledger::evidence};
+use super::{block_time, changes, details, electorate::Electorate, ledger::evidence};
 use crate::{
     Console,
     actor::Actor,
@@ -22,6 +22,7 @@ use crate::{
     names::Names,
     parts::{self, Tone},
     signing::{self, Asked, unreadable},
+    todo::Todo,
     visit::{Fault, Look, Visit, part},
 };
 
@@ -32,12 +33,41 @@ pub(super) fn routes() -> Router<Console> {
         .route("/proposals/{id}/vote", post(vote).get(back))
 }
 
+/// The open proposals among the newest 200.
+pub(super) async fn open(visit: &Visit) -> Result<Vec<Record<Proposal>>, Fault> {
+    let height = visit.tip().await?.1.height;
+    let mut all = visit.get::<List<Record<Proposal>>>("proposals?limit=200").await?.items;
+    all.retain(|proposal| proposal.value.status(height) == "open");
+    Ok(all)
+}
+
+/// The proposals on which the visitor's organisation has yet to vote.
+pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
+    let (mut open, mut todos) = (open(visit).await?, Vec::new());
+    let voter = Electorate::find(visit).await?.voter(visit, "governance.vote").await?;
+    open.retain(|proposal| lacks(&proposal.value, Some(&voter)));
+    for Record { id, value, .. } in open {
+        let deadline = block_time::deadline(visit, value.expires).await?;
+        todos.push(Todo {
+            title: changes::title(visit, &value.measure),
+            detail: html! {
+                (parts::name("organisation", &value.organisation))
+                (visit.say(" · closes ", " · 截止：")) (deadline)
+            },
+            href: format!("/proposals/{id}"),
+            state: outcome(visit, "open"),
+            time_ms: None,
+        });
+    }
+    Ok(todos)
+}
+
 /// A label for the status of a proposal.
 fn outcome(look: &Look, status: &str) -> Markup {
     match status {
-        "enacted" => parts::mark(Tone::Good, look.say("carried out", "已执行")),
+        "enacted" => parts::mark(Tone::Good, look.say("enacted", "已生效")),
         "rejected" => parts::mark(Tone::Bad, look.say("rejected", "已否决")),
-        "failed" => parts::mark(Tone::Bad, look.say("could not be carried out", "无法执行")),
+        "failed" => parts::mark(Tone::Bad, look.say("could not be enacted", "无法执行")),
         "expired" => parts::mark(Tone::Plain, look.say("expired", "已过期")),
         _ => parts::mark(Tone::Waiting, look.say("open", "表决中")),
     }
@@ -75,14 +105,14 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
     let look = &*visit;
     let columns = [
         (look.say("Number", "编号"), true),
-        (look.say("What for", "内容"), false),
+        (look.say("Subject", "事项"), false),
         (look.say("Proposed by", "提出机构"), false),
         (look.say("Votes", "表决"), false),
         (look.say("Outcome", "结果"), false),
     ];
     let rows = list.items.iter().map(|item| {
         let (id, value) = (item.id.clone(), &item.value);
-        let title = changes::title(look, &names, &value.measure);
+        let title = changes::title(look, &value.measure);
         let count =
             |approve: bool| value.votes.iter().filter(|vote| vote.approve == approve).count();
         vec![
@@ -96,12 +126,12 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
             html! {
                 (outcome(look, value.status(height)))
                 @if value.status(height) == "open" && lacks(value, voter.as_ref()) {
-                    " " strong { (look.say("your vote is missing", "等待您表决")) }
+                    " " strong { (look.say("awaiting your vote", "待您表决")) }
                 }
             },
         ]
     });
-    let title = look.say("Votes", "议案与表决");
+    let title = look.say("Proposals", "议案");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead {
@@ -110,6 +140,7 @@ async fn proposals(visit: Visit) -> Result<Response, Fault> {
                 "接纳成员、更改参数及冻结均须多个成员表决通过。"
             ))
         }
+        (super::members::admission_link(look))
         (parts::table(look, title, &columns, rows))
         (parts::next(look, &list, &[]))
     }))
@@ -126,16 +157,21 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let measure = &value.measure;
     let changes = changes::of(&visit, &names, measure, decided(value)).await?;
     let look = &*visit;
-    let title = changes::title(look, &names, measure);
+    let title = changes::title(look, measure);
     let status = found.extra.status.as_str();
     let columns = [
         (look.say("Member", "成员"), false),
         (look.say("Vote", "表决"), false),
-        (look.say("Block", "区块"), true),
+        (look.say("Time", "时间"), false),
     ];
-    let votes = &value.votes;
-    Ok(visit.page(title.clone()).body(html! {
-        p .kicker { (look.say("Vote", "议案")) " " (id) " · " (names.link(value.organisation)) }
+    let deadline = block_time::deadline(&visit, value.expires).await?;
+    let mut votes = Vec::new();
+    for vote in value.votes.iter() {
+        let time = parts::time(block_time::past(&visit, vote.height).await);
+        votes.push(vec![names.link(vote.organisation), opinion(look, vote), time]);
+    }
+    Ok(visit.page(look.say("Proposal", "议案")).body(html! {
+        p .kicker { (look.say("Proposal", "议案")) " " (id) " · " (names.link(value.organisation)) }
         h1 { (title) }
         p { (outcome(look, status)) }
         h2 { (look.say("What changes", "变更内容")) }
@@ -143,26 +179,24 @@ async fn proposal(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
         @if let Some(grounds) = changes::grounds(measure) {
             p {
                 (look.say("Reason: ", "理由：")) (changes::cause(look, grounds.cause))
-                (look.say(
-                    ". The details are in a document with the digest ", "。详情见文件，其摘要为 "
-                ))
-                (parts::id(&grounds.details.to_string())) (look.say(".", "。"))
+                @if grounds.details != details::none() {
+                    " · " span title=(grounds.details) {
+                        (look.say("the proposer holds a supporting document", "提案方持有佐证材料"))
+                    }
+                }
             }
         }
         @if let Outcome::Failed { reason, .. } = &value.outcome {
             p .wrong { (crate::words::reason(look, &reason.name)) }
         }
         @if status == "open" {
-            h2 { (look.say("What is missing for a decision", "距离决定还需")) }
+            h2 { (look.say("Progress", "表决进度")) }
             (missing(look, &names, &electorate, measure, value))
+            p { (look.say("Voting closes ", "表决截止：")) (deadline) }
             (ballot(look, &names, actor.as_ref(), &id, value))
         }
         h2 { (look.say("Votes", "表决")) }
-        (parts::table(look, look.say("Votes", "表决"), &columns, votes.iter().map(|vote| vec![
-            names.link(vote.organisation),
-            opinion(look, vote),
-            html! { (parts::number(vote.height)) },
-        ])))
+        (parts::table(look, look.say("Votes", "表决"), &columns, votes))
         (evidence(look, &format!("/api/v1/proposals/{}", part(&id))))
     }))
 }
@@ -217,27 +251,19 @@ fn missing(
         @if let Some(needed) = needed {
             @let voters = electorate.voters.len() as u64;
             @let missing = Missing::new(voters, needed, count(true), count(false));
-            p .sentence {
-                (look.say("It needs ", "须有 ")) (needed) (look.say(" of ", " 票赞成，共 "))
-                (voters)
-                (parts::noun(look, voters, " vote. ", " votes. ", " 票。再有 ")) (missing.approvals)
-                (parts::noun(
-                    look, missing.approvals, " more for it carries it out; ",
-                    " more for it carry it out; ", " 票赞成即执行；再有 "
-                )) (missing.rejections)
-                (parts::noun(
-                    look, missing.rejections, " more against it rejects it.",
-                    " more against it reject it.", " 票反对即否决。"
-                ))
-            }
+            @let (approvals, rejections) = (missing.approvals, missing.rejections);
+            p .sentence { (look.say(
+                &format!(
+                    "It needs {needed} of {voters} votes. It passes with {approvals} more in \
+                     favour, and fails with {rejections} more against."
+                ),
+                &format!(
+                    "共 {voters} 票，须 {needed} 票赞成。再获 {approvals} 票赞成即通过，\
+                     再有 {rejections} 票反对即否决。"
+                )
+            )) }
         }
-        p {
-            (look.say("Not voted yet: ", "尚未表决：")) (names.links(&waiting))
-            (look.say(". ", "。"))
-            (look.say("Votes are taken until block ", "表决截止区块："))
-            (parts::number(value.expires))
-            (look.say(".", "。"))
-        }
+        p { (look.say("Yet to vote: ", "尚未表决：")) (names.links(&waiting)) }
     }
 }
 
@@ -253,13 +279,12 @@ fn ballot(look: &Look, names: &Names, actor: Option<&Actor>, id: &str, value: &P
             }
         } @else {
             form .choices method="post" action={ "/proposals/" (part(id)) "/vote" } {
-                button name="approve" value="yes" { (look.say("Vote for it", "赞成")) }
-                button .danger name="approve" value="no" { (look.say("Vote against it", "反对")) }
+                button name="approve" value="yes" { (look.say("Vote in favour", "投赞成票")) }
+                button .danger name="approve" value="no" { (look.say("Vote against", "投反对票")) }
             }
             p .note { (look.say(
-                "An administrator of a member votes, with the master key. The next page says what \
-                 will be signed.",
-                "由成员的管理员使用主密钥表决。下一页将说明签署内容。"
+                "Each member has one vote, cast by an administrator.",
+                "每家成员一票，由管理员投出。"
             )) }
         }
     }
@@ -280,29 +305,29 @@ async fn vote(visit: Visit, Path(id): Path<String>, form: Form) -> Result<Respon
     let look = &*visit;
     let asked = Asked {
         title: match approve {
-            true => look.say("Vote for it", "投赞成票"),
-            false => look.say("Vote against it", "投反对票"),
+            true => look.say("Vote in favour", "投赞成票"),
+            false => look.say("Vote against", "投反对票"),
         },
         words: html! {
             p .sentence {
                 bdi { (names.of(actor.organisation.as_str())) }
-                @if approve { (look.say(" votes for this: ", " 赞成：")) }
-                @else { (look.say(" votes against this: ", " 反对：")) }
-                (changes::title(look, &names, measure))
+                @if approve { (look.say(" votes in favour: ", " 赞成：")) }
+                @else { (look.say(" votes against: ", " 反对：")) }
+                (changes::title(look, measure))
             }
             (changes::table(look, changes))
             ul .notes {
                 li {
                     (look.say(
-                        "If this vote decides it, it takes effect at once.",
-                        "如果此票决定结果，将立即生效。"
+                        "If yours is the deciding vote, the result takes effect at once.",
+                        "票数一旦达到要求，结果立即生效。"
                     ))
                 }
                 li { (look.say("Every member sees how you vote.", "所有成员均可看到您的表决。")) }
                 li {
                     (look.say(
-                        "A vote is final. What was carried out can be undone by another vote only.",
-                        "表决不可更改。已执行的事项只能通过新的议案撤销。"
+                        "You cannot change your vote.",
+                        "投票后不可更改。"
                     ))
                 }
             }

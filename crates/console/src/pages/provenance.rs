@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use maud::{Markup, html};
 use medveil_ledger::state::{release::Release, request::Request};
 use medveil_protocol::{Event, List, Record};
@@ -14,6 +14,7 @@ use serde::de::IgnoredAny;
 use crate::{
     names::Names,
     parts::{self, Tone},
+    titles,
     visit::{Fault, Look, Visit, part},
 };
 
@@ -24,6 +25,7 @@ struct Thing {
     object: String,
     label: String,
     remark: String,
+    state: String,
     tone: Tone,
     /// The ledger name of the thing that it came from.
     from: String,
@@ -87,7 +89,7 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
     let thing = |column, event: &Event, from: String, kind: &str, (tone, state): (Tone, &str)| {
         let remark = names.of(&parts::text(event.organisation)).to_owned();
         let (object, label) = (event.object.to_string(), format!("{kind} · {state}"));
-        Thing { column, object, label, remark, tone, from }
+        Thing { column, object, label, remark, state: state.to_owned(), tone, from }
     };
     let fact = |event: &Event, name: &str| parts::text(event.facts.get(name));
     let mut things = vec![Thing {
@@ -96,39 +98,50 @@ async fn find(visit: &Visit, names: &Names, dataset: &str, label: &str) -> Resul
         label: label.to_owned(),
         remark: visit.say("dataset", "数据集").to_owned(),
         tone: Tone::Plain,
+        state: String::new(),
         from: String::new(),
     }];
     for event in &contracts.0 {
-        let state = (Tone::Plain, visit.say("published", "已发布"));
+        let state = (Tone::Plain, visit.say("published", "已订立"));
         things.push(thing(1, event, root.clone(), visit.say("Contract", "合同"), state));
     }
     for (event, request) in requests.0.iter().zip(&decided) {
         let from = format!("contract/{}", fact(event, "contract"));
         let status = request.as_ref().map_or("", |request| request.value.status.name());
-        things.push(thing(2, event, from, visit.say("Request", "申请"), decision(visit, status)));
+        things.push(thing(
+            2,
+            event,
+            from,
+            visit.say("Application", "申请"),
+            decision(visit, status),
+        ));
     }
     for ((event, release), order) in releases.0.iter().zip(&posted).zip(&destroyed) {
         let from = format!("request/{}", fact(event, "request"));
         let failed = release.as_ref().is_some_and(|it| it.value.failed.is_some());
         let state = match (failed, order) {
-            (true, _) => (Tone::Bad, visit.say("failed a check", "未通过质询")),
+            (true, _) => (Tone::Bad, visit.say("failed a check", "抽查未通过")),
             (false, Some(_)) => (Tone::Waiting, visit.say("destroyed", "已销毁")),
-            (false, None) => (Tone::Good, visit.say("posted", "已登记")),
+            (false, None) => (Tone::Good, visit.say("delivered", "已交付")),
         };
-        things.push(thing(3, event, from, visit.say("Release", "发布"), state));
+        things.push(thing(3, event, from, visit.say("Release", "发布包"), state));
     }
     for (release, (events, _)) in releases.0.iter().zip(&uses) {
         for event in events {
             let from = release.object.to_string();
             let used = Thing {
-                label: visit.say("Used", "使用").to_owned(),
-                ..thing(4, event, from, "", (Tone::Good, ""))
+                label: visit.say("Accessed", "已访问").to_owned(),
+                ..thing(4, event, from, "", (Tone::Good, visit.say("granted", "已放行")))
             };
             things.push(used);
         }
     }
     let more_uses = releases.1 || uses.iter().any(|(_, more)| *more);
     Ok(Found { things, more: [false, contracts.1, requests.1, releases.1, more_uses] })
+}
+
+async fn add_title(visit: &Visit, thing: &mut Thing) {
+    thing.label = titles::of(visit, &thing.object).await;
 }
 
 /// How a request was decided.
@@ -148,14 +161,17 @@ pub(super) async fn picture(
     dataset: &str,
     label: &str,
 ) -> Result<Markup, Fault> {
-    let Found { things, more } = find(visit, names, dataset, label).await?;
+    let Found { mut things, more } = find(visit, names, dataset, label).await?;
+    // Contracts and applications are known by their titles.
+    let titled = things.iter_mut().filter(|thing| matches!(thing.column, 1 | 2));
+    join_all(titled.map(|thing| add_title(visit, thing))).await;
     let look: &Look = visit;
     let heads = [
         look.say("Data", "数据"),
         look.say("Contracts", "合同"),
-        look.say("Requests", "申请"),
-        look.say("Releases", "发布"),
-        look.say("Use", "使用"),
+        look.say("Applications", "申请"),
+        look.say("Releases", "发布包"),
+        look.say("Access", "访问"),
     ];
     let mut places = BTreeMap::new();
     let mut counts = [0; COLUMNS];
@@ -176,17 +192,17 @@ pub(super) async fn picture(
         Some(format!("M{x1} {y1}C{middle} {y1} {middle} {y2} {x2} {y2}"))
     };
     let columns = [
-        (look.say("What", "内容"), false),
+        (look.say("Type", "类型"), false),
         (look.say("Organisation", "机构"), false),
-        (look.say("Id", "编号"), false),
+        (look.say("Name", "名称"), false),
     ];
     Ok(html! {
         div .scroll.picture role="region" tabindex="0"
-            aria-label=(look.say("Picture of the use", "使用情况图")) {
+            aria-label=(look.say("Data flow", "数据流向图")) {
             svg viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) role="img"
                 aria-label=(
                     look.say(
-                        "Where the data have gone; the table below says the same",
+                        "Data flow; the table below has the same content",
                         "数据去向；下表内容相同"
                     )
                 ) {
@@ -202,10 +218,10 @@ pub(super) async fn picture(
             }
         }
         details {
-            summary { (look.say("The same as a table", "以表格显示")) }
+            summary { (look.say("Show as a table", "以表格显示")) }
             (parts::table(look, look.say("Use of the data", "数据使用"), &columns,
             things.iter().skip(1).map(|thing| vec![
-                parts::mark(thing.tone, &*thing.label),
+                html! { (heads[thing.column]) " " (parts::mark(thing.tone, &thing.state)) },
                 html! { bdi { (thing.remark) } },
                 parts::object(&thing.object),
             ])))
@@ -234,6 +250,10 @@ fn boxed(thing: &Thing, x: usize, y: usize) -> Markup {
             .collect();
         if cut.len() < text.len() { format!("{cut}…") } else { cut }
     };
+    let remark = match thing.column {
+        2 => format!("{} · {}", thing.state, thing.remark),
+        _ => thing.remark.clone(),
+    };
     html! {
         a
             href=(
@@ -242,7 +262,7 @@ fn boxed(thing: &Thing, x: usize, y: usize) -> Markup {
             ) {
             rect class=(class) x=(x) y=(y) width=(BOX.0) height=(BOX.1) rx="5" {}
             text x=(x + 11) y=(y + 19) { (short(&thing.label, 25)) }
-            text .remark x=(x + 11) y=(y + 36) { (short(&thing.remark, 28)) }
+            text .remark x=(x + 11) y=(y + 36) { (short(&remark, 28)) }
             title { (thing.label) ", " (thing.remark) }
         }
     }

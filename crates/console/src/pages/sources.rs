@@ -24,7 +24,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         let registered = visit.find::<Record<Dataset>>(format!("datasets/{}", part(&id))).await?;
         rows.push(vec![
             html! {
-                @if registered.is_some() { a href={ "/datasets/" (part(&id)) } { bdi { (label) } } }
+                @if registered.is_some() { (parts::link("dataset", &id)) }
                 @else { bdi { (label) } }
             },
             place(look, source),
@@ -44,21 +44,21 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         (look.say("Version", "版本"), true),
         (look.say("Records", "记录数"), true),
         (look.say("Checked", "检查时间"), false),
-        (look.say("State", "状态"), false),
+        (look.say("Status", "状态"), false),
     ];
-    let title = look.say("Sources", "数据源");
+    let title = look.say("Data sources", "数据源");
     Ok(visit.page(title).body(html! {
         h1 { (title) }
         p .lead { (look.say(
-            "This node makes releases and answers questions from these sources. It checks them all \
-             the time.",
-            "本节点依据这些数据源生成数据发布并回答问题，且持续检查其状态。"
+            "This node produces releases and answers queries from these sources, and monitors \
+             them continuously.",
+            "本节点从以下数据源生成发布包、完成统计查询，并持续监测其状态。"
         )) }
         @if rows.is_empty() {
             p .empty {
                 (look.say(
-                    "The file node.toml of this node names no dataset.",
-                    "本节点的 node.toml 未配置数据集。"
+                    "This node has no data sources yet.",
+                    "本节点尚未配置数据源。"
                 ))
             }
         } @else {
@@ -66,7 +66,7 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         }
         p {
             (look.say(
-                "To see what is in a source, or to add one, start ",
+                "To inspect or add a source, run ",
                 "如需查看数据源的内容或添加数据源，请在存放文件的机器上运行 "
             ))
             code { "medveil desk" }
@@ -92,34 +92,30 @@ fn place(look: &Look, source: &Source) -> Markup {
 fn state(look: &Look, source: &Source) -> Markup {
     let Some(fault) = source.fault.as_deref() else {
         return match source.checked_ms.is_none() {
-            true => parts::mark(Tone::Waiting, look.say("being read", "读取中")),
-            false => parts::mark(Tone::Good, look.say("good", "正常")),
+            true => parts::mark(Tone::Waiting, look.say("checking", "检查中")),
+            false => parts::mark(Tone::Good, look.say("OK", "正常")),
         };
     };
     let advice = match fault {
         "custodian.source_changed" => look.say(
-            "Records were changed after they were registered. Put them back, or register a new \
-             version.",
+            "Records changed after registration. Restore them, or register a new version.",
             "记录在登记后被修改。请恢复原状，或登记新版本。",
         ),
         "custodian.source_unsteady" => look.say(
-            "It changed while it was read. The node tries again.",
+            "It changed while being read. The node will retry.",
             "读取期间数据发生变化，节点将重试。",
         ),
         "custodian.store_denied" => {
-            look.say("It refuses the node's keys or password.", "数据源拒绝了节点的密钥或密码。")
+            look.say("It rejects the node's credentials.", "数据源认证失败，请检查凭据。")
         }
         "custodian.store_unreachable" => {
-            look.say("It does not answer. The node tries again.", "数据源无响应，节点将重试。")
+            look.say("It is unreachable. The node will retry.", "数据源无响应，节点将重试。")
         }
-        _ => look.say(
-            "The log of the node tells the place and the cause.",
-            "出错位置与原因见节点日志。",
-        ),
+        _ => look.say("See the node's log for details.", "出错位置与原因见节点日志。"),
     };
     html! {
         span {
-            (parts::mark(Tone::Bad, look.say("no releases", "无法发布"))) " " (advice) " "
+            (parts::mark(Tone::Bad, look.say("unavailable", "不可用"))) " " (advice) " "
             code { (fault) }
         }
     }

@@ -40,46 +40,46 @@ struct Subject {
 
 const SUBJECTS: [Subject; 9] = [
     Subject {
-        name: Text { en: "Chain", zh: "链" },
+        name: Text { en: "Blockchain", zh: "区块同步" },
         faults: &[
             (
                 "node.halted",
                 Text {
-                    en: "See the log of the node: most often the disk is full.",
+                    en: "Check the node's log. The usual cause is a full disk.",
                     zh: "请查看节点日志，最常见的原因是磁盘已满。",
                 },
             ),
             (
                 "node.index_halted",
                 Text {
-                    en: "See the log of the node: most often the disk is full.",
+                    en: "Check the node's log. The usual cause is a full disk.",
                     zh: "请查看节点日志，最常见的原因是磁盘已满。",
                 },
             ),
             (
                 "node.no_block",
                 Text {
-                    en: "Wait some seconds. If it stays, too few members run.",
-                    zh: "请稍候片刻；若持续，说明运行的成员过少。",
+                    en: "Wait a moment. If this persists, too few members are online.",
+                    zh: "请稍候；若持续如此，说明在线成员不足。",
                 },
             ),
             (
                 "node.starting",
                 Text {
-                    en: "Wait some seconds. If it stays, too few members run.",
-                    zh: "请稍候片刻；若持续，说明运行的成员过少。",
+                    en: "Wait a moment. If this persists, too few members are online.",
+                    zh: "请稍候；若持续如此，说明在线成员不足。",
                 },
             ),
-            ("node.behind", Text { en: "Wait: it catches up.", zh: "请等待，节点正在追赶。" }),
+            ("node.behind", Text { en: "Wait for it to catch up.", zh: "正在同步，请稍候。" }),
             (
                 "node.index_behind",
-                Text { en: "Wait: it catches up.", zh: "请等待，节点正在追赶。" },
+                Text { en: "Wait for it to catch up.", zh: "正在同步，请稍候。" },
             ),
             (
                 "node.no_quorum",
                 Text {
-                    en: "Check your line and your firewall, and call the members that are silent.",
-                    zh: "请检查线路与防火墙，并联系无消息的成员。",
+                    en: "Check the network and firewall, and contact the offline members.",
+                    zh: "请检查网络和防火墙，并联系离线的成员。",
                 },
             ),
             (
@@ -90,7 +90,7 @@ const SUBJECTS: [Subject; 9] = [
                 },
             ),
         ],
-        fine: Text { en: "The node follows the chain.", zh: "节点正常跟随链。" },
+        fine: Text { en: "In sync.", zh: "已同步。" },
         figures: &[],
     },
     Subject {
@@ -111,13 +111,12 @@ const SUBJECTS: [Subject; 9] = [
             ),
         ],
         fine: Text {
-            en: "It agrees with those of the other members.",
-            zh: "与其他成员的时钟一致。",
+            en: "In step with the other members.", zh: "与其他成员的时钟一致。"
         },
         figures: &[],
     },
     Subject {
-        name: Text { en: "Own vote", zh: "本节点投票" },
+        name: Text { en: "Consensus", zh: "共识投票" },
         faults: &[(
             "node.votes_missing",
             Text {
@@ -130,12 +129,9 @@ const SUBJECTS: [Subject; 9] = [
     },
     Subject {
         name: Text { en: "Other members", zh: "其他成员" },
-        faults: &[(
-            "members.away",
-            Text { en: "Call the members that are named.", zh: "请联系所列成员。" },
-        )],
+        faults: &[("members.away", Text { en: "Contact these members.", zh: "请联系所列成员。" })],
         fine: Text {
-            en: "None has been away for ten minutes.", zh: "没有成员失联超过十分钟。"
+            en: "None has been offline for ten minutes.", zh: "没有成员失联超过十分钟。"
         },
         figures: &[],
     },
@@ -145,23 +141,25 @@ const SUBJECTS: [Subject; 9] = [
             (
                 "disk.fills_up",
                 Text {
-                    en: "Make room, or mount a larger disk.",
+                    en: "Free up space, or mount a larger disk.",
                     zh: "请清理空间或更换更大的磁盘。",
                 },
             ),
             (
                 "disk.short",
                 Text {
-                    en: "Make room now, or mount a larger disk.",
+                    en: "Free up space now, or mount a larger disk.",
                     zh: "请立即清理空间或更换更大的磁盘。",
                 },
             ),
         ],
-        fine: Text { en: "It does not fill up within 14 days.", zh: "14 天内不会写满。" },
+        fine: Text {
+            en: "Enough space for at least 14 days.", zh: "剩余空间至少可用 14 天。"
+        },
         figures: &["disk_free_bytes"],
     },
     Subject {
-        name: Text { en: "Open files", zh: "打开的文件" },
+        name: Text { en: "Open files", zh: "文件句柄" },
         faults: &[(
             "node.open_files",
             Text {
@@ -169,13 +167,11 @@ const SUBJECTS: [Subject; 9] = [
                 zh: "请提高 LimitNOFILE（ulimit -n）并重启节点。",
             },
         )],
-        fine: Text {
-            en: "Fewer than four fifths of what is allowed.", zh: "低于上限的五分之四。"
-        },
+        fine: Text { en: "Below 80% of the limit.", zh: "低于上限的 80%。" },
         figures: &["open_files", "open_files_limit"],
     },
     Subject {
-        name: Text { en: "Certificate for HTTPS", zh: "HTTPS 证书" },
+        name: Text { en: "HTTPS certificate", zh: "HTTPS 证书" },
         faults: &[(
             "tls.certificate_ends",
             Text {
@@ -183,19 +179,19 @@ const SUBJECTS: [Subject; 9] = [
                 zh: "请更换 node.toml 中 [tls] 指定的文件，无需重启。",
             },
         )],
-        fine: Text { en: "None ends within 30 days.", zh: "30 天内没有证书到期。" },
+        fine: Text { en: "None expires within 30 days.", zh: "30 天内没有证书到期。" },
         figures: &["certificate_ends_seconds"],
     },
     Subject {
-        name: Text { en: "Certificates of keys", zh: "密钥证书" },
+        name: Text { en: "Key certificates", zh: "密钥证书" },
         faults: &[(
             "certificate.ends",
             Text {
-                en: "Register the next certificate of the account's key.",
+                en: "Register a renewed certificate for the key.",
                 zh: "请为该账户密钥登记新证书。",
             },
         )],
-        fine: Text { en: "None ends within 30 days.", zh: "30 天内没有证书到期。" },
+        fine: Text { en: "None expires within 30 days.", zh: "30 天内没有证书到期。" },
         figures: &["account_certificate_ends_seconds"],
     },
     Subject {
@@ -210,7 +206,7 @@ const SUBJECTS: [Subject; 9] = [
             ("custodian.releases", Text { en: "Tell the data steward.", zh: "请通知数据管理员。" }),
             ("custodian.sources", Text { en: "Tell the data steward.", zh: "请通知数据管理员。" }),
         ],
-        fine: Text { en: "None has a fault.", zh: "均无故障。" },
+        fine: Text { en: "No errors.", zh: "均无故障。" },
         figures: &[],
     },
 ];
@@ -218,9 +214,9 @@ const SUBJECTS: [Subject; 9] = [
 /// Every subject in a table: how it is, and what to do.
 pub(super) fn table(look: &Look, health: &Health) -> Markup {
     let columns = [
-        (look.say("What", "项目"), false),
-        (look.say("State", "状态"), false),
-        (look.say("What the node says", "节点说明"), false),
+        (look.say("Check", "检查项"), false),
+        (look.say("Status", "状态"), false),
+        (look.say("Details", "说明"), false),
         (look.say("What to do", "处理办法"), false),
     ];
     let known = SUBJECTS.iter().map(|subject| row(look, health, subject));
@@ -238,7 +234,7 @@ pub(super) fn table(look: &Look, health: &Health) -> Markup {
     });
     // Without a fault there is nothing to do.
     let columns = if health.faults() == 0 { &columns[..3] } else { &columns[..] };
-    parts::table(look, look.say("What the node watches", "节点自检"), columns, known.chain(others))
+    parts::table(look, look.say("Health checks", "健康检查"), columns, known.chain(others))
 }
 
 fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
@@ -254,7 +250,7 @@ fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
     vec![
         html! { (look.text(&subject.name)) },
         match is_unknown {
-            true => parts::mark(Tone::Plain, look.say("not known", "未知")),
+            true => parts::mark(Tone::Plain, look.say("unknown", "未知")),
             false => state(look, health, !found.is_empty()),
         },
         html! {
@@ -270,24 +266,39 @@ fn row(look: &Look, health: &Health, subject: &Subject) -> Vec<Markup> {
 
 fn state(look: &Look, health: &Health, has_fault: bool) -> Markup {
     match (has_fault, health.is_ready) {
-        (false, _) => parts::mark(Tone::Good, look.say("good", "正常")),
-        (true, true) => parts::mark(Tone::Waiting, look.say("needs care soon", "需尽快处理")),
-        (true, false) => parts::mark(Tone::Bad, look.say("wrong", "异常")),
+        (false, _) => parts::mark(Tone::Good, look.say("OK", "正常")),
+        (true, true) => parts::mark(Tone::Waiting, look.say("needs attention", "需尽快处理")),
+        (true, false) => parts::mark(Tone::Bad, look.say("error", "异常")),
     }
 }
 
 /// The text of one line of the node's report, in the language of the page.
 fn says(look: &Look, line: &Notice) -> Markup {
-    html! { (look.say(&line.detail, &line.detail_zh)) }
+    let (text, page) = describe(look, line);
+    html! { @if let Some(page) = page { a href=(page) { (text) } } @else { (text) } }
+}
+
+/// The text of a warning, and the page with its details.
+pub(super) fn describe<'a>(look: &Look, line: &'a Notice) -> (&'a str, Option<&'static str>) {
+    match line.reason.as_str() {
+        "custodian.releases" => (
+            look.say("Some releases failed or are delayed", "有发布包生成失败或受阻"),
+            Some("/deliveries"),
+        ),
+        code => (
+            look.say(&line.detail, &line.detail_zh),
+            (code == "custodian.sources").then_some("/sources"),
+        ),
+    }
 }
 
 /// The words around a figure, whose place is `{}`.
 fn figure_text<'a>(look: &'a Look, figure: &str) -> &'a str {
     match figure {
-        "disk_free_bytes" => look.say("{} are free", "剩余 {}"),
-        "open_files" => look.say("{} are open", "已打开 {} 个"),
-        "open_files_limit" => look.say("{} are allowed", "上限 {} 个"),
-        _ => look.say("the first one ends on {}", "最早于 {} 到期"),
+        "disk_free_bytes" => look.say("{} free", "剩余 {}"),
+        "open_files" => look.say("{} open", "已打开 {} 个"),
+        "open_files_limit" => look.say("limit {}", "上限 {} 个"),
+        _ => look.say("earliest expiry {}", "最早于 {} 到期"),
     }
 }
 
@@ -304,8 +315,8 @@ mod tests {
             json!({ "reason": "disk.short", "detail": "only 3 MB", "detail_zh": "仅剩 3 MB" });
         let health = Health::new((true, vec![serde_json::from_value(warning).unwrap()]));
         let page = table(&look(), &health).into_string();
-        assert!(page.contains("only 3 MB") && page.contains("Make room now"), "{page}");
-        assert_eq!(page.matches("needs care soon").count(), 1);
+        assert!(page.contains("only 3 MB") && page.contains("Free up space now"), "{page}");
+        assert_eq!(page.matches("needs attention").count(), 1);
     }
 
     #[test]
@@ -313,6 +324,6 @@ mod tests {
         let reason = json!({ "reason": "node.clock", "detail": "slow", "detail_zh": "慢" });
         let health = Health::new((false, vec![serde_json::from_value(reason).unwrap()]));
         let page = table(&look(), &health).into_string();
-        assert!(!page.contains("mark good") && page.contains("not known"), "{page}");
+        assert!(!page.contains("mark good") && page.contains("unknown"), "{page}");
     }
 }

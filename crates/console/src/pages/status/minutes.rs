@@ -79,11 +79,11 @@ pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
     html! {
         div .charts {
             (bars(
-                look, look.say("Blocks a minute", "每分钟区块数"), minutes, |it| it.blocks,
+                look, look.say("Blocks per minute", "每分钟区块数"), minutes, |it| it.blocks,
                 parts::number
             ))
             (bars(
-                look, look.say("Transactions a minute", "每分钟交易数"), minutes,
+                look, look.say("Transactions per minute", "每分钟交易数"), minutes,
                 |it| it.transactions, parts::number
             ))
             (bars(
@@ -92,8 +92,8 @@ pub(super) fn pictures(look: &Look, minutes: &[Minute]) -> Markup {
             ))
         }
         details {
-            summary { (look.say("The same as a table", "以表格显示")) }
-            (parts::table(look, look.say("The last minutes", "最近几分钟"), &columns,
+            summary { (look.say("Show as a table", "以表格显示")) }
+            (parts::table(look, look.say("Last 15 minutes", "最近 15 分钟"), &columns,
             minutes.iter().rev().map(|it| vec![
                 parts::time(it.from_ms),
                 html! { (parts::number(it.blocks)) },
@@ -121,7 +121,7 @@ fn bars(
     html! {
         figure {
             figcaption {
-                (title) small { (look.say("at most ", "最高 ")) (text(most)) }
+                (title) small { (look.say("peak ", "峰值 ")) (text(most)) }
             }
             svg viewBox={ "0 0 " (SIZE.0) " " (SIZE.1 + 1) } role="img"
                 aria-label={

@@ -1,22 +1,24 @@
 //! The node and the network, for those who run them.
 
+mod backups;
 mod checks;
 mod minutes;
 
 use axum::{Router, response::Response, routing::get};
-use chrono::Utc;
 use maud::{Markup, html};
 use medveil_ledger::{
     OrganisationId,
     state::parameters::{Parameter, Parameters},
 };
-use medveil_protocol::{NodeStatus, Record};
+use medveil_protocol::{NodeStatus, Record, internal::now_ms};
 
 use self::checks::Health;
+use super::changes::{parameter_name, parameter_value};
 use crate::{
     Console,
     names::Names,
     parts::{self, Tone},
+    todo::Todo,
     visit::{Fault, Look, Visit},
 };
 
@@ -25,7 +27,8 @@ pub(super) fn routes() -> Router<Console> {
 }
 
 async fn node(visit: Visit) -> Result<Response, Fault> {
-    let now_ms = u64::try_from(Utc::now().timestamp_millis()).unwrap_or_default();
+    let now_ms = now_ms();
+    let history = backups::history(&visit).await?;
     let (status, parameters, names, minutes, health) = futures::try_join!(
         visit.get::<NodeStatus>("status"),
         visit.get::<Record<Parameters>>("parameters/current"),
@@ -34,7 +37,7 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         async { Ok(Health::new(visit.health().await)) },
     )?;
     let look = &*visit;
-    let title = look.say("This node", "本节点");
+    let title = look.say("Node status", "节点状态");
     let NodeStatus { report: status, indexed, .. } = status;
     let (peers, waiting) = (&status.peers, status.mempool.transactions as u64);
     let heard = peers.iter().filter(|peer| peer.silent_ms.is_some_and(|ms| ms < 10_000));
@@ -45,8 +48,8 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
         (look.say("Member", "成员"), false),
         (look.say("Address", "地址"), false),
         (look.say("Block", "区块"), true),
-        (look.say("Last heard", "最近消息"), true),
-        (look.say("State", "状态"), false),
+        (look.say("Last contact", "最近通信"), true),
+        (look.say("Status", "状态"), false),
     ];
     let rows = status.validators.iter().map(|seat| {
         let peer = peers.iter().find(|peer| peer.key == seat.key);
@@ -64,9 +67,9 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
                     parts::mark(Tone::Waiting, look.say("behind", "落后"))
                 }
                 (_, _, Some(silent)) if silent < 10_000 => {
-                    parts::mark(Tone::Good, look.say("heard", "正常"))
+                    parts::mark(Tone::Good, look.say("online", "在线"))
                 }
-                _ => parts::mark(Tone::Bad, look.say("silent", "无消息")),
+                _ => parts::mark(Tone::Bad, look.say("offline", "离线")),
             },
         ]
     });
@@ -75,7 +78,8 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
             (status.chain) " · " (look.say("version", "版本")) " "
             (status.version)
         }
-        h1 { (title) ": " (names.of(status.organisation.as_deref().unwrap_or_default())) }
+        h1 { (title) }
+        p .lead { bdi { (names.of(status.organisation.as_deref().unwrap_or_default())) } }
         (verdict(look, &health))
         (parts::figures([
             (
@@ -83,105 +87,75 @@ async fn node(visit: Visit) -> Result<Response, Fault> {
                 parts::time(status.tip.as_ref().map(|tip| tip.time_ms))
             ),
             (
-                look.say("Validators", "验证者"),
+                look.say("Validators", "验证节点"),
                 status.validators.len().to_string(),
                 html! {
                     (heard) " "
                     (parts::noun(
-                        look, heard as u64, "other is heard", "others are heard", "个其他节点在线"
+                        look, heard as u64, "peer online", "peers online", "个其他节点在线"
                     ))
                 }
             ),
             (
-                look.say("Waiting", "等待中"), parts::number(waiting),
+                look.say("Pending", "待上链"), parts::number(waiting),
                 html! { (parts::noun(look, waiting, "transaction", "transactions", "笔交易")) }
             ),
             (
-                look.say("Lists behind by", "列表落后"), parts::number(behind),
+                look.say("Index lag", "索引延迟"), parts::number(behind),
                 html! { (parts::noun(look, behind, "block", "blocks", "个区块")) }
             ),
         ]))
-        h2 { (look.say("What the node watches", "节点自检")) }
+        h2 { (look.say("Health checks", "健康检查")) }
         (checks::table(look, &health))
+        @if let Some(history) = history {
+            @let folder = status.organisation.as_deref().unwrap_or_default();
+            (backups::section(look, &history, folder, now_ms))
+        }
         @if !minutes.is_empty() {
-            h2 { (look.say("The last minutes", "最近几分钟")) }
+            h2 { (look.say("Last 15 minutes", "最近 15 分钟")) }
             (minutes::pictures(look, &minutes))
         }
         h2 { (look.say("Network", "网络")) }
-        (parts::table(look, look.say("Validators", "验证者"), &columns, rows))
-        (backup(look, status.organisation.as_deref().unwrap_or_default()))
-        h2 { (look.say("Parameters in force", "当前参数")) }
+        (parts::table(look, look.say("Validators", "验证节点"), &columns, rows))
+        h2 { (look.say("Consortium parameters", "联盟参数")) }
         (parts::facts(Parameter::ALL.iter().map(|parameter| {
-            (parameter.to_string(), html! { (parts::number(parameters.value.get(*parameter))) })
+            let value = parameter_value(look, *parameter, parameters.value.get(*parameter));
+            (parameter_name(look, *parameter).to_owned(), value)
         })))
         p .links {
-            a href="/proposals" { (look.say("Votes", "议案与表决")) }
-            a href="/metrics" { (look.say("Figures for Prometheus", "Prometheus 指标")) }
+            a href="/proposals" { (look.say("Proposals", "议案")) }
+            a href="/metrics" { (look.say("Prometheus metrics", "Prometheus 指标")) }
         }
     }))
 }
 
-/// The answer to what an operator asks first.
 fn verdict(look: &Look, health: &Health) -> Markup {
-    let faults = health.faults();
-    html! {
-        p {
-            @match (health.is_ready, faults) {
-                (true, 0) => (
-                    parts::mark(
-                        Tone::Good,
-                        look.say(
-                            "You can rely on this node, and nothing needs care soon",
-                            "节点可用，近期无需处理"
-                        )
-                    )
-                ),
-                (true, _) => (
-                    parts::mark(
-                        Tone::Waiting,
-                        look.say(
-                            "You can rely on this node now, but something needs care soon",
-                            "节点目前可用，但有事项需尽快处理"
-                        )
-                    )
-                ),
-                (false, _) => (
-                    parts::mark(
-                        Tone::Bad, look.say("This node cannot be relied on now", "节点当前不可用")
-                    )
-                ),
-            }
+    let (tone, text) = match (health.is_ready, health.faults()) {
+        (true, 0) => (Tone::Good, look.say("The node is healthy", "节点运行正常")),
+        (true, _) => {
+            (Tone::Waiting, look.say("Running, but needs attention", "运行中，有事项待处理"))
         }
-    }
+        (false, _) => (Tone::Bad, look.say("The node is not ready", "节点当前不可用")),
+    };
+    html! { p { (parts::mark(tone, text)) } }
 }
 
-/// How to make a backup, and how to begin from one.
-fn backup(look: &Look, folder: &str) -> Markup {
-    html! {
-        h2 #backup { (look.say("Backup", "备份")) }
-        p { (look.say(
-            "The node does not know when you made the last backup. Back up the keys, the settings \
-             and the custodian's private folder. Nobody else has them. The chain itself comes from \
-             the other members.",
-            "节点不记录上次备份的时间。请备份密钥、设置和托管程序的私有目录，其他成员没有这些内容；\
-             链本身可从其他成员取得。"
-        )) }
-        details {
-            summary { (look.say("Make a backup", "创建备份")) }
-            p { (look.say("The node keeps running. Store the backup as safely as the keys: it has \
-                           patients' data.",
-                          "无需停止节点。备份含有密钥和患者数据，须妥善保管。")) }
-            pre .said {
-                "medveil node backup --dir " (folder) " --out today.backup"
-            }
-        }
-        details {
-            summary { (look.say("Begin again from a backup", "从备份恢复")) }
-            p { (look.say("Never run two nodes with one key.", "切勿用同一密钥运行两个节点。")) }
-            pre .said {
-                "medveil node restore --from today.backup --dir " (folder) "\n"
-                "medveil node run --dir " (folder)
-            }
-        }
+/// The node's warnings and overdue backups, for its own operators.
+pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
+    let Some(history) = backups::history(visit).await? else { return Ok(Vec::new()) };
+    let todo = |title: &str, href: &str| Todo {
+        title: html! { (title) },
+        detail: html! {},
+        href: href.to_owned(),
+        state: parts::mark(Tone::Waiting, visit.say("needs attention", "待处理")),
+        time_ms: None,
+    };
+    let mut todos = Vec::new();
+    for notice in visit.health().await.1 {
+        let (text, page) = checks::describe(visit, &notice);
+        todos.push(todo(text, page.unwrap_or("/node")));
     }
+    let warning = backups::warning(visit, &history, now_ms());
+    todos.extend(warning.map(|warning| todo(warning, "/node#backup")));
+    Ok(todos)
 }

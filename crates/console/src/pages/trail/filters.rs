@@ -15,8 +15,18 @@ use crate::{
 };
 
 /// Every filter, in the order in which links have them.
-const NAMES: [&str; 9] =
-    ["kind", "purpose", "data", "disease", "organisation", "account", "about", "from", "to"];
+const NAMES: [&str; 10] = [
+    "kind",
+    "purpose",
+    "data",
+    "disease",
+    "organisation",
+    "account",
+    "about",
+    "from",
+    "to",
+    "zone",
+];
 
 /// Those that only requests for data have. The lists of the node do not know them.
 const OF_REQUESTS: [&str; 3] = ["purpose", "data", "disease"];
@@ -35,6 +45,9 @@ impl Filters {
         let mut chosen: Vec<(&'static str, String)> = chosen.collect();
         if chosen.iter().any(|(name, _)| OF_REQUESTS.contains(name)) {
             chosen.retain(|(name, _)| !matches!(*name, "kind" | "account" | "about"));
+        }
+        if !chosen.iter().any(|(name, _)| matches!(*name, "from" | "to")) {
+            chosen.retain(|(name, _)| *name != "zone");
         }
         Self(chosen)
     }
@@ -77,11 +90,12 @@ impl Filters {
     /// The parameters of the API, without those of requests: a day becomes the moment when it
     /// begins, or ends.
     pub(super) fn query(&self) -> String {
+        let zone = self.get("zone").and_then(|minutes| minutes.parse().ok());
         let pair = |(name, value): &(&'static str, String)| {
             let value = match *name {
-                name if OF_REQUESTS.contains(&name) => return None,
-                "from" => moment(value, 0),
-                "to" => moment(value, 1),
+                name if name == "zone" || OF_REQUESTS.contains(&name) => return None,
+                "from" => moment(value, 0, zone),
+                "to" => moment(value, 1, zone),
                 _ => value.clone(),
             };
             Some(format!("{name}={}&", part(&value)))
@@ -102,9 +116,9 @@ impl Filters {
         html! {
             form .filters action="/trail" {
                 label {
-                    (look.say("What", "事件"))
+                    (look.say("Event", "操作类型"))
                     select name="kind" {
-                        option value="" { (look.say("Everything", "全部")) }
+                        option value="" { (look.say("All", "全部")) }
                         @for kind in KINDS {
                             option value=(kind.name) selected[chosen("kind") == kind.name] {
                                 (look.text(&kind.doc))
@@ -122,7 +136,17 @@ impl Filters {
                     }
                 }
                 label {
-                    (look.say("Asked for data for", "申请数据的用途"))
+                    (look.say(
+                        "From",
+                        "开始日期"
+                    )) input type="date" name="from" value=(chosen("from"));
+                }
+                label { (look.say(
+                    "To",
+                    "结束日期"
+                )) input type="date" name="to" value=(chosen("to")); }
+                label {
+                    (look.say("Purpose", "申请用途"))
                     select name="purpose" {
                         option value="" { (look.say("Any purpose", "不限")) }
                         @for purpose in Purpose::ALL {
@@ -133,7 +157,7 @@ impl Filters {
                     }
                 }
                 label {
-                    (look.say("Asked for", "申请的数据"))
+                    (look.say("Data category", "数据类别"))
                     select name="data" {
                         option value="" { (look.say("Any data", "不限")) }
                         @for class in DataClass::ALL {
@@ -144,7 +168,7 @@ impl Filters {
                     }
                 }
                 label {
-                    (look.say("Class of disease", "疾病类别"))
+                    (look.say("Disease", "疾病类别"))
                     select name="disease" {
                         option value="" { (look.say("Any disease", "不限")) }
                         @for disease in Disease::ALL {
@@ -154,19 +178,13 @@ impl Filters {
                         }
                     }
                 }
-                label {
-                    (look.say(
-                        "About", "有关"
-                    )) input name="about" value=(chosen("about")) placeholder="dataset/…";
+                input type="hidden" name="zone" data-zone-offset;
+                @for name in ["account", "about"] {
+                    @if let Some(value) = self.get(name) {
+                        input type="hidden" name=(name) value=(value);
+                    }
                 }
-                label {
-                    (look.say("From", "自")) input type="date" name="from" value=(chosen("from"));
-                }
-                label { (look.say("To", "至")) input type="date" name="to" value=(chosen("to")); }
-                @if let Some(account) = self.get("account") {
-                    input type="hidden" name="account" value=(account);
-                }
-                button { (look.say("Show", "查看")) }
+                button { (look.say("Filter", "筛选")) }
             }
         }
     }
@@ -177,7 +195,6 @@ impl Filters {
         let since =
             |days: u64| today.checked_sub_days(Days::new(days)).unwrap_or(today).to_string();
         let periods = [
-            (since(0), look.say("Today", "今天")),
             (since(6), look.say("Last 7 days", "最近 7 天")),
             (since(29), look.say("Last 30 days", "最近 30 天")),
             (since(364), look.say("Last year", "最近一年")),
@@ -197,9 +214,9 @@ impl Filters {
             }
             @if !self.0.is_empty() {
                 p .links {
-                    (look.say("Chosen:", "已选："))
-                    @for (name, value) in &self.0 {
-                        a .mark href=(self.with(name, None).address("/trail"))
+                    (look.say("Filters:", "已选："))
+                    @for (name, value) in self.0.iter().filter(|(name, _)| *name != "zone") {
+                        a href=(self.with(name, None).address("/trail"))
                             title=(look.say("Remove this filter", "移除此筛选条件")) {
                             (label(look, names, name, value)) " ×"
                         }
@@ -211,8 +228,12 @@ impl Filters {
 }
 
 /// A chosen filter, for people.
-fn label(look: &Look, names: &Names, name: &str, value: &str) -> String {
-    match name {
+fn label(look: &Look, names: &Names, name: &str, value: &str) -> Markup {
+    let object = if name == "account" { format!("account/{value}") } else { value.to_owned() };
+    if let Ok(object) = object.parse() {
+        return crate::pages::changes::thing(look, object);
+    }
+    let text = match name {
         "organisation" => names.of(value).to_owned(),
         "kind" => words::event(look, value).to_owned(),
         "purpose" => words::purpose(look, value),
@@ -221,16 +242,21 @@ fn label(look: &Look, names: &Names, name: &str, value: &str) -> String {
         "from" => format!("{} {value}", look.say("from", "自")),
         "to" => format!("{} {value}", look.say("to", "至")),
         _ => value.chars().take(40).collect(),
-    }
+    };
+    html! { (text) }
 }
 
-/// The moment at which a day begins in the time zone of the pages, in milliseconds since 1970.
+/// The moment at which a day begins in the browser's zone, or else the node's, as a timestamp.
 /// `later` days are added. Anything else than a day is for the API to read.
-fn moment(text: &str, later: u64) -> String {
+fn moment(text: &str, later: u64, minutes_east: Option<i16>) -> String {
     let begin = || {
         let day = text.parse::<NaiveDate>().ok()?.checked_add_days(Days::new(later))?;
-        // Where the clocks change at midnight, the day begins an hour later.
         let begins = day.and_hms_opt(0, 0, 0)?;
+        if let Some(minutes) = minutes_east {
+            let ms = begins.and_utc().timestamp_millis() - i64::from(minutes) * 60_000;
+            return Some(ms.max(0).to_string());
+        }
+        // Where the clocks change at midnight, the day begins an hour later.
         let begins = Local.from_local_datetime(&begins).earliest();
         let begins =
             begins.or_else(|| Local.from_local_datetime(&day.and_hms_opt(1, 0, 0)?).earliest());
@@ -264,7 +290,8 @@ mod tests {
         let times: Vec<i64> =
             query.split(['=', '&']).filter_map(|text| text.parse().ok()).collect();
         assert!(matches!(times[..], [from, to] if to - from == 86_400_000), "{query}");
-        assert_eq!(moment("2026-12-24T08:00:00Z", 1), "2026-12-24T08:00:00Z");
+        assert_eq!(filters(&[("from", "1970-01-02"), ("zone", "480")]).query(), "from=57600000&");
+        assert_eq!(moment("2026-12-24T08:00:00Z", 1, None), "2026-12-24T08:00:00Z");
     }
 
     #[test]

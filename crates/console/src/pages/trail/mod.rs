@@ -1,4 +1,4 @@
-//! The trail: who did what with which data, as it happens.
+//! The audit log: who did what with which data, as it happens.
 
 mod filters;
 mod table;
@@ -14,11 +14,12 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_ledger::{
+    ObjectKind,
     event::KINDS,
     state::request::{Ask, Request},
     vocabulary::Purpose,
 };
-use medveil_protocol::{Alert, Event, List, Record};
+use medveil_protocol::{Event, List, Record};
 
 use self::filters::Filters;
 use crate::{
@@ -63,7 +64,8 @@ async fn part_of(
                 visit.get::<List<Event>>(format!("events?{}", query(cursor.as_deref()))).await?;
             events.extend(list.items.iter().filter(is_shown).cloned());
             cursor = list.next;
-            if cursor.is_none() || events.len() >= limit.div_ceil(2) {
+            let visible = events.iter().filter(|event| !is_technical(&event.kind)).count();
+            if cursor.is_none() || filters.get("kind").is_some() || visible >= limit.div_ceil(2) {
                 break;
             }
         }
@@ -127,6 +129,21 @@ fn asks_for(filters: &Filters, ask: &Ask) -> bool {
 /// The events that nodes cause by themselves in every epoch. They would hide people's actions.
 const ROUTINE: [&str; 2] = ["committee.posted", "validators.chosen"];
 
+/// Whether nodes emit this kind of event by themselves. Pages fold these away; exports keep them.
+fn is_technical(kind: &str) -> bool {
+    const PROTOCOL: [&str; 8] = [
+        "custody.partial-posted",
+        "custody.registered",
+        "job.key-ordered",
+        "job.begun",
+        "job.shared",
+        "job.called",
+        "study.ceremony-begun",
+        "study.key-shared",
+    ];
+    ROUTINE.contains(&kind) || PROTOCOL.contains(&kind)
+}
+
 fn is_routine(event: &Event) -> bool {
     ROUTINE.contains(&event.kind.as_str())
 }
@@ -134,6 +151,7 @@ fn is_routine(event: &Event) -> bool {
 /// The newest entries about what people do.
 pub(super) async fn newest(visit: &Visit, most: usize) -> Result<Vec<Event>, Fault> {
     let mut events = part_of(visit, &Filters::new(|_| None), None, 2 * most).await?.events;
+    events.retain(|event| !is_technical(&event.kind));
     events.truncate(most);
     Ok(events)
 }
@@ -149,19 +167,16 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
         return Ok(Redirect::to(&filters.address("/trail")).into_response());
     }
     let cursor = visit.parameter("cursor");
-    let (shown, names, watches) = futures::try_join!(
-        part_of(&visit, &filters, cursor, 50),
-        Names::ask(&visit),
-        visit.allowed::<List<Alert>>("alerts?limit=1"),
-    )?;
+    let (shown, names) =
+        futures::try_join!(part_of(&visit, &filters, cursor, 50), Names::ask(&visit),)?;
     let look = &*visit;
-    let title = look.say("Trail", "审计轨迹");
+    let title = look.say("Audit log", "审计日志");
     let live = filters.live().filter(|_| cursor.is_none());
     Ok(visit.page(title).script("live.js").body(html! {
         h1 { (title) }
         p .lead {
             (look.say(
-                "Everything that members and patients do leaves an entry here, refusals included.",
+                "Every action by a member or patient is recorded here, including rejected ones.",
                 "成员与患者的每项操作均在此留痕，被拒绝的操作也不例外。"
             ))
         }
@@ -169,19 +184,19 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
         (filters.links(look, &names))
         @if filters.is_of_requests() {
             p .note { (look.say(
-                "Shown are requests for data. A purpose includes the narrower ones. Each request \
-                 leads to its decision and releases. A class of disease is known only where the \
-                 contract's publisher has named it, and never for single patients.",
-                "此处列出数据申请，所选用途包括其下更具体的用途；可由此查看裁决与发布。\
-                 疾病类别须由合同发布方标明；针对单个患者的申请不记录疾病。"
+                "Only applications are shown. A purpose includes its subcategories. Diseases are \
+                 known only if the contract names them.",
+                "当前仅显示申请。所选用途包含其子类；疾病类别以合同标注为准。"
             )) }
         }
-        @if filters.leave_out_routine() {
-            p .note { (look.say(
-                "What nodes do by themselves is left out: messages of key generation, and the \
-                 validators of each epoch. Choose it under “What”.",
-                "节点自动产生的记录（密钥生成消息、每纪元的验证者）未列出，可在“事件”中选择查看。"
-            )) }
+        p .links {
+            a href={ "/trail.csv?" (filters.parameters()) "names=1" } download {
+                (look.say("Export as CSV", "导出 CSV"))
+            }
+            small {
+                (look.say("up to the newest ", "最多导出最新的 "))
+                (parts::number(table::MOST as u64)) (look.say(" entries", " 条"))
+            }
         }
         (entries(look, &shown.events, live.as_deref()))
         @if let Some(next) = &shown.next {
@@ -191,38 +206,37 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
                 }
             }
         }
-        p .links {
-            @if watches.is_some() { (crate::pages::alerts::way(look)) }
-            a href=(filters.address("/trail.csv")) download {
-                (look.say("This list for a spreadsheet (CSV)", "导出为电子表格（CSV）"))
-            }
-            small {
-                (look.say("at most the newest ", "最多包含最新的 "))
-                (parts::number(table::MOST as u64)) (look.say(" entries", " 条"))
-            }
-        }
     }))
 }
 
 /// Entries of the trail, the newest first. A script adds new ones if there is a `source`.
 pub(crate) fn entries(look: &Look, events: &[Event], source: Option<&str>) -> Markup {
+    let has_others = events.iter().any(|event| !is_technical(&event.kind));
+    let (folded, shown): (Vec<_>, Vec<_>) =
+        events.iter().partition(|event| has_others && is_technical(&event.kind));
     html! {
         @if source.is_some() {
             p .live role="status" data-waiting=(look.say("Live", "实时"))
                 data-lost=(look.say("Not connected", "未连接")) {}
         }
         ol .events data-live=[source] data-kinds=[source.map(kinds)] {
-            @for event in events { (entry(look, event)) }
+            @for event in shown { (entry(look, event)) }
+        }
+        @if !folded.is_empty() {
+            details {
+                summary { (look.say("Technical events", "系统记录")) " (" (folded.len()) ")" }
+                ol .events { @for event in folded { (entry(look, event)) } }
+            }
         }
         @if events.is_empty() {
-            p .empty { (look.say("There is nothing here yet.", "暂无事件。")) }
+            p .empty { (look.say("No events yet.", "暂无记录。")) }
         }
     }
 }
 
 /// The names of the events that a list with these filters follows. A browser must ask for each.
 fn kinds(filters: &str) -> String {
-    let is_shown = |name: &&str| filters.contains("kind=") || !ROUTINE.contains(name);
+    let is_shown = |name: &&str| filters.contains("kind=") || !is_technical(name);
     KINDS.iter().map(|kind| kind.name).filter(is_shown).collect::<Vec<_>>().join(" ")
 }
 
@@ -250,14 +264,25 @@ pub(super) fn sentence(look: &Look, event: &Event) -> Markup {
                 (look.say("a patient of ", "")) (organisation) (look.say("", " 的患者"))
             }
             @else { (organisation) }
-            ": "
+            (look.say(": ", "："))
         }
-        (words::event(look, kind)) " "
-        (parts::object(&event.object.to_string()))
+        (words::event(look, kind))
+        @if let Some(subject) = subject(event) { " · " (parts::object(&subject)) }
         @if let Some(reason) = event.facts.text("reason")
             .filter(|reason| reason.contains('.')) {
             span .why { " " (words::reason(look, reason)) }
         }
+    }
+}
+
+/// The object by which people recognise an event. Accesses and transactions have no titles.
+fn subject(event: &Event) -> Option<String> {
+    let fact = |kind: &str| Some(format!("{kind}/{}", event.facts.get(kind)?));
+    match event.object.kind {
+        ObjectKind::Access | ObjectKind::Transaction => {
+            fact("release").or_else(|| fact("contract"))
+        }
+        _ => Some(event.object.to_string()),
     }
 }
 
@@ -275,7 +300,10 @@ async fn new(visit: Visit) -> Result<Response, Fault> {
         let (height, index) = id.split_once(':').unwrap_or((id, "0"));
         (height.parse().unwrap_or(0), index.parse().unwrap_or(0))
     };
-    let is_new = |event: &&Event| place(&event.id) > place(&after);
+    let is_new = |event: &&Event| {
+        place(&event.id) > place(&after)
+            && (visit.parameter("kind").is_some() || !is_technical(&event.kind))
+    };
     Ok(page::fragment(html! {
         @for event in shown.events.iter().filter(is_new) { (entry(&visit, event)) }
     }))
@@ -293,7 +321,6 @@ async fn event(
     Ok(visit.page(title.clone()).body(html! {
         h1 { (title) }
         (parts::facts([
-            (look.say("Kind", "类型").to_owned(), html! { code { (kind) } }),
             (look.say("Time", "时间").to_owned(), parts::time(event.time_ms)),
             (
                 look.say("Organisation", "机构").to_owned(),
@@ -301,7 +328,7 @@ async fn event(
             ),
             (look.say("Account", "账户").to_owned(), parts::optional_link("account", event.actor)),
             (
-                look.say("About", "对象").to_owned(),
+                look.say("Subject", "对象").to_owned(),
                 parts::object(&event.object.to_string())
             ),
             (
@@ -309,8 +336,14 @@ async fn event(
                 parts::optional_link("transaction", event.transaction)
             ),
         ]))
-        h2 { (look.say("Details", "详情")) }
-        (parts::recorded(&event.facts))
+        @if let Some(reason) = event.facts.text("reason").filter(|reason| reason.contains('.')) {
+            p .notice { (words::reason(look, reason)) }
+        }
+        details {
+            summary { (look.say("Recorded fields", "原始字段")) }
+            p { code { (kind) } }
+            (parts::recorded(&event.facts))
+        }
         (super::ledger::evidence(look, &format!("/api/v1/{resource}")))
     }))
 }

@@ -1,13 +1,18 @@
 //! The trail as a file for spreadsheets.
 
+use std::collections::{HashMap, HashSet};
+
 use axum::response::Response;
 use chrono::{DateTime, SecondsFormat};
+use futures::{StreamExt as _, stream};
 use medveil_protocol::Event;
 
-use super::{filters::Filters, part_of};
+use super::{filters::Filters, part_of, subject};
 use crate::{
+    names::Names,
     pages::evidence::file,
     parts::text,
+    titles,
     visit::{Fault, Visit},
     words,
 };
@@ -17,23 +22,45 @@ pub(super) const MOST: usize = 10_000;
 
 pub(super) async fn download(visit: Visit) -> Result<Response, Fault> {
     let filters = Filters::read(&visit);
-    let (mut cursor, mut lines, mut rest) = (None, head(&visit), MOST);
-    while rest > 0 {
-        let part = part_of(&visit, &filters, cursor.as_deref(), rest.min(500)).await?;
-        rest -= part.events.len().min(rest);
-        for event in &part.events {
-            lines.push_str(&line(&cells(&visit, event)));
-        }
+    let (mut cursor, mut events) = (None, Vec::new());
+    while events.len() < MOST {
+        let part = part_of(&visit, &filters, cursor.as_deref(), 500).await?;
+        events.extend(part.events);
         cursor = part.next;
         if cursor.is_none() {
             break;
         }
     }
+    events.truncate(MOST);
+    let with_names = visit.parameter("names").is_some();
+    let titles = if with_names { titles(&visit, &events).await } else { HashMap::new() };
+    let (names, mut lines) = (Names::ask(&visit).await?, head(&visit, with_names));
+    for event in &events {
+        let mut cells = cells(&visit, event).to_vec();
+        if with_names {
+            cells.push(names.of(&text(event.organisation)).to_owned());
+            cells.push(text(subject(event).and_then(|subject| titles.get(&subject))));
+        }
+        lines.push_str(&line(&cells));
+    }
     Ok(file(lines.into_bytes(), "text/csv; charset=utf-8", "trail.csv"))
 }
 
+/// The titles of the 200 newest objects that have one. More would exceed the rate limit.
+async fn titles(visit: &Visit, events: &[Event]) -> HashMap<String, String> {
+    let mut objects = HashSet::new();
+    for object in events.iter().filter_map(subject) {
+        let titled = ["dataset/", "contract/", "request/", "release/"];
+        if objects.len() < 200 && titled.iter().any(|kind| object.starts_with(kind)) {
+            objects.insert(object);
+        }
+    }
+    let title = |object: String| async move { (object.clone(), titles::of(visit, &object).await) };
+    stream::iter(objects).map(title).buffer_unordered(8).collect().await
+}
+
 /// The names of the columns. Spreadsheets take the mark before them for that of UTF-8.
-fn head(visit: &Visit) -> String {
+fn head(visit: &Visit, with_names: bool) -> String {
     let names = [
         visit.say("time", "时间"),
         visit.say("event", "事件"),
@@ -45,8 +72,10 @@ fn head(visit: &Visit) -> String {
         visit.say("details", "详情"),
         visit.say("transaction", "交易"),
         visit.say("place", "位置"),
+        visit.say("organisation name", "机构名称"),
+        visit.say("title", "对象名称"),
     ];
-    format!("\u{feff}{}", line(&names.map(str::to_owned)))
+    format!("\u{feff}{}", line(&names.map(str::to_owned)[..if with_names { 12 } else { 10 }]))
 }
 
 fn cells(visit: &Visit, event: &Event) -> [String; 10] {

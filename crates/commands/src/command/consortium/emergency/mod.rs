@@ -214,20 +214,8 @@ pub fn new_case(
     object: ObjectRef,
     organisation: OrganisationId,
 ) -> Result<Case, Failure> {
-    Ok(Case {
-        format: Case::FORMAT,
-        drill: false,
-        emergency,
-        object,
-        leaked_by: None,
-        organisation,
-        discovered_ms: clock::now_ms(),
-        since_ms: None,
-        description: None,
-        contact: None,
-        laws: vec![Law::Cn],
-        salt: Digest(*crate::command::random()?),
-    })
+    let salt = Digest(*crate::command::random()?);
+    Ok(Case::new(emergency, object, organisation, clock::now_ms(), salt))
 }
 
 /// The case of an earlier run, or a new one, with what the command line says.

@@ -1,0 +1,45 @@
+//! Block heights as times.
+
+use maud::{Markup, html};
+use medveil_ledger::state::parameters::Parameters;
+use medveil_protocol::{Block, Record};
+
+use crate::{
+    parts,
+    visit::{Fault, Visit},
+};
+
+/// The number of recent blocks whose pace is extrapolated.
+const SAMPLE: u64 = 1000;
+
+/// The time of a past block, if the node has it.
+pub(super) async fn past(visit: &Visit, height: u64) -> Option<u64> {
+    Some(visit.get::<Block>(format!("blocks/{height}")).await.ok()?.time_ms)
+}
+
+/// A deadline as a time. A future one is estimated, since a busy chain makes blocks faster.
+pub(super) async fn deadline(visit: &Visit, height: u64) -> Result<Markup, Fault> {
+    let (_, tip) = visit.tip().await?;
+    if height <= tip.height {
+        return Ok(parts::time(past(visit, height).await));
+    }
+    let parameters = visit.get::<Record<Parameters>>("parameters/current").await?.value;
+    let from = tip.height.saturating_sub(SAMPLE).max(1);
+    let pace = past(visit, from).await.and_then(|then| {
+        tip.time_ms.checked_sub(then)?.checked_div(tip.height.saturating_sub(from))
+    });
+    // An outage among the recent blocks must not suggest more time than there is.
+    let pace = pace.unwrap_or(u64::MAX).min(parameters.idle_interval_ms);
+    let left = rounded((height - tip.height).saturating_mul(pace));
+    Ok(html! {
+        span title={ (visit.say("block ", "区块 ")) (height) } {
+            (visit.say("in about ", "约 ")) (parts::span(visit, left)) (visit.say("", "后"))
+        }
+    })
+}
+
+/// Rounds down to whole days, hours or minutes.
+fn rounded(ms: u64) -> u64 {
+    let unit = [86_400_000, 3_600_000, 60_000].into_iter().find(|unit| ms >= 2 * unit);
+    ms - ms % unit.unwrap_or(1)
+}

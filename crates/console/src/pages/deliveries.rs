@@ -1,0 +1,109 @@
+//! Approved releases that this node could not produce, with the cause and the remedy.
+
+use axum::{Router, response::Response, routing::get};
+use maud::{Markup, html};
+use medveil_protocol::{DatasetDelivery, DeliveryStatus, List, Record, RequestRecord, Source};
+use serde::de::IgnoredAny;
+
+use crate::{
+    Console,
+    parts::{self, Tone},
+    visit::{Fault, Look, Visit, part},
+};
+
+pub(super) fn routes() -> Router<Console> {
+    Router::new().route("/deliveries", get(list))
+}
+
+async fn list(visit: Visit) -> Result<Response, Fault> {
+    let cursor = parts::text(visit.parameter("cursor").map(|at| format!("&cursor={}", part(at))));
+    let (sources, requests) = futures::try_join!(
+        visit.get::<List<Source>>("sources"),
+        visit.get::<List<RequestRecord>>(format!("requests?limit=200{cursor}")),
+    )?;
+    let look = &*visit;
+    // A dataset that is missing from the node's sources is itself a cause of failure.
+    let own = visit.status().await?.organisation.unwrap_or_default();
+    let path = format!("datasets?organisation={}", part(&own));
+    let mut datasets: Vec<String> = sources.items.iter().map(|it| it.dataset.to_string()).collect();
+    if !own.is_empty() {
+        let registered = visit.all::<Record<IgnoredAny>>(&path, |_| true).await?;
+        datasets.extend(registered.into_iter().map(|dataset| dataset.id));
+    }
+    let mut rows = Vec::new();
+    for request in &requests.items {
+        let all = request.delivery().into_iter().flat_map(|delivery| &delivery.datasets);
+        let stuck =
+            all.filter(|it| it.reason.is_some() && datasets.contains(&it.dataset.to_string()));
+        rows.extend(stuck.map(|delivery| row(look, request, delivery)));
+    }
+    let columns = [
+        (look.say("Application", "申请"), false),
+        (look.say("Dataset", "数据集"), false),
+        (look.say("Cause", "原因"), false),
+        (look.say("What to do", "处理办法"), false),
+    ];
+    let title = look.say("Failed releases", "交付异常");
+    Ok(visit.page(title).body(html! {
+        h1 { (title) }
+        p .lead { (look.say(
+            "Approved applications for which this node could not produce a release.",
+            "以下申请已获批准，但本节点未能生成发布包。"
+        )) }
+        @if rows.is_empty() {
+            p .empty { (look.say("None found.", "未发现异常。")) }
+        } @else { (parts::table(look, title, &columns, rows)) }
+        @if requests.next.is_some() {
+            p .note { (look.say("Each page checks 200 applications.", "每页检查 200 份申请。")) }
+        }
+        (parts::next(look, &requests, &[]))
+        p .links { a href="/sources" { (look.say("Check the data sources", "检查数据源")) } }
+    }))
+}
+
+fn row(look: &Look, request: &RequestRecord, delivery: &DatasetDelivery) -> Vec<Markup> {
+    let [code, en, zh] = [&delivery.reason, &delivery.detail, &delivery.detail_zh]
+        .map(|text| text.as_deref().unwrap_or_default());
+    let is_final = delivery.status == DeliveryStatus::Failed;
+    let state = match is_final {
+        true => parts::mark(Tone::Bad, look.say("failed", "已失败")),
+        false => parts::mark(Tone::Waiting, look.say("will retry", "等待重试")),
+    };
+    vec![
+        html! {
+            (parts::link("request", &request.id))
+            small { (parts::name("organisation", &request.value.organisation)) }
+            small { (parts::created(request)) }
+        },
+        parts::link("dataset", &delivery.dataset),
+        html! { (state) " " span title=(code) { (look.say(en, zh)) } },
+        html! { (advice(look, code, is_final)) },
+    ]
+}
+
+fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
+    let (en, zh) = match code.trim_start_matches("custodian.") {
+        "source" | "source_changed" | "store_denied" | "store_unreachable" | "dataset_unknown" => {
+            ("Repair or add the data source.", "请修复或添加数据源。")
+        }
+        "plan_unknown" => {
+            ("Ask the contract's publisher for its plan.", "请向合同订立方索取方案。")
+        }
+        "plan_files" | "plan_failed" | "plan_refused" | "risk" | "empty" | "linkage_unfit" => (
+            "Ask the data steward to revise the plan. The applicant then applies again.",
+            "请数据管理员调整方案，再由申请方重新申请。",
+        ),
+        "cohort_small" => (
+            "Wait for more consents, or ask the applicant to widen the cohort.",
+            "请等待更多患者授权，或请申请方放宽入组条件。",
+        ),
+        "held" => ("Check for freezes and withdrawn consents.", "请检查是否有冻结或授权撤回。"),
+        "register_incomplete" | "history_missing" | "release_lost" => {
+            ("Restore the node from a newer backup.", "请用较新的备份恢复节点。")
+        }
+        "not_granted" | "destroyed" => ("No action is needed.", "无需处理。"),
+        _ if is_final => ("Ask the applicant to revise and reapply.", "请申请方修改后重新申请。"),
+        _ => ("If this persists, check the node's log.", "如长时间未恢复，请查看节点日志。"),
+    };
+    look.say(en, zh)
+}
