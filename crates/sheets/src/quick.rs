@@ -124,11 +124,12 @@ pub(crate) fn read(
             else {
                 return Some(Err(NotReadable::Unusual));
             };
+            // An incomplete cell is read again, so the position must not move before this.
+            let end = if tag.closed { 0 } else { end_of_cell(&rest[tag.len..])? };
             column = place.1 + 1;
             if tag.closed {
                 return Some(Ok(tag.len));
             }
-            let end = end_of_cell(&rest[tag.len..])?;
             let inner = &rest[tag.len..tag.len + end];
             scratch.clear();
             let put = |value: &Value<'_>, shown| {

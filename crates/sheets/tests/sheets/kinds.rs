@@ -127,6 +127,17 @@ fn each_kind_gives_the_same_text() {
 }
 
 #[test]
+fn cells_without_references_keep_their_columns_in_a_long_sheet() {
+    let cell = format!("<c t=\"inlineStr\"><is><t>{}</t></is></c>", "x".repeat(200));
+    let rows = format!("<row>{cell}{cell}</row>").repeat(5000);
+    let mut parts = excel();
+    let sheet = parts.iter_mut().find(|(name, _)| name.contains("worksheets/")).unwrap();
+    sheet.1 = format!("<worksheet><sheetData>{rows}</sheetData></worksheet>").into_bytes();
+    let text = &read(&packed(&parts)).unwrap()[0];
+    assert_eq!(text.lines().filter(|line| line.len() == 401).count(), 5000);
+}
+
+#[test]
 fn a_password_is_named() {
     let mut locked = cfb::CompoundFile::create(Cursor::new(Vec::new())).unwrap();
     locked.create_stream("EncryptedPackage").unwrap().write_all(&[7; 64]).unwrap();
