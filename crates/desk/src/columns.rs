@@ -56,7 +56,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
         Some(Err(failed)) => return Ok(unreadable(&visitor, &work, &failed)),
         Some(Ok(scan)) => scan,
     };
-    let at = visitor.number("table").min(scan.tables.len().saturating_sub(1));
+    let at = visitor.table(&scan);
     let title = look.say("Check the data", "核对数据");
     Ok(visitor.page(title).body(html! {
         (steps(look, &work, ""))
@@ -68,12 +68,17 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
             (form::revision(revision))
             @if let Some(table) = scan.tables.get(at) {
                 (heading(look, &work, &scan, at))
-                @if let Some(model) = &table.model { (links::fields(look, &scan, model)) }
-                (columns(look, table, &draft.corrections))
-                @if table.model.is_some() {
+                @if let Some(model) = &table.model {
+                    (links::fields(look, &scan, model))
+                    (columns(look, table, &draft.corrections))
                     p .rows {
                         button .quiet { (look.say("Save corrections", "保存更正")) }
                         @if !draft.corrections.is_empty() { (reset_button(look)) }
+                    }
+                } @else if !table.columns.is_empty() {
+                    details {
+                        summary { (look.say("Detected fields", "识别出的字段")) }
+                        (columns(look, table, &draft.corrections))
                     }
                 }
             }

@@ -42,7 +42,7 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let (look, work) = (&visitor.look, visitor.work(id)?);
     let scan = visitor.scan(&work).await?;
     let Some(run) = visitor.run(&work)? else { return Ok(work.redirect("/purpose")) };
-    let at = visitor.number("table").min(scan.tables.len().saturating_sub(1));
+    let at = visitor.table(&scan);
     let result = run.job.outcome(PATIENCE).await;
     let output = result.as_ref().and_then(|result| result.as_deref().ok());
     let row = visitor.number("row");

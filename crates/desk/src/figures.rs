@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::{assess::Joined, receipt::FileReceipt};
+use medveil_deid::{assess::Joined, receipt::FileReceipt, search::SearchedColumn};
 use medveil_identifiers::kind::Kind;
 use medveil_web::Look;
 use serde::Deserialize;
@@ -64,6 +64,21 @@ pub(crate) struct ColumnUtility {
     pub(crate) entropy_kept: Option<f64>,
 }
 
+impl ColumnUtility {
+    /// The share of information that is left; `None` for identifiers and constant columns. Mixing
+    /// exact and coarse labels can raise the entropy, so the recoding's own loss caps it.
+    pub(crate) fn retained(&self, file: &FileReceipt) -> Option<f64> {
+        let entropy = self.entropy_kept.filter(|_| !is_identifier(self.kind))?;
+        let loss = self.recoding(file).map_or(0.0, |recoded| recoded.loss);
+        Some(entropy.min(1.0 - loss).abs())
+    }
+
+    /// How the privacy models changed the column, if they did.
+    pub(crate) fn recoding<'a>(&self, file: &'a FileReceipt) -> Option<&'a SearchedColumn> {
+        file.search.as_ref()?.columns.iter().find(|it| it.column == self.column && it.level > 0)
+    }
+}
+
 /// A warning, or a note without a code.
 #[derive(Deserialize)]
 pub(crate) struct Note {
@@ -88,7 +103,7 @@ pub(crate) struct Totals {
     pub(crate) smallest_class: Option<u64>,
     pub(crate) records_in: u64,
     pub(crate) records_out: u64,
-    /// The mean share of entropy kept by the columns other than direct identifiers.
+    /// The mean of [`ColumnUtility::retained`].
     pub(crate) information: Option<f64>,
 }
 
@@ -99,9 +114,13 @@ impl Figures {
         let risks = measured().map(|risk| risk.prosecutor.average.value).chain(guesses);
         let linked = self.linked.iter().map(|joined| joined.min_class);
         let classes = measured().map(|risk| risk.min_class).chain(linked);
-        let shares: Vec<f64> = (self.utility.values().flat_map(|file| &file.columns))
-            .filter(|column| !is_identifier(column.kind))
-            .filter_map(|column| Some(column.entropy_kept?.clamp(0.0, 1.0)))
+        // For FHIR, HL7 and DICOM only a few patient attributes are measured, so only tables count.
+        let tables =
+            self.files.iter().filter_map(|file| Some((file, self.utility.get(&file.path)?)));
+        let shares: Vec<f64> = tables
+            .flat_map(|(file, utility)| {
+                utility.columns.iter().filter_map(move |it| it.retained(file))
+            })
             .collect();
         let identifies = !self.identifiers().is_empty();
         Totals {

@@ -260,6 +260,17 @@ impl Visitor {
         self.parameters.get(name).and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
+    /// The table to show: the one in the URL, or else the first with patients' rows.
+    fn table(&self, scan: &Scan) -> usize {
+        if self.parameters.contains_key("table") {
+            return self.number("table").min(scan.tables.len().saturating_sub(1));
+        }
+        scan.tables
+            .iter()
+            .position(|it| it.rows() > 0 && it.model.as_ref().is_some_and(|model| !model.reference))
+            .unwrap_or(0)
+    }
+
     async fn scan(&self, work: &Work) -> Result<Arc<Scan>, FailurePage> {
         let job = work.scan(&self.desk.0.backend);
         job.finished().await.map_err(|failed| self.failure(failed, Some(work)))

@@ -9,7 +9,6 @@ use medveil_web::Look;
 
 use crate::{
     backend::REFUSED_REPORT,
-    corrections::is_identifier,
     failure,
     figures::{ColumnUtility, Figures, Note, Totals},
     job::Outcome,
@@ -102,10 +101,13 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let lost = figures.lost_columns.iter();
     let lost = lost.map(|(file, columns)| line(file, &columns.join(look.say(", ", "、"))));
     let (mut urgent, mut other) = (Vec::new(), Vec::new());
+    let empty = figures.files.iter().filter(|file| file.input.records == 0);
+    let empty: Vec<&String> = empty.map(|file| &file.path).collect();
     for (file, notes) in figures.review.iter().chain(&figures.notes) {
         let repeats = ["note", "hidden", "join-checked", Warning::COLUMNS_LOST];
         for note in notes.iter().filter(|note| !repeats.contains(&note.code.as_str())) {
-            let is_urgent = is_urgent(note) || figures.skipped.contains(file);
+            let is_urgent =
+                is_urgent(note) && !empty.contains(&file) || figures.skipped.contains(file);
             let list = if is_urgent { &mut urgent } else { &mut other };
             list.push(line(file, &failure::without_folders(note.text(look))));
         }
@@ -163,11 +165,12 @@ pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at:
         return html! { p .effect { (look.say("No values released", "无输出")) } };
     };
     let (name, search) = (&column.column, file.search.as_ref());
-    let mut searched = search.into_iter().flat_map(|search| &search.columns);
+    let recoded = column.recoding(file);
     let treatment = match column.treatment.as_str() {
-        "kept" if searched.any(|it| it.column == *name && it.level > 0) => "generalised",
+        _ if recoded.is_some_and(|it| it.hierarchy == "dates-removed") => "removed",
+        _ if file.rules[at].action == "clean-text" => "cleaned",
+        "kept" if recoded.is_some() => "generalised",
         "kept" if counts.changed + counts.removed + counts.invalid > 0 => "screened",
-        "replaced" if file.rules[at].action == "clean-text" => "cleaned",
         other => other,
     };
     let recoding = search.and_then(LocalRecoding::new).and_then(|local| local.treatment(name));
@@ -175,8 +178,8 @@ pub(crate) fn column(look: &Look, figures: &Figures, files: &[&FileReceipt], at:
     html! {
         p .effect {
             span { (treatment_name(look, treatment)) }
-            @if treatment != "removed" && !is_identifier(column.kind) {
-                @if let Some(share) = column.entropy_kept { (meter(look, share)) }
+            @if !["removed", "cleaned"].contains(&treatment) {
+                @if let Some(share) = column.retained(file) { (meter(look, share)) }
                 @if is_lost { (mark(Tone::Bad, look.say("Mostly lost", "损失过半"))) }
             }
         }

@@ -240,10 +240,10 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if assessment.subject.is_none() && !assessment.quasi_identifiers.is_empty() {
         found.push(Warning::new(
             RECORDS_FOR_PERSONS,
-            "no column tells the patients: each record was taken for a person, so that one who \
-             came several times may hide behind himself"
+            "no patient column: each record counts as one person, so the risk is understated for \
+             patients with several records"
                 .into(),
-            "没有可识别患者的列：每条记录视为一人，多次就诊者可能仅以自己的记录作掩护".into(),
+            "没有可识别患者的列：每条记录视为一人，多次就诊者的风险会被低估".into(),
         ));
     }
     found.extend(of_numbers(outcome));

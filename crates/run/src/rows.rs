@@ -20,7 +20,7 @@ impl Source {
     ) -> Result<(), DatasetError> {
         let (table, job) = (self.table()?, self.job(job));
         let fail = |error| DatasetError::Table { file: self.name.clone(), error };
-        let columns = table.kinds(open(self)?, &|_| false, &job).map_err(fail)?;
+        let columns = table.kinds(open(self)?, &|_| true, &job).map_err(fail)?;
         let mut flow = each(columns.iter().map(|column| column.name.as_str()).collect());
         let stop = AtomicBool::new(false);
         let mut read_block = |block: &dyn Cells| {

@@ -71,9 +71,9 @@ task(2, "needed columns stay usable at a higher k", async ({ actAs, say }) => {
   const u = await actAs("desk");
   await u.upload(FOLDER, data.linkedFiles());
   await choose(u);
-  assert.match(await u.within("科室").text(), say(/Generalised/, /已泛化/));
-  await u.within("科室").check(NEEDED);
-  await u.within("总费用").check(NEEDED);
+  assert.match(await u.within(/^科室/).text(), say(/Generalised/, /已泛化/));
+  await u.within(/^科室/).check(NEEDED);
+  await u.within(/^总费用/).check(NEEDED);
   await u.fill(K, "8");
   await u.press("Enter");
   await u.see(UPDATED);
@@ -100,7 +100,7 @@ task(3, "linked GB18030 files are released as previewed", async ({ actAs }) => {
 
 task(4, "image decisions apply, also under a new study name", async ({ actAs, unique }) => {
   const images = `${data.scratch()}/images`;
-  const synth = ["synth", "--format", "ultrasound", "--patients", "2", "--out", images];
+  const synth = ["synth", "--formats", "ultrasound", "--patients", "2", "--out", images];
   execFileSync(MEDVEIL, [...synth, "--seed", "7"], { stdio: "pipe" });
   const u = await actAs("desk");
   await u.upload(FILES, data.zip(images, "images.zip"));
@@ -167,7 +167,7 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
   const second = await actAs("desk");
   await second.click("出院记录.xlsx");
   await second.fill(K, "7");
-  await first.within("科室").check(NEEDED);
+  await first.within(/^科室/).check(NEEDED);
   await first.fill(K, "9");
   await first.press("Enter");
   await first.see(UPDATED);

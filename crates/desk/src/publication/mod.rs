@@ -117,7 +117,9 @@ fn form(visitor: &Visitor, work: &Work, scan: &Scan, typed: &Fields) -> Markup {
 
 fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     let draft = work.draft().1;
-    let omitted = snapshot::omitted(&draft).map(|(file, column)| format!("{file}: {column}"));
+    let omitted = snapshot::omitted(&draft, scan)
+        .into_iter()
+        .map(|(file, column)| format!("{file}: {column}"));
     html! {
         @if !draft.corrections.columns.is_empty() || !draft.reading.date_order.is_empty() {
             p .notice { (look.say(

@@ -15,7 +15,7 @@ use std::{
 use medveil_clinical::dataset::{Format, Source};
 use medveil_deid::table::Job;
 use medveil_identifiers::kind::{Class, Kind};
-use medveil_schema::table_name;
+use medveil_schema::{Column, table_name};
 use tempfile::TempDir;
 
 use crate::{
@@ -55,7 +55,8 @@ impl Snapshot {
             }
             return Ok(());
         }
-        let omitted = omitted(&self.draft).filter(|(file, _)| *file == source.name);
+        let omitted =
+            omitted(&self.draft, &self.scan).into_iter().filter(|(file, _)| *file == source.name);
         let omitted: Vec<&str> = omitted.map(|(_, column)| column.as_str()).collect();
         if source.format == Format::Csv || !omitted.is_empty() {
             return write_csv(source, &omitted, create(folder, source, "csv")?, job);
@@ -70,13 +71,17 @@ impl Snapshot {
 }
 
 /// The files and columns that only the steward recognised as identifying. A node would release
-/// them unprotected.
-pub(super) fn omitted(draft: &Draft) -> impl Iterator<Item = &(String, String)> {
+/// them unprotected. Columns that link tables or patients must stay.
+pub(super) fn omitted<'a>(draft: &'a Draft, scan: &Scan) -> Vec<&'a (String, String)> {
+    let tables = || scan.tables.iter().filter_map(|table| table.model.as_ref());
     let identifies = |kind: Kind| !matches!(kind.class(), Class::Sensitive | Class::Other);
+    let links = |column: &Column| {
+        let uses = tables().flat_map(|table| table.columns.iter().chain(table.link()));
+        column.key.is_some() && uses.filter(|other| other.key == column.key).count() > 1
+    };
     let columns = draft.corrections.columns.iter();
-    columns
-        .filter(move |(_, column)| column.key.is_none() && column.kind.is_some_and(identifies))
-        .map(|(place, _)| place)
+    let omitted = columns.filter(|(_, it)| it.kind.is_some_and(identifies) && !links(it));
+    omitted.map(|(place, _)| place).collect()
 }
 
 /// Creates the file for a source. `a.xlsx` beside `a.csv` becomes `a.xlsx.csv`.
