@@ -164,26 +164,6 @@ impl<'a> Checked<'a> {
             }
         }
     }
-
-    /// The digest of a file. The browser computes it, and the file stays where it is.
-    pub(crate) fn file(&self, look: &Look, name: &str, label: &str) -> Markup {
-        html! {
-            fieldset {
-                legend { (label) " " (self.fault(name)) }
-                input type="file" data-digest=(name) aria-label=(label) disabled;
-                label .field {
-                    (look.say("Its SHA-256", "SHA-256 摘要"))
-                    input type="text" name=(name) value=(self.form.get(name)) autocomplete="off"
-                        spellcheck="false";
-                    small { (look.say(
-                        "Choose the file, and the browser computes this. The file does not leave \
-                         your computer.",
-                        "选择文件后由浏览器计算。文件不会离开您的电脑。"
-                    )) }
-                }
-            }
-        }
-    }
 }
 
 /// A decimal number in millionths: the ledger has no fractions.

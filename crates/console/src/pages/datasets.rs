@@ -209,7 +209,13 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     let described = entry.as_ref().and_then(|entry| entry.description.as_ref());
     let (look, value, print) = (&*visit, &found.value, &found.value.fingerprint);
     let title = described.map_or(value.label.as_str(), |it| it.title_in(look.language));
-    let picture = provenance::picture(&visit, &names, &found.id, title).await?;
+    // Others cannot read the events, and would see a dataset that nobody has used.
+    let supervises = ["steward", "regulator", "operator"].iter().any(|it| visit.viewer.has(it));
+    let picture = if supervises || visit.viewer.trusted {
+        Some(provenance::picture(&visit, &names, &found.id, title).await?)
+    } else {
+        None
+    };
     let oversight = freezes::actions(&visit, ObjectRef::dataset(id)).await?;
     let citation = Citation {
         authors: vec![names.of(value.organisation.as_str())],
@@ -244,8 +250,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h2 { (look.say("Access", "获取方式")) }
         (offers(look, &names, &contracts))
         @if let Some(it) = described { (catalogue::variables(look, &it.variables)) }
-        h2 { (look.say("Data flow", "数据去向")) }
-        (picture)
+        @if let Some(picture) = picture { h2 { (look.say("Data flow", "数据去向")) } (picture) }
         (citation)
         details {
             summary { (look.say("Fingerprint", "数据指纹")) }

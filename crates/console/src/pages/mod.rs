@@ -53,7 +53,6 @@ pub(crate) mod wallet;
 use axum::{Router, response::Response};
 use medveil_ledger::Text;
 
-use self::application::cohort;
 use crate::{Console, node::Problem, page, visit::Visit};
 
 pub(crate) fn routes() -> Router<Console> {

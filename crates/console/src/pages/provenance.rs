@@ -199,7 +199,7 @@ pub(super) async fn picture(
     Ok(html! {
         div .scroll.picture role="region" tabindex="0"
             aria-label=(look.say("Data flow", "数据流向图")) {
-            svg viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) role="img"
+            svg viewBox={ "0 0 " (width) " " (height) } width=(width) height=(height) role="group"
                 aria-label=(
                     look.say(
                         "Data flow; the table below has the same content",

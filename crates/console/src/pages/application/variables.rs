@@ -100,7 +100,7 @@ impl Variables {
             let name = if has_tables { key(variable) } else { variable.name.clone() };
             let text = match variable.label_in(look.language) {
                 label if label.is_empty() || label.eq_ignore_ascii_case(&name) => name,
-                label => format!("{label} ({name})"),
+                label => format!("{name} · {label}"),
             };
             (key(variable), text)
         })
