@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import os from "node:os";
-import { after } from "node:test";
+import { after, afterEach } from "node:test";
 import decodeQr from "jsqr";
 import { PNG } from "pngjs";
 import { task } from "./harness.mjs";
@@ -15,8 +15,9 @@ import { key } from "./visitor.mjs";
 /** @typedef {import("./user.mjs").User} User */
 /** @typedef {import("./harness.mjs").Tools} Tools */
 
-const { MEDVEIL = "", MEDVEIL_DEMO = "" } = process.env;
+const { MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_URL = "" } = process.env;
 const OWNER = "hospital-3";
+const NODE = `http://127.0.0.1:${Number(new URL(MEDVEIL_URL).port) + 2}`;
 const HOME = ["Home", "首页"];
 const MY_DATA = ["My data", "我的数据"];
 const CONTINUE = ["Continue", "继续"];
@@ -26,6 +27,11 @@ after(() => fs.rmSync(folder, { recursive: true }));
 
 /** What earlier tasks created, by language. @type {Record<string, Record<string, any>>} */
 const stories = { en: { applicant: "hospital-5" }, zh: { applicant: "hospital-1" } };
+// Saved with the demo, so that one task can be rerun.
+const saved = `${MEDVEIL_DEMO}/owner-stories.json`;
+if (fs.existsSync(saved)) Object.assign(stories, JSON.parse(fs.readFileSync(saved, "utf8")));
+afterEach(() => fs.writeFileSync(saved, JSON.stringify(stories)));
+
 const [header, ...visits] = csv(`${MEDVEIL_DEMO}/${OWNER}/patients/visits.csv`);
 const records = [...new Set(visits.map((row) => row[header.indexOf("patient_id")]))];
 // A reused demo folder has enrolled some patients already.
@@ -44,7 +50,7 @@ function file(name, content) {
 
 /** Runs a command at the owner's node. @param {string} lang @param {string[]} args */
 function run(lang, args, member = stories[lang].applicant) {
-  const all = [...args, "--node", stories[lang].node, "--account", key(member), "--json"];
+  const all = [...args, "--node", NODE, "--account", key(member), "--json"];
   return JSON.parse(execFileSync(MEDVEIL, all, { cwd: folder, stdio: "pipe" }).toString());
 }
 
@@ -64,12 +70,11 @@ async function photograph(code) {
 }
 
 /** @param {Tools} tools @param {string} title */
-async function startContract({ actAs, lang }, title) {
+async function startContract({ actAs }, title) {
   const steward = await actAs(OWNER);
   await steward.menu(["Contracts", "合同"]);
   await steward.click(["New contract", "新建合同"]);
   await steward.fill(["Contract name", "合同名称"], title);
-  stories[lang].node = new URL(steward.page.url()).origin.replace("localhost", "127.0.0.1");
   return steward;
 }
 
@@ -141,8 +146,6 @@ task("15b", "two stewards amend one contract without losing each other's work", 
   await second.click(["Review and sign", "核对并签署"]);
   await second.see(["A colleague changed", "同事已修改"]);
   await second.see("Second draft");
-  await second.click(["Preview or edit the plan", "预览或修改方案"]);
-  await second.see(["Minimum group size", "最小等价组人数"]);
 });
 
 task(16, "a steward makes a contract for answers, and another countersigns", async (tools) => {

@@ -188,6 +188,7 @@ impl TermsPage<'_> {
         let (look, policy) = (&**visit, policy_text(form));
         let plan_notice = plan::store(visit, form, terms.plan).await?;
         let title = documents::store_content(visit, title).await?;
+        let datasets = super::datasets::links(visit, names, &terms.datasets).await?;
         let mut others = draft.owners();
         others.remove(&draft.publisher);
         let typed = format!("/contracts/new?{}", form.query_without("step"));
@@ -195,6 +196,7 @@ impl TermsPage<'_> {
             title: look.say("Sign the contract", "签署合同"),
             words: html! {
                 h2 { bdi { (self.title(form)) } }
+                (datasets)
                 (contracts::terms(look, names, &terms))
                 (contracts::policy(look, &policy))
                 (plan_notice)
