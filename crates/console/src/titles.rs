@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use medveil_ledger::{
     role::Capacity,
     state::{
-        account::Account, contract::Contract, custody::Custody, dataset::Dataset,
+        account::Account, contract::Contract, custody::Custody, dataset::Dataset, job::JobQuestion,
         organisation::Organisation, release::Release,
     },
 };
@@ -25,6 +25,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::{
     names::in_language,
+    pages::jobs,
     visit::{Look, Visit, part},
     words,
 };
@@ -129,8 +130,14 @@ fn local_title<'a>(look: &Look, title: &'a str) -> &'a str {
 }
 
 async fn request(visit: &Visit, id: &str) -> Option<String> {
-    let dossier = visit.get::<Dossier>(format!("requests/{}/dossier", part(id))).await.ok()?;
-    Some(dossier.application?.title)
+    let dossier = visit.get::<Dossier>(format!("requests/{}/dossier", part(id))).await.ok();
+    match dossier.and_then(|dossier| dossier.application) {
+        Some(application) => Some(application.title),
+        None => {
+            let path = format!("jobs/{}/question", part(id));
+            jobs::title(&visit.get::<Record<JobQuestion>>(path).await.ok()?.value.text)
+        }
+    }
 }
 
 async fn release(visit: &Visit, id: &str) -> Option<String> {

@@ -66,6 +66,14 @@ pub(super) fn state(look: &Look, job: &Job, request: &RequestStatus) -> Markup {
     parts::mark(tone, look.say(en, zh))
 }
 
+pub(crate) fn title(question: &str) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Titled {
+        title: String,
+    }
+    Some(serde_json::from_str::<Titled>(question).ok()?.title.chars().take(200).collect())
+}
+
 /// A job's request and question.
 struct Submission {
     request: Request,
@@ -75,16 +83,12 @@ struct Submission {
 
 impl Submission {
     async fn find(visit: &Visit, id: &str) -> Result<Self, Fault> {
-        #[derive(Deserialize)]
-        struct Titled {
-            title: String,
-        }
         let request = visit.get::<Record<Request>>(format!("requests/{id}")).await?.value;
         let question = visit.allowed::<Record<JobQuestion>>(format!("jobs/{id}/question")).await?;
         let question = question.map(|question| question.value.text);
-        let titled = question.as_ref().and_then(|text| serde_json::from_str::<Titled>(text).ok());
-        let title = titled.as_ref().map_or(visit.say("Query", "统计查询"), |it| &it.title);
-        Ok(Self { request, question, title: title.chars().take(200).collect() })
+        let title = question.as_deref().and_then(title);
+        let title = title.unwrap_or_else(|| visit.say("Query", "统计查询").to_owned());
+        Ok(Self { request, question, title })
     }
 }
 

@@ -27,7 +27,7 @@ mod freezes;
 mod front_desk;
 mod home;
 mod incidents;
-mod jobs;
+pub(crate) mod jobs;
 mod ledger;
 mod members;
 mod new_key;
