@@ -60,7 +60,7 @@ pub(super) fn play(play: &mut Play<'_>) -> Result<(), Failure> {
 
     let is_finished = loop {
         stage.check()?;
-        let steps = respond(&stage, Mode::Look)?.steps;
+        let steps = respond(&stage, Mode::Look)?.steps.clone();
         is_judged = is_judged || judge_containment(play, &steps, &planted, &bystander)?;
         match steps.iter().find(|step| !step.progress.is_done()) {
             None => break true,
