@@ -5,14 +5,15 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
+use futures::future::join_all;
 use maud::{Markup, html};
 use medveil_ledger::state::{contract::Contract, dataset::Dataset, organisation::Organisation};
-use medveil_protocol::Record;
+use medveil_protocol::{List, Record};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::catalogue;
 use crate::{
-    Console, parts,
+    Console, parts, titles,
     visit::{Fault, Visit, part},
 };
 
@@ -54,6 +55,21 @@ async fn named<R: DeserializeOwned>(
         hits.len() < MOST
     };
     visit.each(kind, take).await?;
+    Ok(hits)
+}
+
+/// The newest contracts whose title contains the lowercase text.
+async fn titled_contracts(visit: &Visit, lower: &str) -> Result<Vec<Hit>, Fault> {
+    let mut hits = Vec::new();
+    for item in visit.get::<List<Record<Contract>>>("contracts?limit=100").await?.items {
+        hits.push(async move {
+            let name = titles::of(visit, &format!("contract/{}", item.id)).await;
+            let owner = parts::text(item.organisation());
+            Hit { kind: "contracts", id: item.id.clone(), name, owner }
+        });
+    }
+    let mut hits = join_all(hits).await;
+    hits.retain(|hit| hit.name.to_lowercase().contains(lower));
     Ok(hits)
 }
 
@@ -107,6 +123,10 @@ async fn search(visit: Visit) -> Result<Response, Fault> {
         ] {
             is_cut |= hits.len() == MOST;
             found.extend(hits);
+        }
+        for hit in titled_contracts(&visit, &lower).await? {
+            found.retain(|other| other.id != hit.id);
+            found.push(hit);
         }
         for entry in catalogue::search(&visit, &wanted).await? {
             let Some(title) = catalogue::title(&visit, &entry) else { continue };

@@ -152,7 +152,7 @@ test("a code opens one wallet, and a form that is sent again changes nothing", a
       draft.setAttribute(name, old?.getAttribute(name) ?? "");
   }, stale);
   await page.click("form[data-sign] button");
-  await page.waitForSelector("text=The page that you signed was too old");
+  await page.waitForSelector("text=The signing page has expired");
   await page.click("main a.button");
   await page.waitForSelector("#consent-1");
   assert.equal(await page.locator("#consent-2").count(), 0);

@@ -184,14 +184,15 @@ impl Server {
         let counter = self.demo.dir.join(PEOPLE).join("invited");
         let count =
             std::fs::read_to_string(&counter).unwrap_or_default().parse().unwrap_or(0_usize);
-        let patients = self.demo.patients();
+        // After the tour all records are taken, so the new patient has none yet.
+        let toured = crate::tour::has_run(&self.demo.dir);
+        let patients = if toured { Vec::new() } else { self.demo.patients() };
         let mut args = vec!["patient", "invite"];
         if let Some(record) = patients.iter().skip(1).nth_back(count) {
             args.extend(["--record", record, "--dir", HOSPITAL]);
         }
-        let output = self.demo.run("operator", &args)?;
         std::fs::write(counter, (count + 1).to_string()).map_err(Failure::unusable)?;
-        serde_json::from_value(output).map_err(Failure::unusable)
+        serde_json::from_value(self.demo.run("operator", &args)?).map_err(Failure::unusable)
     }
 
     /// The URL of the steward's desk, which is started on first use.

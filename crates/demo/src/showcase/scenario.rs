@@ -14,6 +14,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{PEOPLE, Showcase, people::NEWCOMERS};
+use crate::tour::WALLET;
 
 #[derive(Deserialize)]
 struct Scenario {
@@ -54,6 +55,14 @@ fn prepare(demo: &Showcase) -> Result<(), Box<dyn std::error::Error>> {
     fs::create_dir_all(demo.dir.join(PEOPLE).join(OUTPUTS))?;
     fs::write(demo.dir.join("ethics-approval.txt"), include_str!("ethics-approval.txt"))?;
     fs::write(demo.dir.join("query.toml"), localise(include_str!("query.toml"), demo.console))?;
+    // The tour enrols every patient, and leaves the key of the first.
+    let (enrolled, key) = (demo.dir.join(WALLET), demo.dir.join(PEOPLE).join(WALLET));
+    if enrolled.exists() {
+        fs::copy(enrolled, key)?;
+        for step in ["invitation", "enrolment"] {
+            fs::write(output_file(demo, step), "null")?;
+        }
+    }
     for person in demo.people.iter().filter(|person| NEWCOMERS.contains(&person.id)) {
         let path = demo.dir.join(&person.key);
         if !path.exists() {

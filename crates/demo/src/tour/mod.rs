@@ -58,7 +58,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use self::patients::Wallet;
-pub use self::patients::patient_ids;
+pub use self::patients::{WALLET, patient_ids};
 use crate::cluster::{Cluster, Member};
 
 /// The hospitals of the demo, each with a dataset.

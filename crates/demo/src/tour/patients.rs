@@ -101,7 +101,7 @@ pub(super) fn form() -> Digest {
 }
 
 /// The first patient's wallet, in the folder of the consortium. Users can try the commands with it.
-pub(super) const WALLET: &str = "patient.key";
+pub const WALLET: &str = "patient.key";
 
 impl Tour<'_> {
     /// The first patient from an index on who permits research and has visits at the hospital.
