@@ -53,7 +53,7 @@ async function download(u) {
   await u.sign();
   const zip = await u.download(["Save ZIP file", "保存压缩包"]);
   execFileSync("python3", ["-m", "zipfile", "-e", zip, `${zip}.d`]);
-  execFileSync(MEDVEIL, ["verify", `${zip}.d`]);
+  execFileSync(MEDVEIL, ["verify", `${zip}.d/receipt.json`]);
   return rows(`${zip}.d/visits.csv`);
 }
 
