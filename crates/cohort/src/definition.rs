@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use medveil_errors::{phrase, term};
 use serde::{Deserialize, Serialize};
 
 use crate::error::CohortError;
@@ -114,14 +115,20 @@ impl AnalysisSet {
             ("include", self.include.len(), 16),
         ] {
             if count > limit {
-                return Err(CohortError::invalid(name, format!("at most {limit} are allowed")));
+                return Err(CohortError::invalid(
+                    name,
+                    String::from(phrase!("at most {limit} are allowed", "最多允许 {limit} 项")),
+                ));
             }
         }
         // The number of candidates is published without noise, so no condition may shape it.
         if !self.tables.get(&self.from).is_some_and(|table| table.filters.is_empty()) {
             return Err(CohortError::invalid(
                 "from",
-                "it must name one of `tables` without `where`",
+                term(
+                    "it must name one of `tables` without `where`",
+                    "须为 `tables` 中不带 `where` 的一张表",
+                ),
             ));
         }
         check_names([&self.name])?;
@@ -132,7 +139,10 @@ impl AnalysisSet {
             check_names(table.columns.keys())?;
             table.columns.iter().try_for_each(|(name, format)| format.check(name))?;
             if table.filters.values().any(Vec::is_empty) {
-                return Err(CohortError::invalid(name, "`where` needs at least one value"));
+                return Err(CohortError::invalid(
+                    name,
+                    term("`where` needs at least one value", "`where` 至少需要一个取值"),
+                ));
             }
         }
         self.variables.iter().try_for_each(Variable::check)?;
@@ -183,13 +193,19 @@ impl Variable {
             || levels.iter().any(|text| !(1..=80).contains(&text.len()) || text == MISSING_LEVEL)
             || self.levels.iter().any(|level| level.0.len() > 80)
         {
-            "`levels` are up to 256 distinct values of up to 80 bytes, and none means missing"
+            term(
+                "`levels` are up to 256 distinct values of up to 80 bytes, and none means missing",
+                "`levels` 最多 256 个互不相同的取值，每个至多 80 字节，且不能表示缺失",
+            )
         } else if self.fill.is_some() && self.missing.is_some() {
-            "use only one of `missing` and `fill`"
+            term("use only one of `missing` and `fill`", "`missing` 和 `fill` 只能用其一")
         } else if self.missing == Some(Missing::Level) && self.is_numeric() {
-            "a missing level needs `levels`"
+            term("a missing level needs `levels`", "将缺失作为一个水平时须给出 `levels`")
         } else if !self.fill.iter().all(is_value) {
-            "`fill` must be one of `levels`, or a number if there are none"
+            term(
+                "`fill` must be one of `levels`, or a number if there are none",
+                "`fill` 须为 `levels` 之一；没有 `levels` 时须为数值",
+            )
         } else {
             return Ok(());
         };
@@ -201,10 +217,13 @@ fn check_names<'a>(names: impl IntoIterator<Item = &'a String>) -> Result<(), Co
     let mut seen = BTreeSet::new();
     for name in names {
         if !(1..=100).contains(&name.chars().count()) || name.contains(char::is_control) {
-            return Err(CohortError::invalid("name", "it must have 1 to 100 printable characters"));
+            return Err(CohortError::invalid(
+                "name",
+                term("it must have 1 to 100 printable characters", "须为 1 至 100 个可打印字符"),
+            ));
         }
         if !seen.insert(name.to_lowercase()) {
-            return Err(CohortError::invalid(name, "the name is used twice"));
+            return Err(CohortError::invalid(name, term("the name is used twice", "名称重复")));
         }
     }
     Ok(())

@@ -1,11 +1,14 @@
 //! Why an analysis set cannot be used. No error depends on a patient's values.
 
+use medveil_errors::{Coded, recall};
+
 /// Why an analysis set cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum CohortError {
     /// The definition is invalid, or does not match the tables.
     #[error("`{name}`: {problem}")]
+    #[coded("query.invalid", "`{name}`：{}", recall(problem))]
     Invalid {
         /// The table, column, variable or criterion.
         name: String,
@@ -13,6 +16,7 @@ pub enum CohortError {
     },
     /// The in-memory database failed.
     #[error("cannot evaluate SQL: {0}")]
+    #[coded("query.failed", "无法执行 SQL：{}", _0.to_string())]
     Database(#[from] rusqlite::Error),
 }
 

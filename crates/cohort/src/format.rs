@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Not;
 
+use medveil_errors::term;
 use medveil_identifiers::cell;
-use medveil_identifiers::code::calendar::{Date, Local, Order, Orders};
+use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::number::Mark;
 use medveil_schema::{ValueType, dates};
 use serde::de::value::{MapAccessDeserializer, StrDeserializer};
@@ -13,7 +14,7 @@ use serde::de::{self, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::error::CohortError;
-use crate::value::{self, Problem, Value};
+use crate::value::{self, DateFormat, Problem, Value};
 
 /// The type of a column.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
@@ -88,9 +89,6 @@ pub(crate) struct Context<'a> {
     pub(crate) stored_as: ValueType,
 }
 
-/// Two-digit years lie in the hundred years up to this one.
-const LAST_SHORT_YEAR: i32 = 2049;
-
 impl ColumnFormat {
     /// Validates the declaration of the column `name`.
     ///
@@ -101,18 +99,27 @@ impl ColumnFormat {
         let is_factor = |factor: &f64| factor.is_normal() && *factor > 0.0;
         let has_options = self.fill.is_some() || !self.missing.is_empty();
         let problem = if is_numeric && self.column_type != ColumnType::Number {
-            "`unit`, `censored` and `decimal` apply to numbers"
+            term(
+                "`unit`, `censored` and `decimal` apply to numbers",
+                "`unit`、`censored` 和 `decimal` 仅适用于数值",
+            )
         } else if self.date_order.is_some() && self.column_type != ColumnType::Date {
-            "`date-order` applies to dates"
+            term("`date-order` applies to dates", "`date-order` 仅适用于日期")
         } else if has_options && self.column_type == ColumnType::Key {
             // Either would single out the record with a known id.
-            "a key takes neither `missing` nor `fill`"
+            term("a key takes neither `missing` nor `fill`", "键不能设置 `missing` 或 `fill`")
         } else if !self.convert.values().all(|factor| self.unit.is_some() && is_factor(factor)) {
-            "`convert` needs a `unit` and positive factors"
+            term(
+                "`convert` needs a `unit` and positive factors",
+                "`convert` 需要 `unit`，且系数须为正数",
+            )
         } else if self.missing.len().max(self.convert.len()) > 32 {
-            "`missing` and `convert` have at most 32 entries"
+            term(
+                "`missing` and `convert` have at most 32 entries",
+                "`missing` 和 `convert` 各自最多 32 项",
+            )
         } else if self.fill.is_some() && self.filled() == Value::Missing {
-            "`fill` is not a value of the column's type"
+            term("`fill` is not a value of the column's type", "`fill` 与该列的类型不符")
         } else {
             return Ok(());
         };
@@ -197,17 +204,17 @@ impl ColumnFormat {
     fn date(&self, text: &str, context: Context<'_>) -> Value {
         let order = context.date_order.or(self.date_order).unwrap_or_default();
         let date = match context.stored_as {
-            ValueType::UnixTime | ValueType::ShortDate => dates::day_of(context.stored_as, text),
-            _ if order != Order::Undeclared && Orders::of(text).is_some() => {
-                Local::read(text, order, LAST_SHORT_YEAR).and_then(|day| value::date(day.plain()))
+            ValueType::UnixTime | ValueType::ShortDate => {
+                dates::day_of(context.stored_as, text).ok_or(Problem::Type)
             }
-            _ => Date::parse_as(text, order).map(|parsed| parsed.date),
+            // Its epoch is unknown, so it must not pass for a spreadsheet's serial number.
+            ValueType::DayNumber => Err(Problem::Type),
+            _ => DateFormat::declared(order).date(text),
         };
         match date {
-            Some(date) if dates::is_placeholder(date) => Value::Missing,
-            Some(date) => Value::Date(date),
-            None if Orders::of(text).is_some() => Value::Invalid(Problem::Ambiguous),
-            None => Value::Invalid(Problem::Type),
+            Ok(date) if dates::is_placeholder(date) => Value::Missing,
+            Ok(date) => Value::Date(date),
+            Err(problem) => Value::Invalid(problem),
         }
     }
 }

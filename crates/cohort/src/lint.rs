@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use medveil_errors::{phrase, term};
+
 use crate::value;
 
 const MAX_BYTES: usize = 2000;
@@ -14,7 +16,11 @@ const MAX_SUBQUERY_DEPTH: usize = 2;
 /// Returns the problem with an expression, if it has one.
 pub(crate) fn check(sql: &str) -> Result<(), String> {
     if sql.len() > MAX_BYTES {
-        return Err(format!("an expression has at most {MAX_BYTES} bytes"));
+        return Err(phrase!(
+            "an expression has at most {MAX_BYTES} bytes",
+            "表达式最长 {MAX_BYTES} 字节"
+        )
+        .into());
     }
     let sql = sql.to_ascii_lowercase();
     let tokens = tokens(&sql)?;
@@ -24,39 +30,65 @@ pub(crate) fn check(sql: &str) -> Result<(), String> {
     for (at, &token) in tokens.iter().enumerate() {
         match token {
             "(" => scopes.push(false),
-            ")" if scopes.len() == 1 => return Err("unbalanced parentheses".into()),
+            ")" if scopes.len() == 1 => {
+                return Err(term("unbalanced parentheses", "括号不配对").into());
+            }
             ")" => scopes.truncate(scopes.len() - 1),
             "index_date"
                 if !tokens[..at].ends_with(&["-"]) && is_compared_with_year(&tokens[at + 1..]) =>
             {
-                return Err("compare `index_date` with date('...'), or use year(index_date)".into());
+                return Err(term(
+                    "compare `index_date` with date('...'), or use year(index_date)",
+                    "请将 `index_date` 与 date('...') 比较，或使用 year(index_date)",
+                )
+                .into());
             }
-            "with" => return Err("`WITH` is not allowed; define a variable instead".into()),
+            "with" => {
+                return Err(term(
+                    "`WITH` is not allowed; define a variable instead",
+                    "不允许使用 `WITH`；请改为定义变量",
+                )
+                .into());
+            }
             "select" | "values" => {
                 scopes.pop();
                 scopes.push(true);
                 if scopes.iter().filter(|is_query| **is_query).count() > MAX_SUBQUERY_DEPTH {
-                    return Err("subqueries nest two deep at most; define a variable".into());
+                    return Err(term(
+                        "subqueries nest two deep at most; define a variable",
+                        "子查询最多嵌套两层；请定义变量",
+                    )
+                    .into());
                 }
             }
             // SQLite would compare a day number with this text, and silently find it smaller.
             _ if is_date_literal(token) && !tokens[..at].ends_with(&["date", "("]) => {
-                return Err(format!("write a date as date({token})"));
+                return Err(
+                    phrase!("write a date as date({token})", "日期请写成 date({token})").into()
+                );
             }
             _ if token.starts_with('\'') => {
                 if tokens[..at].ends_with(&["date", "("]) && !is_date_literal(token) {
-                    return Err(format!("{token} is not a date such as '2024-01-31'"));
+                    return Err(phrase!(
+                        "{token} is not a date such as '2024-01-31'",
+                        "{token} 不是 '2024-01-31' 格式的日期"
+                    )
+                    .into());
                 }
                 // After a dot, SQLite takes a string for a name.
                 if tokens[..at].ends_with(&["."]) {
-                    return Err("put names in double quotes".into());
+                    return Err(term("put names in double quotes", "名称请用双引号括起").into());
                 }
             }
             _ if token.starts_with(|c| is_word(c) || c == '"') => {
                 let count = uses.entry(token.trim_matches('"')).or_default();
                 *count += 1;
                 if *count > MAX_USES {
-                    return Err(format!("`{token}` occurs more than {MAX_USES} times"));
+                    return Err(phrase!(
+                        "`{token}` occurs more than {MAX_USES} times",
+                        "`{token}` 出现超过 {MAX_USES} 次"
+                    )
+                    .into());
                 }
             }
             _ => {}
@@ -70,12 +102,22 @@ fn tokens(mut rest: &str) -> Result<Vec<&str>, String> {
     while let Some(first) = rest.chars().next() {
         let length = match first {
             _ if rest.starts_with("--") || rest.starts_with("/*") => {
-                return Err("SQL comments are not allowed".into());
+                return Err(term("SQL comments are not allowed", "不允许使用 SQL 注释").into());
             }
             ';' | '?' | ':' | '@' | '$' | '#' | '`' | '[' | '\0' | '\u{feff}' => {
-                return Err(format!("`{}` is not allowed", first.escape_default()));
+                return Err(phrase!(
+                    "`{}` is not allowed",
+                    "不允许使用 `{}`",
+                    first.escape_default()
+                )
+                .into());
             }
-            '\'' | '"' => rest[1..].find(first).ok_or("unclosed quotation mark")? + 2,
+            '\'' | '"' => {
+                rest[1..]
+                    .find(first)
+                    .ok_or_else(|| term("unclosed quotation mark", "引号未闭合"))?
+                    + 2
+            }
             _ if is_word(first) => rest.find(|c| !is_word(c)).unwrap_or(rest.len()),
             _ => 1,
         };

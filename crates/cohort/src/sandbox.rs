@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
 
+use medveil_errors::{phrase, term};
 use rusqlite::config::DbConfig;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
@@ -113,7 +114,10 @@ impl Sandbox {
             let sql = variable.sql.clone().unwrap_or_else(|| quoted(&variable.name));
             variables.push(self.expression(&variable.name, &sql, &scope)?);
             if variable.is_numeric() && scope.contains(&(sql.trim_matches('"'), true)) {
-                return Err(CohortError::invalid(&variable.name, "a text needs `levels`"));
+                return Err(CohortError::invalid(
+                    &variable.name,
+                    term("a text needs `levels`", "文本变量须给出 `levels`"),
+                ));
             }
             scope.push((&variable.name, !variable.is_numeric()));
         }
@@ -194,7 +198,9 @@ fn authorize(tables: &[String], context: AuthContext<'_>) -> Authorization {
 
 fn rejected(name: &str, error: rusqlite::Error) -> CohortError {
     match error {
-        rusqlite::Error::SqlInputError { msg, .. } => CohortError::invalid(name, msg),
+        rusqlite::Error::SqlInputError { msg, .. } => {
+            CohortError::invalid(name, phrase!("{msg}", "SQL 有误（{msg}）"))
+        }
         other => CohortError::invalid(name, other.to_string()),
     }
 }

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use medveil_anonymity::utility::Column;
+use medveil_errors::term;
+use medveil_identifiers::code::calendar::Order;
 
 use crate::error::CohortError;
 use crate::format::{ColumnFormat, Context};
@@ -49,7 +51,9 @@ impl<'a> SourceTable<'a> {
     pub(crate) fn column(&self, name: &str) -> Result<SourceColumn<'a>, CohortError> {
         let column = self.columns.get(name).copied();
         let whole = column.filter(|column| column.cells.rows() == self.patients.rows());
-        whole.ok_or_else(|| CohortError::invalid(name, "the data lack this column"))
+        whole.ok_or_else(|| {
+            CohortError::invalid(name, term("the data lack this column", "数据中没有该列"))
+        })
     }
 }
 
@@ -66,6 +70,15 @@ impl<'a> SourceColumn<'a> {
         if let Some(column) = table.columns.iter().find(|column| column.name == header) {
             self.context.stored_as = column.value_type;
             self.context.unit = column.unit.as_deref().unwrap_or_default();
+        }
+        self
+    }
+
+    /// Takes the date order that the data's owner gives for this run, if any.
+    #[must_use]
+    pub fn with_date_order(mut self, order: Order) -> Self {
+        if order != Order::Undeclared {
+            self.context.date_order = Some(order);
         }
         self
     }

@@ -78,6 +78,11 @@ impl Console {
         let _ = writeln!(io::stderr(), "{message}");
     }
 
+    /// Prints how the input was read to stderr.
+    pub fn report(&self, report: &medveil_deid::input::ReadReport) {
+        report.notes().iter().for_each(|note| self.note(note.in_language(self.language())));
+    }
+
     /// Prints an error to stderr.
     pub fn error(&self, failure: &Failure) {
         let (label, message) = (self.text("error: ", "错误："), failure.to_message());

@@ -6,11 +6,14 @@ use std::path::PathBuf;
 
 use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_deid::cell;
-use medveil_deid::code::calendar::{Date, Local, Order, Orders, Precision};
+use medveil_deid::code::calendar::Order;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::value::{DateFormat, decimal_mark};
+use medveil_deid::input::{ReadReport, headers};
 use medveil_deid::kind::Kind;
 use medveil_deid::table::{Job, subject_of};
 use medveil_deid::utility::Column;
+use medveil_errors::phrase;
 use medveil_facts::{Day, Record};
 use medveil_identifiers::number::{Dressed, Mark};
 use serde::Serialize;
@@ -54,6 +57,9 @@ pub struct Found {
     pub undated: usize,
     /// The tables that were read.
     pub tables: Vec<Table>,
+    /// The places of the unreadable cells.
+    #[doc(hidden)]
+    pub report: ReadReport,
 }
 
 /// A table, and its columns that were read.
@@ -91,8 +97,8 @@ impl Found {
             names.into_iter().collect()
         };
         let tables = dataset::columns(inputs, &names, job)?;
-        let headers = || tables.iter().flat_map(|table| &table.findings);
-        let is_missing = |name: &&String| !headers().any(|it| cell::same_header(&it.name, name));
+        let is_missing =
+            |name: &&String| tables.iter().all(|it| headers::find(&it.findings, name).is_none());
         if let Some(name) = named.names().find(is_missing) {
             return Err(ReadError::MissingColumn(name.clone()));
         }
@@ -119,14 +125,16 @@ impl Found {
         wanted: &dyn Fn(&str) -> bool,
         order: Order,
     ) {
-        let find = |name: &String| table.columns.iter().find(|it| it.0 == *name).map(|it| &it.1);
+        let find = |name: &String| table.column(name);
         let one = |name: &Option<String>| name.as_ref().and_then(find);
         let Some(subjects) = one(&named.subject) else { return };
         let (units, dates) = (one(&named.unit), one(&named.date));
-        let order = dates.and_then(|dates| order_of(dates, order));
-        let values = one(&named.value).map(|values| (values, mark_of(values)));
+        let format = dates.map(|dates| DateFormat::infer(&dates.labels, order));
+        let format = format.unwrap_or_default().until(this_year());
+        let mut unread: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
+        let values = one(&named.value).map(|values| (values, decimal_mark(&values.labels)));
         let measures = named.measure.iter().filter_map(|(name, unit)| {
-            find(name).map(|values| (cell::header(name), unit, values, mark_of(values)))
+            find(name).map(|values| (name, unit, values, decimal_mark(&values.labels)))
         });
         let measures: Vec<_> = measures.collect();
         let patients = subjects.labels.iter().map(|label| cell::identity(label));
@@ -134,30 +142,45 @@ impl Found {
 
         for row in 0..subjects.rows() {
             let Some(patient) = &patients[subjects.codes[row] as usize] else { continue };
-            let text = |column: &Column| {
-                cell::text(&column.labels[column.codes[row] as usize]).trim().to_owned()
-            };
+            let text = |column: &Column| cell::text(column.cell(row)).trim().to_owned();
             let filled = |column: &Column| Some(text(column)).filter(|it| !cell::is_missing(it));
-            let date = dates.and_then(filled).map(|date| day(&date, order));
+            let date = dates.and_then(filled).map(|date| day(&date, format));
             let day = date.flatten().unwrap_or(Day::UNKNOWN);
             let mut read = Vec::new();
-            for codes in named.code.iter().filter_map(find).filter_map(filled) {
+            for name in &named.code {
+                let Some(codes) = find(name).and_then(filled) else { continue };
                 let codes = codes.split([',', ';', '|', '+', '，', '；', '、']);
                 let codes = codes.filter(|code| !code.trim().is_empty());
-                read.extend(codes.map(|code| Record::diagnosis(code, day)));
+                read.extend(codes.map(|code| (Some(name), Record::diagnosis(code, day))));
             }
             if let Some((value, mark)) = values.and_then(|(it, mark)| Some((filled(it)?, mark))) {
                 let unit = units.and_then(filled).unwrap_or_default();
                 let tests =
                     named.test.iter().filter_map(find).map(text).filter(|it| !it.is_empty());
-                read.extend(tests.map(|test| result(&test, &unit, &value, mark, day)));
+                read.extend(
+                    tests.map(|test| {
+                        (named.value.as_ref(), result(&test, &unit, &value, mark, day))
+                    }),
+                );
             }
             for (test, unit, values, mark) in &measures {
-                read.extend(filled(values).map(|value| result(test, unit, &value, *mark, day)));
+                read.extend(filled(values).map(|value| {
+                    (Some(*test), result(&cell::header(test), unit, &value, *mark, day))
+                }));
             }
-            self.undated += usize::from(date == Some(None) && read.iter().any(Option::is_some));
-            self.skipped += read.iter().filter(|record| record.is_none()).count();
-            self.records.entry(patient.to_string()).or_default().extend(read.into_iter().flatten());
+            let is_undated = date == Some(None) && read.iter().any(|it| it.1.is_some());
+            let skipped = read.iter().filter(|it| it.1.is_none()).filter_map(|it| it.0);
+            self.undated += usize::from(is_undated);
+            self.skipped += skipped.clone().count();
+            for header in skipped.chain(named.date.as_ref().filter(|_| is_undated)) {
+                unread.entry(header).or_default().push(row);
+            }
+            let records = read.into_iter().filter_map(|(_, record)| record);
+            self.records.entry(patient.to_string()).or_default().extend(records);
+        }
+        for (header, mut rows) in unread {
+            rows.dedup();
+            self.report.cells(&table.name, header, &rows, &phrase!("not understood", "无法识别"));
         }
     }
 }
@@ -165,14 +188,13 @@ impl Found {
 impl Columns {
     /// The columns that a table has: the named ones, or else those that are recognised.
     fn among(&self, findings: &[ColumnFinding]) -> Columns {
-        let header = |name: &str| {
-            let same = |it: &&ColumnFinding| {
-                cell::same_header(&it.name, name) || it.name.trim().eq_ignore_ascii_case(name)
-            };
-            findings.iter().find(same).map(|it| it.name.clone())
-        };
+        let header = |name: &str| headers::find(findings, name).map(|it| it.name.clone());
         let named = |name: &Option<String>| name.as_deref().and_then(header);
-        let usual = |names: &[&str]| names.iter().find_map(|name| header(name));
+        let usual = |names: &[&str]| {
+            let called =
+                |name: &&str| findings.iter().find(|it| headers::is_one_of(&it.name, &[*name]));
+            names.iter().find_map(called).map(|it| it.name.clone())
+        };
         let of_kind = |kind| {
             findings.iter().filter(move |it| it.kind == Some(kind)).map(|it| it.name.clone())
         };
@@ -226,29 +248,12 @@ fn result(test: &str, unit: &str, value: &str, mark: Mark, day: Day) -> Option<R
     Record::result(test, unit, number.plain(), day)
 }
 
-/// The decimal mark of a column, if all its numbers agree.
-fn mark_of(column: &Column) -> Mark {
-    let mut marks = column.labels.iter().map(|it| Mark::of(it)).filter(|it| *it != Mark::Unknown);
-    marks.next().filter(|first| marks.all(|it| it == *first)).unwrap_or_default()
+fn day(text: &str, format: DateFormat) -> Option<Day> {
+    let date = format.day(text).ok()?;
+    Day::new(u16::try_from(date.year()).ok()?.into(), date.month().into(), date.day().into())
 }
 
-/// The declared reading of `03/04/2026`, or the only one that fits the whole column.
-pub(crate) fn order_of(column: &Column, declared: Order) -> Option<Order> {
-    let each = column.labels.iter().filter_map(|label| Orders::of(&cell::text(label)));
-    Orders::declared(declared).or_else(|| each.reduce(Orders::and)).and_then(Orders::only)
-}
-
-fn day(text: &str, order: Option<Order>) -> Option<Day> {
-    let (year, month, day) = calendar_date(text, order)?;
-    Day::new(year.into(), month.into(), day.into())
-}
-
-/// The year, month and day of a date in any common notation.
-pub(crate) fn calendar_date(text: &str, order: Option<Order>) -> Option<(u16, u8, u8)> {
-    let whole = |text: &str| {
-        Date::parse(text).filter(|it| it.precision >= Precision::Day).map(|it| it.date)
-    };
-    let year = || chrono::Datelike::year(&chrono::Utc::now());
-    let date = whole(text).or_else(|| whole(Local::read(text, order?, year())?.plain()))?;
-    Some((date.year().try_into().ok()?, date.month(), date.day()))
+/// The last year that two digits can mean in a record of the past.
+pub(crate) fn this_year() -> i32 {
+    chrono::Datelike::year(&chrono::Utc::now())
 }

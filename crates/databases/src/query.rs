@@ -6,6 +6,8 @@ use std::path::Path;
 
 use medveil_errors::{message, term};
 
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
+
 use crate::dialect::Dialect;
 use crate::error::DatabaseError;
 
@@ -27,9 +29,9 @@ impl Query {
     pub fn read(path: &Path) -> Result<Vec<Query>, DatabaseError> {
         let failed = |error| DatabaseError::Sql { path: path.display().to_string(), error };
         if !path.is_dir() {
-            let text = std::fs::read_to_string(path).map_err(failed)?;
+            let text = read_text(path, MAX_TEXT_BYTES).map_err(failed)?;
             let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-            return Ok(vec![Query::new(name, text.strip_prefix('\u{feff}').unwrap_or(&text))?]);
+            return Ok(vec![Query::new(name, &text)?]);
         }
         let files: io::Result<Vec<_>> = std::fs::read_dir(path)
             .map_err(failed)?

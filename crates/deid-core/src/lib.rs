@@ -9,6 +9,7 @@
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
+//! | `input` | reads lists and settings files, and finds columns |
 //! | `identity` | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
 //! | [`assess`], [`persons`], [`loss`], [`workload`], [`rounding`] | risk and utility |
@@ -31,6 +32,8 @@ pub mod hierarchy;
 #[doc(hidden)]
 pub mod identity;
 pub mod image_review;
+#[doc(hidden)]
+pub mod input;
 pub mod job;
 pub mod known_list;
 pub mod linked_codes;

@@ -72,6 +72,8 @@
 //!
 //! Whole runs over files, with their receipt and report, are in `medveil_clinical::dataset`.
 
+#[doc(hidden)]
+pub use medveil_deid_core::input;
 #[doc(inline)]
 pub use medveil_deid_core::{
     action, assess, cell, code, codes, decisions, detect, extract, fhirpath, hierarchy,

@@ -311,10 +311,8 @@ fn distribution(kind: Kind, tally: &Tally<'_>) -> Vec<Evidence> {
         }
         // Serial numbers with eleven digits look like telephone numbers. But the numbers of people
         // are not in ascending order.
-        if matches!(
-            kind,
-            Kind::Phone | Kind::BankCard | Kind::Postcode | Kind::EventDate | Kind::DivisionCode
-        ) && statistics.rising
+        if matches!(kind, Kind::Phone | Kind::BankCard | Kind::EventDate | Kind::DivisionCode)
+            && statistics.rising
             && tally.checked.of(kind) * 2 < statistics.examined
         {
             add(Fact::Rising, if kind == Kind::EventDate { -10 } else { -30 });

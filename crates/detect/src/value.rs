@@ -209,6 +209,9 @@ impl Reading {
         }
         if digits {
             self.codes_of_digits(bytes);
+        } else if value.strip_suffix(".0").is_some_and(|code| matches!(code.len(), 4..=6)) {
+            // A data frame stores a column of codes with gaps as floating-point numbers.
+            self.say(Kind::Postcode, Strength::Plausible);
         }
         if bytes.len() <= 24
             && bytes.iter().all(|b| b.is_ascii_digit() || b"+-.eE".contains(b))
@@ -236,6 +239,10 @@ impl Reading {
 
     fn codes_of_digits(&mut self, bytes: &[u8]) {
         let number = || bytes.iter().fold(0_u32, |n, b| n * 10 + u32::from(b - b'0'));
+        // Many countries' postcodes have four digits, as has a ZIP code without its leading zero.
+        if bytes.len() == 4 {
+            self.say(Kind::Postcode, Strength::Plausible);
+        }
         match bytes.len() {
             4 if (1880..=2099).contains(&number()) => {
                 self.plausible =

@@ -1,9 +1,10 @@
-//! The list of accession numbers: a text file with one number per line.
+//! The list of accession numbers: one per line, or a table with a column of them.
 
 use std::collections::BTreeSet;
-use std::fs::File;
-use std::io::{ErrorKind, Read};
 use std::path::Path;
+
+use medveil_deid_core::cell;
+use medveil_deid_core::input::{List, headers};
 
 use crate::error::DimseError;
 
@@ -16,43 +17,42 @@ pub struct Accession {
 
 pub(crate) fn read(path: &Path) -> Result<Vec<Accession>, DimseError> {
     const MAX_BYTES: u64 = 16 << 20;
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|file| file.take(MAX_BYTES + 1).read_to_end(&mut bytes));
-    if read.map_err(DimseError::List)? as u64 > MAX_BYTES {
-        return Err(DimseError::List(ErrorKind::FileTooLarge.into()));
-    }
-    parse(&bytes)
+    parse(&List::open(path, MAX_BYTES).map_err(DimseError::List)?)
 }
 
-fn parse(bytes: &[u8]) -> Result<Vec<Accession>, DimseError> {
-    // A byte-order mark selects UTF-16.
-    let text = encoding_rs::UTF_8.decode(bytes).0.replace("\r\n", "\n");
-    let (mut seen, mut list) = (BTreeSet::new(), Vec::new());
-    for (line, text) in (1..).zip(text.split(['\n', '\r'])) {
-        let number = text.trim().trim_matches('"').trim();
-        if number.is_empty() || list.is_empty() && is_heading(number) {
-            continue;
-        }
-        // A wildcard or a backslash would match other patients' studies.
+fn parse(list: &List) -> Result<Vec<Accession>, DimseError> {
+    const HEADERS: [&str; 4] = ["accession", "accession number", "accession no", "检查号"];
+    let is_header = |cell: &String| headers::is_one_of(cell, &HEADERS);
+    let header = list.rows().next().and_then(|(_, cells)| cells.iter().position(is_header));
+    let (mut seen, mut numbers) = (BTreeSet::new(), Vec::new());
+    for (line, cells) in list.rows().filter(|(_, cells)| !cells.iter().any(is_header)) {
+        let number = cell::text(cells.get(header.unwrap_or(0)).map_or("", String::as_str));
+        // A wildcard, a backslash or an empty number would match other patients' studies.
         let is_allowed = |byte| matches!(byte, b' '..=b'~') && !b"*?\\,;".contains(&byte);
-        if number.len() > 64 || !number.bytes().all(is_allowed) {
+        let is_unclear = header.is_none() && !cells[1..].concat().is_empty();
+        if is_unclear || !(1..=64).contains(&number.len()) || !number.bytes().all(is_allowed) {
             return Err(DimseError::Accession(line));
         }
-        if seen.insert(number) {
-            list.push(Accession { line, number: number.to_owned() });
+        if seen.insert(number.to_string()) {
+            numbers.push(Accession { line, number: number.into_owned() });
         }
     }
-    Ok(list)
-}
-
-fn is_heading(text: &str) -> bool {
-    let name = text.to_lowercase().replace([' ', '_'], "");
-    matches!(name.as_str(), "accession" | "accessionnumber" | "检查号")
+    Ok(numbers)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn parse(bytes: &[u8]) -> Result<Vec<Accession>, DimseError> {
+        super::parse(&List::from_text(medveil_deid_core::input::decode(bytes).unwrap()))
+    }
+
+    #[test]
+    fn a_header_selects_the_column_and_an_empty_number_is_refused() {
+        assert_eq!(parse(b"ward;AccessionNo\n3;A1\n").unwrap()[0].number, "A1");
+        assert!(matches!(parse(b"ward;accession\n3;\n"), Err(DimseError::Accession(2))));
+    }
 
     #[test]
     fn a_spreadsheet_column_is_read_with_its_line_numbers() {

@@ -7,11 +7,13 @@ use std::path::Path;
 use medveil_clinical::dataset;
 use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::{ReadReport, headers};
 use medveil_deid::table::Job;
+use medveil_errors::phrase;
 
 use crate::error::{Fault, GenomicsError};
 
-/// The usual names of the columns, in lower case and without gaps.
+/// The usual names of the columns.
 const SAMPLE: &[&str] = &["sample", "sampleid", "iid", "样本", "样本号", "样本编号"];
 const STATUS: &[&str] = &["status", "phenotype", "pheno", "group", "状态", "表型", "分组"];
 const PATIENT: &[&str] = &["patient", "patientid", "患者", "患者编号", "患者id"];
@@ -31,7 +33,7 @@ pub struct Labels {
 }
 
 /// For each sample that takes part, whether it is a case.
-pub struct Phenotypes(pub(crate) HashMap<String, bool>);
+pub struct Phenotypes(pub(crate) HashMap<String, bool>, ReadReport);
 
 impl Phenotypes {
     /// Reads a table. Samples with another status take no part.
@@ -46,18 +48,29 @@ impl Phenotypes {
             }
             None => usual.contains(&&*cell::meaning(value)),
         };
-        let mut groups = HashMap::new();
-        for [sample, status] in
-            pairs(path, [(&labels.sample, SAMPLE), (&labels.status, STATUS)], job)?
-        {
-            let is_case = is(&status, &labels.case, ["case", "病例", "病例组"]);
-            if (is_case || is(&status, &labels.control, ["control", "对照", "对照组"]))
-                && groups.insert(sample, is_case) == Some(!is_case)
-            {
-                return Err(Fault::Sample.at(&path.display(), 0));
+        let (mut groups, mut report) = (HashMap::new(), ReadReport::default());
+        for table in pairs(path, [(&labels.sample, SAMPLE), (&labels.status, STATUS)], job)? {
+            let mut others = Vec::new();
+            for (row, [sample, status]) in table.rows.into_iter().enumerate() {
+                let is_case = is(&status, &labels.case, ["case", "病例", "病例组"]);
+                if !is_case && !is(&status, &labels.control, ["control", "对照", "对照组"]) {
+                    others.extend(row.checked_sub(1));
+                } else if groups.insert(sample, is_case) == Some(!is_case) {
+                    return Err(Fault::Sample.at(&path.display(), 0));
+                }
             }
+            let [sample, status] = &table.columns;
+            report.columns(&table.file, &[("sample", sample), ("status", status)], []);
+            let problem = phrase!("neither case nor control; left out", "既非病例也非对照，未纳入");
+            report.cells(&table.file, status, &others, &problem);
         }
-        Ok(Self(groups))
+        Ok(Self(groups, report))
+    }
+
+    /// The columns that were used, and the records that were left out.
+    #[doc(hidden)]
+    pub fn report(&self) -> &ReadReport {
+        &self.1
     }
 
     /// Reads a table of samples and their patients. Returns the sample of each patient. Of
@@ -67,7 +80,8 @@ impl Phenotypes {
     /// It cannot be read, has one column, or has a sample for two patients.
     pub fn samples(path: &Path, job: &Job<'_>) -> Result<BTreeMap<String, String>, GenomicsError> {
         let (mut samples, mut patients) = (BTreeMap::new(), HashMap::new());
-        for [sample, patient] in pairs(path, [(&None, SAMPLE), (&None, PATIENT)], job)? {
+        let tables = pairs(path, [(&None, SAMPLE), (&None, PATIENT)], job)?;
+        for [sample, patient] in tables.into_iter().flat_map(|table| table.rows) {
             if sample.is_empty() || patient.is_empty() {
                 continue;
             } else if *patients.entry(sample.clone()).or_insert_with(|| patient.clone()) != patient
@@ -82,8 +96,17 @@ impl Phenotypes {
 
 impl FromIterator<(String, bool)> for Phenotypes {
     fn from_iter<T: IntoIterator<Item = (String, bool)>>(samples: T) -> Self {
-        Self(samples.into_iter().collect())
+        Self(samples.into_iter().collect(), ReadReport::default())
     }
+}
+
+/// Two columns of a table.
+struct Pairs {
+    file: String,
+    /// Their positions, such as `#2`. A header is not shown, because it may be the first sample.
+    columns: [String; 2],
+    /// The header and the records.
+    rows: Vec<[String; 2]>,
 }
 
 /// The values of two columns in their normal form. A column that is not named is found by one of
@@ -92,14 +115,13 @@ fn pairs(
     path: &Path,
     names: [(&Option<String>, &[&str]); 2],
     job: &Job<'_>,
-) -> Result<Vec<[String; 2]>, GenomicsError> {
+) -> Result<Vec<Pairs>, GenomicsError> {
     let chosen = |findings: &[ColumnFinding]| {
-        let plain = |name: &str| cell::text(name).to_lowercase().replace([' ', '_', '-', '#'], "");
         let known = names.map(|(named, usual)| {
-            let found = findings.iter().find(|it| match named {
-                Some(name) => cell::same_header(&it.name, name),
-                None => usual.contains(&plain(&it.name).as_str()),
-            });
+            let found = match named {
+                Some(name) => headers::find(findings, name),
+                None => findings.iter().find(|it| headers::is_one_of(&it.name, usual)),
+            };
             found.map(|it| it.name.clone()).or_else(|| named.clone())
         });
         let mut left = findings
@@ -115,17 +137,16 @@ fn pairs(
     for table in &tables {
         // A table without a header has its first sample there. A real header names no sample.
         let header = chosen(&table.findings);
-        pairs.push(header.each_ref().map(|name| cell::identity(name).into_owned()));
+        let mut rows = vec![header.each_ref().map(|name| cell::identity(name).into_owned())];
+        let position = |name: &String| table.headers().take_while(|other| other != name).count();
+        let columns = header.each_ref().map(|name| format!("#{}", position(name) + 1));
         let [first, second] = header.map(|name| {
-            let found = table.columns.iter().find(|(other, _)| *other == name);
-            found
-                .map(|(_, column)| column)
-                .ok_or_else(|| Fault::Column(name).at(&path.display(), 0))
+            table.column(&name).ok_or_else(|| Fault::Column(name).at(&path.display(), 0))
         });
-        let columns = [first?, second?];
-        pairs.extend((0..columns[0].codes.len()).map(|row| {
-            columns.map(|it| cell::identity(&it.labels[it.codes[row] as usize]).into_owned())
-        }));
+        let cells = [first?, second?];
+        let pair = |row| cells.map(|column| cell::identity(column.cell(row)).into_owned());
+        rows.extend((0..cells[0].rows()).map(pair));
+        pairs.push(Pairs { file: table.name.clone(), columns, rows });
     }
     Ok(pairs)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use medveil_deid::report::Words;
+use medveil_errors::term;
 use medveil_jobs::{Cohort, Condition, JobError, Privacy, Question};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -69,15 +70,18 @@ impl AssociationQuestion {
     pub fn parse(text: &str) -> Result<Self, JobError> {
         let written: Written = read(text)?;
         if written.kind != KIND {
-            return Err(fault("kind", "expected `association`"));
+            return Err(fault("kind", term("expected `association`", "应为 `association`")));
         } else if written.cases.is_empty() {
-            return Err(fault("cases", "give at least one condition"));
+            return Err(fault("cases", term("give at least one condition", "请至少给出一个条件")));
         } else if written
             .privacy
             .as_ref()
             .is_some_and(|it| it.delta.is_some() || it.records.is_some())
         {
-            return Err(fault("privacy", "an association takes only `epsilon`"));
+            return Err(fault(
+                "privacy",
+                term("an association takes only `epsilon`", "关联分析只接受 `epsilon`"),
+            ));
         }
         let everybody = written.selecting(&written.conditions)?;
         written.selecting(&written.cases).map_err(|error| match error {
@@ -141,13 +145,10 @@ impl Written {
 }
 
 fn read<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, JobError> {
-    let text = text.trim_start_matches('\u{feff}');
     if text.len() > LONGEST {
         Err(JobError::Syntax(format!("it is longer than {LONGEST} bytes")))
-    } else if text.trim_start().starts_with('{') {
-        serde_json::from_str(text).map_err(|error| JobError::Syntax(error.to_string()))
     } else {
-        toml::from_str(text).map_err(|error| JobError::Syntax(error.to_string()))
+        medveil_deid::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
     }
 }
 

@@ -9,6 +9,7 @@
 //! | [`pattern`], [`date`] | the forms of identifiers and of dates |
 //! | [`number`], [`decimal`] | numbers as people write them; exact decimal numbers |
 //! | [`cell`], [`traditional`] | a text however it was typed; traditional Chinese characters |
+//! | `value` | cells as labels, numbers, dates and missing values |
 //! | `strength` | how strongly a value indicates a kind |
 //! | [`span`] | [`find_spans`]: the identifiers inside a text, by all of these |
 //!
@@ -37,6 +38,8 @@ pub mod pattern;
 pub mod span;
 mod strength;
 pub mod traditional;
+#[doc(hidden)]
+pub mod value;
 
 pub use span::{Span, find_spans};
 pub use strength::Strength;

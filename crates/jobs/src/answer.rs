@@ -2,6 +2,7 @@
 
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::study::Prf;
+use medveil_errors::term;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
@@ -157,7 +158,10 @@ impl Answer {
                 (Found::Table(table), people)
             }
             Kind::Table | Kind::Learning => {
-                return Err(JobError::Protocol("noise and learning are answered in rounds"));
+                return Err(JobError::Protocol(term(
+                    "noise and learning are answered in rounds",
+                    "加噪查询和模型训练须分轮进行",
+                )));
             }
             Kind::Regression | Kind::Survival => {
                 return model_answer::local(query, tables, key, rules, told);

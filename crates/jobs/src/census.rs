@@ -1,6 +1,7 @@
 //! The counts behind a model, by which it is refused, doubted or given noise.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::term;
 
 use crate::cell_key::{Meaning, Seed, flatten};
 use crate::doubt::{Doubt, Review};
@@ -17,12 +18,25 @@ use crate::told::Told;
 /// The highest share of coefficients among the patients (DataSHIELD, `nfilter.glm`).
 const MOST_COEFFICIENTS: f64 = 0.33;
 
-pub(crate) const FEW: &str = "too few patients have all these values";
-pub(crate) const SMALL_GROUP: &str = "a group has too few patients: join it with others by `bands` \
-                                      or `first`, or leave it out by a condition";
-pub(crate) const SMALL_PREDICTOR: &str = "a group of a predictor has too few patients: join it \
-                                          with others by `bands` or `first`, or leave it out by a \
-                                          condition";
+pub(crate) fn too_few_patients() -> &'static str {
+    term("too few patients have all these values", "这些变量均有取值的患者过少")
+}
+
+pub(crate) fn small_group() -> &'static str {
+    term(
+        "a group has too few patients: join it with others by `bands` or `first`, or leave it \
+         out by a condition",
+        "某个分组的患者过少：请用 `bands` 或 `first` 合并分组，或用条件将其排除",
+    )
+}
+
+pub(crate) fn small_predictor() -> &'static str {
+    term(
+        "a group of a predictor has too few patients: join it with others by `bands` or `first`, \
+         or leave it out by a condition",
+        "某个自变量的一个分组患者过少：请用 `bands` 或 `first` 合并分组，或用条件将其排除",
+    )
+}
 
 /// The counts of some observations.
 #[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
@@ -140,7 +154,8 @@ impl Census {
         if rules.is_noisy() {
             let values = figures.iter().flat_map(|people| people.keys()).fold(0, u64::wrapping_add);
             let seed = Seed::new([figures[0].keys()[0], values], &Meaning::whole(query));
-            seed.patients(self.patients, rules).ok_or(JobError::Disclosure(FEW))?;
+            seed.patients(self.patients, rules)
+                .ok_or_else(|| JobError::Disclosure(too_few_patients()))?;
             self.seed = Some(seed);
         }
         self.check_minimums(question, rules)?;
@@ -175,18 +190,21 @@ impl Census {
         let few = |patients: u64| patients < rules.fewest;
         let refuse = |reason| Err(JobError::Disclosure(reason));
         if few(self.patients) {
-            return refuse(FEW);
+            return refuse(too_few_patients());
         }
         let has_few = |groups: &Vec<u64>| groups.iter().any(|of| *of > 0 && few(*of));
         if let Some(at) = self.groups.iter().position(has_few) {
-            return refuse(if at < question.by.len() { SMALL_GROUP } else { SMALL_PREDICTOR });
+            return refuse(if at < question.by.len() { small_group() } else { small_predictor() });
         }
         let is_survival = question.kind == Kind::Survival;
         // In survival everybody may have had the event.
         let without = self.patients.saturating_sub(self.with_outcome);
         let few_without = few(without) && !(is_survival && without == 0);
         if question.is_yes_or_no() && (few(self.with_outcome) || few_without) {
-            return refuse("too few patients have the outcome, or too few do not have it");
+            return refuse(term(
+                "too few patients have the outcome, or too few do not have it",
+                "发生或未发生结局的患者过少",
+            ));
         }
         let terms = |groups: &Vec<u64>| groups.iter().filter(|of| **of > 0).skip(1).count();
         let of_groups: usize = self.groups.iter().skip(question.by.len()).map(terms).sum();
@@ -196,9 +214,10 @@ impl Census {
     /// Refuses so many coefficients that they would stand for single patients.
     pub(crate) fn check_width(&self, coefficients: usize) -> Result<(), JobError> {
         match coefficients as f64 > MOST_COEFFICIENTS * self.patients as f64 {
-            true => Err(JobError::Disclosure(
+            true => Err(JobError::Disclosure(term(
                 "there are more coefficients than a third of the patients",
-            )),
+                "系数个数超过患者数的三分之一",
+            ))),
             false => Ok(()),
         }
     }

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::utility::Column;
+use medveil_errors::term;
 use rusqlite::Connection;
 
 use crate::cell_key::flatten::Contributions;
@@ -164,7 +165,10 @@ impl Counts {
         let sizes: Vec<usize> = by.iter().map(|(_, groups)| groups.names.len()).collect();
         check_size(sizes.iter().copied())?;
         if sizes.contains(&0) && !selection.records.is_empty() {
-            return Err(JobError::Protocol("the agreed groups have no place for some records"));
+            return Err(JobError::Protocol(term(
+                "the agreed groups have no place for some records",
+                "部分记录不属于任何已商定的分组",
+            )));
         }
         let (measures, places) = (measured(question, tables)?, Places::new(selection, &by));
         let keys = totals::cells(&sizes);

@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::phrase;
 
 use crate::census::Census;
 use crate::error::JobError;
@@ -95,7 +96,10 @@ impl Design {
                 Some(level) => places(std::slice::from_ref(level), &names[at])[0]
                     .filter(|group| counts[*group] > 0)
                     .ok_or_else(|| {
-                        let problem = format!("the reference level of `{column}` does not occur");
+                        let problem = phrase!(
+                            "the reference level of `{column}` does not occur",
+                            "数据中没有 `{column}` 的参照水平"
+                        );
                         JobError::question("model.reference", problem)
                     })?,
             };
@@ -125,7 +129,10 @@ impl Design {
             for (index, factor) in factors.iter().enumerate() {
                 if !amounts[*factor] && factors[..index].contains(factor) {
                     let column = &question.predictors[*factor].column;
-                    let problem = format!("`{column}` is categorical, so it has no square");
+                    let problem = phrase!(
+                        "`{column}` is categorical, so it has no square",
+                        "`{column}` 是分类变量，不能取平方"
+                    );
                     return Err(JobError::question("interactions", problem));
                 }
                 let own = (first..self.terms.len())
@@ -135,7 +142,10 @@ impl Design {
                 });
                 products = extended.collect();
                 if all.len() + products.len() > MOST_PRODUCTS {
-                    let problem = format!("they expand to more than {MOST_PRODUCTS} terms");
+                    let problem = phrase!(
+                        "they expand to more than {MOST_PRODUCTS} terms",
+                        "展开后超过 {MOST_PRODUCTS} 项"
+                    );
                     return Err(JobError::question("interactions", problem));
                 }
             }

@@ -2,6 +2,7 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid::report::Words;
+use medveil_errors::term;
 use serde::Serialize;
 
 use crate::error::JobError;
@@ -133,7 +134,8 @@ impl Review {
             return Ok(());
         }
         if !self.holds && !self.releases(doubt) {
-            return Err(JobError::Disclosure(doubt.texts().1));
+            let (_, en, zh) = doubt.texts();
+            return Err(JobError::Disclosure(term(en, zh)));
         }
         if let Err(index) = self.raised.binary_search(&doubt) {
             self.raised.insert(index, doubt);

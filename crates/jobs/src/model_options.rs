@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_deid::report::Words;
+use medveil_errors::{Message, phrase, recall, term};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::error::JobError;
@@ -98,41 +99,65 @@ impl ModelOptions {
     /// Checks that the options apply to the question.
     pub(crate) fn check(&self, question: &Question) -> Result<(), JobError> {
         if question.kind == Kind::Learning {
-            return Err(JobError::question("model", "learning has its options in `learning`"));
+            return Err(JobError::question(
+                "model",
+                term(
+                    "learning has its options in `learning`",
+                    "模型训练的选项应写在 `learning` 中",
+                ),
+            ));
         }
         let (family, errors) = (self.family(question), self.standard_errors());
         let conflicts = [
             (
                 question.predictors.is_empty(),
-                "it needs a regression, or survival with `predictors`",
+                term(
+                    "it needs a regression, or survival with `predictors`",
+                    "仅适用于回归，或带 `predictors` 的生存分析",
+                ),
             ),
             (
                 question.kind == Kind::Survival && self.family.is_some(),
-                "`family` applies to a regression only",
+                term("`family` applies to a regression only", "`family` 仅适用于回归"),
             ),
             (
                 family == Family::Logistic && !question.is_yes_or_no(),
-                "a logistic regression needs outcome = { column = ..., is = ... }",
+                term(
+                    "a logistic regression needs outcome = { column = ..., is = ... }",
+                    "逻辑回归须设置 outcome = { column = ..., is = ... }",
+                ),
             ),
             (
                 self.offset.is_some() && self.exposure.is_some(),
-                "use only one of `offset` and `exposure`",
+                term(
+                    "use only one of `offset` and `exposure`",
+                    "`offset` 和 `exposure` 只能用其一",
+                ),
             ),
             (
                 self.offset_column().is_some() && family != Family::Poisson,
-                "`offset` and `exposure` need family = \"poisson\"",
+                term(
+                    "`offset` and `exposure` need family = \"poisson\"",
+                    "`offset` 和 `exposure` 需要 family = \"poisson\"",
+                ),
             ),
             (
                 self.weights.is_some() && self.propensity.is_some(),
-                "use only one of `weights` and `propensity`",
+                term(
+                    "use only one of `weights` and `propensity`",
+                    "`weights` 和 `propensity` 只能用其一",
+                ),
             ),
             (
                 self.propensity.is_some() && errors == StandardErrors::Model,
-                "propensity weights need robust or clustered standard errors",
+                term(
+                    "propensity weights need robust or clustered standard errors",
+                    "倾向评分加权须使用稳健或聚类标准误",
+                ),
             ),
             (
                 self.cluster.is_some() && errors != StandardErrors::Clustered,
-                "`cluster` needs clustered standard errors",
+                term("`cluster` needs clustered standard errors", "`cluster` 须使用聚类标准误"),
             ),
         ];
         if let Some((_, problem)) = conflicts.into_iter().find(|(applies, _)| *applies) {
@@ -144,7 +169,10 @@ impl ModelOptions {
             let mut all = question.predictors.iter().chain(confounders.clone());
             let is_numeric = [self.weights.as_ref(), self.offset_column()].contains(&Some(column));
             if is_numeric || !all.any(|group| group.column == *column && group.range.is_none()) {
-                let problem = format!("`{column}` is not a categorical predictor");
+                let problem = phrase!(
+                    "`{column}` is not a categorical predictor",
+                    "`{column}` 不是分类自变量"
+                );
                 return Err(JobError::question("model.reference", problem));
             }
         }
@@ -257,26 +285,41 @@ impl Propensity {
         question: &Question,
         reference: &BTreeMap<String, String>,
     ) -> Result<(), JobError> {
-        let invalid = |problem: &str| JobError::question("model.propensity", problem);
+        let invalid = |problem: Message| JobError::question("model.propensity", problem);
         check_predictor("model.propensity.treatment", &self.treatment, &question.predictors)?;
         if !(1..=PARTS).contains(&self.predictors.len()) {
-            return Err(invalid(&format!("it needs 1 to {PARTS} `predictors`")));
+            return Err(invalid(phrase!(
+                "it needs 1 to {PARTS} `predictors`",
+                "须有 1 至 {PARTS} 个 `predictors`"
+            )));
         }
         for group in &self.predictors {
-            group.check().map_err(invalid)?;
+            group.check().map_err(recall).map_err(invalid)?;
             if [&self.treatment, &question.outcome_column()].contains(&&group.column) {
-                return Err(invalid("the treatment and the outcome cannot be its `predictors`"));
+                return Err(invalid(phrase!(
+                    "the treatment and the outcome cannot be its `predictors`",
+                    "处理变量和结局不能列入其 `predictors`"
+                )));
             }
         }
         if self.truncate.is_some_and(|[low, high]| !(0.0 < low && low < high && high < 1.0)) {
-            return Err(invalid("`truncate` must be two increasing numbers between 0 and 1"));
+            return Err(invalid(phrase!(
+                "`truncate` must be two increasing numbers between 0 and 1",
+                "`truncate` 须为 0 至 1 之间递增的两个数"
+            )));
         }
         if !reference.contains_key(&self.treatment) {
             let column = &self.treatment;
-            return Err(invalid(&format!("name the control level of `{column}` in `reference`")));
+            return Err(invalid(phrase!(
+                "name the control level of `{column}` in `reference`",
+                "请在 `reference` 中指定 `{column}` 的对照水平"
+            )));
         }
         if self.stabilized && self.estimand != Estimand::Ate {
-            return Err(invalid("`stabilized` applies to the estimand `ate` only"));
+            return Err(invalid(phrase!(
+                "`stabilized` applies to the estimand `ate` only",
+                "`stabilized` 仅适用于估计目标 `ate`"
+            )));
         }
         check_interactions("model.propensity.interactions", &self.interactions, &self.predictors)
     }
@@ -284,7 +327,10 @@ impl Propensity {
 
 fn check_interactions(place: &str, all: &[Vec<String>], known: &[Group]) -> Result<(), JobError> {
     if all.len() > PARTS || all.iter().any(|factors| !(2..=3).contains(&factors.len())) {
-        let problem = format!("expected at most {PARTS} lists of two or three predictors");
+        let problem = phrase!(
+            "expected at most {PARTS} lists of two or three predictors",
+            "最多 {PARTS} 组，每组两到三个自变量"
+        );
         return Err(JobError::question(place, problem));
     }
     all.iter().flatten().try_for_each(|column| check_predictor(place, column, known))
@@ -292,7 +338,13 @@ fn check_interactions(place: &str, all: &[Vec<String>], known: &[Group]) -> Resu
 
 fn check_predictor(place: &str, column: &str, known: &[Group]) -> Result<(), JobError> {
     if known.iter().filter(|group| group.column == column).count() != 1 {
-        return Err(JobError::question(place, format!("`{column}` must be in `predictors` once")));
+        return Err(JobError::question(
+            place,
+            phrase!(
+                "`{column}` must be in `predictors` once",
+                "`{column}` 须在 `predictors` 中恰好出现一次"
+            ),
+        ));
     }
     Ok(())
 }

@@ -17,6 +17,7 @@
 //! guarantee needs no trust in the combiner or in other hospitals, and holds if some leave. The
 //! price is that the noise in a sum grows with the root of the number of hospitals.
 
+use medveil_errors::term;
 use medveil_privacy::{
     Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, MechanismError, Scale, Spend,
 };
@@ -69,25 +70,49 @@ impl Privacy {
         let refuse = |place: &str, problem| Err(JobError::question(place, problem));
         self.spend().map_err(named)?;
         if self.delta.is_some_and(|delta| delta > 1e-5) {
-            return refuse("privacy", "`delta` is at most 0.00001");
+            return refuse(
+                "privacy",
+                term("`delta` is at most 0.00001", "`delta` 不能超过 0.00001"),
+            );
         }
         match question.kind {
             Kind::Regression | Kind::Survival => {
-                return refuse("privacy", "noise is for tables and for the kind `learning`");
+                return refuse(
+                    "privacy",
+                    term(
+                        "noise is for tables and for the kind `learning`",
+                        "加噪仅适用于统计表和 `learning` 类型",
+                    ),
+                );
             }
             Kind::Learning if self.delta.is_none() || self.records.is_some() => {
-                return refuse("privacy", "learning needs `delta`, and has no `records`");
+                return refuse(
+                    "privacy",
+                    term(
+                        "learning needs `delta`, and has no `records`",
+                        "模型训练须设置 `delta`，且不能设置 `records`",
+                    ),
+                );
             }
             Kind::Table if self.records.is_some_and(|records| !(1..=1000).contains(&records)) => {
-                return refuse("privacy", "`records` is from 1 to 1000");
+                return refuse(
+                    "privacy",
+                    term("`records` is from 1 to 1000", "`records` 须在 1 至 1000 之间"),
+                );
             }
             Kind::Table | Kind::Learning => {}
         }
         if let Some(at) = question.by.iter().position(|group| !group.is_declared()) {
-            return refuse(&format!("by {}", at + 1), "with noise it needs `bands` or `values`");
+            return refuse(
+                &format!("by {}", at + 1),
+                term("with noise it needs `bands` or `values`", "加噪时须设置 `bands` 或 `values`"),
+            );
         }
         if let Some(at) = question.measure.iter().position(|measure| measure.range.is_none()) {
-            return refuse(&format!("measure {}", at + 1), "with noise it needs a `range`");
+            return refuse(
+                &format!("measure {}", at + 1),
+                term("with noise it needs a `range`", "加噪时须设置 `range`"),
+            );
         }
         check_size(question.by.iter().map(|group| declared(group).len() + 1))?;
         crate::joint::check_noise(question, self)
@@ -152,9 +177,10 @@ impl Sampler {
 
 fn named(error: MechanismError) -> JobError {
     match error {
-        MechanismError::TooMuchNoise => {
-            JobError::question("privacy", "the noise would be too large: use a larger epsilon")
-        }
+        MechanismError::TooMuchNoise => JobError::question(
+            "privacy",
+            term("the noise would be too large: use a larger epsilon", "噪声过大：请增大 epsilon"),
+        ),
         error => JobError::question("privacy", error.to_string()),
     }
 }

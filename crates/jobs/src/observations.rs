@@ -358,7 +358,12 @@ impl Observations {
                     })
                 }
             };
-            columns.push(column.ok_or(JobError::Protocol("a term has no column"))?);
+            columns.push(column.ok_or_else(|| {
+                JobError::Protocol(medveil_errors::term(
+                    "a term has no column",
+                    "某个模型项没有对应的列",
+                ))
+            })?);
         }
         Ok(Matrix { columns, length: self.outcomes.len() })
     }

@@ -3,10 +3,11 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use medveil_cohort::value;
+use medveil_cohort::value::{self, DateFormat};
 use medveil_deid::cell;
 use medveil_deid::code::calendar::Date;
 use medveil_deid::utility::Column;
+use medveil_errors::{phrase, term};
 use medveil_schema::dates::is_placeholder;
 
 use crate::error::JobError;
@@ -41,7 +42,7 @@ pub(crate) fn holds(condition: &Condition, column: &Column) -> Result<Vec<bool>,
                 let limit = place(day).ok_or_else(|| {
                     JobError::question(
                         format!("column `{}`", condition.column),
-                        "the limit is no day",
+                        term("the limit is not a date", "界限不是日期"),
                     )
                 })?;
                 (limit, column.labels.iter().map(|label| place(label)).collect())
@@ -116,7 +117,10 @@ pub(crate) fn check_distinct<'a>(
 ) -> Result<(), JobError> {
     let mut seen = BTreeSet::new();
     match headers.find(|header| !seen.insert(*header)) {
-        Some(header) => Err(JobError::question(place, format!("`{header}` is an amount twice"))),
+        Some(header) => Err(JobError::question(
+            place,
+            phrase!("`{header}` is an amount twice", "`{header}` 被重复用作数值变量"),
+        )),
         None => Ok(()),
     }
 }
@@ -201,11 +205,11 @@ pub(crate) fn days(column: &Column) -> Vec<Option<f64>> {
 }
 
 fn real_date(text: &str) -> Option<Date> {
-    value::date(text).filter(|date| !is_placeholder(*date))
+    DateFormat::default().date(text).ok().filter(|date| !is_placeholder(*date))
 }
 
 fn place(text: &str) -> Option<f64> {
-    Some(value::date(text)?.day_number().into())
+    Some(DateFormat::default().date(text).ok()?.day_number().into())
 }
 
 #[cfg(test)]

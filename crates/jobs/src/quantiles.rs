@@ -11,6 +11,7 @@
 //! The quantile for a share is the lowest amount that at least this share of the patients don't
 //! exceed: definition 1 of Hyndman and Fan, and `inverted_cdf` of NumPy.
 
+use medveil_errors::term;
 use serde::Serialize;
 
 use crate::counts::{Numbered, Places};
@@ -69,10 +70,11 @@ pub(crate) fn check(shares: &[f64]) -> Result<(), &'static str> {
     };
     match shares.iter().all(is_known) && shares.is_sorted_by(|one, next| one < next) {
         true => Ok(()),
-        false => Err(
-            "`quantiles` rise, and are 0.01, 0.025, 0.975, 0.99 or multiples of 0.05 from 0.05 to \
-             0.95",
-        ),
+        false => Err(term(
+            "`quantiles` rise, and are 0.01, 0.025, 0.975, 0.99 or multiples of 0.05 from 0.05 \
+             to 0.95",
+            "`quantiles` 须递增，且为 0.01、0.025、0.975、0.99，或 0.05 至 0.95 之间 0.05 的倍数",
+        )),
     }
 }
 

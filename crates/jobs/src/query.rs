@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use medveil_cohort::{AnalysisSet, ColumnFormat};
 use medveil_deid::report::Words;
+use medveil_errors::{Coded, parser_error, phrase, recall, term};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -56,7 +57,10 @@ impl Query {
     /// # Errors
     /// The first invalid part.
     pub fn parse(text: &str) -> Result<Query, JobError> {
-        Query::parse_with(text, |_| Err("expected the definition itself, not a file name".into()))
+        Query::parse_with(text, |_| {
+            Err(term("expected the definition itself, not a file name", "应为定义本身，而非文件名")
+                .into())
+        })
     }
 
     /// Like [`parse`](Query::parse). `load` returns the text of the file that `analysis-set` names.
@@ -70,9 +74,11 @@ impl Query {
         let Sections { analysis_set, columns, model, table_one, question } = deserialize(text)?;
         let resolve = |section| match section {
             serde_json::Value::String(file) => load(&file)
-                .and_then(|text| deserialize(&text).map_err(|error| error.to_string()))
-                .map_err(|problem| format!("{file}: {problem}")),
-            inline => AnalysisSet::deserialize(inline).map_err(|error| error.to_string()),
+                .and_then(|text| deserialize(&text).map_err(|error| error.to_message().into()))
+                .map_err(|problem| recall(&problem).located(&file)),
+            inline => {
+                AnalysisSet::deserialize(inline).map_err(|error| parser_error(&error.to_string()))
+            }
         };
         let analysis_set = analysis_set.map(resolve).transpose();
         let analysis_set = analysis_set.map_err(|why| JobError::question("analysis-set", why))?;
@@ -124,7 +130,10 @@ impl Query {
     pub(crate) fn check_against(&self, agreed: &Question) -> Result<(), JobError> {
         self.check()?;
         if self.question != *agreed {
-            return Err(JobError::Protocol("the query does not match the terms of the job"));
+            return Err(JobError::Protocol(term(
+                "the query does not match the terms of the job",
+                "查询与任务约定不符",
+            )));
         }
         Ok(())
     }
@@ -145,18 +154,16 @@ impl From<Question> for Query {
 /// Deserializes TOML or JSON of a limited size.
 pub(crate) fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, JobError> {
     if text.len() > LONGEST {
-        return Err(JobError::Syntax(format!("it is longer than {LONGEST} bytes")));
+        return Err(JobError::Syntax(String::from(phrase!(
+            "it is longer than {LONGEST} bytes",
+            "超过 {LONGEST} 字节"
+        ))));
     }
-    let text = text.trim_start_matches('\u{feff}');
-    if text.trim_start().starts_with('{') {
-        serde_json::from_str(text).map_err(syntax)
-    } else {
-        toml::from_str(text).map_err(syntax)
-    }
+    medveil_deid::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
 }
 
 fn syntax(error: impl std::fmt::Display) -> JobError {
-    JobError::Syntax(error.to_string())
+    JobError::Syntax(parser_error(&error.to_string()).into())
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@
 use std::collections::BTreeSet;
 
 use medveil_cohort::value::meaning;
+use medveil_errors::{phrase, term};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -253,7 +254,10 @@ impl Question {
 
     pub(crate) fn check(&self) -> Result<(), JobError> {
         if self.title.trim().is_empty() || self.title.chars().count() > 200 {
-            return Err(JobError::question("title", "give it 1 to 200 characters"));
+            return Err(JobError::question(
+                "title",
+                term("give it 1 to 200 characters", "须为 1 至 200 个字符"),
+            ));
         }
         let cohorts = self.patients_with.iter().chain(&self.patients_without);
         let counts = [
@@ -267,7 +271,10 @@ impl Question {
         {
             return Err(JobError::question(
                 place,
-                format!("has {count} parts, at most {most} work"),
+                phrase!(
+                    "has {count} parts, at most {most} are allowed",
+                    "有 {count} 项，上限为 {most}"
+                ),
             ));
         }
         let (of_table, of_regression) = (
@@ -275,42 +282,78 @@ impl Question {
             self.outcome.is_some() || !self.predictors.is_empty(),
         );
         if self.time.is_some() != (self.kind == Kind::Survival) {
-            return Err(JobError::question("kind", "`time` belongs to survival, which needs it"));
+            return Err(JobError::question(
+                "kind",
+                term(
+                    "`time` belongs to survival, which needs it",
+                    "`time` 仅适用于生存分析，且为其必填项",
+                ),
+            ));
         }
         match self.kind {
             Kind::Survival if self.outcome.as_ref().is_none_or(|event| event.is.is_empty()) => {
-                let problem = "survival needs an event: outcome = { column = ..., is = ... }";
+                let problem = term(
+                    "survival needs an event: outcome = { column = ..., is = ... }",
+                    "生存分析须指定事件：outcome = { column = ..., is = ... }",
+                );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Survival if self.by.len() > 1 || !self.measure.is_empty() => {
-                let problem = "survival has one group in `by` at most, and no `measure`";
+                let problem = term(
+                    "survival has one group in `by` at most, and no `measure`",
+                    "生存分析的 `by` 最多一项，且不能有 `measure`",
+                );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Table if of_regression => {
-                let problem = "`outcome` and `predictors` belong to a regression or to survival";
+                let problem = term(
+                    "`outcome` and `predictors` belong to a regression or to survival",
+                    "`outcome` 和 `predictors` 仅适用于回归或生存分析",
+                );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Regression | Kind::Learning if of_table => {
-                return Err(JobError::question("kind", "`by` and `measure` belong to a table"));
+                return Err(JobError::question(
+                    "kind",
+                    term(
+                        "`by` and `measure` belong to a table",
+                        "`by` 和 `measure` 仅适用于统计表",
+                    ),
+                ));
             }
             Kind::Regression if self.outcome.is_none() || self.predictors.is_empty() => {
-                let problem = "a regression needs an `outcome` and `predictors`";
+                let problem = term(
+                    "a regression needs an `outcome` and `predictors`",
+                    "回归须设置 `outcome` 和 `predictors`",
+                );
                 return Err(JobError::question("kind", problem));
             }
             Kind::Table | Kind::Regression | Kind::Survival | Kind::Learning => {}
         }
         if self.baseline.is_some() && (self.kind != Kind::Survival || self.predictors.is_empty()) {
-            return Err(JobError::question("baseline", "it belongs to survival with `predictors`"));
+            return Err(JobError::question(
+                "baseline",
+                term(
+                    "it belongs to survival with `predictors`",
+                    "仅适用于带 `predictors` 的生存分析",
+                ),
+            ));
         }
         if self.by.iter().any(|group| group.range.is_some()) {
-            return Err(JobError::question("by", "`range` belongs to a predictor: use `bands`"));
+            return Err(JobError::question(
+                "by",
+                term(
+                    "`range` belongs to a predictor: use `bands`",
+                    "`range` 仅适用于自变量：请使用 `bands`",
+                ),
+            ));
         }
         for (at, measure) in self.measure.iter().enumerate() {
             let named = |problem| JobError::question(format!("measure {}", at + 1), problem);
             check_range(measure.range).map_err(named)?;
             quantiles::check(&measure.quantiles).map_err(named)?;
             if self.measure[..at].iter().any(|other| other.column == measure.column) {
-                return Err(named("its column is measured already"));
+                return Err(named(term("its column is measured already", "该列已被统计")));
             }
         }
         let conditions = |place: &str, conditions: &[Condition]| {
@@ -341,16 +384,22 @@ impl Condition {
         let bounds = [&self.from, &self.below];
         if texts.iter().all(|texts| texts.is_empty()) && bounds.iter().all(|bound| bound.is_none())
         {
-            return Err("say what holds: is, is-not, starts-with, from or below");
+            return Err(term(
+                "say what holds: is, is-not, starts-with, from or below",
+                "请给出条件：is、is-not、starts-with、from 或 below",
+            ));
         }
         let days = bounds.iter().filter(|bound| matches!(bound, Some(Bound::Day(_)))).count();
         if days == 1 && bounds.iter().all(|bound| bound.is_some()) {
-            return Err("`from` and `below` must both be numbers or both be days");
+            return Err(term(
+                "`from` and `below` must both be numbers or both be days",
+                "`from` 和 `below` 须同为数值或同为日期",
+            ));
         }
         let finite =
             |bound: &&Option<Bound>| !matches!(bound, Some(Bound::Number(n)) if !n.is_finite());
         if !bounds.iter().all(finite) {
-            return Err("`from` and `below` must be finite");
+            return Err(term("`from` and `below` must be finite", "`from` 和 `below` 须为有限值"));
         }
         Ok(())
     }
@@ -360,29 +409,44 @@ impl Group {
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         let ways = [!self.bands.is_empty(), self.first.is_some(), self.period.is_some()];
         if ways.into_iter().filter(|way| *way).count() > 1 {
-            return Err("use only one of `bands`, `first` and `period`");
+            return Err(term(
+                "use only one of `bands`, `first` and `period`",
+                "`bands`、`first` 和 `period` 只能用其一",
+            ));
         }
         if self.bands.len() > 1000 || !self.bands.iter().all(|limit| limit.is_finite()) {
-            return Err("`bands` are at most 1000 finite numbers");
+            return Err(term(
+                "`bands` are at most 1000 finite numbers",
+                "`bands` 最多为 1000 个有限的数",
+            ));
         }
         if !self.bands.windows(2).all(|pair| pair[0] < pair[1]) {
-            return Err("`bands` must rise");
+            return Err(term("`bands` must rise", "`bands` 须递增"));
         }
         if self.range.is_some() && (ways.contains(&true) || !self.values.is_empty()) {
-            return Err("`range` makes an amount, which has no groups");
+            return Err(term(
+                "`range` makes an amount, which has no groups",
+                "设置 `range` 后为数值变量，不能分组",
+            ));
         }
         let meanings: BTreeSet<_> = self.values.iter().map(|value| meaning(value)).collect();
         if !self.values.is_empty() && !self.bands.is_empty() {
-            return Err("use only one of `bands` and `values`");
+            return Err(term(
+                "use only one of `bands` and `values`",
+                "`bands` 和 `values` 只能用其一",
+            ));
         }
         if meanings.len() != self.values.len()
             || meanings.len() > 1000
             || ["", OTHER].iter().any(|name| meanings.contains(*name))
         {
-            return Err("`values` are at most 1000 different texts, of which none means missing");
+            return Err(term(
+                "`values` are at most 1000 different texts, of which none means missing",
+                "`values` 最多 1000 个互不相同的取值，且不能表示缺失",
+            ));
         }
         match self.first {
-            Some(0) => Err("`first` must be at least 1"),
+            Some(0) => Err(term("`first` must be at least 1", "`first` 至少为 1")),
             _ => check_range(self.range),
         }
     }
@@ -396,7 +460,10 @@ impl Group {
 fn check_range(range: Option<[f64; 2]>) -> Result<(), &'static str> {
     match range.is_none_or(|[low, high]| low < high && (high - low).is_finite()) {
         true => Ok(()),
-        false => Err("`range` is two finite numbers, the lower one first"),
+        false => Err(term(
+            "`range` is two finite numbers, the lower one first",
+            "`range` 须为两个有限的数，较小者在前",
+        )),
     }
 }
 

@@ -11,6 +11,7 @@ use foldhash::fast::RandomState;
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
+pub(crate) use medveil_deid::input::headers::find;
 use medveil_deid::study::Prf;
 use medveil_deid::table::subject_of;
 use medveil_deid::utility::Column;
@@ -25,14 +26,6 @@ pub(crate) fn is_called(file: &str, table: &str) -> bool {
     let last = file.rsplit('/').next().unwrap_or(file);
     let stem = last.split_once('.').map_or(last, |(stem, _)| stem);
     [file, last, stem].contains(&table)
-}
-
-pub(crate) fn find<'a>(findings: &'a [ColumnFinding], name: &str) -> Option<&'a ColumnFinding> {
-    let exact = findings.iter().find(|finding| finding.name == name);
-    let same = || findings.iter().find(|finding| cell::same_header(&finding.name, name));
-    // One question goes to many hospitals, and some databases write all names in capitals.
-    let mut alike = findings.iter().filter(|finding| finding.name.eq_ignore_ascii_case(name));
-    exact.or_else(same).or_else(|| alike.next().filter(|_| alike.next().is_none()))
 }
 
 pub(crate) fn table_of<'a>(

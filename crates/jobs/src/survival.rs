@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 
 use medveil_deid::utility::{Lifetime, log_rank};
+use medveil_errors::term;
 use serde::Serialize;
 
-use crate::census::{Census, SMALL_GROUP};
+use crate::census::{Census, small_group};
 use crate::error::JobError;
 use crate::kaplan_meier::{self, CurveIntervals};
 use crate::question::Question;
@@ -113,12 +114,13 @@ fn check(lives: &[Lifetime], rules: Rules) -> Result<(), JobError> {
     let events = lives.iter().filter(|life| life.event).count() as u64;
     let rest = lives.len() as u64 - events;
     if lives.len() < rules.fewest as usize {
-        return Err(JobError::Disclosure(SMALL_GROUP));
+        return Err(JobError::Disclosure(small_group()));
     }
     if events < rules.fewest || (1..rules.fewest).contains(&rest) {
-        return Err(JobError::Disclosure(
+        return Err(JobError::Disclosure(term(
             "in a group, too few patients have the event, or too few do not have it",
-        ));
+            "某个分组中发生或未发生事件的患者过少",
+        )));
     }
     Ok(())
 }

@@ -5,6 +5,7 @@
 //! lays out their checked cells.
 
 use medveil_deid::report::Words;
+use medveil_errors::{Message, phrase, recall};
 use serde::{Deserialize, Serialize};
 
 use crate::answer::{Answer, Found, line};
@@ -58,21 +59,34 @@ enum Entry {
 
 impl TableOneOptions {
     pub(crate) fn check(&self, question: &Question) -> Result<(), JobError> {
-        let invalid = |problem: &str| JobError::question("table-one", problem);
+        let invalid = |problem: Message| JobError::question("table-one", problem);
         if question.kind != Kind::Table || question.by.len() > 1 || question.privacy.is_some() {
-            return Err(invalid("it needs a table with at most one `by` column and no `privacy`"));
+            return Err(invalid(phrase!(
+                "it needs a table with at most one `by` column and no `privacy`",
+                "仅适用于 `by` 最多一列且未设置 `privacy` 的统计表"
+            )));
         }
         if self.categories.len() > MOST_CATEGORIES {
-            return Err(invalid(&format!("it has at most {MOST_CATEGORIES} `categories`")));
+            return Err(invalid(phrase!(
+                "it has at most {MOST_CATEGORIES} `categories`",
+                "`categories` 最多 {MOST_CATEGORIES} 项"
+            )));
         }
         for (at, group) in self.categories.iter().enumerate() {
-            group.check().map_err(invalid)?;
+            group.check().map_err(recall).map_err(invalid)?;
             if group.range.is_some() {
-                return Err(invalid("a category has no `range`; use `bands`"));
+                return Err(invalid(phrase!(
+                    "a category has no `range`; use `bands`",
+                    "分类变量不能设置 `range`；请使用 `bands`"
+                )));
             }
             let mut before = question.by.iter().chain(&self.categories[..at]);
             if before.any(|other| other.column.eq_ignore_ascii_case(&group.column)) {
-                return Err(invalid(&format!("`{}` is grouped twice", group.column)));
+                return Err(invalid(phrase!(
+                    "`{}` is grouped twice",
+                    "`{}` 被重复分组",
+                    group.column
+                )));
             }
         }
         Ok(())

@@ -11,6 +11,7 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use medveil_deid::study::Prf;
+use medveil_errors::{Coded, recall, term};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -164,13 +165,20 @@ impl Told {
             }
             let file = File::read(&path)?;
             if file.key != told.key {
-                return Err(fail(&path, &"made with another key, so answers cannot be compared"));
+                return Err(fail(
+                    &path,
+                    &term(
+                        "made with another key, so answers cannot be compared",
+                        "由另一密钥生成，无法对照答复",
+                    ),
+                ));
             }
             let foreign = if file.hospitals == told.hospitals { 0 } else { FOREIGN };
             let marks = EARLIER | foreign | if file.held { HELD } else { 0 };
             for group in file.groups {
-                let sketch = Sketch::of_hex(&group.people)
-                    .ok_or_else(|| fail(&path, &"the sketch of a group is damaged"))?;
+                let sketch = Sketch::of_hex(&group.people).ok_or_else(|| {
+                    fail(&path, &term("the sketch of a group is damaged", "某个分组的摘要已损坏"))
+                })?;
                 // A group that was told many times is held once.
                 let whole = (&group.of, group.patients, &*sketch.0, group.joint, marks);
                 let whole = borsh::to_vec(&whole).expect("a group can be written to memory");
@@ -251,7 +259,7 @@ impl File {
         let text = std::fs::read_to_string(path).map_err(|error| fail(path, &error))?;
         let file: File = serde_json::from_str(&text).map_err(|error| fail(path, &error))?;
         if file.format != FORMAT {
-            return Err(fail(path, &"written by another version"));
+            return Err(fail(path, &term("written by another version", "由其他版本写入")));
         }
         Ok(file)
     }
@@ -281,7 +289,7 @@ pub(crate) fn lock(folder: &Path, name: &str) -> Result<std::fs::File, JobError>
 }
 
 fn fail(path: &Path, problem: &dyn std::fmt::Display) -> JobError {
-    JobError::Told(format!("{}: {problem}", path.display()))
+    JobError::Told(recall(&problem.to_string()).located(path.display()).into())
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use medveil_clinical::dataset;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::headers;
 use medveil_deid::table::Job;
 
 use crate::LinkageError;
@@ -48,8 +49,10 @@ pub fn read_links(
     job: &Job<'_>,
 ) -> Result<BTreeMap<String, Vec<Link>>, LinkageError> {
     let wanted = |_: &str, findings: &[ColumnFinding]| -> Vec<String> {
-        let names = findings.iter().map(|finding| finding.name.clone());
-        names.filter(|name| COLUMNS.iter().any(|it| name.eq_ignore_ascii_case(it))).collect()
+        COLUMNS
+            .iter()
+            .filter_map(|name| Some(headers::find(findings, name)?.name.clone()))
+            .collect()
     };
     let tables = dataset::columns(inputs, &wanted, job)?;
     let (mut all, mut first) = (BTreeMap::<String, Vec<Link>>::new(), None);

@@ -8,8 +8,10 @@ use std::path::PathBuf;
 use medveil_clinical::dataset::formats::{Extent, Structure};
 use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_deid::cell;
-use medveil_deid::code::calendar::{Date, Order, Orders};
+use medveil_deid::code::calendar::{Date, Order};
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::headers;
+use medveil_deid::input::value::DateFormat;
 use medveil_deid::kind::Kind;
 use medveil_deid::linked_codes::KnownBy;
 use medveil_deid::plan::Plan;
@@ -207,7 +209,7 @@ impl Columns {
     fn among(&self, findings: &[ColumnFinding]) -> Columns {
         let chosen = |named: &Option<String>, kind| match named {
             Some(name) => {
-                let found = findings.iter().find(|it| cell::same_header(&it.name, name));
+                let found = headers::find(findings, name);
                 Some(found.map_or(name, |it| &it.name).clone())
             }
             None => findings
@@ -237,22 +239,18 @@ impl fmt::Debug for Register {
 }
 
 pub(crate) fn column<'t>(table: &'t TableColumns, name: &str) -> Result<&'t Column, LinkageError> {
-    let found = table.columns.iter().find(|(other, _)| other == name);
-    let found =
-        found.or_else(|| table.columns.iter().find(|(it, _)| it.eq_ignore_ascii_case(name)));
+    let found = headers::find(&table.findings, name).and_then(|it| table.column(&it.name));
     let missing = || LinkageError::Column { file: table.name.clone(), column: name.to_owned() };
-    found.map(|(_, column)| column).ok_or_else(missing)
+    found.ok_or_else(missing)
 }
 
 pub(crate) fn value(column: Option<&Column>, row: usize) -> &str {
-    column.map_or("", |column| &column.labels[column.codes[row] as usize])
+    column.map_or("", |column| column.cell(row))
 }
 
 /// The day of each label. `03/04/1980` is read in the declared order, or in the only one that fits
 /// the whole column.
 fn days(column: &Column, declared: Order) -> Vec<Option<Date>> {
-    let texts: Vec<_> = column.labels.iter().map(|label| cell::text(label)).collect();
-    let orders = || texts.iter().filter_map(|text| Orders::of(text)).reduce(Orders::and);
-    let order = Orders::declared(declared).or_else(orders).and_then(Orders::only);
-    texts.iter().map(|text| identity::birth_day(text, order)).collect()
+    let order = DateFormat::infer(&column.labels, declared).order();
+    column.labels.iter().map(|text| identity::birth_day(text, order)).collect()
 }

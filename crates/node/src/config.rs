@@ -316,7 +316,7 @@ impl Settings {
     /// # Errors
     /// [`Refusal::Configuration`] with the line of the fault, or the system's error.
     pub fn read(path: &Path) -> Result<Self, Refusal> {
-        let text = std::fs::read_to_string(path).map_err(|error| Refusal::file(path, error))?;
+        let text = read_text(path)?;
         Self::parse(&text, &path.display().to_string())
     }
 
@@ -335,9 +335,15 @@ pub(crate) fn api_section(path: &Path) -> Result<Option<ApiSection>, Refusal> {
     struct Sections {
         api: Option<ApiSection>,
     }
-    let text = std::fs::read_to_string(path).map_err(|error| Refusal::file(path, error))?;
+    let text = read_text(path)?;
     let sections: Sections = parse_toml(&text, &path.display().to_string())?;
     Ok(sections.api)
+}
+
+/// Reads a file that an operator may have edited, in any encoding.
+pub(crate) fn read_text(path: &Path) -> Result<String, Refusal> {
+    let text = medveil_deid::input::read_text(path, medveil_deid::input::MAX_TEXT_BYTES);
+    text.map_err(|error| Refusal::file(path, error))
 }
 
 /// The values in a member's first `node.toml`. All other settings are in it as comments with their

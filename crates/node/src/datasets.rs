@@ -26,7 +26,7 @@ impl Folder {
         paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
         paths.sort();
         let read = |path: &PathBuf| {
-            let text = std::fs::read_to_string(path).map_err(|error| Refusal::file(path, error))?;
+            let text = crate::config::read_text(path)?;
             parse_toml(&text, &path.display().to_string())
         };
         paths.iter().map(read).collect()

@@ -295,7 +295,7 @@ impl Folder {
 /// # Errors
 /// [`Refusal`] if it cannot be read, or if no chain can begin with it.
 pub fn read_genesis(path: &Path) -> Result<Genesis, Refusal> {
-    let text = std::fs::read_to_string(path).map_err(|error| Refusal::file(path, error))?;
+    let text = crate::config::read_text(path)?;
     Genesis::from_toml(&text).map_err(|error| Refusal::Genesis {
         path: path.display().to_string(),
         faults: error.to_string(),

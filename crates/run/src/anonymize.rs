@@ -7,12 +7,12 @@ use std::io::{BufWriter, Read as _, Write};
 use std::path::Path;
 use std::sync::Arc;
 
-use medveil_deid_core::cell::same_header;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::detect::{ColumnFinding, Evidence};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::hierarchy::file::{FileTrouble, read_directory};
+use medveil_deid_core::input::headers;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::metric::Metric;
@@ -352,10 +352,7 @@ struct Spelt {
 impl Spelt {
     fn new(request: &Anonymization<'_>, columns: &[ColumnFinding]) -> Spelt {
         let spelt = |name: &String| {
-            let exact = columns.iter().find(|column| column.name == *name);
-            let column =
-                exact.or_else(|| columns.iter().find(|column| same_header(&column.name, name)));
-            column.map_or_else(|| name.clone(), |column| column.name.clone())
+            headers::find(columns, name).map_or_else(|| name.clone(), |column| column.name.clone())
         };
         let all = |names: &[String]| names.iter().map(spelt).collect();
         Spelt {
@@ -462,7 +459,7 @@ fn hierarchies(
         let values: Vec<&str> = values.into_iter().collect();
         let kind =
             columns.iter().find(|finding| finding.name == *name).and_then(|finding| finding.kind);
-        let spec = hierarchy::draft_at(kind, &values, day);
+        let spec = hierarchy::draft_in_order(kind, &values, day, job.hints.dates);
         let hierarchy = spec.build(&values, None).map_err(|error| DatasetError::Hierarchy {
             column: name.clone(),
             error: error.to_message().into(),

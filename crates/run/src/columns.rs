@@ -22,6 +22,18 @@ pub struct TableColumns {
     pub columns: Vec<(String, Column)>,
 }
 
+impl TableColumns {
+    /// The column with exactly this header, if it was read.
+    pub fn column(&self, header: &str) -> Option<&Column> {
+        self.columns.iter().find(|(name, _)| name == header).map(|(_, column)| column)
+    }
+
+    /// The headers of all columns, read or not.
+    pub fn headers(&self) -> impl Iterator<Item = &str> {
+        self.findings.iter().map(|finding| finding.name.as_str())
+    }
+}
+
 /// Reads the columns that `wanted` accepts by the name of the file and the findings of its columns.
 /// Files that are no tables are skipped.
 ///

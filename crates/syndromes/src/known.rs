@@ -1,13 +1,15 @@
-//! Outbreaks of the past that are known, with which the methods are compared.
+//! Known past outbreaks, against which the detection methods are evaluated.
 
 use std::path::PathBuf;
 
-use medveil_clinical::dataset;
+use medveil_clinical::dataset::{self, DatasetError};
 use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::{ReadReport, headers};
 use medveil_deid::table::Job;
+use medveil_errors::{io_error, message};
 
-use crate::counts::{Cell, CountsError, days, is_called};
+use crate::counts::{Cell, Cells, CountsError, DISTRICT, SYNDROME};
 use crate::visit::one_name;
 
 /// An outbreak that happened.
@@ -27,8 +29,8 @@ pub struct Known {
 const WORDS: [&[&str]; 4] = [
     &["from", "begin", "start", "first", "开始", "开始日期", "起始日期"],
     &["to", "end", "until", "last", "结束", "结束日期", "终止日期"],
-    &["district", "region", "county", "area", "city", "区县", "地区", "区域", "城市"],
-    &["syndrome", "disease", "illness", "症候群", "综合征", "病种", "疾病"],
+    DISTRICT,
+    SYNDROME,
 ];
 
 impl Known {
@@ -44,35 +46,40 @@ impl Known {
     /// # Errors
     /// A table that cannot be read, or that has no days.
     pub fn read(input: &PathBuf, job: &Job<'_>) -> Result<Vec<Known>, CountsError> {
-        let find = |findings: &[ColumnFinding]| {
-            WORDS.map(|words| {
-                let called = |word: &&str| findings.iter().find(|it| is_called(&it.name, word));
-                words.iter().find_map(called).map(|finding| finding.name.clone())
-            })
+        Known::read_with_report(input, job, &mut ReadReport::default())
+    }
+
+    /// Like [`read`](Known::read), with the columns that were used.
+    #[doc(hidden)]
+    pub fn read_with_report(
+        input: &PathBuf,
+        job: &Job<'_>,
+        report: &mut ReadReport,
+    ) -> Result<Vec<Known>, CountsError> {
+        let wanted = |_: &str, findings: &[ColumnFinding]| {
+            find(findings).into_iter().flatten().map(|column| column.name.clone()).collect()
         };
-        let wanted =
-            |_: &str, findings: &[ColumnFinding]| find(findings).into_iter().flatten().collect();
         let mut known = Vec::new();
-        for table in dataset::columns(std::slice::from_ref(input), &wanted, job)? {
-            let columns = find(&table.findings).map(|name| {
-                let name = name?;
-                table.columns.iter().find(|(other, _)| *other == name).map(|(_, column)| column)
-            });
+        for table in &dataset::columns(std::slice::from_ref(input), &wanted, job)? {
+            let columns = find(&table.findings);
             let [Some(from), Some(to), district, syndrome] = columns else {
-                let (file, wanted) = (table.name.clone(), "the first and last day of outbreaks");
-                return Err(CountsError::NoColumn { file, wanted, option: "known" });
+                let error = io_error(message!(
+                    "counts.column",
+                    "known outbreaks need the columns `from` and `to`",
+                    "已知暴发表须有 `开始日期` 和 `结束日期` 两列"
+                ));
+                let file = table.name.clone();
+                return Err(DatasetError::Table { file, error: error.into() }.into());
             };
-            let (first, last) = (days(from), days(to));
-            for row in 0..from.rows() {
-                let (Some(first), Some(last)) =
-                    (first[from.codes[row] as usize], last[to.codes[row] as usize])
-                else {
-                    return Err(CountsError::NoDay(table.name.clone()));
-                };
-                let text = |column: Option<&medveil_deid::utility::Column>| {
-                    column.map_or(String::new(), |column| {
-                        cell::text(&column.labels[column.codes[row] as usize]).into_owned()
-                    })
+            let roles = ["from", "to", "district", "syndrome"].into_iter().zip(columns);
+            let taken: Vec<_> = roles.filter_map(|(role, it)| Some((role, &*it?.name))).collect();
+            report.columns(&table.name, &taken, table.headers());
+            let (from, to) = (Cells::new(table, from)?, Cells::new(table, to)?);
+            for (row, (first, last)) in days(from, job)?.into_iter().zip(days(to, job)?).enumerate()
+            {
+                let text = |column: Option<&ColumnFinding>| {
+                    let cells = column.and_then(|column| table.column(&column.name));
+                    cells.map_or(String::new(), |cells| cell::text(cells.cell(row)).into_owned())
                 };
                 let (district, syndrome) = (one_name(&text(district)), text(syndrome));
                 known.push(Known { district, syndrome, first, last });
@@ -80,4 +87,16 @@ impl Known {
         }
         Ok(known)
     }
+}
+
+fn find(columns: &[ColumnFinding]) -> [Option<&ColumnFinding>; 4] {
+    WORDS.map(|words| headers::recognise(&Vec::from_iter(columns), words))
+}
+
+/// The day of every record.
+fn days(cells: Cells<'_>, job: &Job<'_>) -> Result<Vec<i32>, CountsError> {
+    let days = cells.days(job.hints.dates)?;
+    let problem = message!("counts.value", "not a day or week", "不是日期或周次");
+    cells.refuse(|label| days[label].is_none(), &problem)?;
+    Ok((0..cells.rows()).filter_map(|row| days[cells.label(row)]).collect())
 }

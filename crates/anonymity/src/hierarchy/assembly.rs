@@ -89,6 +89,11 @@ impl Assembly {
                 index.entry((&*text).into()).or_insert(code as u32);
             }
         }
+        for (code, value) in values.level.labels.iter().enumerate() {
+            if value.contains(char::is_uppercase) {
+                index.entry(cell::text(value).to_lowercase().into()).or_insert(code as u32);
+            }
+        }
         let mut levels = vec![values.level];
         levels.extend(columns.map(|column| column.level));
         Ok(Hierarchy { levels, index })

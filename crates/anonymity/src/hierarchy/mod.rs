@@ -78,7 +78,11 @@ impl Hierarchy {
     /// The code of a value at level 0, which is its row, from 0. The value may be written in any
     /// way that [reads](cell::text) the same. `None` if the hierarchy doesn't have it.
     pub fn code(&self, value: &str) -> Option<u32> {
-        self.index.get(value).or_else(|| self.index.get(&*cell::text(value))).copied()
+        let respelt = || {
+            let text = cell::text(value);
+            self.index.get(&*text).or_else(|| self.index.get(&*text.to_lowercase()))
+        };
+        self.index.get(value).or_else(respelt).copied()
     }
 
     /// The code of the label at `level`, for each value's code. Labels are numbered in the order of

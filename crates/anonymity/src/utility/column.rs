@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use medveil_identifiers::number::{Dressed, Mark};
+use medveil_identifiers::value;
 
 use super::WorkloadError;
 use super::number;
@@ -39,25 +39,35 @@ impl Column {
         self.codes.len()
     }
 
+    /// The text of a record, as it is written.
+    ///
+    /// # Panics
+    /// If there is no such record.
+    pub fn cell(&self, row: usize) -> &str {
+        &self.labels[self.codes[row] as usize]
+    }
+
     /// The amount for each label, as people and spreadsheets write it: `5.4`, `5,4`, `1 234.5`,
     /// `5.4 mmol/L`. `None` for other texts. The other labels show whether a comma is the decimal
     /// mark.
     pub fn amounts(&self) -> Vec<Option<f64>> {
-        let marks = self.labels.iter().map(|label| Mark::of(label));
-        let mark = marks.into_iter().find(|mark| *mark != Mark::Unknown).unwrap_or_default();
-        let amount = |label: &String| Dressed::read(&text(label), mark)?.plain().parse().ok();
+        let mark = value::decimal_mark(&self.labels);
+        let amount = |label: &String| Some(value::quantity(&text(label), mark)?.0);
         self.labels.iter().map(amount).collect()
     }
 
     /// For each label, whether it means a missing or suppressed value.
     pub(super) fn missing(&self) -> Vec<bool> {
-        self.labels.iter().map(|label| matches!(label.trim(), "" | "*")).collect()
+        self.labels.iter().map(|label| value::is_missing(label)).collect()
     }
 
-    /// The number for each label: a plain number itself, the middle of an interval (`20-29`,
+    /// The number for each label: its amount, the middle of an interval (`20-29`,
     /// `[20, 30[`, `65+`), or NaN for anything else.
     pub(super) fn label_numbers(&self) -> Vec<f64> {
-        self.labels.iter().map(|label| number(label).unwrap_or(f64::NAN)).collect()
+        let amounts = self.amounts().into_iter().zip(&self.labels);
+        amounts
+            .map(|(amount, label)| amount.or_else(|| number(label)).unwrap_or(f64::NAN))
+            .collect()
     }
 
     /// The number for each record, or NaN.
@@ -169,6 +179,13 @@ mod tests {
         assert!(numbers[2].is_nan() && numbers[4].is_nan());
         assert_eq!(column.missing(), [false, false, true, false, false, true]);
         assert!(!format!("{column:?}").contains("young"));
+    }
+
+    #[test]
+    fn a_decimal_comma_is_not_an_interval() {
+        let column = Column::of(["4,25", "1.200", "NULL"]);
+        assert_eq!(column.numbers()[..2], [4.25, 1200.0]);
+        assert_eq!(column.missing(), [false, false, true]);
     }
 
     #[test]

@@ -46,6 +46,8 @@ mod privacy;
 mod proofs;
 #[cfg(feature = "node")]
 mod questions;
+#[cfg(feature = "node")]
+mod readers;
 mod recoding;
 mod reports;
 mod sheets;

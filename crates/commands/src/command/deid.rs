@@ -66,7 +66,10 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
     let Request { plan, study, .. } = request;
     if let Some((list, path)) = study.known().zip(args.known.as_deref()) {
-        known::warn_if_empty(list, path, console);
+        known::report(list, path, console);
+    }
+    if let Some(roster) = study.roster() {
+        console.report(roster.report());
     }
     let explanation = begin_explanation(args)?;
     let cancelled = interruptible();

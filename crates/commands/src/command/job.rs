@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use medveil_clinical::dataset::Stage;
 use medveil_deid::detect::Language;
+use medveil_errors::message;
 use medveil_jobs::{Answer, Kind, Query, TEMPLATES, Told};
 use serde_json::json;
 
@@ -61,8 +62,13 @@ pub fn run(command: &JobCommand, console: &Console) -> Result<(), Failure> {
         }
         JobCommand::Templates { name: Some(name) } => {
             let found = templates().find(|(other, _)| other == name);
-            let (_, text) =
-                found.ok_or_else(|| Failure::unusable(format!("there is no template `{name}`")))?;
+            let (_, text) = found.ok_or_else(|| {
+                Failure::invalid(message!(
+                    "query.invalid",
+                    "there is no template `{name}`",
+                    "没有模板 `{name}`"
+                ))
+            })?;
             console.print(text.trim_end())
         }
         JobCommand::Joint(args) => answer_jointly(args, console),
@@ -87,8 +93,10 @@ fn templates() -> impl Iterator<Item = (&'static str, &'static str)> {
 pub(super) fn read(path: &std::path::Path) -> Result<Query, Failure> {
     match AnyQuestion::read(path)? {
         AnyQuestion::Tables(query) => Ok(*query),
-        AnyQuestion::Association(_) => Err(Failure::unusable(format!(
+        AnyQuestion::Association(_) => Err(Failure::invalid(message!(
+            "query.invalid",
             "{}: only a consortium answers an association; use `medveil job submit`",
+            "{}：关联分析只能由联盟执行；请使用 `medveil job submit`",
             path.display()
         ))),
     }
@@ -133,7 +141,7 @@ fn answer(args: &RunJobArgs, console: &Console) -> Result<(), Failure> {
         .read(&args.data, &job)
         .and_then(|records| Answer::for_query(&query, records, &key, args.applied(), &told));
     bar.finish_and_clear();
-    let mut answer = answer.map_err(|error| held_or_failed(error, console))?;
+    let mut answer = answer.map_err(held_or_failed)?;
     answer.strength = args.strength();
 
     let stage = Stage::new(&args.out, &args.data, args.overwrite).map_err(Failure::unusable)?;

@@ -1,8 +1,8 @@
 //! The errors of jobs as failures of a command.
 
+use medveil_errors::Message;
 use medveil_jobs::{Doubt, JobError};
 
-use crate::console::Console;
 use crate::failure::Failure;
 
 /// A refusal by the rules of disclosure, or unusable input.
@@ -20,16 +20,16 @@ pub fn failed(error: JobError) -> Failure {
     );
     match error {
         JobError::Data(error) => error.into(),
-        _ if is_refused => Failure::Refused(error.to_string()),
-        _ => Failure::unusable(error),
+        _ if is_refused => Failure::refusal(error),
+        _ => Failure::invalid(error),
     }
 }
 
 /// Like [`failed`], for the data's owner, who can review a doubted answer and release it.
-pub(super) fn held_or_failed(error: JobError, console: &Console) -> Failure {
+pub(super) fn held_or_failed(error: JobError) -> Failure {
     let Some(doubt) = Doubt::from_error(&error) else { return failed(error) };
     let (name, words) = (doubt.name(), doubt.words());
     let en = format!("{error}; if your review finds it safe, add `--release {name}`");
     let zh = format!("暂不答复：{}；如审核后确认安全，请加上 `--release {name}`", words.zh);
-    Failure::Refused(console.text(&en, &zh).to_owned())
+    Failure::refusal(Message::new("query.refused", en, zh))
 }

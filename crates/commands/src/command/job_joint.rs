@@ -106,5 +106,5 @@ pub(super) fn answer(
     }
     bar.finish_and_clear();
     let answer = joint::run_releasing(terms, &mut hospitals, &args.release);
-    Ok((answer.map_err(|error| held_or_failed(error, console))?, earlier))
+    Ok((answer.map_err(held_or_failed)?, earlier))
 }

@@ -21,15 +21,16 @@ pub(super) fn open(path: &Path) -> Result<KnownList, Failure> {
     })
 }
 
-/// Reads a list, and warns of an empty one.
+/// Reads a list, and reports how it was read.
 pub(super) fn read(path: &Path, console: &Console) -> Result<KnownList, Failure> {
     let list = open(path)?;
-    warn_if_empty(&list, path, console);
+    report(&list, path, console);
     Ok(list)
 }
 
-/// A failed export leaves an empty list.
-pub(super) fn warn_if_empty(list: &KnownList, path: &Path, console: &Console) {
+/// Says what was used of a list. A failed export leaves an empty one.
+pub(super) fn report(list: &KnownList, path: &Path, console: &Console) {
+    console.report(list.report());
     if list.known().is_empty() {
         let said = console.text("the list of known names is empty", "已知人员清单为空");
         console.note(format_args!("{}: {said}", path.display()));

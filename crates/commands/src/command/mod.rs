@@ -50,6 +50,7 @@ pub mod syndromes;
 #[cfg(feature = "node")]
 mod syndromes_contract;
 pub mod synth;
+mod text_file;
 pub mod verify;
 
 /// The settings of a run from the command line.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use comfy_table::{ContentArrangement, Table, presets};
 use medveil_clinical::dataset::Stage;
+use medveil_deid::input::ReadReport;
 use medveil_syndromes::counts::{Counts, CountsError, Named};
 use medveil_syndromes::known::Known;
 use medveil_syndromes::map::Map;
@@ -81,17 +82,17 @@ pub fn run(args: &OutbreaksArgs, console: &Console) -> Result<(), Failure> {
         syndrome: args.syndrome.clone(),
         count: args.count.clone(),
     };
-    let counts = Counts::read(&args.inputs, &named, &job).map_err(failed)?;
-    let known = args.known.as_ref().map(|known| Known::read(known, &job));
-    let known = known.transpose().map_err(failed)?.unwrap_or_default();
+    let mut report = ReadReport::default();
+    let counts = Counts::read_with_report(&args.inputs, &named, &job, &mut report);
+    let known = args.known.as_ref().map(|known| Known::read_with_report(known, &job, &mut report));
     bar.finish_and_clear();
-    for (count, en, zh) in [
-        (counts.hidden, "hidden counts were taken for 0", "个未公开的计数按 0 处理"),
-        (counts.undated, "records without a day were left out", "条记录没有日期，未计入"),
-    ] {
-        if count > 0 {
-            console.note(format_args!("{count} {}", console.text(en, zh)));
-        }
+    console.report(&report);
+    let counts = counts.map_err(failed)?;
+    let known = known.transpose().map_err(failed)?.unwrap_or_default();
+    if counts.hidden > 0 {
+        let text =
+            console.text("hidden or empty counts read as 0: ", "按 0 处理的隐藏或空白计数：");
+        console.note(format_args!("{text}{}", counts.hidden));
     }
     let all = usize::MAX / 2;
     let weeks = args.weeks.unwrap_or(if known.is_empty() { WEEKS } else { all });
@@ -201,6 +202,6 @@ fn print(watch: &Watch, console: &Console) -> Result<(), Failure> {
 fn failed(error: CountsError) -> Failure {
     match error {
         CountsError::Data(error) => error.into(),
-        error => Failure::unusable(error),
+        error => Failure::invalid(error),
     }
 }

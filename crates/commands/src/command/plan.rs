@@ -8,7 +8,6 @@ use medveil_deid::action::{METHODS, Method, method};
 use medveil_deid::codes::CodeTable;
 use medveil_deid::plan::{Plan, builtin, microsoft, schema};
 use medveil_deid::study::{MasterKey, Study};
-use medveil_deid::table::text_of;
 use serde_json::json;
 
 use super::age_day;
@@ -112,8 +111,7 @@ fn check_study(plan: &Plan) -> Study {
 fn import(file: &Path, console: &Console) -> Result<(), Failure> {
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", file.display()));
-    let text = text_of(&std::fs::read(file).map_err(|error| fail(&error))?)
-        .map_err(|error| fail(&error))?;
+    let text = super::text_file::read(file)?;
     let imported = microsoft::import(&text).map_err(|error| fail(&error))?;
     let plan = &imported.plan;
     let study = check_study(plan);

@@ -6,6 +6,7 @@ use medveil_deid::plan::{Plan, builtin};
 use medveil_errors::{Coded, message};
 use medveil_schema::Schema;
 
+use super::text_file;
 use crate::failure::Failure;
 
 /// Loads a plan file, or a built-in plan by its name.
@@ -28,10 +29,7 @@ pub fn load_plan(name: &str) -> Result<Plan, Failure> {
 /// Loads the file of `--schema`. Without one, nothing is declared.
 pub fn load_schema(path: Option<&Path>) -> Result<Schema, Failure> {
     let Some(path) = path else { return Ok(Schema::default()) };
-    let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(path.display()));
-    let bytes = std::fs::read(path).map_err(|error| fail(&error))?;
-    let text = medveil_deid::table::text_of(&bytes).map_err(|error| fail(&error))?;
-    Schema::from_toml(&text).map_err(|error| fail(&error))
+    Schema::from_toml(&text_file::read(path)?).map_err(text_file::invalid(path))
 }
 
 /// The folder of a plan's hierarchy files: the one that contains the plan.

@@ -48,7 +48,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
         bar.finish_and_clear();
         // Hierarchies come first. If one cannot be made, nothing is written.
         if let Some(folder) = &args.write_hierarchies {
-            written = write_hierarchies(folder, &values, &kinds, args.overwrite)?;
+            written = write_hierarchies(folder, &values, &kinds, args)?;
             for hierarchy in &written {
                 console.note(format_args!("{}", hierarchy.describe(folder, console)));
             }
@@ -170,7 +170,7 @@ fn write_hierarchies(
     folder: &Path,
     values: &Values,
     kinds: &BTreeMap<String, Option<Kind>>,
-    overwrite: bool,
+    args: &ScanArgs,
 ) -> Result<Vec<WrittenHierarchy>, Failure> {
     let fail = |error: &dyn Coded| Failure::invalid(error.to_message().located(folder.display()));
     if values.is_empty() {
@@ -182,7 +182,7 @@ fn write_hierarchies(
     }
     let holds_files =
         || std::fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some());
-    if folder.exists() && !overwrite && holds_files() {
+    if folder.exists() && !args.overwrite && holds_files() {
         return Err(fail(&message!(
             "output.exists",
             "the folder is not empty; choose another name, or use --overwrite",
@@ -213,7 +213,8 @@ fn write_hierarchies(
             continue;
         }
         let unordered: Vec<&str> = values.iter().map(String::as_str).collect();
-        let spec = hierarchy::draft_at(kinds.get(column).copied().flatten(), &unordered, age_day());
+        let kind = kinds.get(column).copied().flatten();
+        let spec = hierarchy::draft_in_order(kind, &unordered, age_day(), args.run.hints().dates);
         let mut values = values.clone();
         spec.arrange(&mut values);
         let values: Vec<&str> = values.iter().map(String::as_str).collect();
@@ -233,7 +234,7 @@ fn write_hierarchies(
     for (written, hierarchy) in &built {
         let mut bytes = Vec::new();
         hierarchy::file::write(hierarchy, &mut bytes).map_err(|error| fail(&error))?;
-        write_new(&folder.join(&written.file), &bytes, overwrite, false)?;
+        write_new(&folder.join(&written.file), &bytes, args.overwrite, false)?;
     }
     Ok(built.into_iter().map(|(written, _)| written).collect())
 }

@@ -136,7 +136,10 @@ fn past(args: &SyndromesArgs, console: &Console) -> Result<Counts, Failure> {
     }
     let cancelled = interruptible();
     let job = job(&args.run, &cancelled, &|_| ());
-    let counts = Counts::read(&args.past, &Named::default(), &job).map_err(Failure::unusable)?;
+    let mut report = medveil_deid::input::ReadReport::default();
+    let counts = Counts::read_with_report(&args.past, &Named::default(), &job, &mut report);
+    console.report(&report);
+    let counts = counts.map_err(Failure::invalid)?;
     if counts.weekly {
         return Err(Failure::unusable(
             console.text("--past needs counts by day", "--past 需要按日的计数"),

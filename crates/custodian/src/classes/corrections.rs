@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::Path;
 
+use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::Slug;
 use medveil_ledger::vocabulary::DataClass;
 use serde_json::{Map, Value, json};
@@ -20,7 +21,7 @@ pub(crate) struct Corrections(BTreeMap<String, Section>);
 
 impl Corrections {
     pub(crate) fn read(plans: &Path, label: Slug) -> Result<Self, Reason> {
-        let text = match std::fs::read_to_string(plans.join(format!("classes/{label}.toml"))) {
+        let text = match read_text(&plans.join(format!("classes/{label}.toml")), MAX_TEXT_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
             text => text.map_err(invalid)?,
         };

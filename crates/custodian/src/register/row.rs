@@ -1,8 +1,7 @@
 //! Validates the fields of one decision, whatever their source.
 
-use chrono::{NaiveDate, NaiveTime};
 use medveil_deid::cell::identity;
-use medveil_deid::code::calendar::Order;
+use medveil_deid::input::value::DateFormat;
 use medveil_ledger::role::Role;
 use medveil_ledger::state::consent::MAX_TERM_MS;
 use medveil_ledger::vocabulary::{
@@ -12,7 +11,7 @@ use medveil_ledger::{ChainId, Digest, OrganisationId};
 use medveil_protocol::build;
 use medveil_protocol::register::{DecisionKind, RecordedDecision};
 
-use crate::credential_records::calendar_date;
+use crate::credential_records::this_year;
 
 const DAY_MS: u64 = 86_400_000;
 /// A form has a local date, which begins up to 14 hours before that date in UTC.
@@ -60,7 +59,7 @@ pub struct Fields<'a> {
     pub commerce: &'a str,
     pub from: &'a str,
     pub until: &'a str,
-    pub(super) date_order: Option<Order>,
+    pub(super) dates: DateFormat,
 }
 
 /// The outcome of reading a row. A fault is named by its field, never by its value.
@@ -160,10 +159,8 @@ impl Fields<'_> {
     }
 
     fn day(&self, text: &str) -> Option<u64> {
-        let (year, month, day) = calendar_date(text, self.date_order)?;
-        let midnight = NaiveDate::from_ymd_opt(year.into(), month.into(), day.into())?
-            .and_time(NaiveTime::MIN);
-        midnight.and_utc().timestamp_millis().try_into().ok()
+        let day = self.dates.until(this_year()).day(text).ok()?;
+        Some(u64::try_from(day.day_number()).ok()? * DAY_MS)
     }
 }
 

@@ -6,12 +6,13 @@ use std::path::Path;
 use medveil_clinical::dataset::{self, TableColumns};
 use medveil_deid::cell;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::headers;
+use medveil_deid::input::value::DateFormat;
 use medveil_deid::table::Job;
 use medveil_deid::utility::Column;
 use medveil_errors::message;
 
 use super::{Defaults, Fields, RegisterError, Sink, invalid};
-use crate::credential_records::order_of;
 
 /// The accepted headers of each column. The first three columns are required.
 const HEADERS: [&[&str]; 12] = [
@@ -58,7 +59,7 @@ pub(super) fn read(
     }
     let rows = column(path, &table, HEADERS[0])?.rows();
     column(path, &table, HEADERS[1])?;
-    let date_order = order_of(column(path, &table, HEADERS[2])?, job.hints.dates);
+    let dates = DateFormat::infer(&column(path, &table, HEADERS[2])?.labels, job.hints.dates);
     let columns = HEADERS.map(|names| column(path, &table, names).ok());
     for row in 0..rows {
         let cells =
@@ -93,7 +94,7 @@ pub(super) fn read(
             commerce,
             from,
             until,
-            date_order,
+            dates,
         };
         sink(row + 1, fields.parse(defaults))?;
     }
@@ -115,6 +116,14 @@ fn load(path: &Path, headers: &[&[&str]], job: &Job<'_>) -> Result<TableColumns,
         let names = findings.iter().map(|finding| finding.name.clone());
         names.filter(|name| headers.iter().any(|names| is_one_of(name, names))).collect()
     };
+    if job.hints.header == Some(false) {
+        let problem = message!(
+            "consent.input",
+            "this table needs a header; leave out `--no-header`",
+            "该表必须有标题行；请去掉 `--no-header`"
+        );
+        return Err(invalid(path, problem));
+    }
     let mut job = Job { ..*job };
     job.hints.header = Some(true);
     let mut tables = dataset::columns(&[path.to_owned()], &wanted, &job)?;
@@ -136,9 +145,9 @@ fn column<'a>(
 }
 
 fn is_one_of(header: &str, names: &[&str]) -> bool {
-    names.iter().any(|name| cell::header(header).eq_ignore_ascii_case(name))
+    !header.starts_with('_') && headers::is_one_of(header, names)
 }
 
 fn text(column: &Column, row: usize) -> Cow<'_, str> {
-    cell::text(&column.labels[column.codes[row] as usize])
+    cell::text(column.cell(row))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use medveil_cohort::{AnalysisSet, CohortError, TableView};
 use medveil_deid::cell::same_header;
 use medveil_deid::code::calendar::Date;
+use medveil_errors::{Coded, Message, recall, term};
 use medveil_ledger::state::request::Ask;
 use medveil_protocol::document::{Document, DocumentKind};
 use medveil_schema::table_name;
@@ -19,17 +20,18 @@ pub struct Selection {
 }
 
 /// Why a text is not a selection.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Coded)]
 #[non_exhaustive]
 pub enum SelectionError {
     /// Invalid TOML, or an unknown key.
     #[error(transparent)]
-    Syntax(#[from] toml::de::Error),
+    Syntax(#[from] Message),
     /// An invalid analysis set.
     #[error(transparent)]
     Criteria(#[from] CohortError),
     /// Missing or contradictory settings.
     #[error("{0}")]
+    #[coded("selection.invalid", "队列筛选无效：{}", recall(_0))]
     Invalid(&'static str),
 }
 
@@ -83,7 +85,11 @@ impl Selection {
     /// # Errors
     /// The first invalid part.
     pub fn new(document: Document) -> Result<Selection, SelectionError> {
-        let definition: Definition = toml::from_slice(document.content())?;
+        // Reviewers must read the same text as custodians, so a stored document is UTF-8.
+        let text = str::from_utf8(document.content()).map_err(|_| {
+            SelectionError::Invalid(term("save the file as UTF-8", "请将文件保存为 UTF-8"))
+        })?;
+        let definition: Definition = medveil_deid::input::parse_toml(text)?;
         definition.check()?;
         Ok(Selection { document, definition })
     }
@@ -146,17 +152,29 @@ impl Definition {
         let mut values = views.clone().flat_map(TableView::filters).flat_map(|(_, values)| values);
         let mut formats = views.flat_map(|view| view.columns.values()).map(toml::Value::try_from);
         let problem = if self.release.is_empty() {
-            "`release` must name at least one table"
+            term("`release` must name at least one table", "`release` 至少须指定一张表")
         } else if lists.any(Vec::is_empty) {
-            "`columns` and `where` need at least one value"
+            term(
+                "`columns` and `where` need at least one value",
+                "`columns` 和 `where` 至少需要一个取值",
+            )
         } else if self.period.is_some() != parts().any(|part| part.date.is_some()) {
-            "`period` needs a table with `date`, and `date` needs a `period`"
+            term(
+                "`period` needs a table with `date`, and `date` needs a `period`",
+                "`period` 与表的 `date` 须同时设置",
+            )
         } else if self.period.as_ref().is_some_and(|period| period.to < period.from) {
-            "the period ends before it begins"
+            term("the period ends before it begins", "时间段的结束早于开始")
         } else if values.any(|value| value.ends_with('*')) {
-            "`*` is no wildcard in `analysis-set`; use LIKE in the criterion"
+            term(
+                "`*` is no wildcard in `analysis-set`; use LIKE in the criterion",
+                "`analysis-set` 中的 `*` 不是通配符；请在纳排标准中使用 LIKE",
+            )
         } else if formats.any(|format| format.is_ok_and(|format| format.get("unit").is_some())) {
-            "a selection does not convert units; filter the unit's column with `where`"
+            term(
+                "a selection does not convert units; filter the unit's column with `where`",
+                "队列筛选不换算单位；请用 `where` 筛选单位列",
+            )
         } else {
             return Ok(());
         };
@@ -183,5 +201,7 @@ fn day<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Date, D::Error> {
         _ => String::new(),
     };
     let date = Date::parse(&text).map(|parsed| parsed.date).filter(|date| date.to_iso() == text);
-    date.ok_or_else(|| de::Error::custom("expected a date such as 2024-01-31"))
+    date.ok_or_else(|| {
+        de::Error::custom(term("expected a date such as 2024-01-31", "应为 2024-01-31 格式的日期"))
+    })
 }

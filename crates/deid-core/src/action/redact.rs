@@ -240,7 +240,8 @@ impl Transform for KeepZipPrefix {
         if prefix < ZIP_PREFIX {
             return Ok(Effect::Removed);
         }
-        let kept = if self.restricted.iter().any(|r| value.starts_with(r.as_str())) {
+        let whole = crate::code::zip3::with_leading_zero(value);
+        let kept = if self.restricted.iter().any(|r| value.starts_with(r) || whole.starts_with(r)) {
             0
         } else {
             ZIP_PREFIX

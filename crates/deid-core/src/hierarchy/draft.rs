@@ -18,6 +18,7 @@ use super::prefix::Prefix;
 use super::{Hierarchy, HierarchySpec, ROOT};
 use crate::code::calendar::{Date, Order};
 use crate::code::{postcode, zip3};
+use crate::input::value::DateFormat;
 use crate::kind::Kind;
 use crate::study::FIRST_DAY;
 
@@ -32,7 +33,22 @@ pub fn draft(kind: Option<Kind>, values: &[&str]) -> HierarchySpec {
 
 /// Like [`draft`], for one run that computes ages for `day`.
 pub fn draft_at(kind: Option<Kind>, values: &[&str], day: Date) -> HierarchySpec {
-    let (mut spec, hierarchy) = draft_all_levels(kind, values, day);
+    pruned(draft_all_levels(kind, values, day))
+}
+
+/// Like [`draft_at`]. `03/04/2024` is read in the `declared` order, or else like the other values.
+#[doc(hidden)]
+pub fn draft_in_order(
+    kind: Option<Kind>,
+    values: &[&str],
+    day: Date,
+    declared: Order,
+) -> HierarchySpec {
+    let order = DateFormat::infer(values, declared).order().unwrap_or_default();
+    pruned(best_fit(kind, values, day, order))
+}
+
+fn pruned((mut spec, hierarchy): (HierarchySpec, Option<Hierarchy>)) -> HierarchySpec {
     if let Some(hierarchy) = hierarchy {
         prune(&mut spec, &hierarchy);
     }
@@ -46,10 +62,24 @@ pub fn draft_all_levels(
     values: &[&str],
     day: Date,
 ) -> (HierarchySpec, Option<Hierarchy>) {
+    best_fit(kind, values, day, Order::Undeclared)
+}
+
+fn best_fit(
+    kind: Option<Kind>,
+    values: &[&str],
+    day: Date,
+    order: Order,
+) -> (HierarchySpec, Option<Hierarchy>) {
     let values: Vec<&str> =
         values.iter().copied().filter(|value| !value.trim().is_empty()).collect();
+    let ordered = |candidate| match candidate {
+        HierarchySpec::Dates(spec) => HierarchySpec::Dates(Dates { order, ..spec }),
+        other => other,
+    };
     candidates(kind, &values)
         .into_iter()
+        .map(ordered)
         .find_map(|candidate| fit(candidate.at(day), &values))
         .unwrap_or((HierarchySpec::Flat(Flat {}), None))
 }
@@ -217,7 +247,8 @@ fn postcodes(values: &[&str]) -> Vec<HierarchySpec> {
     {
         return vec![prefix(&[4, 3, 2], false)];
     }
-    if share(&|value| zip3::prefix(value).is_some()) >= values.len() * 19 {
+    if share(&|value| zip3::prefix(&zip3::with_leading_zero(value)).is_some()) >= values.len() * 19
+    {
         return vec![prefix(&[3], true)];
     }
     let shortest =

@@ -2,11 +2,11 @@
 //! most specific label first, with `;`, tabs or `,` between the labels, and no header.
 //!
 //! A folder has one file for each column, named `<anything>hierarchy_<column>.csv` or
-//! `<column>.csv`.
+//! `<column>.csv`. A workbook may take the place of a CSV file.
 
 use std::fmt;
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use medveil_anonymity::hierarchy::Assembly;
@@ -16,11 +16,12 @@ use sha2::{Digest, Sha256};
 use super::{Hierarchy, HierarchyError};
 use crate::csv::block::Block;
 use crate::csv::blocks::Blocks;
-use crate::csv::dialect::{Dialect, Hints, said_delimiter};
-use crate::csv::encoding::in_own_encoding;
+use crate::csv::dialect::Dialect;
 use crate::csv::rows::without_blank_lines;
 use crate::csv::write::write_field;
 use crate::error::{TableError, Trouble};
+use crate::input::value::Spellings;
+use crate::input::{List, decode, read_bytes};
 
 /// An error in a hierarchy file.
 #[derive(Debug)]
@@ -139,7 +140,7 @@ pub const MAX_BYTES: u64 = 512 << 20;
 /// The path of the file, with row and column of the first fault. The error never contains a label.
 pub fn read_file(path: &Path) -> Result<Hierarchy, FileError> {
     read_bytes_of(path)
-        .and_then(|bytes| read(&bytes))
+        .and_then(|bytes| from_list(&List::single(path, &bytes, MAX_BYTES)?))
         .map_err(|trouble| FileError { path: path.into(), trouble })
 }
 
@@ -148,7 +149,7 @@ pub(super) fn read_file_with_digest(path: &Path, expected: &str) -> Result<Hiera
     let checked = |bytes: Vec<u8>| {
         let found = hex::encode(Sha256::digest(&bytes));
         if found.eq_ignore_ascii_case(expected) {
-            read(&bytes)
+            from_list(&List::single(path, &bytes, MAX_BYTES)?)
         } else {
             Err(FileTrouble::Digest { found, expected: expected.to_owned() })
         }
@@ -159,12 +160,10 @@ pub(super) fn read_file_with_digest(path: &Path, expected: &str) -> Result<Hiera
 }
 
 fn read_bytes_of(path: &Path) -> Result<Vec<u8>, FileTrouble> {
-    let mut bytes = Vec::new();
-    File::open(path)?.take(MAX_BYTES + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > MAX_BYTES {
-        return Err(FileTrouble::TooLarge { limit: MAX_BYTES });
-    }
-    Ok(bytes)
+    read_bytes(File::open(path)?, MAX_BYTES).map_err(|error| match error.kind() {
+        ErrorKind::FileTooLarge => FileTrouble::TooLarge { limit: MAX_BYTES },
+        _ => error.into(),
+    })
 }
 
 /// Reads a hierarchy from the bytes of a file.
@@ -172,73 +171,38 @@ fn read_bytes_of(path: &Path) -> Result<Vec<u8>, FileTrouble> {
 /// # Errors
 /// As [`read_file`].
 pub fn read(bytes: &[u8]) -> Result<Hierarchy, FileTrouble> {
-    let bytes = &*in_own_encoding(bytes.into())?;
-    let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    if let Some(delimiter) = said_delimiter(text) {
-        let rest = text.splitn(2, |byte| *byte == b'\n').nth(1).unwrap_or_default();
-        if rest.trim_ascii().is_empty() {
-            return Err(HierarchyError::Empty.into());
-        }
-        let hints = Hints { delimiter: Some(delimiter), header: Some(false), ..Hints::default() };
-        return rows(rest, &Dialect::detect(rest, true, hints)?);
-    }
-    let dialect = |delimiter| {
-        let hints = Hints { delimiter: Some(delimiter), header: Some(false), ..Hints::default() };
-        Dialect::detect(bytes, true, hints)
-    };
-    let semicolon = dialect(b';')?;
-    if semicolon.mark_len() == bytes.len() {
-        return Err(HierarchyError::Empty.into());
-    }
-    // ARX writes `;`, and its intervals may have a comma: `[0, 5[;[0, 10[`. So `;` is the delimiter
-    // if it gives several columns, unless it only occurs within quotes. A tab is in no label, so it
-    // is tried next.
-    let by_semicolon = rows(bytes, &semicolon);
-    let first = bytes
-        .split(|byte| *byte == b'\n')
-        .find(|line| !line.trim_ascii().is_empty())
-        .unwrap_or_default();
-    let outside_quotes = |delimiter: u8| {
-        let mut quoted = false;
-        first.iter().any(|byte| {
-            quoted ^= *byte == b'"';
-            !quoted && *byte == delimiter
-        })
-    };
-    let several = matches!(&by_semicolon, Ok(hierarchy) if hierarchy.levels() > 1);
-    if several && outside_quotes(b';') {
-        return by_semicolon;
-    }
-    if outside_quotes(b'\t') && !outside_quotes(b';') {
-        return rows(bytes, &dialect(b'\t')?);
-    }
-    if !bytes.contains(&b',') {
-        return by_semicolon;
-    }
-    match rows(bytes, &dialect(b',')?) {
-        // Neither delimiter works, so the error is for the one that occurs in the first row.
-        Err(_) if outside_quotes(b';') || several => by_semicolon,
-        by_comma => by_comma,
-    }
+    from_list(&List::from_text(decode(bytes)?))
 }
 
-fn rows(bytes: &[u8], dialect: &Dialect) -> Result<Hierarchy, FileTrouble> {
+fn from_list(list: &List) -> Result<Hierarchy, FileTrouble> {
+    if list.body().trim_ascii().is_empty() {
+        return Err(TableError::new(Trouble::Empty).into());
+    }
+    // Two spellings under different parents are meant to be two labels.
+    assemble(list, true).or_else(|_| assemble(list, false))
+}
+
+/// With `unify`, the spellings of a label above the first column become one label.
+fn assemble(list: &List, unify: bool) -> Result<Hierarchy, FileTrouble> {
     const BLOCK: usize = 1 << 20;
     const LONGEST_ROW: usize = 1 << 20;
-    let (head, table) = bytes.split_at(dialect.mark_len());
-    let table = &*without_blank_lines(table, dialect.delimiter);
-    let mut blocks = Blocks::new(table, head, *dialect, BLOCK, LONGEST_ROW);
+    let dialect = &Dialect::plain(list.delimiter, false);
+    let table = &*without_blank_lines(list.body().as_bytes(), list.delimiter);
+    let mut blocks = Blocks::new(table, &[], *dialect, BLOCK, LONGEST_ROW);
+    let mut levels: Vec<Spellings> = Vec::new();
     let mut assembly = Assembly::new();
     let mut columns = None;
     while let Some(raw) = blocks.next_block()? {
         let block = Block::parse(&raw, dialect, columns).map_err(ragged)?;
         columns = Some(block.columns());
+        levels.resize_with(block.columns(), Spellings::default);
         for row in 0..block.records() {
-            assembly.push((0..block.columns()).map(|column| {
+            assembly.push(levels.iter_mut().enumerate().map(|(column, spellings)| {
                 // Blanks around a label are no part of it, unless they are in quotes.
                 let label = block.text(row, column);
                 let is_quoted = block.raw_field(row, column).starts_with(b"\"");
-                if is_quoted { label } else { label.trim() }
+                let label = if is_quoted { label } else { label.trim() };
+                if unify && column > 0 { spellings.unify(label) } else { label }
             }))?;
         }
     }
@@ -276,7 +240,14 @@ pub fn read_directory<S: AsRef<str>>(
     files.sort_unstable();
     let mut chosen: Vec<&str> = Vec::with_capacity(columns.len());
     for column in columns.iter().map(AsRef::as_ref) {
-        let fitting: Vec<&String> = files.iter().filter(|file| is_for(file, column)).collect();
+        let mut fitting: Vec<&String> = files.iter().filter(|file| is_for(file, column)).collect();
+        // A workbook beside a CSV file is usually its source.
+        let is_csv = |file: &&String| {
+            Path::new(file).extension().is_some_and(|it| it.eq_ignore_ascii_case("csv"))
+        };
+        if fitting.iter().any(is_csv) {
+            fitting.retain(is_csv);
+        }
         match fitting[..] {
             [] => return Err(fail(FileTrouble::Missing { column: column.to_owned() })),
             [file] => {
@@ -301,7 +272,9 @@ fn is_for(file: &str, column: &str) -> bool {
     let named = stem
         .strip_suffix(column)
         .is_some_and(|before| before.is_empty() || before.ends_with("hierarchy_"));
-    extension.eq_ignore_ascii_case("csv") && named
+    let is_list = ["csv", "tsv", "xlsx", "xls", "ods"].contains(&&*extension.to_lowercase());
+    // Excel's lock files and macOS's attribute files.
+    is_list && named && !file.starts_with("~$") && !file.starts_with("._")
 }
 
 /// The file name that [`read_directory`] finds for a column. `None` if the column's name cannot be
@@ -333,8 +306,8 @@ pub fn write(hierarchy: &Hierarchy, out: &mut dyn Write) -> std::io::Result<()> 
             // Blanks around a label would be removed, and so would a byte-order mark at the start.
             // In a file with one column, `,` would be taken for the delimiter.
             let outer = label.trim().len() < label.len();
-            let first =
-                level == 0 && (label.starts_with('\u{feff}') || alone && label.contains(','));
+            let first = level == 0
+                && (label.starts_with('\u{feff}') || alone && label.contains([',', '\t', '|']));
             let quotable = label.contains(['"', ';', '\n', '\r']);
             if (outer || first) && !quotable {
                 line.push(b'"');
@@ -389,6 +362,13 @@ mod tests {
     }
 
     #[test]
+    fn spellings_of_a_label_are_one_unless_their_parents_differ() {
+        let one = read("Aa;Médecine;*\nb;me\u{301}decine;*\n".as_bytes()).unwrap();
+        assert_eq!((one.labels(1).len(), one.code("AA")), (1, Some(0)));
+        assert_eq!(read(b"a;Other;x\nb;other;y\n").unwrap().labels(1).len(), 2);
+    }
+
+    #[test]
     fn labels_may_hold_the_other_delimiter() {
         let intervals = "3;[0, 5[;[0, 10[;*\n7;[5, 10[;[0, 10[;*\n";
         assert_eq!(read(intervals.as_bytes()).unwrap().levels(), 4);
@@ -417,8 +397,8 @@ mod tests {
             ),
             (b"a;*\nb;\"secret\n", "row 2: a quoted field is opened here"),
             (b"a;*\nb;\"secret\"x\n", "row 2, column 2: text after the closing quote"),
-            (b"a;*\nb\x00;*\n", "byte 5 is zero"),
-            (b"a;\xff\xff*\n", "neither UTF-8 nor GB 18030"),
+            (b"a;*\nb\x00;*\n", "not text"),
+            (b"a;\xff\xff*\n", "save the file as UTF-8"),
         ] {
             let error = refused(bytes);
             assert!(error.contains(expected) && !error.contains("secret"), "{bytes:?}: {error}");

@@ -33,7 +33,7 @@ pub use builder::{BuildError, ROOT, Reason};
 pub use dates::days_of;
 pub use draft::{draft, draft_at};
 #[doc(hidden)]
-pub use draft::{draft_all_levels, is_ancestor};
+pub use draft::{draft_all_levels, draft_in_order, is_ancestor};
 pub use medveil_anonymity::hierarchy::{Hierarchy, HierarchyError};
 use spec::OTHER;
 pub use spec::{HierarchySpec, METHODS, Method};

@@ -150,6 +150,7 @@ impl LabelBuilder for PrefixLabels {
     }
 
     fn append_labels(&self, value: &str, labels: &mut Vec<String>) -> Result<(), Reason> {
+        let value = &*if self.zip { zip3::with_leading_zero(value) } else { value.into() };
         let found = value.chars().count();
         if let Some(expected) = self.length.filter(|length| *length != found) {
             return Err(Reason::Length { found, expected });

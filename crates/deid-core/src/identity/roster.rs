@@ -2,8 +2,7 @@
 //! crosswalk of an earlier run. It overrules the links in the data, and is never released.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -12,9 +11,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Identifier, Origin};
 use crate::cell;
-use crate::csv::encoding::{Encoding, text_of};
-use crate::csv::rows;
-use crate::error::TableError;
+use crate::input::{List, ReadReport, headers};
 
 /// The file of `--patients`.
 pub struct Roster {
@@ -23,7 +20,18 @@ pub struct Roster {
     pub(super) rows: BTreeMap<Identifier, Arc<str>>,
     /// The canonical ids, if the table has the column `subject`.
     subjects: BTreeSet<Arc<str>>,
+    report: ReadReport,
 }
+
+/// The accepted headers of each column.
+const HEADERS: [[&str; 2]; 6] = [
+    ["identifier", "标识符"],
+    ["subject", "受试者编号"],
+    ["patient", "患者"],
+    ["issuer", "签发机构"],
+    ["type", "标识符类型"],
+    ["format", "数据格式"],
+];
 
 /// A listed patient's part in a trial.
 pub(crate) enum Enrolment<'a> {
@@ -38,9 +46,6 @@ pub enum RosterError {
     /// The file cannot be read.
     #[error(transparent)]
     Read(#[from] io::Error),
-    /// The file is not text.
-    #[error(transparent)]
-    Text(#[from] TableError),
     /// The file exceeds the limit.
     #[error("the table is larger than 1 GiB")]
     #[coded("patients.invalid", "该表超过 1 GiB")]
@@ -74,36 +79,34 @@ pub enum RosterError {
 }
 
 impl Roster {
-    /// Reads a CSV file in any encoding that tables may have.
+    /// Reads a CSV file or a workbook.
     pub fn open(path: &Path) -> Result<Roster, RosterError> {
         const MAX_BYTES: u64 = 1 << 30;
-        let (file, mut bytes) = (File::open(path)?, Vec::new());
-        if file.metadata()?.len() > MAX_BYTES
-            || file.take(MAX_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_BYTES
-        {
+        if path.metadata()?.len() > MAX_BYTES {
             return Err(RosterError::TooLarge);
         }
-        Ok(Roster { path: path.to_owned(), ..Roster::parse(&text_of(&bytes)?)? })
+        Roster::from_list(&List::open(path, MAX_BYTES)?, path)
     }
 
+    #[cfg(test)]
     pub(crate) fn parse(text: &str) -> Result<Roster, RosterError> {
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
-        let mut records = records(&text);
+        Roster::from_list(&List::from_text(text.to_owned()), Path::new(""))
+    }
+
+    fn from_list(list: &List, path: &Path) -> Result<Roster, RosterError> {
+        // Only titles may stand above the header: a skipped row might have excluded a patient.
+        let is_title = |cells: &[String]| cells.iter().filter(|it| !it.is_empty()).count() == 1;
+        let mut records = list.rows().skip_while(|(_, cells)| is_title(cells));
         let (_, header) = records.next().ok_or(RosterError::Header)?;
-        let column = |name: &str| {
-            let mut found = (0..header.len()).filter(|at| header[*at].eq_ignore_ascii_case(name));
-            let first = found.next();
-            found.next().map_or(Ok(first), |_| Err(RosterError::Header))
-        };
-        let subject = column("subject")?;
-        let required = [column("identifier")?, subject.or(column("patient")?)];
-        let optional = [column("issuer")?, column("type")?, column("format")?];
+        let (columns, report) = columns(&header, path)?;
+        let [identifier, subject, patient, optional @ ..] = columns;
+        let required = [identifier, subject.or(patient)];
         if required.contains(&None) {
             return Err(RosterError::Header);
         }
         let mut rows = BTreeMap::new();
-        for (row, fields) in records {
-            if fields.len() != header.len() {
+        for (row, fields) in records.filter(|(_, fields)| *fields != header) {
+            if fields.get(header.len()..).is_none_or(|extra| !extra.concat().is_empty()) {
                 return Err(RosterError::Row(row));
             }
             let field = |at: Option<usize>| {
@@ -133,7 +136,12 @@ impl Roster {
             return Err(RosterError::Header);
         }
         let subjects = rows.values().filter(|_| subject.is_some()).cloned().collect();
-        Ok(Roster { path: PathBuf::new(), rows, subjects })
+        Ok(Roster { path: path.to_owned(), rows, subjects, report })
+    }
+
+    /// The columns that were used.
+    pub fn report(&self) -> &ReadReport {
+        &self.report
     }
 
     /// Its file.
@@ -164,16 +172,25 @@ impl Roster {
     }
 }
 
-/// The rows that have a value, with their numbers from 1.
-fn records(text: &str) -> impl Iterator<Item = (usize, Vec<String>)> {
-    let delimiter = text.bytes().find(|byte| matches!(byte, b',' | b';' | b'\t')).unwrap_or(b',');
-    let (mut rest, mut fields) = (text.as_bytes(), Vec::new());
-    let all = std::iter::from_fn(move || {
-        let row = Some(rest).filter(|rest| !rest.is_empty())?;
-        rest = &row[rows::split(row, delimiter, &mut fields)..];
-        Some(fields.drain(..).map(|at| rows::cell(&row[at], Encoding::Utf8)).collect::<Vec<_>>())
-    });
-    (1..).zip(all).filter(|(_, fields)| fields.iter().any(|field| !field.is_empty()))
+/// The position of each column of [`HEADERS`].
+fn columns(
+    header: &[String],
+    path: &Path,
+) -> Result<([Option<usize>; 6], ReadReport), RosterError> {
+    let (mut columns, mut taken) = ([None; 6], Vec::new());
+    for (at, name) in header.iter().enumerate() {
+        if let Some(role) = HEADERS.iter().position(|names| headers::is_one_of(name, names)) {
+            if columns[role].replace(at).is_some() {
+                return Err(RosterError::Header);
+            }
+            taken.push((HEADERS[role][0], name.as_str()));
+        }
+    }
+    // `subject` takes the place of `patient`.
+    taken.retain(|(role, _)| *role != "patient" || columns[1].is_none());
+    let mut report = ReadReport::default();
+    report.columns(path.display(), &taken, header.iter().map(String::as_str));
+    Ok((columns, report))
 }
 
 /// Whether a subject number fits a DICOM Patient ID and a file name, and hides the identifier.

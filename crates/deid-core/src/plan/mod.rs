@@ -40,8 +40,6 @@ use crate::action::{self, Action, AgeDay};
 use crate::cell;
 use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
-use crate::csv::encoding::text_of;
-use crate::error::TableError;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
 use crate::study::{Study, Suite};
@@ -355,13 +353,13 @@ impl Privacy {
 impl Plan {
     /// Reads a plan file in TOML or JSON, whatever its name and encoding.
     pub fn read(bytes: &[u8]) -> Result<Self, PlanError> {
-        let fault = |error: TableError| PlanError {
+        let fault = |error: std::io::Error| PlanError {
             line: 0,
             column: 0,
             message: error.to_message().into(),
             help: None,
         };
-        let text = text_of(bytes).map_err(fault)?;
+        let text = crate::input::decode(bytes).map_err(fault)?;
         // No TOML begins with a brace.
         match text.trim_start().starts_with('{') {
             true => Plan::from_json(&text),

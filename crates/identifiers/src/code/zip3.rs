@@ -11,6 +11,8 @@
 //! enough people share one. Prefixes that the Postal Service has not assigned are treated like
 //! others, because nobody lives there.
 
+use std::borrow::Cow;
+
 /// The prefixes with at most 20,000 people by the census of 2000. These are the seventeen in the
 /// HHS guidance.
 pub const CENSUS_2000: [&str; 17] = [
@@ -55,10 +57,22 @@ pub fn prefix(zip: &str) -> Option<&str> {
     valid.then(|| &zip[..3])
 }
 
+/// A ZIP code with the leading zero that a spreadsheet has dropped: `2139` is `02139`. Three
+/// digits stay as they are, because they may be a prefix.
+pub fn with_leading_zero(zip: &str) -> Cow<'_, str> {
+    let digits = zip.bytes().take_while(u8::is_ascii_digit).count();
+    let padded = match digits {
+        4 | 8 if !zip.starts_with('0') => format!("0{zip}"),
+        _ => return zip.into(),
+    };
+    if prefix(&padded).is_some() { padded.into() } else { zip.into() }
+}
+
 /// Appends the part of a ZIP code that Safe Harbor allows. Returns `false` and appends nothing if
 /// the text is no ZIP code. The caller then suppresses it.
 pub fn generalize(zip: &str, out: &mut String) -> bool {
-    let Some(prefix) = prefix(zip) else { return false };
+    let zip = with_leading_zero(zip);
+    let Some(prefix) = prefix(&zip) else { return false };
     out.push_str(if is_restricted(prefix) { WITHHELD } else { prefix });
     true
 }
@@ -74,7 +88,7 @@ mod tests {
 
     #[test]
     fn three_digits_stay_where_enough_people_live() {
-        for zip in ["02139", "02139-4307", "021394307", "021"] {
+        for zip in ["02139", "02139-4307", "021394307", "021", "2139", "21394307"] {
             assert_eq!(generalized(zip).as_deref(), Some("021"));
         }
     }

@@ -19,6 +19,7 @@ mod weights;
 use borsh::{BorshDeserialize, BorshSerialize};
 use cox::Baseline;
 pub(crate) use cox::RiskSets;
+use medveil_errors::term;
 use newton::{Likelihood, Newton, Solved};
 use request::Pass;
 pub(crate) use request::Request;
@@ -36,7 +37,9 @@ use crate::regression::Coefficient;
 use crate::rules::Rules;
 use crate::variables::Variables;
 
-const INVALID_REQUEST: JobError = JobError::Protocol("the call does not belong to the question");
+fn invalid_request() -> JobError {
+    JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+}
 
 /// The progress of fitting a query's model.
 #[derive(Clone, BorshSerialize, BorshDeserialize)]
@@ -157,7 +160,10 @@ impl Estimation {
             }
             Stage::Outcome(weighting, newton, None) if self.common_times.is_some() => {
                 if Baseline::events(sums, width) > census.records as f64 {
-                    return Err(JobError::Protocol("there are more events than records"));
+                    return Err(JobError::Protocol(term(
+                        "there are more events than records",
+                        "事件数多于记录数",
+                    )));
                 }
                 let is_robust = options.standard_errors() != StandardErrors::Model;
                 Stage::Outcome(weighting, newton, Some(Baseline::new(sums, width, is_robust)))
@@ -179,7 +185,7 @@ impl Estimation {
                 self.records = records::published(counts, census, rules);
                 Stage::Done(self.publish(variables, census, rules, (&newton, &solved), sums)?)
             }
-            Stage::Done(_) => return Err(INVALID_REQUEST),
+            Stage::Done(_) => return Err(invalid_request()),
         };
         Ok(())
     }
@@ -242,7 +248,7 @@ impl Estimation {
         }
         let (clusters, records) = (sums[0], census.records as f64);
         if clusters < rules.fewest.max(2) as f64 {
-            return Err(JobError::Disclosure("there are too few clusters"));
+            return Err(JobError::Disclosure(term("there are too few clusters", "聚类数过少")));
         }
         // As in statsmodels, regressions correct for few clusters. As in lifelines, Cox does not.
         let correction = if errors == StandardErrors::Clustered && variables.family != Family::Cox {
@@ -261,7 +267,10 @@ pub(crate) fn coefficient(parts: (Label, (f64, f64))) -> Coefficient {
 }
 
 fn propensity_diverges() -> JobError {
-    let problem = "the model does not converge: a predictor follows from the others, or decides \
-                   the treatment";
+    let problem = term(
+        "the model does not converge: a predictor follows from the others, or decides the \
+         treatment",
+        "模型不收敛：自变量共线，或完全决定了处理分组",
+    );
     JobError::question("model.propensity", problem)
 }

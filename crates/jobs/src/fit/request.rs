@@ -8,7 +8,7 @@ use super::cox::{self, Baseline, RiskSets};
 use super::newton::{Guess, Likelihood};
 use super::sample::{Sample, Target};
 use super::weights::{Totals, Weighting};
-use super::{INVALID_REQUEST, records, sandwich};
+use super::{invalid_request, records, sandwich};
 use crate::error::JobError;
 use crate::influence::{self, Influence};
 use crate::model_options::{Family, StandardErrors};
@@ -74,7 +74,7 @@ impl Request {
         };
         let width = guess.beta.len();
         if width != guess.design.terms.len() || !pass.is_valid(variables, width) {
-            return Err(INVALID_REQUEST);
+            return Err(invalid_request());
         }
         let sample = Sample::new(variables, data, target, guess)?;
         Ok(match pass {

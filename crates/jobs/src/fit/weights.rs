@@ -4,8 +4,9 @@
 //! hospitals, so an error names neither a value nor the hospital that holds it.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::term;
 
-use super::INVALID_REQUEST;
+use super::invalid_request;
 use super::newton::Guess;
 use super::sample::{HIGHEST, offsets};
 use crate::design::{Design, Source, Term};
@@ -59,7 +60,10 @@ impl Treatment {
             matches!(term.source, Source::Group { .. }) && term.predictor as usize == variable
         };
         let [level] = design.terms.iter().filter(is_level).collect::<Vec<_>>()[..] else {
-            return Err(JobError::question("model.propensity", "the treatment needs two levels"));
+            return Err(JobError::question(
+                "model.propensity",
+                term("the treatment needs two levels", "处理变量须有两个水平"),
+            ));
         };
         Ok(Treatment(Design { terms: vec![Term { center: 0.0, spread: 1.0, ..level.clone() }] }))
     }
@@ -87,7 +91,7 @@ impl Weighting {
             let column = variables.weights.map(|at| data.values(variables, at));
             return Ok(column.unwrap_or_else(|| vec![1.0; data.outcomes.len()]));
         };
-        let options = variables.options.propensity.as_ref().ok_or(INVALID_REQUEST)?;
+        let options = variables.options.propensity.as_ref().ok_or_else(invalid_request)?;
         let [low, high] = options.truncate.unwrap_or([0.0, 1.0]);
         let weight = |(score, arm): (f64, usize)| {
             let score = logistic(score).clamp(low, high);
@@ -182,12 +186,19 @@ impl Totals {
     /// Reads the sum of the hospitals' [totals](Weighting::totals).
     pub(super) fn new(sums: &[f64]) -> Result<Totals, JobError> {
         let problem = match sums[..4].iter().position(|invalid| *invalid != 0.0) {
-            Some(0) => "weights must be positive; exclude the other records",
-            Some(1) => {
-                "an exposure must be positive, and an offset between -25 and 25; exclude the other \
-                 records"
-            }
-            Some(2) => "the outcome of a Poisson regression cannot be negative",
+            Some(0) => term(
+                "weights must be positive; exclude the other records",
+                "权重须为正数；请排除其他记录",
+            ),
+            Some(1) => term(
+                "an exposure must be positive, and an offset between -25 and 25; exclude the \
+                 other records",
+                "暴露量须为正数，偏移量须在 -25 至 25 之间；请排除其他记录",
+            ),
+            Some(2) => term(
+                "the outcome of a Poisson regression cannot be negative",
+                "泊松回归的结局不能为负数",
+            ),
             Some(_) => return Err(extreme()),
             None => {
                 let intercept = (sums[8] / sums[9]).ln();
@@ -228,7 +239,12 @@ impl Diagnostics {
 fn extreme() -> JobError {
     JobError::question(
         "model",
-        "extreme weights: single records would dominate the estimate; cap the weights, `truncate` \
-         the propensity scores, or restrict the study to patients who could get either treatment",
+        term(
+            "extreme weights: single records would dominate the estimate; cap the weights, \
+             `truncate` the propensity scores, or restrict the study to patients who could get \
+             either treatment",
+            "权重过于极端，个别记录将主导估计结果；请限制权重、用 `truncate` 截断倾向评分，\
+             或只纳入两种处理都可能接受的患者",
+        ),
     )
 }

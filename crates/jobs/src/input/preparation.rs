@@ -9,6 +9,7 @@ use medveil_cohort::{
 };
 use medveil_deid::detect::ColumnFinding;
 use medveil_deid::study::Prf;
+use medveil_errors::term;
 
 use super::codes::CodeDigests;
 use super::fields::{Field, Input, Role};
@@ -188,7 +189,10 @@ impl FieldState {
             && format.column_type == ColumnType::Number
             && format.factor(unit).is_none()
         {
-            let wanted = "declaration for the unit in its schema; add `unit` or `convert`";
+            let wanted = term(
+                "declaration for the unit in its schema; add `unit` or `convert`",
+                "未声明数据结构中给出的单位；请添加 `unit` 或 `convert`",
+            );
             return Err(JobError::Type { column: field.column.to_owned(), wanted });
         }
         let ParsedColumn { codes, values, .. } = column.parse(&format);
@@ -352,7 +356,7 @@ fn apply_formats(
     let mut rewritten = BTreeMap::new();
     for field in sources.iter().flat_map(|input| &input.fields) {
         if field.declared.is_none()
-            && !(metadata.has_schema() && field.needs == Some(ColumnType::Date))
+            && !(metadata.describes_dates() && field.needs == Some(ColumnType::Date))
         {
             continue;
         }

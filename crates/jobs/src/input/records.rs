@@ -5,9 +5,12 @@ use std::path::PathBuf;
 
 use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_cohort::{Column, ColumnType, SourceColumn};
+use medveil_deid::code::calendar::Order;
 use medveil_deid::detect::ColumnFinding;
+use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
 use medveil_deid::kind::{Class, Kind};
-use medveil_deid::table::{Filter, Job, Trouble, subject_of, text_of};
+use medveil_deid::table::{Filter, Job, Trouble, subject_of};
+use medveil_errors::{Coded, Message, phrase};
 use medveil_schema::Schema;
 
 use super::fields::{Field, Input};
@@ -34,6 +37,8 @@ pub struct Records {
 #[derive(Default)]
 pub(super) struct Metadata {
     schema: Schema,
+    /// The order of `--date-order`. It overrides the schema.
+    date_order: Order,
     /// The unit of each row, by file and numeric column.
     units: BTreeMap<(String, String), Column>,
 }
@@ -93,12 +98,13 @@ impl Metadata {
         if let Some(table) = self.table(seen.file()) {
             column = column.with_schema(table, header);
         }
+        let column = column.with_date_order(self.date_order);
         let units = self.units.get(&(seen.file().to_owned(), header.to_owned()));
         Ok(units.map_or(column, |units| column.with_units(units)))
     }
 
-    pub(super) fn has_schema(&self) -> bool {
-        !self.schema.tables().is_empty()
+    pub(super) fn describes_dates(&self) -> bool {
+        !self.schema.tables().is_empty() || self.date_order != Order::Undeclared
     }
 
     /// With several inputs, a file's name begins with its folder, which the schema leaves out.
@@ -127,10 +133,9 @@ impl<'a> Reader<'a> {
         let mut tables = Vec::new();
         for path in inputs.iter().map(|input| input.join(SCHEMA_FILE)).filter(|file| file.is_file())
         {
-            let invalid = |problem: String| JobError::question(SCHEMA_FILE, problem);
-            let bytes = std::fs::read(path).map_err(|error| invalid(error.to_string()))?;
-            let text = text_of(&bytes).map_err(|_| invalid("save it as UTF-8".into()))?;
-            let schema = Schema::from_toml(&text).map_err(|error| invalid(error.to_string()))?;
+            let invalid = |problem: Message| JobError::question(SCHEMA_FILE, problem);
+            let text = read_text(&path, MAX_TEXT_BYTES).map_err(|it| invalid(it.to_message()))?;
+            let schema = Schema::from_toml(&text).map_err(|error| invalid(error.to_message()))?;
             tables.extend_from_slice(schema.tables());
         }
         let metadata = Metadata { schema: Schema::new(tables), ..Metadata::default() };
@@ -138,6 +143,7 @@ impl<'a> Reader<'a> {
     }
 
     fn read(mut self, inputs: &[PathBuf], job: &Job<'_>) -> Result<Records, JobError> {
+        self.metadata.date_order = job.hints.dates;
         let limit = job.memory.saturating_mul(HELD);
         let wanted = |file: &str, findings: &[ColumnFinding]| self.wanted(file, findings, limit);
         let counted =
@@ -253,9 +259,10 @@ impl<'a> Reader<'a> {
         let proposed = self.query.question.patient.as_ref().and_then(|name| header(findings, name));
         if let Some(proposed) = proposed.filter(|name| Some(name) != patient.as_ref()) {
             // Visits that count as patients would pass every threshold.
-            let problem = format!(
+            let problem = phrase!(
                 "`{proposed}` is not the patient column of {file}; its owner can set that in \
-                 {SCHEMA_FILE}"
+                 {SCHEMA_FILE}",
+                "`{proposed}` 不是 {file} 的患者列；数据持有方可在 {SCHEMA_FILE} 中设置"
             );
             return Err(JobError::question("patient", problem));
         }

@@ -1,6 +1,7 @@
 //! A call: what the hospitals shall add up in a round.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::term;
 use medveil_masks::fixed::REAL;
 use medveil_masks::{Bag, Round};
 
@@ -128,26 +129,54 @@ impl Call {
             check_size(self.names.iter().map(Vec::len))?;
         }
         let (length, advice) = match &self.ask {
-            Ask::Profile(length) => (*length as usize, "use fewer columns"),
+            Ask::Profile(length) => (*length as usize, term("use fewer columns", "请减少列数")),
             Ask::Kinds => (question.predictors.len(), ""),
-            Ask::Names(bag) => (bag.length(), "it has too many groups; use `bands` or `first`"),
-            Ask::Cells => (cells::length(question, &self.names), "use fewer groups or measures"),
-            Ask::Ranks(ranges) => (ranges.length(), "use fewer groups or quantiles"),
-            Ask::Flatten(limits) => (3 * limits.len() * REAL.numbers, "use fewer groups"),
-            Ask::Screen(round) => (round.length(question), "use fewer inputs, or `privacy`"),
-            Ask::Noisy => (noisy::length(question), "use fewer groups or measures"),
-            Ask::Census => (numbers::census_length(self), "use fewer groups"),
-            Ask::Lives(bag) => (bag.length(), "it has too many different times; round them"),
+            Ask::Names(bag) => (
+                bag.length(),
+                term(
+                    "it has too many groups; use `bands` or `first`",
+                    "分组过多；请使用 `bands` 或 `first`",
+                ),
+            ),
+            Ask::Cells => (
+                cells::length(question, &self.names),
+                term("use fewer groups or measures", "请减少分组或指标"),
+            ),
+            Ask::Ranks(ranges) => {
+                (ranges.length(), term("use fewer groups or quantiles", "请减少分组或分位数"))
+            }
+            Ask::Flatten(limits) => {
+                (3 * limits.len() * REAL.numbers, term("use fewer groups", "请减少分组"))
+            }
+            Ask::Screen(round) => (
+                round.length(question),
+                term("use fewer inputs, or `privacy`", "请减少输入，或使用 `privacy`"),
+            ),
+            Ask::Noisy => {
+                (noisy::length(question), term("use fewer groups or measures", "请减少分组或指标"))
+            }
+            Ask::Census => (numbers::census_length(self), term("use fewer groups", "请减少分组")),
+            Ask::Lives(bag) => (
+                bag.length(),
+                term("it has too many different times; round them", "不同的时间点过多；请先取整"),
+            ),
             Ask::Fit(request) => (
                 request.length(variables) * REAL.numbers,
-                "use fewer predictors or groups, or for a Cox model baseline = \"hospital\"",
+                term(
+                    "use fewer predictors or groups, or for a Cox model baseline = \"hospital\"",
+                    "请减少自变量或分组；Cox 模型可设置 baseline = \"hospital\"",
+                ),
             ),
             Ask::PerHospital(hospitals, design) => (
                 usize::from(*hospitals) * per_hospital::length(design) * REAL.numbers,
-                "use fewer predictors or groups",
+                term("use fewer predictors or groups", "请减少自变量或分组"),
             ),
-            Ask::Train(_, weights) => (2 + weights.len(), "use fewer parameters"),
-            Ask::Guard(figures) => (guard::length(figures), "use fewer groups or measures"),
+            Ask::Train(_, weights) => {
+                (2 + weights.len(), term("use fewer parameters", "请减少参数"))
+            }
+            Ask::Guard(figures) => {
+                (guard::length(figures), term("use fewer groups or measures", "请减少分组或指标"))
+            }
             Ask::Record { .. } | Ask::Testify(_) => (1, ""),
         };
         // A number has 16 bytes. The rest is for the blind, the signature and the seal.

@@ -7,12 +7,13 @@ use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid::utility::Column;
+use medveil_errors::term;
 use medveil_masks::{Added, Bag, Finding, Inquiry, Sum};
 use sha2::{Digest, Sha256};
 
 use super::call::{Ask, Call};
 use super::guard::Verdict;
-use super::numbers::{IMPOSSIBLE, Sums};
+use super::numbers::{Sums, impossible_sum};
 use super::ranks::Search;
 use super::screening::Screening;
 use super::tabulating::Tabulating;
@@ -22,7 +23,7 @@ use super::{
 };
 use crate::answer::{Answer, Found};
 use crate::cell_key::{flatten, levels};
-use crate::census::{Census, FEW, SMALL_GROUP, SMALL_PREDICTOR};
+use crate::census::{Census, small_group, small_predictor, too_few_patients};
 use crate::doubt::{Doubt, Review};
 use crate::error::JobError;
 use crate::fit::Estimation;
@@ -226,7 +227,7 @@ impl Combiner {
                 Added::Sum(sum) => self.learn(sum.numbers())?,
                 Added::Malformed(who) => liars = who,
                 Added::Doubt(inquiry) => self.state.inquiry = Some(inquiry),
-                Added::Implausible => return Err(IMPOSSIBLE),
+                Added::Implausible => return Err(impossible_sum()),
             }
         }
         if !self.advance()? && !self.next_part()? {
@@ -255,7 +256,10 @@ impl Combiner {
         let state = &mut self.state;
         let rest: Vec<Member> = state.roster.iter().filter(|of| of.name != name).cloned().collect();
         if rest.len() == state.roster.len() {
-            return Err(JobError::Protocol("this hospital is not in the list"));
+            return Err(JobError::Protocol(term(
+                "this hospital is not in the list",
+                "该医院不在参与方名单中",
+            )));
         }
         state.roster = self.terms.sorted(&rest)?;
         state.left.push(name.to_owned());
@@ -265,7 +269,9 @@ impl Combiner {
         if state.call.part > 0 {
             return self.begin_part(Vec::new());
         }
-        self.advance()?.then_some(()).ok_or(JobError::Protocol("the job is over"))
+        self.advance()?
+            .then_some(())
+            .ok_or_else(|| JobError::Protocol(term("the job is over", "任务已结束")))
     }
 
     /// The state, for [`from_bytes`](Combiner::from_bytes). It has the joint sums before the rules
@@ -292,7 +298,10 @@ impl Combiner {
         let parts = bytes.strip_prefix(FORMAT).and_then(<[u8]>::split_first_chunk);
         let whole = parts.filter(|(said, state)| **said == seal(&terms, &query, state));
         let state = whole.and_then(|(_, state)| borsh::from_slice(state).ok());
-        let problem = "the combiner's state is damaged, or of another job or version";
+        let problem = term(
+            "the combiner's state is damaged, or of another job or version",
+            "汇总方的状态已损坏，或属于其他任务或版本",
+        );
         Combiner::with_state(terms, query, state.ok_or(JobError::Protocol(problem))?)
     }
 
@@ -304,7 +313,7 @@ impl Combiner {
         call.length(&self.variables)?;
         match call.round <= MOST_ROUNDS {
             true => Ok(true),
-            false => Err(JobError::Protocol("it has taken too many rounds")),
+            false => Err(JobError::Protocol(term("it has taken too many rounds", "轮数过多"))),
         }
     }
 
@@ -389,7 +398,7 @@ impl Combiner {
                 }
             }
             Ask::Profile(_) => {
-                let profile = Profile::from_sum(&self.query, &sum).ok_or(IMPOSSIBLE)?;
+                let profile = Profile::from_sum(&self.query, &sum).ok_or_else(impossible_sum)?;
                 state.call.units.get_or_insert(profile.agree(&self.query, *rules)?);
                 known.profile = Some(sum);
             }
@@ -445,28 +454,31 @@ impl Combiner {
             }
             Ask::Screen(round) => {
                 known.screening =
-                    round.next(&sum, known.census.as_mut().ok_or(IMPOSSIBLE)?, *rules)?;
+                    round.next(&sum, known.census.as_mut().ok_or_else(impossible_sum)?, *rules)?;
             }
             Ask::Fit(request) => {
                 let sums = Sums(&sum).amounts(request.length(variables));
-                let (estimation, census) =
-                    known.estimation.as_mut().zip(known.census.as_mut()).ok_or(IMPOSSIBLE)?;
+                let (estimation, census) = known
+                    .estimation
+                    .as_mut()
+                    .zip(known.census.as_mut())
+                    .ok_or_else(impossible_sum)?;
                 estimation.advance(variables, census, *rules, &sums)?;
             }
             Ask::PerHospital(_, design) => {
                 let parts = Sums(&sum).amounts(state.roster.len() * per_hospital::length(&design));
                 per_hospital::read(variables, &design, &state.roster, &parts)?;
-                let review = &mut known.census.as_mut().ok_or(IMPOSSIBLE)?.review;
+                let review = &mut known.census.as_mut().ok_or_else(impossible_sum)?.review;
                 per_hospital::raise_doubts(&design, &state.roster, &parts, review)?;
                 known.per_hospital = Some(parts);
             }
             Ask::Train(..) => {
-                let training = state.training.as_mut().ok_or(IMPOSSIBLE)?;
+                let training = state.training.as_mut().ok_or_else(impossible_sum)?;
                 training.step(question, *rules, &sum);
             }
             Ask::Record { .. } if sum[0] == 0 => known.is_recorded = true,
             Ask::Record { .. } => known.verdicts = None,
-            Ask::Testify(_) => return Err(IMPOSSIBLE),
+            Ask::Testify(_) => return Err(impossible_sum()),
         }
         Ok(())
     }
@@ -500,13 +512,13 @@ impl Combiner {
                 state.joined[at] = small as u32;
                 names.extend((small > 0).then_some(None));
             } else if patients < rules.fewest {
-                return Err(JobError::Disclosure(FEW));
+                return Err(JobError::Disclosure(too_few_patients()));
             } else if small > 0 && !omits_rare {
                 let is_by = at < question.by.len();
                 return Err(JobError::Disclosure(if is_by {
-                    SMALL_GROUP
+                    small_group()
                 } else {
-                    SMALL_PREDICTOR
+                    small_predictor()
                 }));
             }
             state.call.names.push(names);
@@ -562,7 +574,7 @@ impl Combiner {
         Ok(ModelResults {
             variables,
             names: &call.names,
-            census: known.census.as_ref().ok_or(IMPOSSIBLE)?,
+            census: known.census.as_ref().ok_or_else(impossible_sum)?,
             lives: lives::expand(known.lives.as_deref().unwrap_or_default()),
             estimation: known.estimation.as_ref(),
             hospitals,
@@ -574,7 +586,7 @@ impl State {
     fn tabulation<'a>(&self, query: &'a Query, rules: Rules) -> Result<Tabulation<'a>, JobError> {
         let (groups, sum) = ((&self.call.names, &self.joined[..]), self.known.cells.as_ref());
         let (counts, _) =
-            cells::read(&query.question, groups, rules.fewest, sum.ok_or(IMPOSSIBLE)?)?;
+            cells::read(&query.question, groups, rules.fewest, sum.ok_or_else(impossible_sum)?)?;
         Ok(Tabulation::new(query, counts, rules, &self.review))
     }
 

@@ -8,6 +8,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::cell;
 use medveil_deid::study::Prf;
+use medveil_errors::term;
 use medveil_masks::Key;
 use medveil_privacy::{BudgetError, Spend};
 use sha2::{Digest, Sha256};
@@ -36,7 +37,9 @@ use crate::variables::Variables;
 /// The delta that a recipient may spend in all, in units of `10^-12`.
 const DELTA: u64 = 100_000_000;
 
-const FOREIGN: JobError = JobError::Protocol("the call does not belong to the question");
+fn foreign_call() -> JobError {
+    JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+}
 
 /// A hospital in a job.
 pub struct Hospital {
@@ -188,18 +191,25 @@ impl Hospital {
     ) -> Result<Vec<u8>, JobError> {
         let roster = self.terms.sorted(roster)?;
         if !roster.contains(&self.member()) {
-            return Err(JobError::Protocol("this hospital is not in the list"));
+            return Err(JobError::Protocol(term(
+                "this hospital is not in the list",
+                "该医院不在参与方名单中",
+            )));
         }
         let mut known: Memory = match memory.is_empty() {
             true => Memory::default(),
-            false => borsh::from_slice(memory)
-                .map_err(|_| JobError::Protocol("the hospital's memory of the job is damaged"))?,
+            false => borsh::from_slice(memory).map_err(|_| {
+                JobError::Protocol(term(
+                    "the hospital's saved state of the job is damaged",
+                    "医院保存的任务状态已损坏",
+                ))
+            })?,
         };
         let call = (call.len() <= LONGEST_MESSAGE).then(|| borsh::from_slice::<Call>(call).ok());
-        let call = call.flatten().ok_or(FOREIGN)?;
+        let call = call.flatten().ok_or_else(foreign_call)?;
         self.turn_to(call.part)?;
         if !call.belongs_to(&self.variables) || !(1..=MOST_ROUNDS).contains(&call.round) {
-            return Err(FOREIGN);
+            return Err(foreign_call());
         }
         let reply = if let Ask::Testify(request) = &call.ask {
             self.masks.testify(request, &keys(&roster), &mut known.masks)?
@@ -225,7 +235,7 @@ impl Hospital {
         memory: &mut Vec<u8>,
     ) -> Result<Vec<u8>, JobError> {
         let honest = self.reply(roster, call, memory)?;
-        let call: Call = borsh::from_slice(call).map_err(|_| FOREIGN)?;
+        let call: Call = borsh::from_slice(call).map_err(|_| foreign_call())?;
         if matches!(call.ask, Ask::Testify(_)) {
             return Ok(honest);
         }
@@ -237,7 +247,8 @@ impl Hospital {
     /// Switches to a part of the query.
     fn turn_to(&mut self, part: u8) -> Result<(), JobError> {
         if part != self.part {
-            self.variables = Variables::new(&self.query.part(part.into()).ok_or(FOREIGN)?);
+            self.variables =
+                Variables::new(&self.query.part(part.into()).ok_or_else(foreign_call)?);
             self.terms.question = self.variables.question.clone();
             (self.part, self.counts) = (part, None);
         }
@@ -282,7 +293,7 @@ impl Hospital {
                 names::fill(*bag, columns.map(|(at, (groups, _))| (groups, data.patients(at))))
             }
             Ask::Cells => cells::write(self.counts(&call.names)?, &key),
-            Ask::Ranks(ranges) => self.ranks(call, ranges)?.ok_or(FOREIGN),
+            Ask::Ranks(ranges) => self.ranks(call, ranges)?.ok_or_else(foreign_call),
             Ask::Flatten(limits) => {
                 let moments = self.contributions(call, |records| records.moments(limits))?;
                 numbers.amounts(moments.as_flattened()).map(|()| numbers.0)
@@ -307,7 +318,7 @@ impl Hospital {
                 Ok(numbers.0)
             }
             Ask::PerHospital(hospitals, _) if usize::from(*hospitals) != roster.len() => {
-                Err(FOREIGN)
+                Err(foreign_call())
             }
             Ask::PerHospital(_, design) => {
                 self.named(call)?;
@@ -325,7 +336,7 @@ impl Hospital {
                 Ok(numbers.0)
             }
             Ask::Noisy => {
-                let privacy = question.privacy.as_ref().ok_or(FOREIGN)?;
+                let privacy = question.privacy.as_ref().ok_or_else(foreign_call)?;
                 let selection = Selection::new(&question, &self.tables, &key)?;
                 let random = &mut self.masks.stream(&stream(b"noise", 1));
                 let numbers = noisy::write(&question, privacy, &self.tables, &selection, random)?;
@@ -337,7 +348,7 @@ impl Hospital {
                 if !(1..=learning.rounds).contains(part)
                     || weights.len() != training::start(&question, &*step)?.len()
                 {
-                    return Err(FOREIGN);
+                    return Err(foreign_call());
                 }
                 let random = &mut self.masks.stream(&stream(b"noise", *part));
                 let data = self.observations(&learning::predictors(&question).0)?;
@@ -373,7 +384,7 @@ impl Hospital {
             Ask::Profile(length) if *length == Profile::length(&self.query) => {
                 Ok(self.preparation.profile(&self.query, &self.tables, &key)?.into_numbers())
             }
-            Ask::Profile(_) | Ask::Testify(_) => Err(FOREIGN),
+            Ask::Profile(_) | Ask::Testify(_) => Err(foreign_call()),
         }
     }
 
@@ -405,7 +416,10 @@ impl Hospital {
         // The same noise on other numbers would show their difference. Other weights are refused in
         // any case, since an answer would tell that they change nothing for these patients.
         if part <= memory.noised.0 && noised != memory.noised {
-            return Err(JobError::Protocol("the noise of this round has been used"));
+            return Err(JobError::Protocol(term(
+                "the noise of this round has been used",
+                "本轮的噪声已被使用",
+            )));
         }
         if memory.noised.0 == 0 {
             let _lock = self.lock()?;
@@ -471,7 +485,7 @@ impl Hospital {
             self.named(call)?.figures(&call.names)
         };
         if parts.len() != ids.len() {
-            return Err(FOREIGN);
+            return Err(foreign_call());
         }
         let is_noisy = self.terms.rules.is_noisy();
         let entry = |(part, id): ((String, People), &Option<u64>)| {
@@ -493,7 +507,7 @@ impl Hospital {
         if is_noisy && self.extremes.is_empty() {
             self.extremes = self.contributions(call, |records| records.extremes())?;
         }
-        let (_, counts) = self.counts.as_ref().ok_or(FOREIGN)?;
+        let (_, counts) = self.counts.as_ref().ok_or_else(foreign_call)?;
         let amounts = counts.figures().into_iter().map(|figure| counts.ranked(&figure));
         Ok(ranges.write(&Vec::from_iter(amounts.chain(self.extremes.iter().map(Some)))))
     }
@@ -506,7 +520,8 @@ impl Hospital {
     ) -> Result<T, JobError> {
         self.counts(&call.names)?;
         let Terms { question, rules, .. } = &self.terms;
-        let (_, counts) = self.counts.as_ref().filter(|_| rules.is_noisy()).ok_or(FOREIGN)?;
+        let (_, counts) =
+            self.counts.as_ref().filter(|_| rules.is_noisy()).ok_or_else(foreign_call)?;
         let selection = Selection::new(question, &self.tables, &self.key)?;
         counts.contributions(question, &self.tables, &selection).map(read)
     }
@@ -543,7 +558,8 @@ impl Hospital {
     /// The observations, if the call has all their groups.
     fn named(&mut self, call: &Call) -> Result<&Observations, JobError> {
         let data = self.observations(&call.amounts)?;
-        let problem = "the data have changed since the groups were agreed";
+        let problem =
+            term("the data have changed since the groups were agreed", "商定分组后数据发生了变化");
         data.fits(&call.names).then_some(data).ok_or(JobError::Protocol(problem))
     }
 }

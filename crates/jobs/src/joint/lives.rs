@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use medveil_deid::utility::Lifetime;
+use medveil_errors::term;
 use medveil_masks::Bag;
 
-use super::numbers::IMPOSSIBLE;
+use super::numbers::impossible_sum;
 use crate::census::Census;
 use crate::error::JobError;
 use crate::question::{Baseline, Kind, Question};
@@ -32,7 +33,10 @@ pub(super) fn bag(census: &Census) -> Result<Bag, JobError> {
         ..=MOST_PATIENTS => {
             Ok(Bag { keys: census.patients.min(8000) as u32, longest: 11, salt: 0 })
         }
-        _ => Err(JobError::TooLarge("survival has more than 20 million patients")),
+        _ => Err(JobError::TooLarge(term(
+            "survival has more than 20 million patients",
+            "生存分析的患者超过 2000 万",
+        ))),
     }
 }
 
@@ -43,7 +47,9 @@ pub(super) fn fill(bag: Bag, lives: &[Lifetime]) -> Result<Vec<i128>, JobError> 
         let (time, group) = (time.to_be_bytes(), (*group as u16).to_be_bytes());
         *counts.entry([&time[..], &[u8::from(*event)], &group].concat()).or_default() += 1;
     }
-    bag.fill(&counts).ok_or(JobError::Protocol("the call does not belong to the question"))
+    bag.fill(&counts).ok_or_else(|| {
+        JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+    })
 }
 
 /// The lives of all hospitals, in the order of time.
@@ -60,7 +66,7 @@ pub(super) fn read(
         is_possible.then_some((time, event == 1, group, *count))
     };
     let is_whole = counts.values().sum::<u64>() == census.patients;
-    counts.iter().map(alike).collect::<Option<_>>().filter(|_| is_whole).ok_or(IMPOSSIBLE)
+    counts.iter().map(alike).collect::<Option<_>>().filter(|_| is_whole).ok_or_else(impossible_sum)
 }
 
 pub(super) fn expand(all: &[Alike]) -> Vec<Lifetime> {

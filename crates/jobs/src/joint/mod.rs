@@ -51,6 +51,7 @@ use std::collections::BTreeMap;
 use borsh::{BorshDeserialize, BorshSerialize};
 pub use combiner::{Combiner, Progress};
 pub use hospital::Hospital;
+use medveil_errors::term;
 pub use medveil_masks::is_public_key;
 use serde::Serialize;
 
@@ -151,7 +152,9 @@ pub fn run_releasing(
         }
         match combiner.combine(&replies)? {
             Progress::Next => {}
-            Progress::Lied(_) => return Err(JobError::Protocol("the masks do not cancel")),
+            Progress::Lied(_) => {
+                return Err(JobError::Protocol(term("the masks do not cancel", "掩码未能抵消")));
+            }
             Progress::Done(answer) => return Ok(*answer),
         }
     }
@@ -167,7 +170,9 @@ impl Terms {
         let mut roster = roster.to_vec();
         roster.sort_by(|one, other| one.name.cmp(&other.name));
         match roster.windows(2).any(|pair| pair[0].name == pair[1].name) {
-            true => Err(JobError::Protocol("two hospitals have the same name")),
+            true => {
+                Err(JobError::Protocol(term("two hospitals have the same name", "两家医院同名")))
+            }
             false => Ok(roster),
         }
     }

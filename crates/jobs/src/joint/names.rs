@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 
 use medveil_cohort::value::meaning;
+use medveil_errors::term;
 use medveil_masks::Bag;
 
-use super::numbers::IMPOSSIBLE;
+use super::numbers::impossible_sum;
 use crate::error::JobError;
 use crate::prepared::Groups;
 
@@ -32,7 +33,10 @@ pub(super) fn fill<'a>(
             }
         }
     }
-    let problem = "the name of a group is longer than 121 bytes; use `first`";
+    let problem = term(
+        "the name of a group is longer than 121 bytes; use `first`",
+        "分组名称超过 121 字节；请使用 `first`",
+    );
     bag.fill(&counts).ok_or(JobError::TooLarge(problem))
 }
 
@@ -43,9 +47,10 @@ pub(super) fn read(
 ) -> Result<Vec<Vec<(String, u64)>>, JobError> {
     let mut found = vec![BTreeMap::new(); columns];
     for (key, patients) in counts {
-        let ([column, rank @ ..], name) = key.split_first_chunk::<3>().ok_or(IMPOSSIBLE)?;
-        let name = std::str::from_utf8(name).map_err(|_| IMPOSSIBLE)?;
-        let groups = found.get_mut(usize::from(*column)).ok_or(IMPOSSIBLE)?;
+        let ([column, rank @ ..], name) =
+            key.split_first_chunk::<3>().ok_or_else(impossible_sum)?;
+        let name = std::str::from_utf8(name).map_err(|_| impossible_sum())?;
+        let groups = found.get_mut(usize::from(*column)).ok_or_else(impossible_sum)?;
         // Spellings with one meaning are one group. The first in the alphabet comes first here.
         let group = groups.entry((*rank, meaning(name))).or_insert((name.to_owned(), 0));
         group.1 += patients;
@@ -55,8 +60,8 @@ pub(super) fn read(
 
 /// The bag to try after this sum of bags could not be read.
 pub(super) fn larger(bag: Bag, sum: &[i128]) -> Result<Bag, JobError> {
-    let all = u32::try_from(sum[0]).map_err(|_| IMPOSSIBLE)?;
+    let all = u32::try_from(sum[0]).map_err(|_| impossible_sum())?;
     // Hospitals have most keys in common, so far fewer than all of theirs may do.
     let keys = all.min(bag.keys.saturating_mul(16)).max(bag.keys);
-    (bag.salt < TRIES).then_some(Bag { keys, salt: bag.salt + 1, ..bag }).ok_or(IMPOSSIBLE)
+    (bag.salt < TRIES).then_some(Bag { keys, salt: bag.salt + 1, ..bag }).ok_or_else(impossible_sum)
 }

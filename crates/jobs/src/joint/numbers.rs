@@ -1,6 +1,7 @@
 //! Counts, amounts and groups of patients as whole numbers that can be added, and back.
 
 use medveil_deid::study::Prf;
+use medveil_errors::term;
 use medveil_masks::fixed::{Format, REAL, WIDE};
 use sha2::{Digest, Sha256};
 
@@ -16,8 +17,12 @@ use crate::rules::Rules;
 pub(super) const PEOPLE: usize = 4 + APART;
 pub(super) const SPREAD: usize = 2 * REAL.numbers;
 
-pub(super) const IMPOSSIBLE: JobError =
-    JobError::Protocol("a sum is impossible: a hospital has sent false figures");
+pub(super) fn impossible_sum() -> JobError {
+    JobError::Protocol(term(
+        "a sum is impossible: a hospital has sent false figures",
+        "合计值不可能成立：有医院发送了错误的数字",
+    ))
+}
 
 /// A hospital's numbers.
 #[derive(Default)]
@@ -94,7 +99,10 @@ impl<'a> Sums<'a> {
     }
 
     pub(super) fn count(&mut self) -> Result<u64, JobError> {
-        u64::try_from(self.take(1)[0]).ok().filter(|count| *count < 1 << 40).ok_or(IMPOSSIBLE)
+        u64::try_from(self.take(1)[0])
+            .ok()
+            .filter(|count| *count < 1 << 40)
+            .ok_or_else(impossible_sum)
     }
 
     pub(super) fn amount(&mut self, format: Format) -> f64 {

@@ -4,6 +4,8 @@
 //! the result into its own part of one masked sum. If one hospital cannot, there is no answer: the
 //! joint estimate and those of the others would reveal its estimate.
 
+use medveil_errors::term;
+
 use super::Member;
 use crate::census::Census;
 use crate::design::{Design, Source};
@@ -85,14 +87,18 @@ pub(super) fn read(
                 let present = all.map(coefficient).filter(|one| one.standard_error > 0.0);
                 return Ok((member.name.clone(), present.collect()));
             }
-            DISCLOSIVE => JobError::Disclosure(
+            DISCLOSIVE => JobError::Disclosure(term(
                 "its own estimates would reveal too few patients; simplify the model, or leave \
                  out this hospital or `per-hospital`",
-            ),
+                "该医院单独的估计值涉及患者过少；请简化模型，或去掉该医院或 `per-hospital`",
+            )),
             SINGULAR => JobError::Singular,
             _ => JobError::question(
                 "model.per-hospital",
-                "it lacks a reference level, or its own weights are extreme or do not converge",
+                term(
+                    "it lacks a reference level, or its own weights are extreme or do not converge",
+                    "该医院缺少参照水平，或其权重过于极端、不收敛",
+                ),
             ),
         };
         Err(JobError::At { hospital: member.name.clone(), error: Box::new(error) })
@@ -119,7 +125,10 @@ pub(super) fn raise_doubts(
 /// Refuses estimates per hospital unless there are several hospitals.
 pub(crate) fn check_count(variables: &Variables, hospitals: usize) -> Result<(), JobError> {
     if variables.options.per_hospital && hospitals < 2 {
-        return Err(JobError::question("model.per-hospital", "it needs at least two hospitals"));
+        return Err(JobError::question(
+            "model.per-hospital",
+            term("it needs at least two hospitals", "至少需要两家医院"),
+        ));
     }
     Ok(())
 }

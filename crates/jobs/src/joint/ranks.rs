@@ -6,7 +6,7 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-use super::numbers::{IMPOSSIBLE, Sums};
+use super::numbers::{Sums, impossible_sum};
 use crate::error::JobError;
 use crate::quantiles::{GRID, Ranked, amount};
 
@@ -68,7 +68,7 @@ impl Search {
             let below = sums.take(PARTS as usize - 1);
             *start += width * below.partition_point(|count| *count < i128::from(*rank)) as u32;
             if !below.is_sorted() || *start >= GRID {
-                return Err(IMPOSSIBLE);
+                return Err(impossible_sum());
             }
         }
         self.ranges.width /= PARTS;

@@ -5,7 +5,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid::utility::invert_symmetric;
 use medveil_masks::fixed::REAL;
 
-use super::numbers::{IMPOSSIBLE, Sums};
+use super::numbers::{Sums, impossible_sum};
 use crate::census::Census;
 use crate::design::{Design, Source, Term};
 use crate::error::JobError;
@@ -73,7 +73,7 @@ impl Screening {
         }
         let width = (2 * sums.len()).isqrt();
         (0..width).for_each(|row| sums[row * (row + 3) / 2] += RIDGE * census.records as f64);
-        Ok(Some(Screening::Influence(invert_symmetric(&sums, width).ok_or(IMPOSSIBLE)?)))
+        Ok(Some(Screening::Influence(invert_symmetric(&sums, width).ok_or_else(impossible_sum)?)))
     }
 }
 

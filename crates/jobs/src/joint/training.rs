@@ -9,10 +9,11 @@
 //! bit for bit.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_errors::phrase;
 use rand_core::CryptoRng;
 use sha2::{Digest, Sha256};
 
-use crate::census::FEW;
+use crate::census::too_few_patients;
 use crate::design::{Label, Term, dot};
 use crate::error::JobError;
 use crate::learning::{
@@ -51,7 +52,10 @@ pub(super) fn sampler(question: &Question) -> Result<Option<Sampler>, JobError> 
 pub(super) fn start(question: &Question, step: &dyn Step) -> Result<Vec<f64>, JobError> {
     let weights = step.start(design(question).terms.len());
     let is_fit = (1..=MOST_PARAMETERS).contains(&weights.len());
-    let problem = format!("a model has 1 to {MOST_PARAMETERS} finite parameters");
+    let problem = phrase!(
+        "a model has 1 to {MOST_PARAMETERS} finite parameters",
+        "模型须有 1 至 {MOST_PARAMETERS} 个有限的参数"
+    );
     match is_fit && weights.iter().all(|weight| weight.is_finite()) {
         true => Ok(weights),
         false => Err(JobError::question("learning", problem)),
@@ -159,7 +163,7 @@ impl Training {
     ) -> Result<(Model, Option<Noise>), JobError> {
         let patients = patients.unwrap_or(self.mean_patients().round().min(1e15) as u64);
         if patients < rules.fewest {
-            return Err(JobError::Disclosure(FEW));
+            return Err(JobError::Disclosure(too_few_patients()));
         }
         let (width, noise) = (width(question), question.privacy.as_ref().zip(sampler(question)?));
         let round = |(at, (loss, digest)): (usize, &(f64, [u8; 32]))| Trained {

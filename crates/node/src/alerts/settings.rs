@@ -32,7 +32,7 @@ impl AlertSettings {
     pub(super) fn rules(&self, folder: &Path) -> Result<Rules, Refusal> {
         let Some(file) = &self.rules else { return Ok(Rules::built_in()) };
         let path = folder.join(file);
-        let text = std::fs::read_to_string(&path).map_err(|error| Refusal::file(&path, error))?;
+        let text = crate::config::read_text(&path)?;
         let own = Rules::read(&text).map_err(|RulesFault { line, column, fault }| {
             let fault = format!("column {column}: {fault}");
             Refusal::Configuration { path: path.display().to_string(), line, fault }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_custodian::source_check::{Contents, check};
+use medveil_deid::input;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::{DatasetId, ObjectRef, OrganisationId};
 use medveil_protocol::document::{Content as _, Document, DocumentKind};
@@ -13,6 +14,7 @@ use serde_json::json;
 use super::documents::{self, invalid, section};
 use super::output;
 use super::references::IdOrLabel;
+use crate::command::text_file;
 use crate::command::write_new;
 use crate::console::Console;
 use crate::failure::Failure;
@@ -236,20 +238,10 @@ fn read_source(dir: &Path, entry: &CatalogueEntry, console: &Console) -> Result<
 fn read_toml(path: &Path, console: &Console) -> Result<Description, Failure> {
     let fault = |text: &str| Failure::unusable(format!("{}: {text}", path.display()));
     let file = documents::read(path, DocumentKind::Description, console)?;
-    let text = str::from_utf8(file.content())
-        .map_err(|_| fault(console.text("save the file as UTF-8", "请将文件保存为 UTF-8")))?;
-    // The parser's message quotes the input, which is patient data in the wrong file.
-    let syntax = |error: toml::de::Error| {
-        let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-        let problem = console.text(
-            "invalid TOML, or a missing or invalid field, at line ",
-            "TOML 语法有误，或字段缺失、无效，行号：",
-        );
-        fault(&format!("{problem}{}", before.matches('\n').count() + 1))
-    };
-    let description: Description = toml::from_str(text).map_err(syntax)?;
+    let text = input::decode(file.content()).map_err(text_file::invalid(path))?;
+    let description: Description = input::parse(&text).map_err(text_file::invalid(path))?;
     let parsed = toml::Value::try_from(&description).map_err(Failure::unusable)?;
-    match unknown_key(&toml::from_str(text).map_err(syntax)?, &parsed) {
+    match unknown_key(&input::parse(&text).map_err(text_file::invalid(path))?, &parsed) {
         Some(key) => Err(fault(&format!("{} {key:?}", console.text("unknown field", "未知字段")))),
         None => Ok(description),
     }

@@ -1,6 +1,6 @@
 //! `medveil consent`: the permissions and denials of a patient.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{ConsentGrant, ConsentNarrow, ConsentWithdraw};
@@ -20,6 +20,7 @@ use super::evidence;
 use super::output::{self, get};
 use super::references::{IdOrLabel, Recipient, recipients};
 use super::register::{extract, import, verify};
+use crate::command::text_file;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -216,7 +217,7 @@ impl SentenceArgs {
         before: Option<&Provision>,
     ) -> Result<Provisions, Failure> {
         if let Some(file) = &self.provisions {
-            return list(read(file)?.provision);
+            return list(text_file::parse::<File>(file)?.provision);
         }
         if self.permit.is_empty() && self.deny.is_empty() {
             return Err(Failure::unusable(
@@ -268,16 +269,6 @@ impl SentenceArgs {
 
 fn list(sentences: Vec<Provision>) -> Result<Provisions, Failure> {
     Provisions::new(sentences).map_err(|error| Failure::unusable(format!("sentences: {error}")))
-}
-
-fn read(path: &Path) -> Result<File, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
-    if text.trim_start().starts_with('{') {
-        return serde_json::from_str(&text).map_err(|error| fail(&error));
-    }
-    toml::from_str(&text).map_err(|error| fail(&error))
 }
 
 /// Runs the command.

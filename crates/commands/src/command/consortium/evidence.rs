@@ -8,6 +8,7 @@ use medveil_evidence::{MAGIC, ReadError, Reading, Statement};
 use medveil_ledger::Genesis;
 use serde_json::{Value, json};
 
+use crate::command::text_file;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 
@@ -34,7 +35,7 @@ pub fn evidence_in(path: &Path) -> Result<Option<Vec<u8>>, Failure> {
 pub fn genesis(path: &Path) -> Result<Genesis, Failure> {
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
+    let text = text_file::read(path)?;
     Genesis::from_toml(&text).map_err(|error| fail(&error))
 }
 

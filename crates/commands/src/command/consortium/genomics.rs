@@ -187,6 +187,7 @@ fn contribute(args: &ContributeArgs, console: &Console) -> Result<(), Failure> {
     });
     let counts =
         Phenotypes::read(&args.phenotypes, &labels, &job(&args.run, &Default::default(), &|_| ()))
+            .inspect(|phenotypes| console.report(phenotypes.report()))
             .and_then(|phenotypes| count(&args.inputs, &variants, &phenotypes, absent))
             .map_err(|error| failed(error, console))?;
     let (cases, controls, typed) =

@@ -20,6 +20,7 @@ use medveil_node::Card;
 
 use super::arguments::{DetailsArgs, TransactionArgs, vocabulary};
 use super::seat_claim::read_claim;
+use crate::command::text_file;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::node_failure::refused;
@@ -237,7 +238,7 @@ pub(super) fn measure<'a>(
 ) -> Result<(Measure, &'a TransactionArgs), Failure> {
     let claimed = |file: &Option<PathBuf>| file.as_deref().map(read_claim).transpose();
     Ok(match command {
-        MeasureCommand::File { file, common } => (read_measure(file)?, common),
+        MeasureCommand::File { file, common } => (text_file::parse::<Measure>(file)?, common),
         MeasureCommand::Admit { card, common } => (admission(card, console)?.into(), common),
         MeasureCommand::AdmitOrganisation {
             organisation,
@@ -318,14 +319,4 @@ fn admission(path: &Path, console: &Console) -> Result<AdmitOrganisation, Failur
     };
     console.note(format_args!("{}  {}", card.fingerprint(), card.organisation));
     Ok(measure)
-}
-
-fn read_measure(path: &Path) -> Result<Measure, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
-    if text.trim_start().starts_with('{') {
-        return serde_json::from_str(&text).map_err(|error| fail(&error));
-    }
-    toml::from_str(&text).map_err(|error| fail(&error))
 }

@@ -1,6 +1,5 @@
 //! `medveil network`.
 
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -8,6 +7,7 @@ use medveil_node::{Card, Members, clock};
 use serde_json::json;
 
 use super::authority::AuthorityArgs;
+use crate::command::text_file;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_failure::refused;
@@ -167,16 +167,9 @@ fn warn_of_generated_keys(members: &Members, console: &Console) {
 }
 
 fn read(path: &Path) -> Result<String, Failure> {
-    let fail = |error: std::io::Error| Failure::unusable(format!("{}: {error}", path.display()));
-    let mut text = String::new();
-    if path == Path::new("-") {
-        std::io::stdin().take(MAX_LIST).read_to_string(&mut text).map_err(fail)?;
-    } else {
-        std::fs::File::open(path)
-            .map_err(fail)?
-            .take(MAX_LIST)
-            .read_to_string(&mut text)
-            .map_err(fail)?;
-    }
-    Ok(text)
+    let text = match path == Path::new("-") {
+        true => medveil_deid::input::read_text_from(std::io::stdin(), MAX_LIST),
+        false => medveil_deid::input::read_text(path, MAX_LIST),
+    };
+    text.map_err(text_file::invalid(path))
 }

@@ -7,6 +7,7 @@ use medveil_ledger::state::validators::{Address, SeatClaim, ValidatorKey};
 use medveil_ledger::{ChainId, OrganisationId, Signature};
 use medveil_node::keys::KeyFile;
 
+use crate::command::text_file;
 use crate::failure::Failure;
 
 /// Makes the claim of a node's key for a seat.
@@ -30,8 +31,5 @@ pub fn seat_claim(
 
 /// Reads a claim that `medveil governance claim` has written.
 pub fn read_claim(path: &Path) -> Result<SeatClaim, Failure> {
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| fail(&error))?;
-    serde_json::from_str(&text).map_err(|error| fail(&error))
+    text_file::parse(path)
 }

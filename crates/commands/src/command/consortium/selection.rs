@@ -1,13 +1,13 @@
 //! `--select` and `medveil request count`.
 
-use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_client::HttpLedger;
 use medveil_custodian::selection::{Feasibility, Selection};
-use medveil_deid::table::text_of;
+use medveil_deid::input::read_text;
+use medveil_errors::message;
 use medveil_ledger::action::{RequestCancel, RequestSubmit};
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::state::request::{Ask, Request};
@@ -20,6 +20,7 @@ use super::documents::upload;
 use super::output::get;
 use super::references::IdOrLabel;
 use super::request::UseArgs;
+use crate::command::text_file::invalid;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
 use crate::node_args::NodeArgs;
@@ -61,14 +62,13 @@ struct Entry {
 /// Reads the selection for a release.
 pub(super) fn read(path: &Path) -> Result<Selection, Failure> {
     let limit = DocumentKind::Selection.max_bytes() as u64;
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(invalid(path))?;
-    if file.take(limit + 1).read_to_end(&mut bytes).map_err(invalid(path))? as u64 > limit {
-        return Err(invalid(path)(format!("larger than {} KiB", limit >> 10)));
-    }
-    let selection = parse(path, text_of(&bytes).map_err(invalid(path))?.as_bytes())?;
+    let selection = parse(path, read_text(path, limit).map_err(invalid(path))?.as_bytes())?;
     if selection.is_count() {
-        return Err(invalid(path)("remove `count-only`, and use `medveil request count`"));
+        return Err(invalid(path)(message!(
+            "selection.invalid",
+            "remove `count-only`, and use `medveil request count`",
+            "请删除 `count-only`，改用 `medveil request count`"
+        )));
     }
     Ok(selection)
 }
@@ -168,10 +168,7 @@ fn entry(answer: Option<Feasibility>, console: &Console) -> Entry {
 }
 
 fn parse(path: &Path, text: &[u8]) -> Result<Selection, Failure> {
-    let document = Document::new(DocumentKind::Selection, text).map_err(invalid(path))?;
+    let document = Document::new(DocumentKind::Selection, text)
+        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
     Selection::new(document).map_err(invalid(path))
-}
-
-fn invalid<E: std::fmt::Display>(path: &Path) -> impl FnOnce(E) -> Failure {
-    move |error| Failure::unusable(format!("{}: {error}", path.display()))
 }

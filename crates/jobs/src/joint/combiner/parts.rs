@@ -1,5 +1,7 @@
 //! The [parts](Query::part) of a query, which the combiner answers one after another.
 
+use medveil_errors::term;
+
 use super::{Combiner, State};
 use crate::answer::Answer;
 use crate::error::JobError;
@@ -8,12 +10,14 @@ use crate::query::Query;
 use crate::table_one;
 use crate::variables::Variables;
 
-const NO_PART: JobError = JobError::Protocol("the query has no such part");
+fn no_part() -> JobError {
+    JobError::Protocol(term("the query has no such part", "查询中没有该部分"))
+}
 
 impl Combiner {
     /// The combiner of the part that a state belongs to.
     pub(super) fn with_state(terms: Terms, query: Query, state: State) -> Result<Self, JobError> {
-        let part = query.part(state.call.part.into()).ok_or(NO_PART)?;
+        let part = query.part(state.call.part.into()).ok_or_else(no_part)?;
         let variables = Variables::new(&part);
         let terms = Terms { question: variables.question.clone(), ..terms };
         Ok(Combiner { terms, query, part, variables, state })
@@ -31,7 +35,7 @@ impl Combiner {
 
     /// Begins the part after these finished ones, in a new round.
     pub(super) fn begin_part(&mut self, finished: Vec<Vec<u8>>) -> Result<(), JobError> {
-        let mut part = self.query.part(finished.len()).ok_or(NO_PART)?;
+        let mut part = self.query.part(finished.len()).ok_or_else(no_part)?;
         // The declarations belong to the whole query, and a part need not use them all.
         part.columns.clear();
         let terms = Terms { question: part.question.clone(), ..self.terms.clone() };
@@ -52,7 +56,7 @@ impl Combiner {
             return Ok(last);
         }
         let earlier = self.state.finished.iter().map(|state| {
-            let state = borsh::from_slice(state).map_err(|_| NO_PART)?;
+            let state = borsh::from_slice(state).map_err(|_| no_part())?;
             Combiner::with_state(self.terms.clone(), self.query.clone(), state)?.answer()
         });
         let joint = last.joint.clone();

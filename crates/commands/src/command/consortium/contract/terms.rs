@@ -17,6 +17,7 @@ use crate::command::consortium::arguments::{
 };
 use crate::command::consortium::references::{IdOrLabel, Recipient, recipients};
 use crate::command::plan_file::load_plan;
+use crate::command::text_file;
 use crate::command::write_new;
 use crate::failure::Failure;
 
@@ -344,14 +345,13 @@ fn read(path: &Path) -> Result<Terms, Failure> {
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
     match (is_json, has_policy) {
-        (true, false) => serde_json::from_str(&text).map_err(|error| fail(&error)),
+        (_, false) => medveil_deid::input::parse(&text).map_err(text_file::invalid(path)),
         (true, true) => {
             let mut fields: serde_json::Map<String, serde_json::Value> =
                 serde_json::from_str(&text).map_err(|error| fail(&error))?;
             fields.retain(|name, _| !PolicySource::NAMES.contains(&name.as_str()));
             serde_json::from_value(fields.into()).map_err(|error| fail(&error))
         }
-        (false, false) => toml::from_str(&text).map_err(|error| fail(&error)),
         (false, true) => {
             let mut fields: toml::Table = toml::from_str(&text).map_err(|error| fail(&error))?;
             fields.retain(|name, _| !PolicySource::NAMES.contains(&name));
@@ -362,19 +362,12 @@ fn read(path: &Path) -> Result<Terms, Failure> {
 
 /// The policy of a file of terms.
 pub(super) fn policy_source(path: &Path) -> Result<PolicySource, Failure> {
-    let (text, is_json) = load(path)?;
-    let fail =
-        |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
-    if is_json {
-        return serde_json::from_str(&text).map_err(|error| fail(&error));
-    }
-    toml::from_str(&text).map_err(|error| fail(&error))
+    text_file::parse(path)
 }
 
 /// The text of a file of terms, and whether it is JSON.
 fn load(path: &Path) -> Result<(String, bool), Failure> {
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
+    let text = text_file::read(path)?;
     let is_json = text.trim_start().starts_with('{');
     Ok((text, is_json))
 }
@@ -414,6 +407,5 @@ impl PolicySource {
 
 /// Reads a file of text.
 pub(super) fn read_text(path: &Path) -> Result<String, Failure> {
-    std::fs::read_to_string(path)
-        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))
+    text_file::read(path)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use medveil_errors::Coded as _;
 use medveil_incidents::{Case, Notice, sha256};
 use medveil_ledger::{AccountId, Digest, Suite};
 use medveil_node::keys::{KeyFile, Kind};
@@ -136,18 +137,8 @@ impl Papers {
 /// # Errors
 /// It cannot be read, is larger, or is not UTF-8.
 pub fn read_text(path: &Path, max: usize, console: &Console) -> Result<String, Failure> {
-    use std::io::Read as _;
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(|error| fail(path, error))?;
-    file.take(max as u64 + 1).read_to_end(&mut bytes).map_err(|error| fail(path, error))?;
-    if bytes.len() > max {
-        return Err(fail(
-            path,
-            format_args!("{} {max}", console.text("more bytes than", "字节数超过")),
-        ));
-    }
-    String::from_utf8(bytes)
-        .map_err(|_| fail(path, console.text("is not UTF-8", "不是 UTF-8 文本")))
+    let text = medveil_deid::input::read_text(path, max as u64);
+    text.map_err(|error| fail(path, error.to_message().in_language(console.language())))
 }
 
 pub(super) fn fail(path: &Path, fault: impl std::fmt::Display) -> Failure {

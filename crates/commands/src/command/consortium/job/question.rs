@@ -1,16 +1,16 @@
 //! A written question of any kind that a consortium answers.
 
-use std::fs::File;
-use std::io::Read;
 use std::path::Path;
 
+use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
 use medveil_deid::report::Words;
-use medveil_deid::table::text_of;
+use medveil_errors::{Coded as _, phrase};
 use medveil_genomics::AssociationQuestion;
 use medveil_jobs::{JobError, Query};
 use medveil_ledger::Digest;
 use medveil_ledger::action::JobSubmit;
 
+use crate::command::text_file;
 use crate::failure::Failure;
 
 /// A question about tables, or about genotypes.
@@ -32,21 +32,23 @@ impl AnyQuestion {
 
     /// Reads a file, and the analysis set that it names.
     pub fn read(path: &Path) -> Result<Self, Failure> {
-        let fail = |error: &dyn std::fmt::Display| {
-            Failure::unusable(format!("{}: {error}", path.display()))
-        };
-        let text = read_text(path).map_err(|error| fail(&error))?;
+        let text = text_file::read(path)?;
         if AssociationQuestion::is_meant(&text) {
-            return Self::parse(&text).map_err(|error| fail(&error));
+            return Self::parse(&text).map_err(text_file::invalid(path));
         }
         let load = |file: &str| {
-            // A syntax error quotes its line, so a query must not be able to name a data file.
+            // A query must not be able to name a data file.
             if !file.ends_with(".toml") || file.contains(['/', '\\', ':']) {
-                return Err("expected a .toml file in the query's folder".to_owned());
+                return Err(phrase!(
+                    "expected a .toml file in the query's folder",
+                    "应为查询所在文件夹中的 .toml 文件"
+                )
+                .into());
             }
-            read_text(&path.with_file_name(file))
+            read_text(&path.with_file_name(file), MAX_TEXT_BYTES)
+                .map_err(|error| String::from(error.to_message()))
         };
-        Ok(Self::Tables(Query::parse_with(&text, load).map_err(|error| fail(&error))?.into()))
+        Ok(Self::Tables(Query::parse_with(&text, load).map_err(text_file::invalid(path))?.into()))
     }
 
     pub fn title(&self) -> &str {
@@ -71,12 +73,4 @@ impl AnyQuestion {
             Self::Association(question) => JobSubmit::query(&question.to_json()),
         }
     }
-}
-
-fn read_text(path: &Path) -> Result<String, String> {
-    // No encoding takes more than 4 bytes for one of UTF-8, and a question has at most 64 KiB.
-    let mut bytes = Vec::new();
-    let file = File::open(path).and_then(|file| file.take(1 << 19).read_to_end(&mut bytes));
-    file.map_err(|error| error.to_string())?;
-    text_of(&bytes).map_err(|_| "not a text file; save it as UTF-8".to_owned())
 }

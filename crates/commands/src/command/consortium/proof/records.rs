@@ -54,7 +54,9 @@ impl Columns {
             measure: named.measure,
             date: named.date,
         } = self.clone();
-        Found::read(inputs, &named, wanted, job).map_err(|error| match (error, console.lang()) {
+        let found = Found::read(inputs, &named, wanted, job);
+        found.inspect(|found| console.report(&found.report)).map_err(|error| {
+            match (error, console.lang()) {
             (ReadError::Dataset(error), _) => error.into(),
             (ReadError::MissingColumn(name), Lang::Zh) => {
                 Failure::unusable(format!("各表均无 `{name}` 列"))
@@ -66,6 +68,7 @@ impl Columns {
                  --measure 或 --test 和 --value 指定列",
             )),
             (error, _) => Failure::unusable(error),
+        }
         })
     }
 }

@@ -1,0 +1,24 @@
+//! Text, TOML and JSON files that an argument names.
+
+use std::path::Path;
+
+use medveil_deid::input::{self, MAX_TEXT_BYTES};
+use medveil_errors::Coded;
+
+use crate::failure::Failure;
+
+/// Reads a text file in any encoding.
+pub(crate) fn read(path: &Path) -> Result<String, Failure> {
+    input::read_text(path, MAX_TEXT_BYTES).map_err(invalid(path))
+}
+
+/// Reads a file of TOML or JSON.
+#[cfg(feature = "node")]
+pub(crate) fn parse<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, Failure> {
+    input::parse(&read(path)?).map_err(invalid(path))
+}
+
+/// Turns an error into a failure that names the file.
+pub(crate) fn invalid<E: Coded>(path: &Path) -> impl FnOnce(E) -> Failure {
+    move |error| Failure::invalid(error.located(path.display()))
+}
