@@ -122,6 +122,7 @@ const TEXTS: &[Texts] = &[
                 "向 INPUT 所指数据库（odbc:DSN=..）提出的查询：SQL 文件，或存放此类文件的文件夹，\
                  每个文件得到一个表",
             ),
+            ("time_zone", "以 UTC 存储的 Parquet 时间戳所属的时区，如 Asia/Shanghai"),
             (
                 "input_formats",
                 "全部文件或匹配文件的格式，如 '*.txt=text'：csv、parquet、fhir-json、fhir-ndjson、\

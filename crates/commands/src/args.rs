@@ -69,6 +69,10 @@ pub struct DatabaseArgs {
     /// fhir-json, fhir-ndjson, hl7, dicom, text, auto (by content) or skip [default: detected]
     #[arg(long = "format", value_name = "[PATTERN=]FORMAT")]
     pub input_formats: Vec<medveil_clinical::dataset::FormatRule>,
+    /// The time zone of Parquet timestamps that are stored in UTC, as Spark and DuckDB write them,
+    /// such as Asia/Shanghai
+    #[arg(long, value_name = "ZONE")]
+    pub time_zone: Option<medveil_deid::table::TimeZone>,
     /// A query to the database that INPUT names (odbc:DSN=..): a file of SQL, or a folder of such
     /// files. Each file gives one table
     #[arg(long, value_name = "FILE.sql")]

@@ -83,6 +83,7 @@ pub fn read_each(
     for input in inputs.iter() {
         dataset::declare_formats(input.clone(), args.input_formats.clone());
     }
+    dataset::declare_reading(run.hints(), args.time_zone.clone());
     let queries = queries(args)?;
     #[cfg(feature = "node")]
     if let Some(place) = inputs.iter().position(|input| crate::pacs::is_pacs(input)) {

@@ -18,11 +18,36 @@ use crate::inputs::Table;
 /// The name that the interface gives to capsules with a stream.
 const NAME: &CStr = c"arrow_array_stream";
 
+/// The records of a caller's table.
+pub enum Records {
+    Stream(ArrowArrayStreamReader),
+    /// A function that starts a query. A DuckDB connection allows only one open result.
+    Query(Py<PyAny>),
+}
+
+impl Records {
+    pub fn open(self) -> Result<ArrowArrayStreamReader, Fault> {
+        match self {
+            Records::Stream(stream) => Ok(stream),
+            Records::Query(start) => Python::attach(|py| {
+                let capsule = start.into_bound(py).call0();
+                let started = capsule.and_then(|it| stream(it.cast::<PyCapsule>()?));
+                // The database's message may quote a value.
+                started.map_err(|_| Fault::data("the query failed; run it alone to see why"))
+            }),
+        }
+    }
+}
+
 /// Takes the streams out of their capsules.
-pub fn streams(tables: Vec<(String, Bound<'_, PyCapsule>, bool)>) -> PyResult<Vec<Table>> {
+pub fn streams(tables: Vec<(String, Bound<'_, PyAny>, bool)>) -> PyResult<Vec<Table>> {
     let mut taken = Vec::new();
-    for (name, capsule, is_in_memory) in tables {
-        taken.push(Table { name, records: stream(&capsule)?, is_in_memory });
+    for (name, given, is_in_memory) in tables {
+        let records = match given.cast::<PyCapsule>() {
+            Ok(capsule) => Records::Stream(stream(capsule)?),
+            Err(_) => Records::Query(given.clone().unbind()),
+        };
+        taken.push(Table { name, records, is_in_memory });
     }
     Ok(taken)
 }

@@ -21,6 +21,7 @@ use parquet::basic::Compression;
 use parquet::file::properties::{EnabledStatistics, WriterProperties};
 use parquet::schema::types::ColumnPath;
 
+use crate::arrow::Records;
 use crate::cluster::Driver;
 use crate::fault::Fault;
 use crate::frame::{self, Frame};
@@ -32,7 +33,7 @@ const GROUP: usize = 1 << 16;
 /// A table of the caller.
 pub struct Table {
     pub name: String,
-    pub records: ArrowArrayStreamReader,
+    pub records: Records,
     /// Whether the caller holds all of it in memory.
     pub is_in_memory: bool,
 }
@@ -68,7 +69,7 @@ impl Inputs {
             let named = |fault: Fault| fault.map(|it| format!("{name}: {it}"));
             let path = inputs.folder.join(&name);
             if let Some(cluster) = inputs.cluster.clone() {
-                let (head, _) = file_of(records, cancelled).map_err(named)?;
+                let (head, _) = file_of(records.open()?, cancelled).map_err(named)?;
                 dataset::stand_in_spread(path.clone(), head, Spread(cluster));
             } else {
                 let lent = guarded(|| lend(records, is_in_memory, cancelled));
@@ -124,11 +125,9 @@ pub fn file_of(
 }
 
 /// The file that stands for a table, and the loan that it names.
-fn lend(
-    table: ArrowArrayStreamReader,
-    is_in_memory: bool,
-    cancelled: &AtomicBool,
-) -> Result<(File, Loan), Fault> {
+fn lend(table: Records, is_in_memory: bool, cancelled: &AtomicBool) -> Result<(File, Loan), Fault> {
+    let is_read_once = !is_in_memory && matches!(table, Records::Stream(_));
+    let table = table.open()?;
     let schema = written_schema(&table.schema())?;
     let mut kept = (is_in_memory && Frame::holds(&schema)).then(Frame::default);
     let (mut writer, mut bytes) = (writer(&schema)?, 0);
@@ -140,6 +139,14 @@ fn lend(
         }
         Ok(())
     })?;
+    if is_read_once && bytes == 0 {
+        return Err(Fault::coded(medveil_errors::message!(
+            "input.no_data",
+            "the stream has no records, so it was probably already read; open it again, or pass a \
+             data frame if the table is empty",
+            "数据流中没有记录，可能已被读取；请重新打开，若表确实为空，请传入数据框"
+        )));
+    }
     let mut name = [0; 16];
     getrandom::fill(&mut name).map_err(Fault::data)?;
     let loan = Loan::new(name, bytes, kept.map(|frame| Arc::new(frame) as Arc<dyn Lender>));
@@ -176,6 +183,7 @@ fn writer(schema: &SchemaRef) -> Result<ArrowWriter<File>, Fault> {
     let file = tempfile::tempfile().map_err(no_file)?;
     let mut properties = WriterProperties::builder()
         .set_compression(Compression::UNCOMPRESSED)
+        .set_key_value_metadata(Some(vec![medveil_deid::table::frame_types(schema)]))
         .set_dictionary_enabled(false)
         .set_max_row_group_row_count(Some(GROUP))
         .set_statistics_enabled(EnabledStatistics::None);

@@ -36,7 +36,7 @@ fn run(
     py: Python<'_>,
     task: &str,
     options: &str,
-    tables: Vec<(String, Bound<'_, PyCapsule>, bool)>,
+    tables: Vec<(String, Bound<'_, PyAny>, bool)>,
     paths: Vec<PathBuf>,
     cluster: Option<(String, Bound<'_, PyAny>)>,
 ) -> PyResult<String> {

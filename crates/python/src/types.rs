@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use arrow_array::cast::AsArray as _;
 use arrow_array::types::{
-    Date32Type, Date64Type, Time32MillisecondType, Time32SecondType, TimestampMillisecondType,
-    TimestampSecondType,
+    Date32Type, Date64Type, DurationMicrosecondType, IntervalMonthDayNanoType,
+    Time32MillisecondType, Time32SecondType, TimestampMillisecondType, TimestampSecondType,
 };
 use arrow_array::{
     Array as _, ArrayRef, LargeStringArray, RecordBatch, RecordBatchOptions, new_empty_array,
 };
-use arrow_schema::{DataType, Field, Schema, SchemaRef, TimeUnit};
+use arrow_schema::{DataType, Field, IntervalUnit, Schema, SchemaRef, TimeUnit};
 use parquet::arrow::ArrowSchemaConverter;
 
 use crate::fault::Fault;
@@ -21,10 +21,10 @@ const DAY_MS: i64 = 86_400_000;
 pub fn written_schema(schema: &Schema) -> Result<SchemaRef, Fault> {
     let mut fields: Vec<Field> = Vec::new();
     for (at, field) in schema.fields().iter().enumerate() {
-        check(field).map_err(|fault| in_column(at, field, &fault))?;
         let empty = written(&new_empty_array(field.data_type()));
         let empty = empty.map_err(|fault| in_column(at, field, fault))?;
         fields.push(field.as_ref().clone().with_data_type(empty.data_type().clone()));
+        check(&fields[at]).map_err(|fault| in_column(at, field, &fault))?;
     }
     Ok(Arc::new(Schema::new(fields)))
 }
@@ -41,30 +41,11 @@ pub fn written_batch(batch: &RecordBatch, schema: &SchemaRef) -> Result<RecordBa
 }
 
 fn check(field: &Field) -> Result<(), String> {
-    // Categories count as their values.
-    let (of, are_categories) = match field.data_type() {
-        DataType::Dictionary(_, values) => (&**values, true),
-        other => (other, false),
-    };
-    if let DataType::Timestamp(_, Some(zone)) = of
-        && !matches!(&**zone, "UTC" | "Etc/UTC" | "GMT" | "Z" | "+00:00")
-    {
-        return Err(format!(
-            "its times are those of the zone {zone}, and would move to another day in UTC; make \
-             them local times without a zone (in pandas: `.dt.tz_localize(None)`)"
-        ));
-    }
-    let unread =
-        |name: &str| format!("values of the type {name} are not read; turn them into text");
-    // It would be read as a count of days or months.
-    if field.metadata().get("ARROW:extension:name").is_some_and(|name| name == "pandas.period") {
-        return Err(unread("period"));
-    }
-    if matches!(of, DataType::Duration(_) | DataType::Interval(_) | DataType::Union(..))
-        || (are_categories && of.is_nested())
+    let of = field.data_type();
+    if matches!(of, DataType::Union(..))
         || ArrowSchemaConverter::new().convert(&Schema::new(vec![field.clone()])).is_err()
     {
-        return Err(unread(&of.to_string()));
+        return Err(format!("values of the type {of} are not supported; convert them to text"));
     }
     Ok(())
 }
@@ -91,6 +72,17 @@ fn written(column: &ArrayRef) -> Result<ArrayRef, &'static str> {
             let day = |it: i64| i32::try_from(it.div_euclid(DAY_MS)).map_err(|_| FAR);
             Arc::new(column.as_primitive::<Date64Type>().try_unary::<_, Date32Type, _>(day)?)
         }
+        DataType::Interval(IntervalUnit::MonthDayNano) => {
+            let intervals = column.as_primitive::<IntervalMonthDayNanoType>();
+            Arc::new(intervals.try_unary::<_, DurationMicrosecondType, _>(|it| {
+                // A month has 30 days, as in a file.
+                let days = i64::from(it.months) * 30 + i64::from(it.days);
+                let micros = days.checked_mul(DAY_MS * 1000);
+                micros.and_then(|micros| micros.checked_add(it.nanoseconds / 1000)).ok_or(FAR)
+            })?)
+        }
+        DataType::RunEndEncoded(_, values) => expanded(column, values.data_type())?,
+        DataType::Dictionary(_, values) if !values.is_string() => expanded(column, values)?,
         DataType::Dictionary(..) => {
             let categories = column.as_any_dictionary();
             let labels: ArrayRef = match categories.values().as_string_view_opt() {
@@ -102,6 +94,10 @@ fn written(column: &ArrayRef) -> Result<ArrayRef, &'static str> {
         _ => column.clone(),
     };
     Ok(changed)
+}
+
+fn expanded(column: &ArrayRef, to: &DataType) -> Result<ArrayRef, &'static str> {
+    written(&arrow_cast::cast(column, to).map_err(|_| "its encoding cannot be expanded")?)
 }
 
 fn in_column(at: usize, field: &Field, fault: &str) -> Fault {

@@ -67,32 +67,6 @@ def test_a_table_without_rows_is_released_without_rows(visits, plan, key):
         (lambda frame: frame.assign(sex=["F", 1] * 600), "`sex`: its values are of several types"),
         (lambda frame: frame[["sex", "sex"]], "`sex`: another column has the same name"),
         (
-            lambda frame: frame.assign(
-                seen=pandas.Timestamp("2024-01-01 06:00", tz="Asia/Shanghai"),
-            ),
-            "`seen`: its times are those of the zone Asia/Shanghai",
-        ),
-        (
-            lambda frame: frame.assign(
-                seen=pandas.Categorical(
-                    [pandas.Timestamp("2024-01-01 06:00", tz="Asia/Shanghai")] * len(frame)
-                ),
-            ),
-            "`seen`: its times are those of the zone",
-        ),
-        (
-            lambda frame: frame.assign(stay=pandas.Timedelta(days=1)),
-            "`stay`: values of the type",
-        ),
-        (
-            lambda frame: frame.assign(month=pandas.Period("2024-01")),
-            "`month`: values of the type period",
-        ),
-        (
-            lambda frame: frame.assign(age=pandas.cut(frame["age"], 3)),
-            "`age`: values of the type",
-        ),
-        (
             lambda frame: frame.assign(patient_id=[1.1e17] * len(frame)),
             "different patients now share a number",
         ),
@@ -189,6 +163,20 @@ def test_a_stream_that_breaks_off_releases_nothing(visits, plan, key, tmp_path):
         plan.apply(stream, key=key, out=tmp_path / "release")
     assert "Ashby" not in str(raised.value)
     assert [it.name for it in tmp_path.iterdir()] == ["hospital.key"]
+
+
+def test_a_stream_that_was_already_read_releases_nothing(visits, plan, key, tmp_path):
+    stream = visits.to_reader()
+    medveil.scan(stream)
+    with pytest.raises(medveil.DataError, match="already read"):
+        plan.apply(stream, key=key, out=tmp_path / "release")
+    assert not (tmp_path / "release").exists()
+
+
+def test_queries_of_one_connection_are_released_together_even_if_empty(visits, plan, key):
+    query = duckdb.from_arrow(visits)
+    released = plan.apply({"a": query, "b": query.limit(7), "c": query.limit(0)}, key=key).tables
+    assert [len(pyarrow.table(table)) for table in released.values()] == [1200, 7, 0]
 
 
 def test_what_is_no_table_is_refused(visits, plan):

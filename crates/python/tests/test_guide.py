@@ -1,4 +1,4 @@
-"""The guide's hour of work runs as it is written."""
+"""The examples of the Python guide run from its text."""
 
 import os
 import re

@@ -36,6 +36,8 @@ impl Warning {
         "join-orphans",
         "two-patients",
         "no-patient",
+        "part-missing",
+        "time-zone",
         "common-dates",
         "zeros-restored",
         "formulas",

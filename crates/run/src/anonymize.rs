@@ -130,7 +130,7 @@ pub fn count_at(
         quasi_identifiers: &given,
         sensitive: &sensitive,
         subject: subject.as_deref(),
-        // The first records tell the kind of a column. The survey searches all records of what
+        // A sample tells the kind of a column. The survey searches all records of what
         // leaves as it is.
         watched: &|name| {
             let parts = [request.quasi_identifiers, request.dropped, request.kept];
@@ -336,7 +336,7 @@ fn check_roles(request: &Anonymization<'_>) -> Result<(), DatasetError> {
 
 /// The kinds of values in the columns of a table.
 fn columns(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, DatasetError> {
-    let found = source.table()?.kinds(open(source)?, &|_| true, job);
+    let found = crate::kinds::thorough(source, job);
     found.map_err(|error| in_file(&source.path, error))
 }
 

@@ -75,7 +75,7 @@ pub fn select_counted<'a>(
         let fail = |error| DatasetError::Table { file: source.path.display().to_string(), error };
         let job = &source.job(job);
         let Some(table) = source.format.table() else { continue };
-        let findings = table.kinds(open(source)?, &|_| true, job).map_err(fail)?;
+        let findings = crate::kinds::of_source(source, job).map_err(fail)?;
         let (wanted, filter) = wanted(&source.name, &findings);
         let is_wanted = |name: &str| wanted.iter().any(|other| other == name);
         let (columns, rows) = if wanted.is_empty() {

@@ -201,6 +201,7 @@ pub(super) fn deidentify_into(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
+    crate::kinds::settle(request, &mut sources.files, job)?;
     let extract = Arc::new(schema::prepare(request, &sources.files, job)?);
     let (study, identities) = identity::resolve(request, &sources.files, extract.schema(), job)?;
     let study = &study.for_receipt().with_extract(Arc::clone(&extract));
@@ -264,6 +265,7 @@ pub(super) fn deidentify_into(
                 columns.extend(outcome.columns.iter().map(|(column, _)| found(&column.finding)));
                 used.extend(outcome.columns.iter().filter_map(|(column, _)| column.rule));
                 let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
+                report.warnings.extend(crate::intake::parts::warnings(source));
                 report
                     .warnings
                     .extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
@@ -435,6 +437,6 @@ enum Outcome {
 
 pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
     source
-        .open()
+        .input()
         .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }

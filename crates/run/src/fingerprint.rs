@@ -22,6 +22,7 @@ use crate::source::discover_plain;
 #[derive(Clone, Debug)]
 pub struct Fingerprint {
     /// The root over the files: the input root that a receipt of the same study would name.
+    /// For Parquet it also binds the stored types, so it differs from that root.
     pub root: Hash,
     /// Records of all files, headers not counted.
     pub records: u64,

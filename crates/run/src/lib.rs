@@ -7,6 +7,7 @@
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.
 //! - `schema.rs` is the schema stage. `review.rs` and `dictionary.rs` describe its results.
+//! - `kinds.rs` recognises columns from samples.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
 //! - `listing.rs` collects the entries of the files for report and receipt.
 //! - `anonymize.rs` generalises one table without a plan.
@@ -32,6 +33,7 @@ pub mod formats;
 mod identity;
 mod intake;
 pub mod key_file;
+mod kinds;
 mod linked;
 mod listing;
 mod notes;
@@ -68,7 +70,8 @@ pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
 #[doc(hidden)]
 pub use identity::files::resolved;
-pub use intake::declared::{FormatRule, UnknownFormat, declare_formats};
+pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
+pub use intake::parts::names::table_of_part;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
 pub use review::describe_join;

@@ -51,7 +51,7 @@ fn remove_release(receipt: &Receipt, files: &mut BTreeSet<String>) {
             continue;
         }
         let prefix = format!("{}/", file.path);
-        if file.format == IN_PARTS {
+        if file.format.starts_with(IN_PARTS) {
             files.retain(|name| !name.strip_prefix(&prefix).is_some_and(is_part));
         } else if let Some(format) = folder_format(file) {
             // The receipt has only the number of images. Any more were added by somebody else.

@@ -8,13 +8,14 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Receipt, repeats};
 use medveil_deid_core::study::Study;
+use medveil_table::ParquetDescription;
 
 use crate::deidentify::Request;
 use crate::error::DatasetError;
-use crate::formats::{documents, sheets, text_names};
+use crate::formats::{Format, documents, sheets, text_names};
 use crate::intake::Scope;
-use crate::source::Sources;
-use crate::verify::described;
+use crate::source::{Sources, read_error};
+use crate::verify::{described, is_inside};
 use crate::{file_names, intake};
 
 /// The sources of a new run.
@@ -46,6 +47,7 @@ pub(super) fn for_receipt(
     inputs: &[PathBuf],
     plan: &Plan,
     study: &Study,
+    is_legacy: bool,
     job: &Job<'_>,
 ) -> Result<Sources, DatasetError> {
     let files: BTreeMap<&str, _> =
@@ -55,7 +57,14 @@ pub(super) fn for_receipt(
         Scope::Media if !repeats(&receipt.engine) => Scope::ByName,
         scope => scope,
     };
-    let mut sources = intake::list(inputs, scope)?;
+    let mut sources = intake::list_as(inputs, scope, is_legacy)?;
+    if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
+        && (source.parquet.is_some() || source.is_joined)
+        && is_inside(&file.path)
+    {
+        // A data frame has no file name, and a folder may have been renamed.
+        source.rename(file.path.clone());
+    }
     text_names::rename(&mut sources, plan, study)?;
     if plan.infers_schema() {
         file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
@@ -64,6 +73,10 @@ pub(super) fn for_receipt(
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
         *source = described(source.clone(), file);
+        let zone = ParquetDescription::parse(&file.format).zone;
+        if let Some((table, zone)) = source.parquet.as_mut().zip(zone) {
+            *table = table.in_zone(zone).map_err(|error| read_error(&source.path, error))?;
+        }
         // It was readable then, so a fault is reported.
         source.in_folder = false;
         if let Some(dialect) = Dialect::of_source(&file.format).filter(|_| plan.infers_schema()) {
@@ -71,6 +84,18 @@ pub(super) fn for_receipt(
         }
     }
     Ok(sources)
+}
+
+/// Whether a receipt's tables were read in the [legacy](crate::Source::is_legacy) way. `None` if it
+/// has only CSV tables, whose descriptions do not say.
+pub(super) fn is_legacy(receipt: &Receipt) -> Option<bool> {
+    let find =
+        |format| receipt.files.iter().find(|it| Format::described(&it.format) == Some(format));
+    match find(Format::Parquet) {
+        Some(file) => Some(!ParquetDescription::parse(&file.format).by_value),
+        None if !repeats(&receipt.engine) => Some(true),
+        None => find(Format::Csv).is_none().then_some(false),
+    }
 }
 
 /// Other plans must not start to release tables and notes that they used to skip.

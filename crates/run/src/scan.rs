@@ -107,6 +107,10 @@ pub(super) fn scan_sources(
     let mut all = Vec::with_capacity(sources.len());
     for source in sources {
         let found = source.format.scan(source, options, &source.job(job));
+        let found = found.and_then(|(format, mut columns)| {
+            crate::kinds::after_scan(source, &mut columns, &source.job(job))?;
+            Ok((format, columns))
+        });
         let (format, columns) =
             found.map_err(|fault| fault.in_file(source.path.display().to_string()))?;
         let (path, hidden) = (source.name.clone(), source.hidden.clone());

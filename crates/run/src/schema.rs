@@ -69,7 +69,7 @@ impl<'a> Tables<'a> {
     ) -> Result<Schema, DatasetError> {
         let mut inference = Inference::default();
         for (source, job) in &self.0 {
-            let findings = source.table()?.kinds(open(source)?, &|_| true, job);
+            let findings = crate::kinds::of_source(source, job);
             let Some(findings) = tolerate(source, findings)? else { continue };
             let mut profile =
                 Profile::new(&source.name, findings).with_labels(source.labels().clone());

@@ -9,11 +9,12 @@ use std::sync::Arc;
 use medveil_deid_core::csv::dialect::Hints;
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
 use medveil_dicom::Image;
 use medveil_documents::Container;
 use medveil_errors::Coded;
 use medveil_sheets::{Fault, SheetError};
-use medveil_table::TableFormat;
+use medveil_table::{ParquetDescription, ParquetPart, ParquetTable, TableFormat};
 use medveil_words::Words;
 use serde::Serialize;
 
@@ -43,7 +44,19 @@ pub struct Source {
     pub(super) packing: Packing,
     /// The parts of its workbook that people do not see.
     pub hidden: Hidden,
-    /// Whether the run repeats a release that a cluster wrote in parts.
+    /// Whether it is read as registered datasets and earlier receipts require: Parquet with its
+    /// stored types, each part as a table, and kinds from the first records alone.
+    pub(super) is_legacy: bool,
+    /// The Parquet table, unless it is read with its stored types.
+    pub(super) parquet: Option<ParquetTable>,
+    /// Whether it is a folder of parts, and a number that their names skip.
+    pub(super) is_joined: bool,
+    pub(super) missing_part: Option<u32>,
+    /// The delimiter of converted text.
+    pub(super) delimiter: u8,
+    /// The kinds that whole columns show, where the first records suggest others.
+    pub(super) kinds: Option<Arc<BTreeMap<String, Option<Kind>>>>,
+    /// Whether the run repeats a legacy release that a cluster wrote in parts.
     pub(super) in_parts: bool,
     /// Whether it was found in a folder or an archive, and so may be withheld.
     pub(super) in_folder: bool,
@@ -51,7 +64,7 @@ pub struct Source {
     pub(super) origin: Option<String>,
     /// The encoding of `text`, if it is known.
     pub(super) encoding: Option<Encoding>,
-    /// Whether `text` is CSV that was made from JSON lines or the file of a statistical package.
+    /// Whether `text` is CSV that was made from parts, JSON lines or a statistical file.
     pub(super) is_converted: bool,
     /// The container of a note, unless it is plain text.
     pub(super) container: Option<Container>,
@@ -92,6 +105,12 @@ impl Source {
             images: Arc::default(),
             packing: Packing::Plain,
             hidden: Hidden::default(),
+            is_legacy: false,
+            parquet: None,
+            is_joined: false,
+            missing_part: None,
+            delimiter: b',',
+            kinds: None,
             in_parts: false,
             in_folder: false,
             origin: None,
@@ -131,8 +150,19 @@ impl Source {
     pub fn open(&self) -> std::io::Result<File> {
         match &self.text {
             Some(text) => text.open(),
+            None if self.is_joined => self.input(),
             None => File::open(&self.path),
         }
+    }
+
+    /// The input for the operations of its format.
+    pub(super) fn input(&self) -> std::io::Result<File> {
+        self.parquet.as_ref().map_or_else(|| self.open(), ParquetTable::open)
+    }
+
+    pub(super) fn as_part(&self) -> ParquetPart {
+        let source = self.clone();
+        ParquetPart::new(move || source.open())
     }
 
     /// The source as a single table.
@@ -161,7 +191,7 @@ impl Source {
                 Hints { encoding: Some(Encoding::Utf8), delimiter: Some(b','), ..hints }
             }
             _ if self.is_converted => {
-                let (delimiter, header, skip_rows) = (Some(b','), Some(true), Some(0));
+                let (delimiter, header, skip_rows) = (Some(self.delimiter), Some(true), Some(0));
                 Hints { encoding, delimiter, header, skip_rows, ..hints }
             }
             _ => Hints { encoding, ..hints },
@@ -254,10 +284,10 @@ pub enum SourceError {
         path: String,
     },
     /// Several tables where one is needed.
-    #[error("{path}: the workbook holds several tables; name one: {}", .tables.join(", "))]
+    #[error("{path}: the workbook or folder holds several tables; name one: {}", .tables.join(", "))]
     #[coded(
         "workbook.several_tables",
-        "{path}：工作簿含有多个表；请指定其中之一：{}",
+        "{path}：工作簿或文件夹含有多个表；请指定其中之一：{}",
         tables.join("、")
     )]
     Several {
@@ -437,6 +467,9 @@ pub(super) fn only(path: &Path) -> Result<Source, SourceError> {
 
 /// A file of a release, byte for byte. `described` is its format in the receipt.
 pub(super) fn released(path: &Path, described: &str) -> Result<Source, SourceError> {
+    if ParquetDescription::parse(described).by_value {
+        return released_by_value(path).map_err(|error| read_error(path, error));
+    }
     let sources = match Format::described(described) {
         // Their content need not show the format, and their extension may be any.
         Some(format @ (Format::Text | Format::Hl7 | Format::FhirJson | Format::FhirNdjson)) => {
@@ -445,6 +478,19 @@ pub(super) fn released(path: &Path, described: &str) -> Result<Source, SourceErr
         _ => intake::list(&[path.to_owned()], Scope::Exact)?.strict()?,
     };
     single(path, sources.files).map(crate::studies::layout::in_receipt_order)
+}
+
+/// A released Parquet table: one file, or a folder of parts.
+fn released_by_value(path: &Path) -> std::io::Result<Source> {
+    let files = match path.is_dir() {
+        true => names(path)?.iter().map(|name| path.join(name)).collect(),
+        false => vec![path.to_owned()],
+    };
+    let parts = files.into_iter().map(|file| ParquetPart::new(move || File::open(&file)));
+    let table = ParquetTable::of_release(parts.collect())?;
+    let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let source = Source::new(path.into(), name, Format::Parquet, table.check().map_err(invalid)?);
+    Ok(Source { parquet: Some(table), ..source })
 }
 
 fn single(path: &Path, mut sources: Vec<Source>) -> Result<Source, SourceError> {

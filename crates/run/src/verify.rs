@@ -13,7 +13,7 @@ use medveil_deid_core::receipt::{
 use medveil_deid_core::search::{Comparison, Searched};
 use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_errors::{Coded, Message, message, phrase, recall};
-use medveil_table::{IN_PARTS, TableFormat, Written, hash_parts};
+use medveil_table::{IN_PARTS, ParquetDescription, TableFormat, Written, hash_parts};
 use serde::Serialize;
 
 use crate::compare::first_difference;
@@ -149,12 +149,10 @@ pub fn verify(
                 language: Language::En,
                 settled: &Settled::of_receipt(&receipt),
             };
-            let mut repeated = Verification { checks: Vec::new(), repeated_by: None };
-            let outcome = run_again(&request, &receipt, folder, job, &mut repeated);
-            let is_same = outcome.is_ok() && repeated.holds();
+            let outcome = repeat(&request, &receipt, folder, job);
+            let is_same = outcome.as_ref().is_ok_and(Verification::holds);
             if is_same || repeats(&receipt.engine) || job.check().is_err() {
-                outcome?;
-                result.checks.append(&mut repeated.checks);
+                result.checks.append(&mut outcome?.checks);
             } else {
                 // A correction may explain another result or a refusal, but not other raw data.
                 check_inputs(&receipt, &plan, rerun.inputs, &study, job, &mut result)?;
@@ -214,12 +212,13 @@ fn check_outputs(
             continue;
         }
         let is_folder = folder_format(file).is_some() && path.is_dir();
+        let in_parts = file.format.starts_with(IN_PARTS) && path.is_dir();
         if is_folder && file.output.records == 0 {
             // All images were withheld.
             result.add(what, Vec::new());
             continue;
         }
-        if !path.is_file() && !is_folder {
+        if !path.is_file() && !is_folder && !in_parts {
             result.add(what, vec![message!("verify.missing", "the file is missing", "文件缺失")]);
             continue;
         }
@@ -266,7 +265,7 @@ fn check_outputs(
         let is_inside = || name.strip_prefix(&file.path).is_some_and(|rest| rest.starts_with('/'));
         file.path == name
             || folder_format(file).is_some_and(|format| is_inside() && is_written_as(format, name))
-            || file.format == IN_PARTS && is_inside()
+            || file.format.starts_with(IN_PARTS) && is_inside()
     };
     let files = by_path(receipt);
     let known = |name: &str| {
@@ -293,7 +292,8 @@ fn check_inputs(
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
-    let sources = prepare::for_receipt(receipt, inputs, plan, study, job)?.files;
+    let is_legacy = prepare::is_legacy(receipt).unwrap_or(true);
+    let sources = prepare::for_receipt(receipt, inputs, plan, study, is_legacy, job)?.files;
     let sources: BTreeMap<_, _> = sources.iter().map(|source| (&source.name, source)).collect();
     for file in &receipt.files {
         let leaves = study.prf(&["input-leaves", &file.path]);
@@ -375,7 +375,7 @@ fn side_of(
 
 /// Whether a path of a receipt stays inside the release. A receipt comes from somebody else and may
 /// contain any path.
-fn is_inside(path: &str) -> bool {
+pub(super) fn is_inside(path: &str) -> bool {
     let mut parts = Path::new(path).components().peekable();
     parts.peek().is_some() && parts.all(|part| matches!(part, Component::Normal(_)))
 }
@@ -446,15 +446,36 @@ fn side_differences(
     differences
 }
 
+/// Repeats the run. If the receipt leaves open how its tables were read, either way may prove it.
+fn repeat(
+    request: &Request<'_>,
+    receipt: &Receipt,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<Verification, DatasetError> {
+    let attempt = |is_legacy| {
+        let mut result = Verification { checks: Vec::new(), repeated_by: None };
+        run_again(request, is_legacy, receipt, folder, job, &mut result).map(|()| result)
+    };
+    let is_legacy = prepare::is_legacy(receipt);
+    let first = attempt(is_legacy.unwrap_or(false));
+    if is_legacy.is_some() || first.as_ref().is_ok_and(Verification::holds) {
+        return first;
+    }
+    attempt(true).ok().filter(Verification::holds).map_or(first, Ok)
+}
+
 /// Runs the plan again and compares inputs, outputs and counts.
 fn run_again(
     request: &Request<'_>,
+    is_legacy: bool,
     receipt: &Receipt,
     folder: &Path,
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
-    let sources = prepare::for_receipt(receipt, request.inputs, request.plan, request.study, job)?;
+    let sources =
+        prepare::for_receipt(receipt, request.inputs, request.plan, request.study, is_legacy, job)?;
     let again = tempfile::tempdir().map_err(|error| DatasetError::File {
         file: phrase!("temporary folder", "临时文件夹").into(),
         error,
@@ -507,8 +528,9 @@ fn run_again(
             continue;
         }
         let released_file = folder.join(&then.path);
-        let is_folder = folder_format(then).is_some() || then.format == IN_PARTS;
-        let differences = match is_folder.then(|| {
+        let parquet = ParquetDescription::parse(&then.format);
+        let by_root = folder_format(then).is_some() || parquet.in_parts || parquet.by_value;
+        let differences = match by_root.then(|| {
             side_differences(
                 &then.output,
                 &now.output,

@@ -175,7 +175,7 @@ fn fault(error: &DatasetError, source: &Source) -> Option<String> {
     (source.in_folder && *file == source.path.to_string_lossy()).then(|| reason.to_message().into())
 }
 
-fn is_malformed(trouble: &Trouble) -> bool {
+pub(super) fn is_malformed(trouble: &Trouble) -> bool {
     matches!(
         trouble,
         Trouble::Empty

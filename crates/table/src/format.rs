@@ -65,6 +65,16 @@ pub trait TableFormat: Debug + Sync {
         job: &Job<'_>,
     ) -> Result<Vec<ColumnFinding>, TableError>;
 
+    /// Samples the values of some columns from all records.
+    fn sample(
+        &self,
+        _input: File,
+        _columns: &[usize],
+        _job: &Job<'_>,
+    ) -> Result<crate::ColumnSamples, TableError> {
+        Ok(crate::ColumnSamples::default())
+    }
+
     /// Passes every block of records to `each`, in order.
     fn cells(
         &self,
@@ -255,6 +265,15 @@ macro_rules! reader_methods {
             job: &Job<'_>,
         ) -> Result<(), TableError> {
             crate::reader::cells::<$reader>(input, each, job)
+        }
+
+        fn sample(
+            &self,
+            input: File,
+            columns: &[usize],
+            job: &Job<'_>,
+        ) -> Result<crate::ColumnSamples, TableError> {
+            crate::sample::sample::<$reader>(input, columns, 0, job)
         }
 
         fn refuse_rounded(

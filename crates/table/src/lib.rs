@@ -17,7 +17,7 @@
 //! | `reading`, `watch` | the spelling of values; identifiers in kept columns |
 //! | `survey`, `generalise`, `recode` | counts a table; searches within a run; its new labels |
 //! | `local` | local recoding of all tables together |
-//! | `copy`, `trial` | copies cells; samples records for a workload |
+//! | `copy`, `trial`, `sample` | copies cells; samples records for a workload; samples columns |
 //! | `alike`, `repeated`, `linkage`, `contributions` | several tables in one run |
 //! | `measure`, `columns`, `distinct`, `dictionary` | risk, columns and values, without a release |
 
@@ -45,6 +45,7 @@ mod reader;
 mod reading;
 mod recode;
 mod repeated;
+mod sample;
 mod survey;
 mod trial;
 mod watch;
@@ -73,16 +74,21 @@ pub use crate::generalise::Generalisation;
 pub use crate::linkage::{Tie, fingerprint_in};
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::outcome::{Protection, TableOutcome};
+pub use crate::parquet::description::ParquetDescription;
 pub use crate::parquet::format::Parquet;
 pub use crate::parquet::loan::{Lender, Loan};
+pub use crate::parquet::logical::frame_types;
 pub use crate::parquet::merge::merge_partitions;
 pub use crate::parquet::part::{ParquetRecords, write_records};
 pub use crate::parquet::partition::Partition;
 pub use crate::parquet::parts::{IN_PARTS, hash_parts, patients_of_parts};
 pub use crate::parquet::record as parquet_record;
 pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
+pub use crate::parquet::table::{ParquetPart, ParquetTable};
+pub use crate::parquet::zone::{TimeZone, UnknownTimeZone};
 pub use crate::recode::{Counted, Recoded, Roles};
 pub use crate::repeated::Repeated;
+pub use crate::sample::ColumnSamples;
 pub use crate::survey::{Column, Sought, Survey};
 pub use crate::watch::Hidden;
 #[doc(hidden)]

@@ -3,6 +3,7 @@
 
 use std::sync::atomic::AtomicBool;
 
+use medveil_clinical::dataset::table_of_part;
 use medveil_deid::kind::{Class, Kind};
 use medveil_deid::table::{Hints, Job as Run};
 use medveil_jobs::{Query, Records, SCHEMA_FILE};
@@ -23,6 +24,9 @@ use crate::records::MAX_RECORD;
 use crate::settings::Place;
 use crate::store::Given;
 use crate::vault::Vault;
+
+/// The folder with the consented records of a job.
+const TABLES: &str = "tables";
 
 impl Part {
     fn source_fault(&self, error: impl Into<JobError>) -> Stop {
@@ -52,7 +56,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
             return Err(Stop::Leave(JobFault::FewPatients));
         }
-        let folder = part.file("tables");
+        let folder = part.file(TABLES);
         make_private(&folder)?;
         let (settings, _) = self.dataset(id).map_err(|error| part.source_fault(error))?;
         if let Place::Folder(source) = &settings.path
@@ -66,8 +70,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 |of: &Option<String>| of.as_ref().is_some_and(|of| members.contains(of));
             let rows = (0..).zip(whose).filter_map(|(row, of)| is_member(of).then_some(row));
             let rows: Vec<u64> = rows.collect();
+            let is_part = table_of_part(TABLES, &records.name).is_some();
             // A table without consenting patients is empty, not missing.
-            if records.layout.is_table() && whose.iter().any(Option::is_some) {
+            if records.layout.is_table() && (is_part || whose.iter().any(Option::is_some)) {
                 let path = folder.join(&records.name);
                 path.parent().map_or(Ok(()), make_private)?;
                 records.write_part(&rows, &path).map_err(|error| part.source_fault(error))?;
@@ -94,23 +99,26 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         };
         let found = self.dataset(self.dataset_of(part));
         let (settings, _) = found.map_err(|error| part.source_fault(error))?;
-        let records = query.read_by_patient(&settings.patient, &[part.file("tables")], &run);
+        let records = query.read_by_patient(&settings.patient, &[part.file(TABLES)], &run);
         let records = records.map_err(|error| part.leave(&error))?;
         let latest = self.store.versions(settings.label)?.pop();
         let schema = &latest.and_then(|(.., text)| SchemaFile::parse(&text)).unwrap_or_default();
         let granted = &part.grant.request.ask.classes;
         let scope = Scope { granted, schema, patient: &settings.patient, selection: None };
         for table in &records.tables {
-            let file = schema.iter().find(|file| file.path == table.name);
+            let is_own = |file: &&SchemaFile| {
+                table_of_part(TABLES, &file.path).as_ref().unwrap_or(&file.path) == &table.name
+            };
+            let files: Vec<_> = schema.iter().filter(is_own).collect();
             for (column, _) in &table.columns {
-                if !file.is_some_and(|file| scope.covers_column(file, column)) {
+                if files.is_empty() || !files.iter().all(|file| scope.covers_column(file, column)) {
                     tracing::warn!(job = %part.id, column, "the column's class is not granted");
                     return Err(Stop::Leave(JobFault::NoColumn));
                 }
                 // The reader confines the identifiers that it detects to joins, but it has seen
                 // fewer rows than the registration.
                 let finding = table.findings.iter().find(|finding| finding.name == *column);
-                if identifies(file.and_then(|file| file.content_kind(column)))
+                if files.iter().any(|file| identifies(file.content_kind(column)))
                     && !identifies(finding.and_then(|finding| finding.kind))
                 {
                     tracing::warn!(job = %part.id, column, "the column is a registered identifier");

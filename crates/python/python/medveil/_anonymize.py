@@ -83,6 +83,7 @@ def anonymize(
     date_order: str | None = None,
     encoding: str | None = None,
     skip_rows: int | None = None,
+    time_zone: str | None = None,
 ) -> Anonymized:
     """Finds the generalisation of a table that loses least under privacy models.
 
@@ -107,6 +108,7 @@ def anonymize(
         date_order: "day-first", "month-first" or "year-first", for dates such as 03/04/2024.
         encoding: That of text files.
         skip_rows: The rows above the header of text files.
+        time_zone: The zone of timestamps that are stored in UTC, such as "Asia/Shanghai".
 
     Raises:
         Refused: Nothing satisfies the models.
@@ -132,7 +134,7 @@ def anonymize(
             "deadline": deadline,
             "out": out,
             "overwrite": False,
-            "reading": reading(date_order, encoding, skip_rows),
+            "reading": reading(date_order, encoding, skip_rows, time_zone),
         },
         data,
     )

@@ -76,10 +76,18 @@ def to_json(options: dict[str, Any]) -> str:
 
 
 def reading(
-    date_order: str | None = None, encoding: str | None = None, skip_rows: int | None = None
+    date_order: str | None = None,
+    encoding: str | None = None,
+    skip_rows: int | None = None,
+    time_zone: str | None = None,
 ) -> dict[str, Any]:
-    """The caller's word on how the data are written. The rest is found out."""
-    return {"date_order": date_order, "encoding": encoding, "skip_rows": skip_rows}
+    """The caller's reading options. The rest is detected."""
+    return {
+        "date_order": date_order,
+        "encoding": encoding,
+        "skip_rows": skip_rows,
+        "time_zone": time_zone,
+    }
 
 
 def names(given: Iterable[str]) -> list[str]:
@@ -152,11 +160,13 @@ def _no_table(name: str, data: object) -> str:
 
 
 def _stream(name: str, table: Stream) -> object:
-    """The table's stream."""
+    """The table's stream, or for a query the function that starts it."""
     if not isinstance(name, str):
         raise _native.DataError(f"the name of a table is text, not {type(name).__name__}")
     if not isinstance(table, Stream) or _is_column(table):
         raise _native.DataError(_no_table(name, table))
+    if library_of(table).lstrip("_") == "duckdb":
+        return table.__arrow_c_stream__
     _refuse_objects(name, table)
     try:
         return _columns(table).__arrow_c_stream__()
@@ -177,14 +187,18 @@ def _columns(table: Any) -> Any:
     """
     if library_of(table) != "pandas":
         return table
+    import pandas
     import pyarrow
 
-    columns = pyarrow.Table.from_pandas(table, preserve_index=False)
+    table = table.copy(deep=False)
     for at, of in enumerate(table.dtypes):
-        # Older versions of PyArrow drop the time zone of categories, and give the times in UTC.
-        if getattr(getattr(of, "categories", None), "tz", None):
-            times = pyarrow.array(table.iloc[:, at].astype(of.categories.dtype))
-            columns = columns.set_column(at, columns.column_names[at], times)
+        labels = getattr(of, "categories", None)
+        if isinstance(labels, pandas.IntervalIndex):
+            table.isetitem(at, table.iloc[:, at].cat.rename_categories(str))
+        elif isinstance(labels, (pandas.DatetimeIndex, pandas.PeriodIndex)):
+            # In a dictionary, they would lose their zone or frequency.
+            table.isetitem(at, table.iloc[:, at].astype(labels.dtype))
+    columns = pyarrow.Table.from_pandas(table, preserve_index=False)
     for level, name in enumerate(table.index.names):
         if name is not None and str(name) not in columns.column_names:
             labels = pyarrow.array(table.index.get_level_values(level), from_pandas=True)

@@ -71,6 +71,7 @@ def scan(
     date_order: str | None = None,
     encoding: str | None = None,
     skip_rows: int | None = None,
+    time_zone: str | None = None,
 ) -> Findings:
     """Says what is in a data frame or in files. `full` reads every value, not a sample.
 
@@ -79,7 +80,7 @@ def scan(
     options = {
         "full": full,
         "schema": declared(schema),
-        "reading": reading(date_order, encoding, skip_rows),
+        "reading": reading(date_order, encoding, skip_rows, time_zone),
     }
     answer = run("scan", options, data)
     for name, reason in answer["unreadable"]:
@@ -112,6 +113,7 @@ def assess(
     date_order: str | None = None,
     encoding: str | None = None,
     skip_rows: int | None = None,
+    time_zone: str | None = None,
 ) -> Assessment:
     """Measures how easily people can be found in a table as it stands.
 
@@ -125,6 +127,7 @@ def assess(
         date_order: "day-first", "month-first" or "year-first", for dates such as 03/04/2024.
         encoding: That of text files.
         skip_rows: The rows above the header of text files.
+        time_zone: The zone of timestamps that are stored in UTC, such as "Asia/Shanghai".
     """
     options = {
         "quasi_identifiers": names(quasi_identifiers),
@@ -132,7 +135,7 @@ def assess(
         "subject": subject,
         "release_model": release_model,
         "population": population,
-        "reading": reading(date_order, encoding, skip_rows),
+        "reading": reading(date_order, encoding, skip_rows, time_zone),
     }
     return Assessment(run("assess", options, data))
 
@@ -175,6 +178,7 @@ def verify(
     date_order: str | None = None,
     encoding: str | None = None,
     skip_rows: int | None = None,
+    time_zone: str | None = None,
 ) -> Checks:
     """Checks the receipt of a release, a folder or its `receipt.json`, against its files.
 
@@ -193,6 +197,6 @@ def verify(
         "seed": seed,
         "earlier": paths(earlier),
         "folder": path_or_none(hierarchies),
-        "reading": reading(date_order, encoding, skip_rows),
+        "reading": reading(date_order, encoding, skip_rows, time_zone),
     }
     return Checks(run("verify", options, raw))

@@ -91,6 +91,7 @@ class Plan:
         date_order: str | None = None,
         encoding: str | None = None,
         skip_rows: int | None = None,
+        time_zone: str | None = None,
     ) -> Release:
         """De-identifies a data frame, a dictionary of them by name, or files.
 
@@ -120,6 +121,7 @@ class Plan:
             date_order: "day-first", "month-first" or "year-first", for dates such as 03/04/2024.
             encoding: That of text files.
             skip_rows: The rows above the header of text files.
+            time_zone: The zone of timestamps that are stored in UTC, such as "Asia/Shanghai".
 
         Raises:
             Refused: The release would be less private than the plan requires.
@@ -152,7 +154,7 @@ class Plan:
                 "workload": [workload] if isinstance(workload, str) else list(workload),
                 "out": folder,
                 "overwrite": overwrite,
-                "reading": reading(date_order, encoding, skip_rows),
+                "reading": reading(date_order, encoding, skip_rows, time_zone),
             },
             data,
         )

@@ -71,6 +71,7 @@ pub struct Reading {
     date_order: Option<Order>,
     encoding: Option<String>,
     skip_rows: Option<u32>,
+    time_zone: Option<String>,
 }
 
 impl Reading {
@@ -85,6 +86,9 @@ impl Reading {
             skip_rows: self.skip_rows,
             ..Hints::default()
         };
+        let zone = self.time_zone.as_deref().map(str::parse).transpose().map_err(Fault::coded)?;
+        // Each task has a thread of its own.
+        medveil_clinical::dataset::declare_reading(hints, zone);
         Ok(Job {
             threads: cores(),
             memory: 128 << 20,

@@ -47,7 +47,7 @@ impl FileFormat for ParquetFiles {
         options: detect::Options,
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
-        Ok(Parquet.scan(source.open()?, options, job)?)
+        Ok(Parquet.scan(source.input()?, options, job)?)
     }
 
     fn hash(
@@ -58,7 +58,7 @@ impl FileFormat for ParquetFiles {
         suite: Suite,
         job: &Job<'_>,
     ) -> Result<Option<Side>, FormatError> {
-        Ok(Parquet.hash(source.open()?, written, leaves, suite, job)?)
+        Ok(Parquet.hash(source.input()?, written, leaves, suite, job)?)
     }
 
     fn table(&self) -> Option<&'static dyn TableFormat> {

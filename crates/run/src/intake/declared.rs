@@ -1,11 +1,13 @@
-//! Formats that the user states, which overrule recognition.
+//! Formats and reading options that the user states, which overrule recognition.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::sync::{Mutex, PoisonError};
 
 use medveil_errors::Coded;
+use medveil_table::{Hints, TimeZone};
 
 use crate::formats::Format;
 
@@ -39,6 +41,16 @@ pub(super) enum Declaration {
 /// rule that matches a file decides. An empty list withdraws the statement.
 pub fn declare_formats(input: PathBuf, rules: Vec<FormatRule>) {
     DECLARED.lock().unwrap_or_else(PoisonError::into_inner).insert(input, rules);
+}
+
+/// States how inputs are read in all later operations of this thread. `hints` apply to the parts of
+/// CSV tables, and `zone` to Parquet timestamps that are stored in UTC.
+pub fn declare_reading(hints: Hints, zone: Option<TimeZone>) {
+    READING.set((hints, zone));
+}
+
+pub(super) fn reading() -> (Hints, Option<TimeZone>) {
+    READING.with_borrow(Clone::clone)
 }
 
 pub(super) fn rules(input: &Path) -> Vec<FormatRule> {
@@ -85,5 +97,9 @@ const NAMES: [(&str, Declaration); 9] = [
     ("auto", Declaration::Auto),
     ("skip", Declaration::Skip),
 ];
+
+thread_local! {
+    static READING: RefCell<(Hints, Option<TimeZone>)> = RefCell::default();
+}
 
 static DECLARED: Mutex<BTreeMap<PathBuf, Vec<FormatRule>>> = Mutex::new(BTreeMap::new());

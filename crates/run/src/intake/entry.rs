@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_dicom::Image;
 use medveil_documents::{Container, json_lines};
+use medveil_table::ParquetPart;
 use medveil_table::csv::Unquoted;
 
 use super::Scope;
@@ -50,6 +51,15 @@ impl Entry {
 
     pub(super) fn head(&self) -> Result<Vec<u8>, SourceError> {
         self.open().and_then(head).map_err(|error| read_error(&self.path, error))
+    }
+
+    pub(super) fn is_parquet(&self) -> bool {
+        self.head().is_ok_and(|head| head.starts_with(b"PAR1"))
+    }
+
+    pub(super) fn as_part(&self) -> ParquetPart {
+        let entry = self.clone();
+        ParquetPart::new(move || entry.open())
     }
 
     /// The first bytes after decompression.

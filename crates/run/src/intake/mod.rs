@@ -7,7 +7,7 @@
 //! | `side_files` | files that lie beside data and hold none |
 //! | `discs` | viewers and cover pages on DICOM CDs |
 //! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
-//! | `partitions` | Parquet tables in `column=value` folders |
+//! | `parts` | folders that hold one table |
 //! | `declared` | formats that the user states |
 
 use std::fs::{self, File};
@@ -15,6 +15,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use medveil_dicom::exchange::INCOMPLETE_FOLDER;
+use medveil_table::ParquetTable;
 use medveil_words::Words;
 
 use self::declared::Declaration;
@@ -29,7 +30,7 @@ mod archive;
 pub(super) mod declared;
 mod discs;
 mod entry;
-mod partitions;
+pub(super) mod parts;
 mod side_files;
 mod table_logs;
 
@@ -44,17 +45,26 @@ pub(super) enum Scope {
     ByName,
     /// Also images without a preamble, but not the viewer on a CD.
     Media,
-    /// Also files whose content shows data, archives in folders and partitioned tables.
+    /// Also files whose content shows data, and archives in folders.
     ByContent,
 }
 
 /// Lists the data of `inputs`. A fault of a named file is an error. Faults of files in folders and
 /// archives are collected in [`Sources::unreadable`].
 pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceError> {
+    list_as(inputs, scope, scope < Scope::ByName)
+}
+
+/// Like [`list`], with a choice of the [legacy](crate::Source::is_legacy) way to read tables.
+pub(super) fn list_as(
+    inputs: &[PathBuf],
+    scope: Scope,
+    is_legacy: bool,
+) -> Result<Sources, SourceError> {
     let mut sources = Sources::default();
     for input in inputs {
         let rules = declared::rules(input);
-        Intake { scope, rules: &rules, sources: &mut sources }.add_input(input)?;
+        Intake { scope, is_legacy, rules: &rules, sources: &mut sources }.add_input(input)?;
     }
     if !sources.images.is_empty() {
         let path = inputs.first().map_or(Path::new(""), PathBuf::as_path);
@@ -66,6 +76,13 @@ pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceEr
         sources.strict()?;
         return Err(SourceError::Nothing { path: input.display().to_string() });
     }
+    for source in &mut sources.files {
+        source.is_legacy = is_legacy;
+        if source.format == crate::Format::Parquet && !is_legacy && source.parquet.is_none() {
+            let table = ParquetTable::new(vec![source.as_part()], declared::reading().1);
+            source.parquet = Some(table.map_err(|error| read_error(&source.path, error))?);
+        }
+    }
     sources.skipped.sort();
     sources.sort()?;
     Ok(sources)
@@ -74,6 +91,7 @@ pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceEr
 /// The listing of one input.
 struct Intake<'a> {
     scope: Scope,
+    is_legacy: bool,
     rules: &'a [declared::FormatRule],
     sources: &'a mut Sources,
 }
@@ -197,8 +215,12 @@ impl Intake<'_> {
             self.sources.skipped.extend(aside.into_iter().map(|entry| entry.name));
             entries = rest;
         }
-        if self.scope == Scope::ByContent {
-            for table in partitions::take_tables(root, &mut entries) {
+        if !self.is_legacy {
+            for table in parts::take_tables(root, &mut entries) {
+                self.sources.files.push(table.into_source()?);
+            }
+        } else if self.scope == Scope::ByContent {
+            for table in parts::legacy::take_tables(root, &mut entries) {
                 let name = table.name.clone();
                 let added = table.merge().map(|source| self.sources.files.push(source));
                 self.note_fault(name, added)?;
@@ -213,7 +235,9 @@ impl Intake<'_> {
             let size = self.sources.files[before..].iter().map(|source| source.size).sum();
             budget.spend(size).map_err(|error| read_error(root, error))?;
         }
-        self.sources.files[first..].iter_mut().for_each(|source| source.in_folder = true);
+        self.sources.files[first..]
+            .iter_mut()
+            .for_each(|source| source.in_folder = !source.is_joined);
         Ok(())
     }
 

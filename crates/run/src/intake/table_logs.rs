@@ -12,13 +12,13 @@ use crate::source::{SourceError, invalid, read_error};
 
 #[derive(Debug, thiserror::Error, Coded)]
 #[error(
-    "the files of this {0} table also hold deleted rows and old versions; export its current rows \
-     as Parquet or CSV with a program that reads its log"
+    "the files of this {0} table also hold deleted rows and old versions; read it through Spark \
+     (`medveil.spark`), or export its current rows as Parquet or CSV"
 )]
 #[coded(
     "input.unsupported",
-    "此 {_0} 表的文件还含有已删除的行和旧版本；请用能读取其日志的程序将当前数据导出为 Parquet 或 \
-     CSV"
+    "此 {_0} 表的文件还含有已删除的行和旧版本；请通过 Spark（`medveil.spark`）读取，\
+     或将当前数据导出为 Parquet 或 CSV"
 )]
 struct LoggedTable(&'static str);
 

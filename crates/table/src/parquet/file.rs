@@ -13,20 +13,18 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use arrow_array::{Array, ArrayRef, RecordBatch};
-use arrow_schema::{ArrowError, Field, Schema, SchemaRef, TimeUnit};
+use arrow_schema::{Field, Schema, SchemaRef};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_errors::{message, phrase, term};
-use parquet::arrow::arrow_reader::{
-    ArrowReaderMetadata, ArrowReaderOptions, ParquetRecordBatchReader,
-    ParquetRecordBatchReaderBuilder,
-};
-use parquet::arrow::{ArrowWriter, ProjectionMask};
+use medveil_errors::{message, term};
+use parquet::arrow::ArrowWriter;
 use parquet::basic::Compression;
 use parquet::errors::ParquetError;
 use parquet::file::properties::WriterProperties;
 
-use super::loan::{self, Lender};
-use super::{int96, text};
+use super::layout::Layout;
+use super::stored::StoredFile;
+use super::table::ParquetTable;
+use super::{chain, text};
 
 /// The number of records from which kinds are detected before a run starts, as for CSV.
 const DETECTION_RECORDS: usize = 4096;
@@ -37,97 +35,58 @@ const LARGEST_BATCH: u64 = 4096;
 /// The intended size of a batch as text, in bytes.
 const BATCH_BYTES: u64 = 1 << 20;
 /// The highest size of a batch as columns, in bytes. Larger batches are cut.
-const LARGEST_PIECE: usize = 16 << 20;
+pub(super) const LARGEST_PIECE: usize = 16 << 20;
 /// The intended size of a row group as text, in bytes.
 const GROUP_BYTES: u64 = 64 << 20;
 /// The highest number of rows of a row group.
 const LARGEST_GROUP: u64 = 1 << 20;
 
-/// A Parquet file whose footer has been read.
+/// A table whose footers have been read.
 pub(super) struct Source {
-    file: File,
-    metadata: ArrowReaderMetadata,
-    /// The columns with 96-bit timestamps. `in_seconds` is the metadata for reading them in
-    /// seconds.
-    int96: Vec<usize>,
-    in_seconds: Option<ArrowReaderMetadata>,
-    /// The records, if they lie in memory and the file has only their columns.
-    lender: Option<Arc<dyn Lender>>,
+    origin: Origin,
+    schema: SchemaRef,
     /// The size of the records without compression.
     encoded: u64,
-    /// The size of the file in bytes.
+    /// The size of the files in bytes.
     pub(super) size: u64,
     /// The number of records.
     pub(super) rows: u64,
     /// The compression of the first column. The output uses it, too.
     pub(super) compression: Compression,
+    /// The time zone for the receipt.
+    pub(super) zone: Option<Arc<str>>,
+}
+
+enum Origin {
+    Stored(Box<StoredFile>),
+    ByValue(Arc<Layout>),
 }
 
 impl Source {
-    /// Reads the footer.
+    /// Opens a Parquet file, or the [`ParquetTable`] whose handle the file holds.
     pub(super) fn open(file: File) -> Result<Source, TableError> {
-        let size = file.metadata()?.len();
-        if size == 0 {
-            return Err(TableError::new(Trouble::Empty));
+        if let Some(table) = ParquetTable::behind(&file)? {
+            let layout = table.layout()?;
+            return Ok(Source {
+                schema: layout.schema.clone(),
+                encoded: layout.encoded,
+                size: layout.size,
+                rows: layout.parts.iter().map(|part| part.rows).fold(0, u64::saturating_add),
+                compression: layout.parts[0].compression,
+                zone: layout.zone.clone(),
+                origin: Origin::ByValue(layout),
+            });
         }
-        let mut metadata = guard(
-            || ArrowReaderMetadata::load(&file, ArrowReaderOptions::new()),
-            term(
-                "its footer cannot be read; the file is truncated, damaged or not Parquet",
-                "无法读取文件尾；文件不完整、已损坏或不是 Parquet 文件",
-            ),
-        )?;
-        let int96 = int96::columns(&metadata);
-        let mut in_seconds = None;
-        if !int96.is_empty() {
-            let retyped = |unit| {
-                let schema = Arc::new(int96::schema(&metadata, unit));
-                let options = ArrowReaderOptions::new().with_schema(schema);
-                guard(
-                    || ArrowReaderMetadata::try_new(metadata.metadata().clone(), options),
-                    term("its timestamps cannot be read", "无法读取时间戳"),
-                )
-            };
-            let in_micros = retyped(TimeUnit::Microsecond)?;
-            in_seconds = Some(retyped(TimeUnit::Second)?);
-            metadata = in_micros;
-        }
-        let mut rows = 0u64;
-        let mut compression = Compression::ZSTD(Default::default());
-        for (i, group) in metadata.metadata().row_groups().iter().enumerate() {
-            let count = u64::try_from(group.num_rows()).ok();
-            rows = count
-                .and_then(|count| rows.checked_add(count))
-                .ok_or_else(|| damaged(term("its footer is wrong", "文件尾无效")))?;
-            for (c, column) in group.columns().iter().enumerate() {
-                match supported(column.compression()) {
-                    Ok(codec) if (i, c) == (0, 0) => compression = codec,
-                    Ok(_) => {}
-                    Err(name) => {
-                        return Err(damaged(phrase!(
-                            "it is compressed with {name}, which is not supported; write it again \
-                             with zstd, snappy, gzip or none",
-                            "不支持 {name} 压缩；请改用 zstd、snappy、gzip 或不压缩"
-                        )));
-                    }
-                }
-            }
-        }
-        let groups = metadata.metadata().row_groups().iter();
-        let encoded = groups
-            .map(|group| u64::try_from(group.total_byte_size()).unwrap_or(0))
-            .fold(0, u64::saturating_add);
-        let (size, encoded, lender) = match loan::named_in(metadata.metadata()) {
-            Some(lent) => (lent.bytes, lent.bytes, lent.lender),
-            None => (size, encoded, None),
-        };
-        let rows = lender.as_ref().map_or(rows, |lender| lender.records() as u64);
-        Ok(Source { file, metadata, int96, in_seconds, lender, encoded, size, rows, compression })
+        let file = StoredFile::open(file)?;
+        let StoredFile { encoded, size, rows, compression, .. } = file;
+        let schema = Arc::new(Schema::new(file.schema().fields().clone()));
+        let origin = Origin::Stored(Box::new(file));
+        Ok(Source { origin, schema, encoded, size, rows, compression, zone: None })
     }
 
     /// The names and types of the columns.
     pub(super) fn schema(&self) -> &SchemaRef {
-        self.metadata.schema()
+        &self.schema
     }
 
     /// The column names. Each must be present and distinct.
@@ -196,95 +155,13 @@ impl Source {
         columns: Option<&[usize]>,
     ) -> Result<Batches, TableError> {
         let expected = limit.map_or(self.rows, |limit| self.rows.min(limit as u64));
-        let reader = match &self.lender {
-            Some(lender) => self.borrow(lender.clone(), batch, expected as usize, columns),
-            None => Box::new(self.decode(batch, limit, columns)?),
+        let all = || (0..self.schema.fields().len()).collect();
+        let columns = columns.map_or_else(all, <[usize]>::to_vec);
+        let reader = match &self.origin {
+            Origin::Stored(file) => file.records(batch, expected, columns)?,
+            Origin::ByValue(layout) => chain::records(layout.clone(), batch, expected, columns),
         };
-        let again = self.read_again(batch, limit, columns)?;
-        Ok(Batches { reader, again, rest: None, before: 0, done: 0, expected, size: self.size })
-    }
-
-    /// The first `rows` records from memory.
-    fn borrow(
-        &self,
-        lender: Arc<dyn Lender>,
-        batch: usize,
-        rows: usize,
-        columns: Option<&[usize]>,
-    ) -> Records {
-        let all = self.schema();
-        let columns = columns.map_or_else(|| (0..all.fields().len()).collect(), <[usize]>::to_vec);
-        let schema = schema(columns.iter().map(|at| all.field(*at).clone()));
-        let ranges = (0..rows).step_by(batch).map(move |first| first..rows.min(first + batch));
-        Box::new(ranges.map(move |rows| lender.batch(rows, &columns, &schema)))
-    }
-
-    fn decode(
-        &self,
-        batch: usize,
-        limit: Option<usize>,
-        columns: Option<&[usize]>,
-    ) -> Result<ParquetRecordBatchReader, TableError> {
-        let file = self.file.try_clone()?;
-        guard(
-            || {
-                let mut builder =
-                    ParquetRecordBatchReaderBuilder::new_with_metadata(file, self.metadata.clone());
-                if let Some(limit) = limit {
-                    builder = builder.with_limit(limit);
-                }
-                if let Some(columns) = columns {
-                    let mask =
-                        ProjectionMask::roots(builder.parquet_schema(), columns.iter().copied());
-                    builder = builder.with_projection(mask);
-                }
-                builder.with_batch_size(batch).build()
-            },
-            term(
-                "its columns cannot be read; the file is damaged or uses a feature that is not \
-                 supported",
-                "无法读取各列；文件已损坏，或使用了不支持的特性",
-            ),
-        )
-    }
-
-    /// Reads the 96-bit timestamps among these columns a second time, in seconds.
-    fn read_again(
-        &self,
-        batch: usize,
-        limit: Option<usize>,
-        columns: Option<&[usize]>,
-    ) -> Result<Option<TimestampReader>, TableError> {
-        let Some(metadata) = &self.in_seconds else { return Ok(None) };
-        let read: Vec<usize> = match columns {
-            None => (0..self.schema().fields().len()).collect(),
-            Some(columns) => columns.to_vec(),
-        };
-        let wanted: Vec<usize> =
-            self.int96.iter().copied().filter(|column| read.contains(column)).collect();
-        if wanted.is_empty() {
-            return Ok(None);
-        }
-        let file = self.file.try_clone()?;
-        let reader = guard(
-            || {
-                let builder =
-                    ParquetRecordBatchReaderBuilder::new_with_metadata(file, metadata.clone());
-                let mask = ProjectionMask::roots(builder.parquet_schema(), wanted.iter().copied());
-                let builder = builder.with_projection(mask).with_batch_size(batch);
-                match limit {
-                    Some(limit) => builder.with_limit(limit),
-                    None => builder,
-                }
-                .build()
-            },
-            term("its timestamps cannot be read", "无法读取时间戳"),
-        )?;
-        let places = wanted
-            .iter()
-            .filter_map(|column| read.iter().position(|other| other == column))
-            .collect();
-        Ok(Some(TimestampReader { reader, places }))
+        Ok(Batches { reader, rest: None, before: 0, done: 0, expected, size: self.size })
     }
 
     /// The sizes of batches and row groups. `head` is the average size of the first records as
@@ -313,20 +190,12 @@ pub(super) struct BatchSizes {
     pub(super) group_rows: usize,
 }
 
-/// Reads timestamps a second time.
-struct TimestampReader {
-    reader: ParquetRecordBatchReader,
-    /// The indices of the same columns in the records.
-    places: Vec<usize>,
-}
-
-/// Batches as they come from a file or from memory.
-type Records = Box<dyn Iterator<Item = Result<RecordBatch, ArrowError>> + Send>;
+/// Gives the next batch of a file, a folder or a table in memory.
+pub(super) type Records = Box<dyn FnMut() -> Result<Option<RecordBatch>, TableError> + Send>;
 
 /// Reads the records of a file.
 pub(super) struct Batches {
     reader: Records,
-    again: Option<TimestampReader>,
     /// The rest of a batch that was too large.
     rest: Option<RecordBatch>,
     /// The number of records of the table before this file.
@@ -353,23 +222,9 @@ impl Batches {
 
     /// The next records.
     pub(super) fn next_batch(&mut self) -> Result<Option<Batch>, TableError> {
-        let damage = term(
-            "its data cannot be decoded from here on; the file is truncated or damaged",
-            "从此处起无法解码；文件不完整或已损坏",
-        );
         let mut records = match self.rest.take() {
             Some(rest) => Some(rest),
-            None => {
-                let records =
-                    guard(|| self.reader.next().transpose(), damage).map_err(|mut error| {
-                        error.place.row = Some(self.done + 1);
-                        error
-                    })?;
-                if let Some(records) = &records {
-                    self.check_timestamps(records)?;
-                }
-                records
-            }
+            None => (self.reader)()?,
         };
         if let Some(long) = &records
             && let size = columns_size(long)
@@ -396,32 +251,9 @@ impl Batches {
     }
 }
 
-impl Batches {
-    /// Refuses a timestamp that is too far away to be written.
-    fn check_timestamps(&mut self, records: &RecordBatch) -> Result<(), TableError> {
-        let Some(again) = &mut self.again else { return Ok(()) };
-        let seconds = guard(
-            || again.reader.next().transpose(),
-            term("its timestamps cannot be read", "无法读取时间戳"),
-        )?;
-        let columns: Vec<&dyn Array> =
-            again.places.iter().map(|at| &**records.column(*at)).collect();
-        let beyond = seconds.and_then(|seconds| int96::overflow(&columns, &seconds));
-        match beyond {
-            None => Ok(()),
-            Some(row) => {
-                let mut error =
-                    damaged(term("a timestamp (INT96) is out of range", "时间戳（INT96）超出范围"));
-                error.place.row = Some(self.done + row as u64 + 1);
-                Err(error)
-            }
-        }
-    }
-}
-
 /// The size of the values in bytes, without the spare room of buffers. That room differs between
 /// versions of the library.
-fn columns_size(records: &RecordBatch) -> usize {
+pub(super) fn columns_size(records: &RecordBatch) -> usize {
     let size = |array: &ArrayRef| array.to_data().get_slice_memory_size().unwrap_or(0);
     records.columns().iter().map(size).sum()
 }
@@ -445,6 +277,7 @@ impl<'a> Sink<'a> {
             .set_max_row_group_row_count(Some(group_rows))
             .set_max_row_group_bytes(None)
             .build();
+        let schema = Arc::new(Schema::new(schema.fields().clone()));
         let writer = ArrowWriter::try_new(Destination { inner: output }, schema, Some(properties));
         Ok(Sink { writer: writer.map_err(write_error)? })
     }
@@ -499,19 +332,9 @@ pub(super) fn compression_name(compression: Compression) -> &'static str {
     }
 }
 
-/// The codec that writes this compression, or its name if it is not supported.
-fn supported(compression: Compression) -> Result<Compression, &'static str> {
-    match compression {
-        Compression::UNCOMPRESSED | Compression::SNAPPY => Ok(compression),
-        Compression::GZIP(_) => Ok(Compression::GZIP(Default::default())),
-        Compression::ZSTD(_) => Ok(Compression::ZSTD(Default::default())),
-        other => Err(compression_name(other)),
-    }
-}
-
 /// Calls the library. Its errors and panics become `damage`. Errors of the operating system stay as
 /// they are.
-fn guard<T, E: Into<ParquetError>>(
+pub(super) fn guard<T, E: Into<ParquetError>>(
     call: impl FnOnce() -> Result<T, E>,
     damage: &str,
 ) -> Result<T, TableError> {
@@ -525,7 +348,7 @@ fn guard<T, E: Into<ParquetError>>(
     }
 }
 
-fn damaged(damage: impl Into<String>) -> TableError {
+pub(super) fn damaged(damage: impl Into<String>) -> TableError {
     TableError::new(Trouble::Parquet(damage.into()))
 }
 

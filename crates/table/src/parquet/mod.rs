@@ -3,18 +3,26 @@
 //! | module | subject |
 //! |---|---|
 //! | `format`, `reader` | the two interfaces of a table |
-//! | `file`, `text`, `int96` | batches of a file; their values as text; old timestamps |
+//! | `file`, `stored`, `text`, `int96` | batches; one file; values as text; old timestamps |
+//! | `table`, `layout`, `chain` | a table that is read by value; its columns; its records |
+//! | `logical`, `convert` | the types that a writer meant; stored values in these types |
+//! | `values`, `zone`, `description` | the cells of such a table; time zones; its receipt entry |
 //! | `loan` | tables that stay in the caller's memory |
 //! | `record`, `part` | the bytes of a record's leaf; files with some of the records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
-//! | `merge` | one file from the files of a partitioned table |
+//! | `merge` | one file from the files of a partitioned table, for earlier receipts |
 //! | `order` | writes records, shuffled if the plan says so |
 //! | `spread`, `partition`, `parts` | a table on several machines; the work of one; the release |
 
+mod chain;
+mod convert;
+pub(super) mod description;
 mod file;
 pub(super) mod format;
 mod int96;
+mod layout;
 pub(super) mod loan;
+pub(super) mod logical;
 pub(super) mod look;
 pub(super) mod merge;
 mod order;
@@ -26,4 +34,8 @@ pub(super) mod recode;
 pub mod record;
 pub(super) mod run;
 pub(super) mod spread;
+mod stored;
+pub(super) mod table;
 mod text;
+mod values;
+pub(super) mod zone;

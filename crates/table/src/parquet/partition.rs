@@ -18,7 +18,6 @@ use medveil_deid_core::hierarchy::Hierarchy;
 use medveil_deid_core::job::{Counts, Job};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::{Cutter, Stretch};
-use medveil_deid_core::order::Order;
 use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline;
 use medveil_deid_core::search::Recoding;
@@ -118,12 +117,14 @@ impl Partition<'_> {
     /// # Errors
     /// The first fault in the partition, with its place in the table.
     pub fn serve(
-        self,
+        mut self,
         errand: &[u8],
         output: &mut (dyn Write + Send),
         ranks: &mut Vec<u128>,
         job: &Job<'_>,
     ) -> Result<Vec<u8>, TableError> {
+        let table = crate::ParquetTable::of_file(self.file)?;
+        self.file = table.open()?;
         let first = self.first;
         let in_table = |mut error: TableError| {
             error.place.row = error.place.row.map(|row| row + first);
@@ -232,7 +233,8 @@ impl Partition<'_> {
         let (spec, released) =
             (spec(&binding, self.total), released_schema(source.schema(), &binding)?);
         let mut assessor = Assessor::new(spec.clone());
-        let order = terms.plan.shuffles().then(|| Order::of_parts(terms.keys));
+        let order =
+            terms.plan.shuffles().then(|| run::order(terms.keys, source.schema(), self.total));
         let run = Run {
             terms,
             order: order.as_ref(),

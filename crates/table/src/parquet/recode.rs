@@ -17,7 +17,7 @@ use sha2::{Digest, Sha256};
 use super::file::{Batch, Batches, Sink, Source, schema};
 use super::record::Column;
 use super::run::{next, width};
-use super::text::{self, is_readable};
+use super::{text, values};
 use crate::execute::Rows;
 use crate::recode::{
     Collector, Counted, Encoded, Places, Recoded, Roles, encode, is_suppressed, labels,
@@ -41,7 +41,7 @@ pub(super) fn survey(
     for (column, name) in watched {
         // Nobody could look into it.
         let of = source.schema().field(column).data_type();
-        if !is_readable(of) {
+        if !values::is_readable(source.schema(), of) {
             let trouble = Trouble::Type(text::name(of));
             return Err(TableError::at_column(column + 1, name, trouble));
         }
@@ -261,7 +261,8 @@ impl Texts {
         max_record: usize,
         wanted: impl Fn(usize) -> bool,
     ) -> Result<Texts, TableError> {
-        let column = |(c, array)| if wanted(c) { Column::new(array).map(Some) } else { Ok(None) };
+        let table = batch.records.schema_ref();
+        let column = |(c, array)| wanted(c).then(|| Column::in_table(table, array)).transpose();
         let columns: Result<Vec<_>, _> =
             batch.records.columns().iter().enumerate().map(column).collect();
         let columns = columns.map_err(|_| {

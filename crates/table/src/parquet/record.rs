@@ -8,6 +8,9 @@
 //! header = for each column: cell of its name, cell of its type's name
 //! ```
 //!
+//! In a table that is read by value, the header has a null for each type, and some cells
+//! differ (see `values.rs`).
+//!
 //! Each cell states its length, so two records of one schema have the same bytes only if all their
 //! values are equal.
 
@@ -18,7 +21,7 @@ use arrow_cast::cast;
 use arrow_cast::display::{ArrayFormatter, FormatOptions};
 use arrow_schema::{ArrowError, DataType, Schema};
 
-use super::text;
+use super::{text, values};
 use crate::copy::copy;
 
 /// The canonical bytes of a schema.
@@ -26,7 +29,8 @@ pub(super) fn header(schema: &Schema) -> Vec<u8> {
     let mut out = Vec::new();
     for field in schema.fields() {
         cell(&mut out, |out| out.extend_from_slice(field.name().as_bytes()));
-        cell(&mut out, |out| out.extend_from_slice(text::name(field.data_type()).as_bytes()));
+        let of = (!values::is_by_value(schema)).then(|| text::name(field.data_type()));
+        out.extend(record([of.as_deref().map(str::as_bytes)]));
     }
     out
 }
@@ -36,6 +40,8 @@ pub(super) fn header(schema: &Schema) -> Vec<u8> {
 pub(super) enum Column {
     /// Values with a text.
     Text(StringArray),
+    /// Timestamps and durations that are read by value.
+    Time { texts: StringArray, leaves: StringArray },
     /// Binary values.
     Bytes(LargeBinaryArray),
     /// Lists and maps: the range of each one's elements, and the elements.
@@ -86,7 +92,17 @@ pub fn columns(header: &[u8]) -> Option<Vec<(&str, &str)>> {
 
 impl Column {
     pub(super) fn new(array: &ArrayRef) -> Result<Column, ArrowError> {
+        Column::in_table(&Schema::empty(), array)
+    }
+
+    /// A column of a table with this schema.
+    pub(super) fn in_table(table: &Schema, array: &ArrayRef) -> Result<Column, ArrowError> {
         use DataType::*;
+        if values::is_by_value(table)
+            && let Some(column) = values::read(array)?
+        {
+            return Ok(column);
+        }
         Ok(match array.data_type() {
             Binary | LargeBinary | BinaryView | FixedSizeBinary(_) => {
                 Column::Bytes(cast(array, &LargeBinary)?.as_binary::<i64>().clone())
@@ -96,18 +112,18 @@ impl Column {
                 let bound = |row| {
                     (list.value_offsets()[row] as usize, list.value_offsets()[row + 1] as usize)
                 };
-                Self::list(array, bound, list.values())?
+                Self::list(table, array, bound, list.values())?
             }
             LargeList(_) => {
                 let list = array.as_list::<i64>();
                 let bound = |row| {
                     (list.value_offsets()[row] as usize, list.value_offsets()[row + 1] as usize)
                 };
-                Self::list(array, bound, list.values())?
+                Self::list(table, array, bound, list.values())?
             }
             FixedSizeList(_, size) => {
                 let (list, size) = (array.as_fixed_size_list(), *size as usize);
-                Self::list(array, |row| (row * size, (row + 1) * size), list.values())?
+                Self::list(table, array, |row| (row * size, (row + 1) * size), list.values())?
             }
             Map(..) => {
                 let map = array.as_map();
@@ -115,14 +131,14 @@ impl Column {
                 let bound = |row| {
                     (map.value_offsets()[row] as usize, map.value_offsets()[row + 1] as usize)
                 };
-                Self::list(array, bound, &entries)?
+                Self::list(table, array, bound, &entries)?
             }
             Struct(_) => {
                 let fields = array
                     .as_struct()
                     .columns()
                     .iter()
-                    .map(Column::new)
+                    .map(|field| Column::in_table(table, field))
                     .collect::<Result<_, _>>()?;
                 Column::Struct { nulls: array.nulls().cloned(), fields }
             }
@@ -132,6 +148,7 @@ impl Column {
     }
 
     fn list(
+        table: &Schema,
         array: &ArrayRef,
         bound: impl Fn(usize) -> (usize, usize),
         items: &ArrayRef,
@@ -139,14 +156,16 @@ impl Column {
         Ok(Column::List {
             nulls: array.logical_nulls(),
             bounds: (0..array.len()).map(bound).collect(),
-            items: Box::new(Column::new(items)?),
+            items: Box::new(Column::in_table(table, items)?),
         })
     }
 
     /// The text of a cell. It is empty for a null, or a value without a text.
     pub(super) fn text(&self, row: usize) -> &str {
         match self {
-            Column::Text(texts) if texts.is_valid(row) => texts.value(row),
+            Column::Text(texts) | Column::Time { texts, .. } if texts.is_valid(row) => {
+                texts.value(row)
+            }
             _ => "",
         }
     }
@@ -154,7 +173,7 @@ impl Column {
     /// Appends a cell.
     pub(super) fn write(&self, row: usize, out: &mut Vec<u8>) {
         let valid = match self {
-            Column::Text(texts) => texts.is_valid(row),
+            Column::Text(texts) | Column::Time { texts, .. } => texts.is_valid(row),
             Column::Bytes(bytes) => bytes.is_valid(row),
             Column::List { nulls, .. } | Column::Struct { nulls, .. } => {
                 nulls.as_ref().is_none_or(|nulls| nulls.is_valid(row))
@@ -167,6 +186,10 @@ impl Column {
             Column::Text(texts) => {
                 let bound = |row: usize| texts.value_offsets()[row] as usize;
                 copy(texts.value_data(), bound(row)..bound(row + 1), out);
+            }
+            Column::Time { leaves, .. } => {
+                let time = leaves.value(row);
+                out.extend_from_slice(time.strip_suffix("T00:00:00").unwrap_or(time).as_bytes());
             }
             Column::Bytes(bytes) => out.extend_from_slice(bytes.value(row)),
             Column::List { bounds, items, .. } => {

@@ -7,7 +7,7 @@
 //! A Parquet file has no header row: **row N in an error is record N, from 1**.
 //!
 //! Leaves are made from the values (see [`super::record`]), not from the bytes of the file.
-//! So a file keeps its root if another program writes it again with the same types. The leaves
+//! So a file keeps its root if another program writes it again. The leaves
 //! cover every column of the input, even those that are dropped.
 
 use std::fs::File;
@@ -33,12 +33,14 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_deid_core::{detect, merkle, pipeline};
 use medveil_errors::term;
+use sha2::{Digest as _, Sha256};
 
+pub(super) use super::description::receipt_format;
 use super::file::{Batch, BatchSizes, Batches, Sink, Source, compression_name, schema};
 use super::order::OutgoingBatches;
 use super::reader::ParquetReader;
 use super::record::{Column, header};
-use super::text;
+use super::{text, values};
 use crate::alike::{Beside, Look, Terms, left_out};
 use crate::bind::{Binding, Fate};
 use crate::contributions::Contributions;
@@ -197,6 +199,7 @@ pub(super) fn deidentify_in(
     let mut assessor = Assessor::new(spec.clone());
     let order = plan.shuffles().then(|| match beside.in_parts {
         true => Order::of_parts(keys),
+        false if values::is_by_value(source.schema()) => order(keys, source.schema(), source.rows),
         false => Order::new(&keys.noise, source.size),
     });
     let run = Run {
@@ -254,7 +257,7 @@ pub(super) fn deidentify_in(
     let records_out = tree.count() - 1;
     let patients = patient_columns(&binding);
     Ok(TableOutcome {
-        format: format(&source),
+        format: receipt_format(&format(&source), &source),
         columns: binding.columns.into_iter().zip(counts).collect(),
         refused,
         input: Side::new(&trees.0, records_in, source.size),
@@ -268,6 +271,14 @@ pub(super) fn deidentify_in(
         most_records: contributions.map(|contributions| contributions.most()),
         persons: persons.map(Persons::complete),
     })
+}
+
+/// The order of a table that is read by value. It depends on the column names too, so that two
+/// selections of columns cannot be joined by row number.
+pub(super) fn order(keys: &FileKeys, schema: &SchemaRef, records: u64) -> Order {
+    let digest = Sha256::new_with_prefix(records.to_be_bytes()).chain_update(header(schema));
+    let digest = digest.finalize();
+    Order::new(&keys.noise, u64::from_be_bytes(std::array::from_fn(|at| digest[at])))
 }
 
 /// Specifies the measurements for a table with this number of records.
@@ -326,7 +337,7 @@ pub(super) fn released_schema(
     let mut fields = Vec::new();
     for (c, (field, column)) in input.fields().iter().zip(&binding.columns).enumerate() {
         let of = field.data_type();
-        if column.released() && !text::is_readable(of) {
+        if column.released() && !values::is_readable(input, of) {
             let trouble = Trouble::Type(text::name(of));
             return Err(TableError::at_column(c + 1, &column.finding.name, trouble));
         }
@@ -349,7 +360,7 @@ pub(super) fn released_schema(
             }
         }
     }
-    Ok(schema(fields.into_iter()))
+    Ok(if values::is_by_value(input) { values::schema(fields) } else { schema(fields.into_iter()) })
 }
 
 /// A batch as text.
@@ -366,7 +377,7 @@ impl BatchText {
 
     /// Reads the columns that detection can read.
     pub(super) fn of_readable(batch: &Batch, max_record: usize) -> Result<BatchText, TableError> {
-        Self::of(batch, max_record, text::is_readable)
+        Self::of(batch, max_record, |of| values::is_readable(batch.records.schema_ref(), of))
     }
 
     fn of(
@@ -376,7 +387,7 @@ impl BatchText {
     ) -> Result<BatchText, TableError> {
         // The text of a column can only be too long if its records exceed any sensible limit.
         let column = |array: &ArrayRef| match wanted(array.data_type()) {
-            true => Column::new(array).map(Some),
+            true => Column::in_table(batch.records.schema_ref(), array).map(Some),
             false => Ok(None),
         };
         let columns: Result<Vec<_>, _> = batch.records.columns().iter().map(column).collect();
@@ -528,6 +539,7 @@ impl Run<'_> {
         };
 
         let mut arrays = Vec::with_capacity(self.released.fields().len());
+        let write = if values::is_by_value(self.released) { values::write } else { text::write };
         let mut failure: Option<(usize, TableError)> = None;
         for (c, column) in
             self.binding.columns.iter().enumerate().filter(|(_, column)| column.released())
@@ -536,7 +548,7 @@ impl Run<'_> {
                 (batch.records.column(c), self.released.field(arrays.len()).data_type());
             let array = match &done.columns[c] {
                 None => Ok(old.clone()),
-                Some(new) => changed(old, |row| text.text(row, c), new, to),
+                Some(new) => changed(old, |row| text.text(row, c), new, to, write),
             };
             arrays.push(array.unwrap_or_else(|row| {
                 if failure.as_ref().is_none_or(|(first, _)| row < *first) {
@@ -606,6 +618,7 @@ fn changed<'a>(
     text: impl Fn(usize) -> &'a str,
     new: &NewColumn,
     to: &DataType,
+    write: fn(&StringArray, &DataType) -> Result<ArrayRef, usize>,
 ) -> Result<ArrayRef, usize> {
     let kept: Vec<bool> = (0..old.len()).map(|row| matches!(new.get(row), Value::Kept)).collect();
     if old.data_type() == to && !kept.contains(&false) {
@@ -622,7 +635,7 @@ fn changed<'a>(
                 .then(|| text(row)),
         })
         .collect();
-    let array = text::write(&texts, to)?;
+    let array = write(&texts, to)?;
     match as_text || !kept.contains(&true) {
         true => Ok(array),
         false => zip(&BooleanArray::from(kept), old, &array).map_err(|_| 0),

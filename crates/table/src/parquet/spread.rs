@@ -263,7 +263,7 @@ impl TableFormat for Spread {
         })?;
         let patients = patient_columns(&binding);
         Ok(TableOutcome {
-            format: IN_PARTS.to_owned(),
+            format: run::receipt_format(IN_PARTS, &head),
             columns: binding.columns.into_iter().zip(counts).collect(),
             refused,
             input: input.finish()?,

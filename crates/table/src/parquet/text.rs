@@ -6,9 +6,9 @@
 //! - Dates and times are in ISO 8601. Decimals have all digits of their scale.
 //! - Floating-point numbers have the fewest digits that read back as the same number, and never an
 //!   exponent. So a patient number that is stored as a float is still the same number.
-//! - Timestamps with a time zone have their offset. Fixed offsets stay as they are. The zones of
-//!   China are shown at +08:00, although their clocks showed one hour more in the summers of
-//!   1986-1991. All other zones are shown in UTC.
+//! - Timestamps with a time zone have a fixed offset: their own, +08:00 for the zones of China, or
+//!   else UTC. Registered datasets and earlier receipts bind this text. All other runs
+//!   [follow the zone](super::values).
 //! - Dates and times outside the calendar are shown as the integers that are stored.
 //!
 //! Text goes back into a column only if it reads back as the same text, except for zeros at the end
@@ -409,7 +409,7 @@ fn is_same(text: &str, back: &str, of: &DataType) -> bool {
 }
 
 /// A decimal number without the zeros at the end of its fraction.
-fn plain(number: &str) -> &str {
+pub(super) fn plain(number: &str) -> &str {
     let number = match number.contains('.') {
         true => number.trim_end_matches('0').trim_end_matches('.'),
         false => number,

@@ -1,7 +1,5 @@
-//! Parquet tables in Hive partitions: `visits/admit_date=2024-03-11/part-0.parquet`.
-//!
-//! The names of the folders are values of a column, which the plan must treat. The files become one
-//! table, because even renamed folders would show which rows shared a value.
+//! Hive partitions as receipts with stored Parquet types bind them: copied into one file, with the
+//! keys as text.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -11,8 +9,8 @@ use medveil_errors::message;
 use medveil_table::merge_partitions;
 use percent_encoding::percent_decode_str;
 
-use super::entry::Entry;
 use crate::formats::Format;
+use crate::intake::entry::Entry;
 use crate::source::{Source, SourceError, invalid, read_error};
 use crate::spool::Spool;
 
@@ -20,18 +18,16 @@ use crate::spool::Spool;
 const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
 
 /// The files of one table.
-pub(super) struct Partitioned {
+pub(in crate::intake) struct Partitioned {
     /// The name of the table in the release.
-    pub(super) name: String,
+    pub(in crate::intake) name: String,
     path: PathBuf,
     files: Vec<Entry>,
 }
 
 /// Removes the files of partitioned tables from the entries of `root`.
-pub(super) fn take_tables(root: &Path, entries: &mut Vec<Entry>) -> Vec<Partitioned> {
-    let is_part = |entry: &mut Entry| {
-        !columns(entry).0.is_empty() && entry.head().is_ok_and(|head| head.starts_with(b"PAR1"))
-    };
+pub(in crate::intake) fn take_tables(root: &Path, entries: &mut Vec<Entry>) -> Vec<Partitioned> {
+    let is_part = |entry: &mut Entry| !columns(entry).0.is_empty() && entry.is_parquet();
     let mut tables: BTreeMap<String, Partitioned> = BTreeMap::new();
     for entry in entries.extract_if(.., is_part) {
         let depth = columns(&entry).0.len() + 1;
@@ -47,7 +43,7 @@ pub(super) fn take_tables(root: &Path, entries: &mut Vec<Entry>) -> Vec<Partitio
 
 impl Partitioned {
     /// Makes one source of the files.
-    pub(super) fn merge(self) -> Result<Source, SourceError> {
+    pub(in crate::intake) fn merge(self) -> Result<Source, SourceError> {
         let fail = |error| read_error(&self.path, error);
         let keys = self.files.first().map(|file| columns(file).0).unwrap_or_default();
         if self.files.iter().any(|file| columns(file).0 != keys) {

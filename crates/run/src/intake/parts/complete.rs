@@ -1,0 +1,87 @@
+//! Finds out whether a folder lacks parts, from what their writer left beside them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_errors::Coded;
+
+use super::names::{Numbering, PartPath};
+use super::{Folder, label};
+use crate::intake::entry::Entry;
+
+#[derive(Debug, thiserror::Error, Coded)]
+pub(super) enum Incomplete {
+    #[error("{0} is missing, although {1} shows that it was written; copy the folder again")]
+    #[coded("input.part_missing", "{_1} 表明 {_0} 已写出，但该分片缺失；请重新复制整个文件夹")]
+    Listed(String, &'static str),
+    #[error("part number {0} is missing; restore it, or renumber the parts if this is intended")]
+    #[coded("input.part_missing", "缺少编号为 {_0} 的分片；请补齐，若属有意删除，请重新连续编号")]
+    Gap(u32),
+    #[error("parts are missing: the folder has {0} of {1}")]
+    #[coded("input.part_missing", "分片不全：应有 {_1} 个，实有 {_0} 个")]
+    Count(usize, u32),
+    #[error("parts may be missing: `_temporary` shows that the writer has not finished")]
+    #[coded("input.part_missing", "分片可能不全：存在 `_temporary`，说明写入尚未完成")]
+    Unfinished,
+}
+
+/// Fails if a part is missing. Returns a gap in Spark's numbers, which may be an empty partition.
+pub(super) fn check(table: &Folder) -> Result<Option<u32>, Incomplete> {
+    check_lists(table)?;
+    let (mut consecutive, mut jobs) = (BTreeSet::new(), BTreeMap::<_, BTreeSet<u32>>::new());
+    let paths = table.parts.iter().map(|part| PartPath::new(&part.name));
+    for path in paths.filter(|path| path.keys.is_empty()) {
+        match path.numbering() {
+            Some(Numbering::Counted(_, total)) if table.parts.len() < total as usize => {
+                return Err(Incomplete::Count(table.parts.len(), total));
+            }
+            Some(Numbering::Consecutive(number)) => consecutive.insert(number),
+            Some(Numbering::Spark(number, job)) => jobs.entry(job).or_default().insert(number),
+            _ => false,
+        };
+    }
+    if let Some(number) = gap(&consecutive) {
+        return Err(Incomplete::Gap(number));
+    }
+    Ok(jobs.values().find_map(gap))
+}
+
+fn check_lists(table: &Folder) -> Result<(), Incomplete> {
+    if table.path.join("_temporary").is_dir() {
+        return Err(Incomplete::Unfinished);
+    }
+    let present: BTreeSet<&str> = table.parts.iter().map(|part| part.name.as_str()).collect();
+    let require = |path: String, witness| match present.contains(path.as_str()) {
+        true => Ok(()),
+        false => Err(Incomplete::Listed(label(&path, None), witness)),
+    };
+    for marker in &table.markers {
+        let (folder, file) = marker.name.split_at(marker.name.rfind('/').map_or(0, |at| at + 1));
+        if file == "_metadata" {
+            let mut listed = marker.as_part().listed_paths().into_iter();
+            listed.try_for_each(|path| require(format!("{folder}{path}"), "`_metadata`"))?;
+        } else if let Some(part) = checksummed(file)
+            && PartPath::new(part).numbering().is_some()
+        {
+            require(format!("{folder}{part}"), "`.crc`")?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether a writer put this file beside its parts.
+pub(super) fn is_marker(entry: &Entry) -> bool {
+    const STARTS: [&str; 5] =
+        ["_SUCCESS", "_metadata", "_common_metadata", "_committed_", "_started_"];
+    let file = PartPath::new(&entry.name).file;
+    checksummed(file).is_some() || STARTS.iter().any(|start| file.starts_with(start))
+}
+
+/// The file of which Hadoop keeps a checksum under this name.
+fn checksummed(file: &str) -> Option<&str> {
+    file.strip_prefix('.')?.strip_suffix(".crc")
+}
+
+/// The first number that is skipped. Counting may start at 0 or 1.
+fn gap(numbers: &BTreeSet<u32>) -> Option<u32> {
+    (1..*numbers.last()?).find(|number| !numbers.contains(number))
+}

@@ -1,0 +1,114 @@
+//! Joins the CSV parts of a table. Each is read like any CSV file, and keeps its delimiter.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write};
+use std::num::NonZeroUsize;
+use std::sync::atomic::AtomicBool;
+
+use medveil_deid_core::csv::dialect::Hints;
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::job::Job;
+use medveil_errors::{Coded, message};
+use medveil_schema::Cells;
+use medveil_table::{Csv, TableFormat};
+
+use super::label;
+use super::names::PartPath;
+use crate::formats::{Format, MAX_RECORD};
+use crate::intake::entry::Entry;
+use crate::intake::{Scope, declared};
+use crate::source::{Source, Sources, invalid};
+
+struct Joined {
+    output: BufWriter<File>,
+    /// The columns of the first part, and its delimiter.
+    names: Vec<String>,
+    delimiter: u8,
+}
+
+/// One file in UTF-8 with a header, the records of all parts, and their partition keys as the last
+/// columns. Also returns its delimiter.
+pub(super) fn join(parts: &[Entry]) -> io::Result<(File, u8)> {
+    let job = Job {
+        threads: NonZeroUsize::MIN,
+        memory: 0,
+        max_record: MAX_RECORD,
+        hints: declared::reading().0,
+        cancelled: &AtomicBool::new(false),
+        progress: &|_| (),
+    };
+    let output = BufWriter::new(tempfile::tempfile()?);
+    let mut joined = Joined { output, names: Vec::new(), delimiter: b',' };
+    for (at, part) in parts.iter().enumerate() {
+        let (label, mut found) = (label(&part.name, Some(at)), Sources::default());
+        // The path would show partition values in an error.
+        let content = Some(crate::spool::Spool::new(part.open()?));
+        let unnamed = Entry { content, path: label.clone().into(), ..part.clone() };
+        unnamed.add(Some(Format::Csv), Scope::ByName, &mut found).map_err(invalid)?;
+        // Spark writes an empty file for an empty first partition.
+        for source in found.files.iter().filter(|source| source.size > 0 || at > 0) {
+            joined.append(source, &source.job(&job)).map_err(|error| match error.trouble {
+                Trouble::Read(error) => invalid(error.located(&label)),
+                _ => invalid(error.located(&label)),
+            })?;
+        }
+    }
+    Ok((joined.output.into_inner()?, joined.delimiter))
+}
+
+impl Joined {
+    fn append(&mut self, part: &Source, job: &Job<'_>) -> Result<(), TableError> {
+        let findings = Csv.kinds(part.open()?, &|_| true, job)?;
+        let mut names: Vec<String> = findings.into_iter().map(|column| column.name).collect();
+        let mut keys = PartPath::new(&part.name).keys;
+        keys.retain(|(key, _)| !names.contains(key));
+        names.extend(keys.iter().map(|(key, _)| key.clone()));
+        if self.names.is_empty() {
+            let Hints { delimiter, .. } = Csv.release_hints(part.open()?, job)?;
+            (self.names, self.delimiter) = (names.clone(), delimiter.unwrap_or(b','));
+            self.write(names.iter().map(String::as_str))?;
+        }
+        let places = self.places(&names)?;
+        let mut written = Ok(());
+        let mut copy = |block: &dyn Cells| {
+            let cell = |row, at: usize| match at.checked_sub(block.columns()) {
+                Some(key) => keys[key].1.as_deref().unwrap_or_default(),
+                None => block.text(row, at),
+            };
+            if written.is_ok() {
+                written = (0..block.rows())
+                    .try_for_each(|row| self.write(places.iter().map(|at| cell(row, *at))));
+            }
+        };
+        Csv.cells(part.open()?, &mut copy, job)?;
+        Ok(written?)
+    }
+
+    /// Where a part has the table's columns. The error names none: a header may be a record.
+    fn places(&self, names: &[String]) -> io::Result<Vec<usize>> {
+        let place = |wanted| names.iter().position(|name| name == wanted);
+        let places: Option<Vec<usize>> = self.names.iter().map(place).collect();
+        places.filter(|places| places.len() == names.len()).ok_or_else(|| {
+            invalid(message!(
+                "input.parts_differ",
+                "this part and the first have different columns",
+                "此分片的列与第一个分片不一致"
+            ))
+        })
+    }
+
+    fn write<'a>(&mut self, cells: impl Iterator<Item = &'a str>) -> io::Result<()> {
+        let special = [char::from(self.delimiter), '"', '\n', '\r'];
+        for (at, cell) in cells.enumerate() {
+            if at > 0 {
+                self.output.write_all(&[self.delimiter])?;
+            }
+            if cell.contains(special) {
+                write!(self.output, "\"{}\"", cell.replace('"', "\"\""))?;
+            } else {
+                self.output.write_all(cell.as_bytes())?;
+            }
+        }
+        self.output.write_all(b"\n")
+    }
+}

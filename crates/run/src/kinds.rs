@@ -1,0 +1,135 @@
+//! Recognises the columns of a table.
+//!
+//! The first records settle most columns. Where they show too few values or no kind, a sample of
+//! the whole column decides: a field that was introduced later is empty in the oldest records.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Match;
+
+use crate::deidentify::Request;
+use crate::error::DatasetError;
+use crate::schema::tolerate;
+use crate::source::Source;
+use crate::terms::FileTerms;
+
+/// The number of values from which a finding is trusted.
+const ENOUGH: u64 = 200;
+
+/// The findings for all columns.
+pub(super) fn of_source(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
+    revised(source, first(source, job)?, is_open, job)
+}
+
+/// The same for a table whose columns are released unchanged: all of them are sampled.
+pub(super) fn thorough(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
+    revised(source, first(source, job)?, |finding| !identifies(finding), job)
+}
+
+/// Completes a scan, which skips most values after the first records. Its counts are exact.
+pub(super) fn after_scan(
+    source: &Source,
+    findings: &mut [ColumnFinding],
+    job: &Job<'_>,
+) -> Result<(), TableError> {
+    let is_unseen = |finding: &ColumnFinding| {
+        let figures = &finding.statistics;
+        is_open(finding) && figures.examined < figures.rows - figures.empty
+    };
+    let samples = sample(source, findings, is_unseen, job)?.1;
+    for (at, whole) in samples {
+        let mut statistics = findings[at].statistics.clone();
+        statistics.examined = whole.statistics.examined;
+        findings[at] = ColumnFinding { statistics, ..whole };
+    }
+    Ok(())
+}
+
+/// Notes the revised kinds for a plan that matches by kind, but has no schema to tell them.
+pub(super) fn settle(
+    request: &Request<'_>,
+    sources: &mut [Source],
+    job: &Job<'_>,
+) -> Result<(), DatasetError> {
+    let by_kind = request.plan.rules.iter().any(|rule| matches!(rule.matcher, Match::Kind(_)));
+    if request.plan.infers_schema() || !by_kind && request.plan.privacy.is_none() {
+        return Ok(());
+    }
+    for source in sources.iter_mut().filter(|it| it.format.table().is_some() && !it.is_legacy) {
+        let job = &FileTerms::new(request, source, job).job(job);
+        let Some(before) = tolerate(source, first(source, job))? else { continue };
+        let after = tolerate(source, revised(source, before.clone(), is_open, job))?;
+        let changed = after.into_iter().flatten().zip(before).filter(|(a, b)| a.kind != b.kind);
+        let kinds: BTreeMap<_, _> = changed.map(|(new, _)| (new.name, new.kind)).collect();
+        source.kinds = (!kinds.is_empty()).then(|| Arc::new(kinds));
+    }
+    Ok(())
+}
+
+fn first(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
+    let Ok(table) = source.table() else { return Ok(Vec::new()) };
+    table.kinds(source.input()?, &|_| true, job)
+}
+
+fn revised(
+    source: &Source,
+    mut findings: Vec<ColumnFinding>,
+    wanted: impl Fn(&ColumnFinding) -> bool,
+    job: &Job<'_>,
+) -> Result<Vec<ColumnFinding>, TableError> {
+    let (records, samples) = sample(source, &findings, wanted, job)?;
+    for (at, whole) in samples {
+        if records > findings[at].statistics.rows {
+            findings[at] = whole;
+        }
+    }
+    Ok(findings)
+}
+
+/// The number of records, and the findings of those samples that say more than `findings`.
+fn sample(
+    source: &Source,
+    findings: &[ColumnFinding],
+    wanted: impl Fn(&ColumnFinding) -> bool,
+    job: &Job<'_>,
+) -> Result<(u64, Vec<(usize, ColumnFinding)>), TableError> {
+    let columns: Vec<usize> = (0..findings.len()).filter(|at| wanted(&findings[*at])).collect();
+    let table = source.table().ok().filter(|_| !source.is_legacy && !columns.is_empty());
+    let Some(table) = table else { return Ok((0, Vec::new())) };
+    let samples = match table.sample(source.input()?, &columns, &Job { progress: &|_| (), ..*job })
+    {
+        // The pass that reads the records reports this, with the column.
+        Err(error) if crate::withhold::is_malformed(&error.trouble) => Default::default(),
+        other => other?,
+    };
+    let better = |at: usize| {
+        let whole = samples.finding(at, &findings[at].name)?;
+        says_more(&whole, &findings[at]).then_some((at, whole))
+    };
+    Ok((samples.records(), columns.into_iter().filter_map(better).collect()))
+}
+
+fn says_more(whole: &ColumnFinding, first: &ColumnFinding) -> bool {
+    if identifies(first) && !identifies(whole) {
+        return false;
+    }
+    if first.statistics.examined < ENOUGH {
+        return whole.statistics.examined > first.statistics.examined;
+    }
+    // Values that repeat in neighbouring records look unique in a sample.
+    whole.kind.is_some_and(|kind| kind != Kind::UniqueId)
+        && (first.kind.is_none() || identifies(whole))
+}
+
+fn is_open(finding: &ColumnFinding) -> bool {
+    finding.kind.is_none() || finding.statistics.examined < ENOUGH
+}
+
+fn identifies(finding: &ColumnFinding) -> bool {
+    matches!(finding.kind.map(Kind::class), Some(Class::DirectIdentifier | Class::FreeText))
+}

@@ -1,0 +1,174 @@
+//! A table that is read by value, from one Parquet file or several.
+//!
+//! Every operation of a [`TableFormat`](crate::TableFormat) takes one file. So a table hands out
+//! small files that hold only a random handle, by which the reader finds it in this process.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, Write as _};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+
+use medveil_deid_core::error::TableError;
+
+use super::layout::Layout;
+use super::stored::StoredFile;
+use super::zone::TimeZone;
+
+/// Shorter than any Parquet file with a column.
+type Handle = [u8; 16];
+
+static TABLES: Mutex<BTreeMap<Handle, Weak<Shared>>> = Mutex::new(BTreeMap::new());
+
+/// A table whose release, order and roots depend only on its column names and values: not on
+/// physical types, on the program that wrote it, or on its division into parts.
+///
+/// A plain file, in contrast, is read with its stored types. Registered datasets and earlier
+/// receipts bind those.
+#[derive(Clone)]
+pub struct ParquetTable(Arc<Shared>);
+
+/// One file of a [`ParquetTable`].
+#[derive(Clone)]
+pub struct ParquetPart {
+    open: Arc<dyn Fn() -> io::Result<File> + Send + Sync>,
+    pub(super) label: String,
+    pub(super) keys: Vec<(String, Option<String>)>,
+}
+
+struct Shared {
+    handle: Handle,
+    parts: Vec<ParquetPart>,
+    zone: Option<TimeZone>,
+    is_release: bool,
+    layout: OnceLock<Arc<Layout>>,
+}
+
+#[expect(clippy::missing_errors_doc, reason = "only the operating system can fail")]
+impl ParquetTable {
+    /// Raw data in these parts. Timestamps that are stored in UTC are read in `zone`.
+    pub fn new(parts: Vec<ParquetPart>, zone: Option<TimeZone>) -> io::Result<ParquetTable> {
+        ParquetTable::register(parts, zone, false)
+    }
+
+    /// Raw data in one file.
+    pub fn of_file(file: File) -> io::Result<ParquetTable> {
+        ParquetTable::new(vec![ParquetPart::of_file(file)], None)
+    }
+
+    /// A released table. None of its columns is ignored, so its root covers them all.
+    pub fn of_release(parts: Vec<ParquetPart>) -> io::Result<ParquetTable> {
+        ParquetTable::register(parts, None, true)
+    }
+
+    /// The same table, with timestamps that are stored in UTC read in `zone`.
+    pub fn in_zone(&self, zone: TimeZone) -> io::Result<ParquetTable> {
+        ParquetTable::register(self.0.parts.clone(), Some(zone), self.0.is_release)
+    }
+
+    /// The input for an operation of [`Parquet`](crate::Parquet), valid while the table lives.
+    pub fn open(&self) -> io::Result<File> {
+        let mut file = tempfile::tempfile()?;
+        file.write_all(&self.0.handle)?;
+        file.rewind()?;
+        Ok(file)
+    }
+
+    /// Reads all footers, and returns the size of the files in bytes.
+    ///
+    /// # Errors
+    /// A part is damaged, or its columns differ from those of the others.
+    pub fn check(&self) -> Result<u64, TableError> {
+        Ok(self.layout()?.size)
+    }
+
+    /// The columns that are read in UTC because neither the files nor the caller name a zone.
+    pub fn columns_without_zone(&self) -> Vec<String> {
+        self.layout().map(|layout| layout.without_zone.clone()).unwrap_or_default()
+    }
+
+    /// The table whose handle a file holds.
+    pub(super) fn behind(mut file: &File) -> io::Result<Option<ParquetTable>> {
+        let mut handle = Handle::default();
+        if file.metadata()?.len() != handle.len() as u64 {
+            return Ok(None);
+        }
+        file.rewind()?;
+        file.read_exact(&mut handle)?;
+        Ok(tables().get(&handle).and_then(Weak::upgrade).map(ParquetTable))
+    }
+
+    pub(super) fn layout(&self) -> Result<Arc<Layout>, TableError> {
+        let Shared { parts, zone, is_release, layout, .. } = &*self.0;
+        if let Some(layout) = layout.get() {
+            return Ok(layout.clone());
+        }
+        let found = Layout::new(parts, zone.as_ref(), *is_release)?;
+        Ok(layout.get_or_init(|| Arc::new(found)).clone())
+    }
+
+    fn register(
+        parts: Vec<ParquetPart>,
+        zone: Option<TimeZone>,
+        is_release: bool,
+    ) -> io::Result<ParquetTable> {
+        let mut handle = Handle::default();
+        getrandom::fill(&mut handle).map_err(|error| io::Error::other(error.to_string()))?;
+        let shared = Arc::new(Shared { handle, parts, zone, is_release, layout: OnceLock::new() });
+        tables().insert(handle, Arc::downgrade(&shared));
+        Ok(ParquetTable(shared))
+    }
+}
+
+impl ParquetPart {
+    /// A part that is opened for each pass, so that a table may have any number of them.
+    pub fn new(open: impl Fn() -> io::Result<File> + Send + Sync + 'static) -> ParquetPart {
+        ParquetPart { open: Arc::new(open), label: String::new(), keys: Vec::new() }
+    }
+
+    /// A part that is already open.
+    pub fn of_file(file: File) -> ParquetPart {
+        ParquetPart::new(move || file.try_clone())
+    }
+
+    /// Adds its name in messages, and its partition keys with their values.
+    #[must_use]
+    pub fn in_folder(self, label: String, keys: Vec<(String, Option<String>)>) -> ParquetPart {
+        ParquetPart { label, keys, ..self }
+    }
+
+    /// The paths of the parts, if this is the `_metadata` file of a dataset.
+    pub fn listed_paths(&self) -> Vec<String> {
+        let Ok(file) = self.read_footer() else { return Vec::new() };
+        let groups = file.footer.row_groups().iter();
+        groups.filter_map(|group| Some(group.columns().first()?.file_path()?.to_owned())).collect()
+    }
+
+    pub(super) fn read_footer(&self) -> Result<StoredFile, TableError> {
+        StoredFile::open_plain((self.open)()?)
+    }
+}
+
+impl Drop for Shared {
+    fn drop(&mut self) {
+        tables().remove(&self.handle);
+    }
+}
+
+impl PartialEq for ParquetTable {
+    fn eq(&self, other: &ParquetTable) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for ParquetTable {}
+
+impl fmt::Debug for ParquetTable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ParquetTable({} parts)", self.0.parts.len())
+    }
+}
+
+fn tables() -> MutexGuard<'static, BTreeMap<Handle, Weak<Shared>>> {
+    TABLES.lock().unwrap_or_else(PoisonError::into_inner)
+}
