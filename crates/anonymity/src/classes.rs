@@ -20,12 +20,13 @@
 
 use std::collections::BTreeMap;
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 use crate::threshold::cell_size;
 
 /// A figure. If it is estimated from a sample of classes, it has a 95 % confidence interval.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Estimate {
     /// The figure.
     pub value: f64,
@@ -38,7 +39,7 @@ pub struct Estimate {
 }
 
 /// The risk of records under one attack.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Attack {
     /// The highest risk of a record. If classes were sampled, the table may have a record with a
     /// higher risk.
@@ -48,7 +49,7 @@ pub struct Attack {
 }
 
 /// The classes of a table, grouped by size.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, BorshSerialize, BorshDeserialize)]
 pub struct Classes {
     /// The number of classes for each size. A size is a pair: records in the table, and persons in
     /// the population.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
 use medveil_schema::{Index, Schema};
+use serde::{Deserialize, Serialize};
 
 use crate::kind::Kind;
 
@@ -23,7 +24,7 @@ pub struct Extract {
 type FirstRecords = BTreeMap<(String, Notice), u64>;
 
 /// Something in a cell that the steward should know.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Notice {
     /// The residual check removed one of the run's own identifiers.

@@ -19,6 +19,8 @@
 mod macros;
 
 pub mod action;
+#[doc(hidden)]
+pub mod as_json;
 pub mod assess;
 pub mod codes;
 pub mod csv;

@@ -1,14 +1,14 @@
 //! The privacy loss through noise.
 
 use medveil_privacy::Spend;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::plan::Plan;
 use crate::receipt::{FileReceipt, Receipt, RuleReceipt};
 
 /// The privacy loss through noise, by basic composition over the values.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Loss {
     pub epsilon: f64,
     pub delta: f64,

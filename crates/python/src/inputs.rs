@@ -15,7 +15,7 @@ use arrow_array::ffi_stream::ArrowArrayStreamReader;
 use arrow_array::{RecordBatch, RecordBatchReader};
 use arrow_schema::SchemaRef;
 use medveil_clinical::dataset;
-use medveil_deid::table::{Lender, Loan, Spread};
+use medveil_deid::table::{Lender, Loan};
 use parquet::arrow::arrow_writer::{ArrowWriter, ArrowWriterOptions};
 use parquet::basic::Compression;
 use parquet::file::properties::{EnabledStatistics, WriterProperties};
@@ -45,7 +45,7 @@ pub struct Inputs {
     loans: Vec<Loan>,
     /// A folder that does not exist. Its name keeps the tables of simultaneous tasks apart.
     folder: PathBuf,
-    /// The cluster that holds the table, if only its first records were given.
+    /// The cluster that holds the tables, if only their first records were given.
     pub cluster: Option<Arc<Driver>>,
 }
 
@@ -68,9 +68,9 @@ impl Inputs {
             }
             let named = |fault: Fault| fault.map(|it| format!("{name}: {it}"));
             let path = inputs.folder.join(&name);
-            if let Some(cluster) = inputs.cluster.clone() {
+            if let Some(table) = inputs.cluster.as_ref().and_then(|cluster| cluster.table(&name)) {
                 let (head, _) = file_of(records.open()?, cancelled).map_err(named)?;
-                dataset::stand_in_spread(path.clone(), head, Spread(cluster));
+                dataset::stand_in_spread(path.clone(), head, table);
             } else {
                 let lent = guarded(|| lend(records, is_in_memory, cancelled));
                 let (file, loan) = lent.map_err(named)?;
@@ -78,6 +78,10 @@ impl Inputs {
                 inputs.loans.push(loan);
             }
             inputs.paths.push(path.clone());
+            inputs.tables.push(path);
+        }
+        for (path, table) in inputs.cluster.as_ref().map(Driver::released).unwrap_or_default() {
+            dataset::stand_in_spread(path.clone(), tempfile::tempfile().map_err(no_file)?, table);
             inputs.tables.push(path);
         }
         Ok(inputs)

@@ -8,7 +8,7 @@
 //! - `inputs` lays tables out for the engine in the `types` of Parquet, and `arrow` passes them
 //!   over the border. `frame` reads those that stay in memory.
 //! - `background` runs a task without Python's lock, and `fault` makes exceptions.
-//! - `cluster` runs a task on a table that lies on Spark.
+//! - `cluster` runs a task on tables that lie on Spark.
 
 mod arrow;
 mod background;
@@ -27,7 +27,7 @@ use pyo3::types::PyCapsule;
 
 /// Runs a task. Each of `tables` has a name and a stream of Arrow, and says whether it lies in
 /// memory. `paths` are files and folders. With a `cluster`, which is its settings and the function
-/// that runs its jobs, the only table is the beginning of a table on Spark.
+/// that runs its jobs, each table is the beginning of a table on Spark.
 ///
 /// # Errors
 /// `DataError` and `Refused`, whose messages contain no value of the data.
@@ -50,18 +50,32 @@ fn run(
     })
 }
 
-/// Serves an errand on a partition. Returns whether it had the records of its earlier readings, and
-/// the records that it releases.
+/// Runs one task of a step on Spark. Returns its messages, and the records that it releases.
 #[pyfunction]
 fn serve<'py>(
     py: Python<'py>,
     options: &str,
+    errand: &[u8],
     table: Option<Bound<'py, PyCapsule>>,
-) -> PyResult<(bool, Option<Bound<'py, PyCapsule>>)> {
+    file: &[u8],
+) -> PyResult<(cluster::Sent, Option<Bound<'py, PyCapsule>>)> {
     let worker: cluster::Worker = serde_json::from_str(options).map_err(fault::Fault::data)?;
     let table = table.as_ref().map(arrow::stream).transpose()?;
-    let (steady, released) = background::run(py, None, |cancelled| worker.serve(table, cancelled))?;
-    Ok((steady, released.map(|records| arrow::capsule_of(py, records)).transpose()?))
+    let (sent, released) =
+        background::run(py, None, |cancelled| worker.serve(errand, table, file, cancelled))?;
+    Ok((sent, released.map(|records| arrow::capsule_of(py, records)).transpose()?))
+}
+
+/// Compresses and encrypts a message between Spark's tasks.
+#[pyfunction]
+fn seal(secret: &str, content: &[u8]) -> PyResult<Vec<u8>> {
+    Ok(cluster::post::seal(secret, content).map_err(fault::Fault::coded)?)
+}
+
+/// Reverses `seal`.
+#[pyfunction]
+fn unseal(secret: &str, sealed: &[u8]) -> PyResult<Vec<u8>> {
+    Ok(cluster::post::unseal(secret, sealed.to_vec()).map_err(fault::Fault::coded)?)
 }
 
 /// A table of a release, which is a file of Parquet, as a stream of Arrow.
@@ -81,6 +95,8 @@ fn _native(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_function(wrap_pyfunction!(run, module)?)?;
     module.add_function(wrap_pyfunction!(read, module)?)?;
     module.add_function(wrap_pyfunction!(serve, module)?)?;
+    module.add_function(wrap_pyfunction!(seal, module)?)?;
+    module.add_function(wrap_pyfunction!(unseal, module)?)?;
     module.add("__version__", env!("CARGO_PKG_VERSION"))?;
     fault::add(module)
 }

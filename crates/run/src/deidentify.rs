@@ -12,8 +12,7 @@ use medveil_deid_core::detect::{ColumnFinding, Language};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::Hash;
-use medveil_deid_core::persons::{PatientColumns, Persons};
-use medveil_deid_core::plan::{Plan, Privacy};
+use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::receipt::{Draft, FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, Message, phrase};
@@ -24,6 +23,7 @@ use medveil_words::Words;
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
 use crate::formats::{Format, idle_rules, text_names};
+use crate::linked::{Compared, Comparison};
 use crate::listing::Listing;
 use crate::place::Place;
 use crate::records::{Changes, RecordFormats, Task};
@@ -31,7 +31,7 @@ use crate::source::{Source, Sources};
 use crate::stage::Stage;
 use crate::terms::FileTerms;
 use crate::together::Together;
-use crate::{dictionary, identity, linked, notes, review, schema, tables};
+use crate::{cluster, dictionary, identity, linked, notes, review, schema, tables};
 
 /// The input of a run.
 pub struct Request<'a> {
@@ -82,14 +82,6 @@ impl Settled {
         };
         receipt.files.iter().filter_map(settled).collect()
     }
-}
-
-/// A table of a run, reduced to its patients.
-pub(super) struct Table<'a> {
-    /// The file.
-    pub(super) name: &'a str,
-    pub(super) columns: &'a PatientColumns,
-    pub(super) persons: &'a Persons,
 }
 
 /// The results of a run.
@@ -201,6 +193,7 @@ pub(super) fn deidentify_into(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
+    cluster::check(&sources.files)?;
     crate::kinds::settle(request, &mut sources.files, job)?;
     let extract = Arc::new(schema::prepare(request, &sources.files, job)?);
     let (study, identities) = identity::resolve(request, &sources.files, extract.schema(), job)?;
@@ -222,7 +215,11 @@ pub(super) fn deidentify_into(
     let mut followed = BTreeMap::new();
     // With a single table it is enough to know the highest number of records of one patient.
     let alone = has_noise(request.plan) && !compares(request) && sources.files.len() == 1;
-    let follows = compares(request) || has_noise(request.plan) && !alone;
+    let privacy = request.plan.privacy.as_ref();
+    let knows = privacy.and_then(|privacy| privacy.knows);
+    let has_joins =
+        sources.files.len() + request.earlier.len() > 1 || knows == Some(Knows::EveryVisit);
+    let follows = compares(request) && has_joins || has_noise(request.plan) && !alone;
     let ties = follows.then_some(earlier.ties.as_slice());
     let mut most_records = None;
     let mut used = BTreeSet::new();
@@ -255,7 +252,8 @@ pub(super) fn deidentify_into(
                 if let (Some(columns), Some(persons)) =
                     (outcome.patients.clone(), outcome.persons.take())
                 {
-                    followed.insert(at, (source.name.clone(), columns, persons));
+                    let name = || source.name.clone();
+                    followed.insert(at, ((name(), columns), (name(), persons)));
                 }
                 dropped.insert(source.name.clone(), std::mem::take(&mut outcome.dropped_records));
                 let hidden = notes::of_hidden(&source.hidden);
@@ -324,29 +322,28 @@ pub(super) fn deidentify_into(
     let report = Report::new(request.plan, request.study.id(), reports).at(request.time);
     let linkage = request.plan.links().then(|| request.study.linked_patients());
     let report = Report { linkage, ..report.with_idle_rules(request.plan, &unused) };
-    let tables: Vec<Table<'_>> = followed
-        .values()
-        .map(|(name, columns, persons)| Table { name, columns, persons })
-        .collect();
-    let contributions = request.plan.privacy.as_ref().and_then(|privacy| privacy.contributions);
-    let loss = match most_records {
-        Some(records) => linked::loss_of_one(&report.files, records, contributions),
-        None => linked::loss(&tables, &report.files, contributions),
+    let (tables, mut patients): (Vec<_>, Vec<_>) = followed.into_values().unzip();
+    let losses = report.files.iter().filter_map(|file| Some((file.path.clone(), file.loss?)));
+    let comparison = Comparison {
+        tables,
+        joins: recoding.is_none() && compares(request),
+        earlier: earlier.into_outlines(&mut patients),
+        losses: losses.collect(),
+        record_loss: report.record_loss,
+        contributions: privacy.and_then(|privacy| privacy.contributions),
+        required: privacy.and_then(required_class),
+        knows,
     };
-    let report = match loss {
+    let Compared { loss, mut linked, earlier } =
+        comparison.run(patients, cluster::of(&sources.files)).map_err(cluster::failed)?;
+    linked.extend(recoding.as_ref().and_then(|recoding| recoding.joined().cloned()));
+    let of_one = |records| linked::loss_of_one(&report.files, records, comparison.contributions);
+    let report = match most_records.map_or(loss, of_one) {
         Some(loss) => report.of_persons(loss),
         None => report,
     };
-    let required = request.plan.privacy.as_ref().and_then(required_class);
-    let knows = request.plan.privacy.as_ref().and_then(|privacy| privacy.knows);
-    let linked = match &recoding {
-        Some(recoding) => recoding.joined().into_iter().cloned().collect(),
-        None if compares(request) => linked::join(&tables, required, knows),
-        None => Vec::new(),
-    };
-    let earlier = earlier.join(&tables, report.record_loss, required, knows);
     let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
-    if let Some((recoding, privacy)) = recoding.as_ref().zip(request.plan.privacy.as_ref()) {
+    if let Some((recoding, privacy)) = recoding.as_ref().zip(privacy) {
         let refusals = match recoding.refusals() {
             [] => unmet_needs(privacy, &report.files),
             refusals => refusals.to_vec(),

@@ -14,18 +14,21 @@ use medveil_deid_core::assess::{Earlier, EarlierRelease, Views};
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::loss::Loss;
-use medveil_deid_core::persons::Persons;
-use medveil_deid_core::plan::{Knows, Plan};
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::persons::{PatientColumns, Persons};
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, message, phrase, recall};
 use medveil_report::{FileReport, Warning};
 use medveil_table::Tie;
 use medveil_words::Words;
+use serde::{Deserialize, Serialize};
 
-use crate::deidentify::{Request, Table, open};
+use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::formats::{Format, Structure};
+use crate::linked::{Comparison, Table};
 use crate::source::{parts, released};
 use crate::verify::verify;
 
@@ -41,9 +44,21 @@ struct VerifiedRelease {
     loss: Loss,
     /// Whether it has reversible pseudonyms in the form of version 0.1.
     has_former_pseudonyms: bool,
-    /// For each tie, the file that it belongs to and its patients, under the pseudonyms of that
-    /// file.
-    patients: Vec<(usize, FileReceipt, Persons)>,
+    tables: Vec<TiedTable>,
+    /// The path of each such table, and its patients by their pseudonyms in it.
+    patients: Vec<(String, Persons)>,
+}
+
+/// The index of a table's tie, its name and its columns.
+type TiedTable = (usize, String, PatientColumns);
+
+/// An earlier release without its patients.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Outline {
+    study: String,
+    output_root: Hash,
+    loss: Loss,
+    tables: Vec<TiedTable>,
 }
 
 impl EarlierReleases {
@@ -96,65 +111,71 @@ impl EarlierReleases {
         }
     }
 
-    /// The risk from the earlier releases together with the tables of this run; `None` if there are
-    /// no releases.
-    pub(super) fn join(
-        &self,
-        tables: &[Table<'_>],
-        loss: Loss,
-        required: Option<u64>,
-        knows: Option<Knows>,
-    ) -> Option<Earlier> {
-        if self.releases.is_empty() {
-            return None;
-        }
-        // A table without released columns that link it to others reveals nothing about anybody
-        // elsewhere.
-        let tables: Vec<&Table<'_>> =
-            tables.iter().filter(|table| table.columns.linkable).collect();
-        let required = required.filter(|_| !tables.is_empty());
-        let mut this = Views::of(knows);
-        for table in &tables {
-            let (columns, space) =
-                (&table.columns.quasi_identifiers, table.columns.subject.namespace());
-            this.add_table(table.name, columns, table.persons, |patient| in_space(patient, space));
-        }
-        let (mut releases, mut views, mut losses) = (Vec::new(), Vec::new(), vec![loss]);
-        for release in &self.releases {
-            let mut known = Views::of(knows);
-            let mut tied = BTreeSet::new();
-            for (tie, file, persons) in &release.patients {
-                let subject = &self.ties[*tie].subject;
-                // The patient of this run if one is tied, else the pseudonym within its study.
-                let strangers = format!("{}/{}", release.receipt.study, subject.namespace());
-                let of = |pseudonym: u64| {
-                    let here = tables.iter().find_map(|table| table.persons.tied(*tie, pseudonym));
-                    here.map(|patient| in_space(patient, subject.namespace()))
-                };
-                tied.extend(persons.signatures().filter_map(|(pseudonym, _)| of(pseudonym)));
-                let columns =
-                    file.patients.as_ref().map_or(&[][..], |columns| &columns.quasi_identifiers);
-                let patient =
-                    |pseudonym| of(pseudonym).unwrap_or_else(|| in_space(pseudonym, &strangers));
-                known.add_table(&file.path, columns, persons, patient);
-            }
-            releases.push(EarlierRelease {
-                output_root: release.receipt.output_root,
-                study: release.receipt.study.clone(),
-                patients: known.patients().count() as u64,
-                tied: tied.len() as u64,
-                epsilon: release.loss.epsilon,
-                delta: release.loss.delta,
-            });
-            losses.push(release.loss);
-            let root: String =
-                release.receipt.output_root.iter().map(|byte| format!("{byte:02x}")).collect();
-            views.push((root, known));
-        }
-        let total = Loss::sum(losses.into_iter()).unwrap_or(Loss { epsilon: f64::MAX, delta: 1.0 });
-        let joined = this.with_earlier(&views, required);
-        Some(Earlier { releases, joined, epsilon: total.epsilon, delta: total.delta })
+    /// Outlines the releases, and adds the patients of their tables to `patients`.
+    pub(super) fn into_outlines(self, patients: &mut Vec<(String, Persons)>) -> Vec<Outline> {
+        let outline = |release: VerifiedRelease| {
+            patients.extend(release.patients);
+            let VerifiedRelease { receipt, loss, tables, .. } = release;
+            Outline { study: receipt.study, output_root: receipt.output_root, loss, tables }
+        };
+        self.releases.into_iter().map(outline).collect()
     }
+}
+
+/// The risk from the earlier releases together with the tables of this run; `None` if there are no
+/// releases. `patients` are those of the releases' tables.
+pub(super) fn join(
+    asked: &Comparison,
+    tables: &[Table<'_>],
+    patients: &[Persons],
+) -> Option<Earlier> {
+    if asked.earlier.is_empty() {
+        return None;
+    }
+    let Comparison { record_loss: loss, required, knows, .. } = *asked;
+    let mut patients = patients.iter();
+    // A table without released columns that link it to others reveals nothing about anybody
+    // elsewhere.
+    let tables: Vec<&Table<'_>> = tables.iter().filter(|table| table.columns.linkable).collect();
+    let required = required.filter(|_| !tables.is_empty());
+    let mut this = Views::of(knows);
+    for table in &tables {
+        let (columns, space) =
+            (&table.columns.quasi_identifiers, table.columns.subject.namespace());
+        this.add_table(table.name, columns, table.persons, |patient| in_space(patient, space));
+    }
+    let (mut releases, mut views, mut losses) = (Vec::new(), Vec::new(), vec![loss]);
+    for release in &asked.earlier {
+        let mut known = Views::of(knows);
+        let mut tied = BTreeSet::new();
+        for ((tie, file, columns), persons) in release.tables.iter().zip(&mut patients) {
+            let subject = &columns.subject;
+            // The patient of this run if one is tied, else the pseudonym within its study.
+            let strangers = format!("{}/{}", release.study, subject.namespace());
+            let of = |pseudonym: u64| {
+                let here = tables.iter().find_map(|table| table.persons.tied(*tie, pseudonym));
+                here.map(|patient| in_space(patient, subject.namespace()))
+            };
+            tied.extend(persons.signatures().filter_map(|(pseudonym, _)| of(pseudonym)));
+            let patient =
+                |pseudonym| of(pseudonym).unwrap_or_else(|| in_space(pseudonym, &strangers));
+            known.add_table(file, &columns.quasi_identifiers, persons, patient);
+        }
+        releases.push(EarlierRelease {
+            output_root: release.output_root,
+            study: release.study.clone(),
+            patients: known.patients().count() as u64,
+            tied: tied.len() as u64,
+            epsilon: release.loss.epsilon,
+            delta: release.loss.delta,
+        });
+        losses.push(release.loss);
+        let root: String = release.output_root.iter().map(|byte| format!("{byte:02x}")).collect();
+        views.push((root, known));
+    }
+    let total = Loss::sum(losses.into_iter()).unwrap_or(Loss { epsilon: f64::MAX, delta: 1.0 });
+    let joined = this.with_earlier(&views, required);
+    Some(Earlier { releases, joined, epsilon: total.epsilon, delta: total.delta })
 }
 
 /// Whether one of these rules, numbered from 1, made other pseudonyms in version 0.1.
@@ -200,7 +221,7 @@ fn read(
     if let Some(found) = contradictions.into_iter().find(counts) {
         return Err(fault(folder, found.to_message().into()));
     }
-    let mut patients = Vec::new();
+    let (mut tables, mut patients) = (Vec::new(), Vec::new());
     let first_tie = ties.len();
     for file in &receipt.files {
         let Some(columns) = file.patients.as_ref().filter(|columns| columns.linkable) else {
@@ -212,7 +233,9 @@ fn read(
         if known.is_none() {
             ties.push(tie);
         }
-        patients.push((at, file.clone(), of_file(folder, file, &silent)?));
+        tables.push((at, file.path.clone(), columns.clone()));
+        patients
+            .push((folder.join(&file.path).display().to_string(), of_file(folder, file, &silent)?));
     }
     // Values repeat within a resource, and the receipt does not say how often.
     let counts = |file: &&FileReceipt| {
@@ -226,13 +249,18 @@ fn read(
             &study,
             receipt.files.iter().flat_map(|file| &file.rules).filter_map(|rule| rule.rule),
         );
-    Ok(VerifiedRelease { loss, has_former_pseudonyms, receipt, patients })
+    Ok(VerifiedRelease { loss, has_former_pseudonyms, receipt, tables, patients })
 }
 
 fn of_file(folder: &Path, file: &FileReceipt, job: &Job<'_>) -> Result<Persons, DatasetError> {
     let path = folder.join(&file.path);
     let shown = || path.display().to_string();
     let columns = file.patients.as_ref().expect("only tables that tell patients are read");
+    if let Some(table) = crate::cluster::released(&path) {
+        // They stay on the cluster, which adds them when it compares.
+        table.read_patients(&shown(), &file.format, columns).map_err(crate::cluster::failed)?;
+        return Ok(Persons::default());
+    }
     if file.format == medveil_table::IN_PARTS {
         let mut files =
             parts(&path).map_err(|error| DatasetError::File { file: shown(), error })?;

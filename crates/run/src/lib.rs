@@ -16,10 +16,11 @@
 //!   once, and `own_files.rs` decides what it may replace.
 //! - `studies` checks that released DICOM studies are whole, and groups them by patient.
 //! - `together.rs`, `linked.rs` and `earlier.rs` follow patients over several tables and earlier
-//!   releases.
+//!   releases. `cluster.rs` finds the tables whose passes run on Spark.
 
 mod anonymize;
 mod assess;
+mod cluster;
 mod columns;
 mod compare;
 mod deidentify;
@@ -72,6 +73,8 @@ pub use formats::Format;
 pub use identity::files::resolved;
 pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
 pub use intake::parts::names::table_of_part;
+#[doc(hidden)]
+pub use linked::compare_patients;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
 pub use review::describe_join;

@@ -1,14 +1,87 @@
-//! Finds the risk from tables of one run that share patients.
+//! Finds the risk from tables and releases that share patients.
 
 use std::collections::BTreeMap;
+use std::io;
 
-use medveil_deid_core::assess::{Joined, Views};
+use medveil_deid_core::assess::{Earlier, Joined, Views};
+use medveil_deid_core::error::TableError;
 use medveil_deid_core::loss::Loss;
+use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::Knows;
 use medveil_report::FileReport;
-use medveil_table::fingerprint_in;
+use medveil_table::{Spread, fingerprint_in};
+use serde::{Deserialize, Serialize};
 
-use crate::deidentify::Table;
+use crate::earlier::{self, Outline};
+
+/// What a run asks about its patients. It has no patient data, and is answered where they are.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Comparison {
+    /// The tables whose patients were followed.
+    pub(super) tables: Vec<(String, PatientColumns)>,
+    /// Whether they are joined. Local recoding does that itself.
+    pub(super) joins: bool,
+    pub(super) earlier: Vec<Outline>,
+    /// The privacy loss of one record, in each file with noise and in the whole run.
+    pub(super) losses: Vec<(String, Loss)>,
+    pub(super) record_loss: Loss,
+    pub(super) contributions: Option<u32>,
+    pub(super) required: Option<u64>,
+    pub(super) knows: Option<Knows>,
+}
+
+/// The answer to a [`Comparison`].
+#[derive(Serialize, Deserialize)]
+pub(super) struct Compared {
+    pub(super) loss: Option<Loss>,
+    pub(super) linked: Vec<Joined>,
+    pub(super) earlier: Option<Earlier>,
+}
+
+/// A table of a run, reduced to its patients.
+pub(super) struct Table<'a> {
+    pub(super) name: &'a str,
+    pub(super) columns: &'a PatientColumns,
+    pub(super) persons: &'a Persons,
+}
+
+impl Comparison {
+    /// `patients` are those of the tables, then those of the earlier releases' tables.
+    pub(super) fn run(
+        &self,
+        patients: Vec<(String, Persons)>,
+        cluster: Option<&Spread>,
+    ) -> Result<Compared, TableError> {
+        let Some(cluster) = cluster else {
+            let patients: Vec<_> = patients.into_iter().map(|(_, persons)| persons).collect();
+            return Ok(self.answer(&patients));
+        };
+        let question = serde_json::to_vec(self).map_err(io::Error::from)?;
+        let answer = cluster.compare_patients(question, patients)?;
+        Ok(serde_json::from_slice(&answer).map_err(io::Error::from)?)
+    }
+
+    fn answer(&self, patients: &[Persons]) -> Compared {
+        let (own, before) = patients.split_at(self.tables.len());
+        let tables = self.tables.iter().zip(own);
+        let tables: Vec<_> =
+            tables.map(|((name, columns), persons)| Table { name, columns, persons }).collect();
+        Compared {
+            loss: loss(&tables, &self.losses, self.contributions),
+            linked: if self.joins { join(&tables, self.required, self.knows) } else { Vec::new() },
+            earlier: earlier::join(self, &tables, before),
+        }
+    }
+}
+
+/// Answers a run's question about its patients, on an executor.
+///
+/// # Errors
+/// The question is not one of this version.
+pub fn compare_patients(question: &[u8], patients: &[Persons]) -> io::Result<Vec<u8>> {
+    let comparison: Comparison = serde_json::from_slice(question)?;
+    Ok(serde_json::to_vec(&comparison.answer(patients))?)
+}
 
 /// The figures of each set of tables whose patients are identified in the same identity space. Two
 /// kinds of tables are left out: those without released columns that link them to others, and those
@@ -16,11 +89,7 @@ use crate::deidentify::Table;
 ///
 /// For an attacker who knows every visit of a patient, the records of a single table are joined as
 /// well.
-pub(super) fn join(
-    tables: &[Table<'_>],
-    required: Option<u64>,
-    knows: Option<Knows>,
-) -> Vec<Joined> {
+fn join(tables: &[Table<'_>], required: Option<u64>, knows: Option<Knows>) -> Vec<Joined> {
     let fewest = if knows == Some(Knows::EveryVisit) { 1 } else { 2 };
     let mut spaces: Vec<&str> = Vec::new();
     for table in tables {
@@ -69,17 +138,17 @@ pub(super) fn join(
 /// The highest privacy loss of one person from noise, over all records in all tables. At most
 /// `contributions` records of a person keep their noised numbers. `None` unless every file with
 /// noise identifies its patients.
-pub(super) fn loss(
+fn loss(
     tables: &[Table<'_>],
-    files: &[FileReport],
+    losses: &[(String, Loss)],
     contributions: Option<u32>,
 ) -> Option<Loss> {
     let mut persons: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     let (mut most, allowed) = ((0, 0), contributions.map_or(u64::MAX, u64::from));
     let tables: BTreeMap<_, _> = tables.iter().map(|table| (table.name, table)).collect();
-    for file in files {
-        let Some((epsilon, delta)) = file.loss.and_then(Loss::exactly) else { continue };
-        let table = tables.get(file.path.as_str())?;
+    for (file, loss) in losses {
+        let Some((epsilon, delta)) = loss.exactly() else { continue };
+        let table = tables.get(file.as_str())?;
         most = (epsilon.max(most.0), delta.max(most.1));
         for (patient, records) in table.persons.counts() {
             let patient = fingerprint_in(patient, table.columns.subject.namespace());

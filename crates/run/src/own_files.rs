@@ -65,10 +65,12 @@ fn remove_release(receipt: &Receipt, files: &mut BTreeSet<String>) {
     }
 }
 
-/// Whether a name is that of a table's part from our Spark workers. Spark names its own otherwise.
+/// Whether a name is that of our parts on Spark, or of their list. Spark names its own otherwise.
 fn is_part(name: &str) -> bool {
     let number = name.strip_prefix("part-").and_then(|rest| rest.strip_suffix(".parquet"));
-    number.is_some_and(|number| number.len() == 6 && number.bytes().all(|b| b.is_ascii_digit()))
+    name == "_SHA256SUMS"
+        || number
+            .is_some_and(|number| number.len() == 6 && number.bytes().all(|b| b.is_ascii_digit()))
 }
 
 /// The relative paths of the files below a folder. Links count as files and are not followed.

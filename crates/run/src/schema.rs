@@ -8,7 +8,9 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Column, Indexer, Inference, Profile, Schema, SchemaError};
+use medveil_table::Spread;
 
+use crate::cluster;
 use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::packing::Packing;
@@ -26,12 +28,8 @@ pub(super) fn prepare(
 ) -> Result<Extract, DatasetError> {
     let Request { plan, study, .. } = *request;
     let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
-    // An auditor repeats single records, and a cluster's worker sees one partition. Their results
-    // must not depend on other records.
+    // An auditor repeats single records, so their results must not depend on other records.
     let is_partial = request.settled.values().any(|file| !file.positions.is_empty());
-    let is_spread = |source: &Source| {
-        source.in_parts || source.text.as_ref().is_some_and(|text| text.spread.is_some())
-    };
     let schema = match study.extract() {
         _ if !plan.infers_schema() => Schema::default(),
         Some(given) if given.is_final() => given.schema().clone(),
@@ -39,10 +37,14 @@ pub(super) fn prepare(
         Some(given) => tables.infer(given.schema(), plan.head.subject.as_deref())?,
         None => tables.infer(&Schema::default(), plan.head.subject.as_deref())?,
     };
-    let is_whole = plan.infers_schema() && !is_partial && !sources.iter().any(is_spread);
+    let is_whole =
+        plan.infers_schema() && !is_partial && !sources.iter().any(|source| source.in_parts);
     let index = if is_whole {
         let mut indexer = tables.index(&schema, Some(plan))?;
         crate::residual::collect(sources, indexer.identifiers(), job)?;
+        if let Some(cluster) = cluster::of(sources) {
+            share_index(cluster, sources, &schema).map_err(cluster::failed)?;
+        }
         indexer.finish()
     } else {
         study.extract().map(|given| given.index().record_local()).unwrap_or_default()
@@ -51,6 +53,15 @@ pub(super) fn prepare(
     let workbooks = sheets.map(|source| source.name.clone()).collect();
     let withheld = study.extract().map(|given| given.withheld().clone()).unwrap_or_default();
     Ok(Extract::fixed(schema).with_withheld(withheld).with_index(index).with_workbooks(workbooks))
+}
+
+/// Completes the part of the index that stays on the cluster.
+fn share_index(cluster: &Spread, sources: &[Source], schema: &Schema) -> Result<(), TableError> {
+    let tables = sources.iter().filter_map(|it| it.spread().zip(schema.table(&it.name)));
+    for (spread, table) in tables {
+        spread.find_patients(table)?;
+    }
+    cluster.share_identifiers()
 }
 
 impl<'a> Tables<'a> {
@@ -73,7 +84,10 @@ impl<'a> Tables<'a> {
             let Some(findings) = tolerate(source, findings)? else { continue };
             let mut profile =
                 Profile::new(&source.name, findings).with_labels(source.labels().clone());
-            read(source, job, &mut |block| profile.add(block))?;
+            match source.spread() {
+                Some(spread) => spread.profile(&mut profile).map_err(cluster::failed)?,
+                None => read(source, job, &mut |block| profile.add(block))?,
+            }
             inference.add(profile);
             if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
                 inference.constrain(&source.name, keys.clone());
@@ -103,7 +117,12 @@ impl<'a> Tables<'a> {
                 })
             };
             let kept: Vec<bool> = table.columns.iter().map(is_kept).collect();
-            read(source, job, &mut |block| indexer.add(table, &kept, block))?;
+            match source.spread() {
+                Some(spread) => {
+                    spread.index(schema, table, kept, &mut indexer).map_err(cluster::failed)?
+                }
+                None => read(source, job, &mut |block| indexer.add(table, &kept, block))?,
+            }
         }
         Ok(indexer)
     }

@@ -167,7 +167,7 @@ impl Source {
 
     /// The source as a single table.
     pub(super) fn table(&self) -> Result<&dyn TableFormat, SourceError> {
-        if let Some(spread) = self.text.as_ref().and_then(|text| text.spread.as_deref()) {
+        if let Some(spread) = self.spread() {
             return Ok(spread);
         }
         let format = self.format.facts().as_table;

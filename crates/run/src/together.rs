@@ -8,6 +8,7 @@ use medveil_deid_core::job::Job;
 use medveil_errors::phrase;
 use medveil_table::{Alike, Beside, Grain, LocalRecoding, Look, Terms, Wanted};
 
+use crate::cluster;
 use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::recoding::{PatientTable, Recoded};
@@ -50,6 +51,9 @@ impl Together {
             if wanted != Wanted::default() {
                 gather(request, source, wanted, &mut alike, job)?;
             }
+        }
+        if let Some(cluster) = cluster::of(sources) {
+            cluster.share_facts(&mut alike).map_err(cluster::failed)?;
         }
         alike.allow(contributions).map_err(|error| of_all(sources, error))?;
         for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
@@ -106,6 +110,11 @@ impl Together {
             let mut observed = observed.map_err(|error| of_one(source, error))?;
             self.alike.leave_out(observed.take_left_out());
             tables.push(observed);
+        }
+        if let Some(cluster) = cluster::of(sources) {
+            let named = |at: usize| Some((sources[at].name.as_str(), sources[at].spread()?));
+            let tables: Vec<_> = self.order().into_iter().filter_map(named).collect();
+            return cluster.recode_locally(&tables).map(Some).map_err(cluster::failed);
         }
         // An auditor repeats single records of a part, so they must not depend on other records.
         let in_parts = request.settled.values().any(|settled| !settled.positions.is_empty());

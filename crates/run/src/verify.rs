@@ -20,9 +20,9 @@ use crate::compare::first_difference;
 use crate::deidentify::{Request, Settled};
 use crate::error::DatasetError;
 use crate::formats::Format;
-use crate::prepare;
 use crate::source::{Source, names, parts, released};
 use crate::withhold::release_readable;
+use crate::{cluster, prepare};
 
 /// One check with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -186,10 +186,16 @@ fn check_outputs(
             continue;
         }
         let path = folder.join(&file.path);
-        if file.format == IN_PARTS {
-            let side = parts(&path)
-                .map_err(TableError::from)
-                .and_then(|mut files| hash_parts(&mut files, &leaves, receipt.suite, job));
+        let spread = cluster::released(&path);
+        if spread.is_some() || file.format == IN_PARTS {
+            let side = match spread {
+                Some(table) => cluster::check_parts(&path, &table).and_then(|()| {
+                    table.hash_release(&file.format, &receipt.output_leaf_key, receipt.suite)
+                }),
+                None => parts(&path)
+                    .map_err(TableError::from)
+                    .and_then(|mut files| hash_parts(&mut files, &leaves, receipt.suite, job)),
+            };
             let differences = match side {
                 Ok(side) => with_size(
                     side_differences(

@@ -1,21 +1,24 @@
 //! Finds the dates that so many patients share that a recipient can know them: the day of the
 //! extract, the end of follow-up, a local placeholder. Shifted, each reveals its patient's offset.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_identifiers::code::calendar::Date;
 
 use crate::dates::is_placeholder;
 use crate::sample::Map;
 
 /// The days of one column, with roughly how many patients have each.
-#[derive(Default)]
+#[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(crate) struct DayCounts {
-    days: Map<Date, Patients>,
+    /// By day number.
+    days: Map<i32, Patients>,
 }
 
-#[derive(Default)]
+#[derive(Default, BorshSerialize, BorshDeserialize)]
 struct Patients {
     /// One bit for each of 64 classes of patients: a lower bound on their number.
     classes: u64,
+    first: u64,
     last: u64,
     /// The number of changes of patient: an upper bound.
     changes: u64,
@@ -24,10 +27,22 @@ struct Patients {
 impl DayCounts {
     pub(crate) fn add(&mut self, day: Date, patient: u64) {
         if !is_placeholder(day) {
-            let patients = self.days.entry(day).or_default();
+            let new = || Patients { first: patient, ..Patients::default() };
+            let patients = self.days.entry(day.day_number()).or_insert_with(new);
             patients.classes |= 1 << (patient % 64);
             patients.changes +=
                 u64::from(std::mem::replace(&mut patients.last, patient) != patient);
+        }
+    }
+
+    pub(crate) fn absorb(&mut self, later: DayCounts) {
+        for (day, more) in later.days {
+            let extend = |own: &mut Patients| {
+                own.classes |= more.classes;
+                own.changes += more.changes.saturating_sub(u64::from(own.last == more.first));
+                own.last = more.last;
+            };
+            self.days.entry(day).and_modify(extend).or_insert(more);
         }
     }
 
@@ -49,6 +64,6 @@ impl DayCounts {
             count >= 5 && (count * 2 > total || count * 50 >= total && count >= 10 * typical)
         };
         let days = self.days.iter().filter(|(_, patients)| is_common(count(patients)));
-        days.map(|(day, _)| *day).collect()
+        days.filter_map(|(day, _)| Date::from_day_number(*day)).collect()
     }
 }

@@ -12,15 +12,18 @@ use medveil_identifiers::code::division;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, name};
 
+use crate::parts::Packed;
 use crate::sample::{Map, SEED, hash, mix};
 use crate::text;
 
 /// The identifiers of the people in a run.
 #[derive(Default)]
 pub struct Identifiers {
-    values: Map<u64, Kind>,
+    pub(crate) values: Map<u64, Kind>,
+    /// Further values, from the shards of a cluster.
+    pub(crate) packed: Packed,
     /// A Bloom filter of the values' prefixes, which ends most searches early.
-    prefixes: Vec<u64>,
+    pub(crate) prefixes: Vec<u64>,
     /// The cells of the last record. A patient's rows mostly repeat them.
     last: Vec<u64>,
 }
@@ -74,17 +77,16 @@ impl Identifiers {
 
     /// Whether there is nothing to search for.
     pub fn is_empty(&self) -> bool {
-        self.values.is_empty()
+        self.values.is_empty() && self.packed.is_empty()
     }
 
     /// The first identifier in a text. `patient` is the text's patient, or empty.
     pub fn find(&self, text: &str, patient: &str) -> Option<Hit> {
         let owner = owner(patient);
         self.search(text, |state, span| {
-            let own = || {
-                self.values.get(&mix(state, owner?)).filter(|_| is_unbroken(&text[span.clone()]))
-            };
-            let kind = *self.values.get(&state).or_else(own)?;
+            let own =
+                || self.kind_of(mix(state, owner?)).filter(|_| is_unbroken(&text[span.clone()]));
+            let kind = self.kind_of(state).or_else(own)?;
             (!is_figure(text, span.clone(), kind)).then_some(Hit { span, kind })
         })
     }
@@ -94,9 +96,17 @@ impl Identifiers {
         self.search(text, |_, _| Some(())).is_some()
     }
 
+    pub(crate) fn kind_of(&self, hash: u64) -> Option<Kind> {
+        self.values.get(&hash).copied().or_else(|| self.packed.get(hash))
+    }
+
     /// Passes each run of words that the filter lets through to `confirm`, with its hash.
-    fn search<T>(&self, text: &str, confirm: impl Fn(u64, Range<usize>) -> Option<T>) -> Option<T> {
-        if self.values.is_empty() || text.len() < SHORTEST {
+    pub(crate) fn search<T>(
+        &self,
+        text: &str,
+        confirm: impl Fn(u64, Range<usize>) -> Option<T>,
+    ) -> Option<T> {
+        if self.is_empty() || text.len() < SHORTEST {
             return None;
         }
         let mut previous = Sort::Gap;
@@ -318,7 +328,7 @@ fn is_figure(text: &str, span: Range<usize>, kind: Kind) -> bool {
 /// In bytes.
 const SHORTEST: usize = 3;
 const LONGEST: usize = 200;
-const FILTER_WORDS: usize = 1 << 18;
+pub(crate) const FILTER_WORDS: usize = 1 << 18;
 
 #[cfg(test)]
 mod tests {

@@ -20,18 +20,18 @@ use crate::sample::{Map, hash};
 pub struct Index {
     /// For each key that is some table's `through`, the patient of each value. A value that two
     /// patients have belongs to neither.
-    owners: BTreeMap<String, Map<u64, Option<Arc<str>>>>,
+    pub(crate) owners: BTreeMap<String, Map<u64, Option<Arc<str>>>>,
     /// By column name, since a table may come in many files.
-    common_dates: BTreeMap<String, Vec<Date>>,
-    identifiers: Identifiers,
+    pub(crate) common_dates: BTreeMap<String, Vec<Date>>,
+    pub(crate) identifiers: Identifiers,
     joins: Vec<Join>,
 }
 
 /// Builds an [`Index`]. Tables must come in the order of [`Schema::parents_first`].
 pub struct Indexer {
-    index: Index,
-    joins: Joins,
-    days: BTreeMap<String, DayCounts>,
+    pub(crate) index: Index,
+    pub(crate) joins: Joins,
+    pub(crate) days: BTreeMap<String, DayCounts>,
 }
 
 impl Index {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use borsh::{BorshDeserialize, BorshSerialize};
+
 use crate::model::{Column, Schema, Table};
 use crate::sample::Sample;
 
@@ -23,6 +25,7 @@ pub struct Join {
     pub is_estimate: bool,
 }
 
+#[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Joins {
     /// The name and values of the referenced column, by key.
     parents: BTreeMap<String, (String, Sample<u64>)>,
@@ -52,6 +55,17 @@ impl Joins {
         }
         let child = self.children.entry([&table.file, &column.name, key].map(String::clone));
         Some(child.or_insert_with(|| Sample::new(CAPACITY)))
+    }
+
+    pub(crate) fn absorb(&mut self, later: Joins) {
+        let add = |count: &mut u64, more: u64| *count += more;
+        for ((_, own), (_, values)) in self.parents.values_mut().zip(later.parents.into_values()) {
+            own.absorb(values, add);
+        }
+        for (column, values) in later.children {
+            let own = self.children.entry(column).or_insert_with(|| Sample::new(CAPACITY));
+            own.absorb(values, add);
+        }
     }
 
     pub(crate) fn finish(self) -> Vec<Join> {

@@ -37,6 +37,7 @@
 //! | `constraints` | the keys that a database declares |
 //! | `infer`, `keys`, `patients` | the whole extract: joins, and paths to the patient |
 //! | `index`, `joins`, `common_dates` | facts from all rows |
+//! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
 
 mod classify;
@@ -50,6 +51,8 @@ mod infer;
 mod joins;
 mod keys;
 mod model;
+#[doc(hidden)]
+pub mod parts;
 mod patients;
 mod profile;
 mod redcap;

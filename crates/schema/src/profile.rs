@@ -24,8 +24,8 @@ pub struct Profile {
     pub(crate) columns: Vec<ColumnProfile>,
     pub(crate) dictionary: Option<Dictionary>,
     pub(crate) labels: BTreeMap<String, String>,
-    rows: usize,
-    stride: usize,
+    pub(crate) rows: usize,
+    pub(crate) stride: usize,
 }
 
 pub(crate) struct ColumnProfile {
@@ -146,4 +146,4 @@ fn excerpt(text: &str) -> String {
 }
 
 pub(crate) const VALUES: usize = 1024;
-const ROWS: usize = 1024;
+pub(crate) const ROWS: usize = 1024;

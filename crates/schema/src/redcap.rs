@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_detect::ColumnFinding;
 use medveil_identifiers::kind::{Class, Kind};
 
@@ -10,6 +11,7 @@ use crate::header::compact;
 use crate::model::ValueType;
 use crate::profile::Cells;
 
+#[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Dictionary {
     /// The positions of [`COLUMNS`].
     positions: Vec<usize>,
@@ -18,6 +20,7 @@ pub(crate) struct Dictionary {
     fields: BTreeMap<String, Field>,
 }
 
+#[derive(BorshSerialize, BorshDeserialize)]
 struct Field {
     widget: String,
     label: String,
@@ -54,6 +57,11 @@ impl Dictionary {
             let is_identifier = flag.starts_with(['y', 'Y', '1']);
             self.fields.insert(name, Field { widget, label, choices, validation, is_identifier });
         }
+    }
+
+    pub(crate) fn absorb(&mut self, later: Dictionary) {
+        self.record_id = self.record_id.take().or(later.record_id);
+        self.fields.extend(later.fields);
     }
 
     /// Corrects the verdict on a column that the dictionary lists.

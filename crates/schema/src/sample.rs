@@ -5,12 +5,14 @@
 //! values, which lets us compare them.
 
 use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use foldhash::fast::FixedState;
 
 pub(crate) type Map<K, V> = HashMap<K, V, FixedState>;
 
-#[derive(Clone)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Sample<T> {
     pub(crate) entries: Map<u64, T>,
     level: u32,
@@ -35,6 +37,20 @@ impl<T> Sample<T> {
             while self.entries.len() > self.capacity {
                 self.raise(self.level + 1);
             }
+        }
+    }
+
+    /// Adds the sample of later rows. `combine` joins the entries of a value that both have.
+    pub(crate) fn absorb(&mut self, later: Sample<T>, combine: impl Fn(&mut T, T)) {
+        for (hash, entry) in later.entries {
+            match self.entries.entry(hash) {
+                Entry::Occupied(own) => combine(own.into_mut(), entry),
+                Entry::Vacant(own) => _ = own.insert(entry),
+            }
+        }
+        self.raise(self.level.max(later.level));
+        while self.entries.len() > self.capacity {
+            self.raise(self.level + 1);
         }
     }
 
@@ -83,6 +99,11 @@ pub(crate) fn mix(state: u64, word: u64) -> u64 {
     product as u64 ^ (product >> 64) as u64
 }
 
+/// The shard of a hash. Shards are consecutive ranges of hashes.
+pub(crate) fn shard(hash: u64, shards: usize) -> usize {
+    ((u128::from(hash) * shards as u128) >> 64) as usize
+}
+
 pub(crate) const SEED: u64 = 0x243f_6a88_85a3_08d3;
 
 #[cfg(test)]
@@ -98,6 +119,9 @@ mod tests {
         };
         let (up, down) = (sample(&mut (0..20_000)), sample(&mut (0..20_000).rev()));
         assert_eq!(up.entries, down.entries);
+        let mut merged = sample(&mut (0..300));
+        merged.absorb(sample(&mut (200..20_000)), |(), ()| ());
+        assert_eq!(up.entries, merged.entries);
         assert!(up.entries.len() <= 512 && up.distinct().abs_diff(20_000) < 4_000);
     }
 }

@@ -72,7 +72,9 @@ pub struct Beside<'a> {
 }
 
 /// The kind of thing that a record of a table describes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize,
+)]
 pub enum Grain {
     /// A person, who has no other record in the table.
     Person,
@@ -99,7 +101,7 @@ pub struct Look {
 }
 
 /// The facts to gather from a table.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Wanted {
     /// The persons who are among the oldest.
     pub ages: bool,
@@ -127,12 +129,13 @@ pub struct Alike {
     plain: BTreeSet<String>,
 }
 
-/// The facts about the people of a single table, on their way between its partitions and the whole.
+/// The facts about the people of a run, on their way between the machines of a cluster.
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Facts {
     oldest: Vec<u64>,
     noised: Option<Groups>,
     last_noisy_rank: Vec<(u64, u64)>,
+    changed: ChangedNumbers,
 }
 
 impl Alike {
@@ -143,6 +146,7 @@ impl Alike {
         Facts {
             oldest: self.oldest.keys().copied().collect(),
             noised,
+            changed: self.changed.clone(),
             last_noisy_rank: self.last_noisy_rank.iter().map(|(who, last)| (*who, *last)).collect(),
         }
     }
@@ -154,6 +158,7 @@ impl Alike {
             noised.absorb(theirs);
         }
         self.last_noisy_rank.extend(facts.last_noisy_rank);
+        self.changed.merge(facts.changed);
     }
 
     /// Makes an empty collection. `contributions` is the highest number of records with noise that

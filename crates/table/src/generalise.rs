@@ -38,21 +38,21 @@ use crate::recode::ranks;
 use crate::survey::{Focus, Survey};
 
 /// The generalisation of a table after its rules.
-#[derive(Debug)]
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
 pub struct Generalisation {
     pub(super) chosen: Chosen,
     result: SearchResult,
 }
 
 /// The choice of a search: all that is needed to generalise a record.
-#[derive(Debug, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Chosen {
     Global(Levels),
     Local(Labels),
 }
 
 /// A level for each whole column.
-#[derive(Debug, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) struct Levels {
     /// The released quasi-identifiers.
     columns: Vec<usize>,
@@ -175,6 +175,14 @@ impl Generalisation {
 }
 
 impl Chosen {
+    /// A small copy that can only [mark](Chosen::mark) a binding.
+    pub(super) fn outline(&self) -> Chosen {
+        match self {
+            Chosen::Global(levels) => Chosen::Global(Levels { recoding: None, ..levels.clone() }),
+            Chosen::Local(labels) => Chosen::Local(labels.slice(0..0)),
+        }
+    }
+
     pub(super) fn mark(&self, binding: &mut Binding) {
         match self {
             Chosen::Global(levels) => levels.mark(binding),

@@ -80,9 +80,11 @@ pub use crate::parquet::loan::{Lender, Loan};
 pub use crate::parquet::logical::frame_types;
 pub use crate::parquet::merge::merge_partitions;
 pub use crate::parquet::part::{ParquetRecords, write_records};
-pub use crate::parquet::partition::Partition;
 pub use crate::parquet::parts::{IN_PARTS, hash_parts, patients_of_parts};
 pub use crate::parquet::record as parquet_record;
+#[doc(hidden)]
+pub use crate::parquet::spread::exchange;
+pub use crate::parquet::spread::partition::Partition;
 pub use crate::parquet::spread::{Answers, Cluster, Round, Spread};
 pub use crate::parquet::table::{ParquetPart, ParquetTable};
 pub use crate::parquet::zone::{TimeZone, UnknownTimeZone};

@@ -1,14 +1,16 @@
 //! Follows the patients of a table through its release, and ties them to earlier releases.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, push, spread};
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
+use medveil_deid_core::as_json;
 use medveil_deid_core::cell::{identity, text};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Class;
 use medveil_deid_core::persons::{PatientColumns, Persons, SubjectColumn};
 use medveil_deid_core::plan::{Plan, Unmatched};
-use medveil_deid_core::study::{Record, Study};
+use medveil_deid_core::study::{MasterKey, Record, Study, Suite};
 
 use crate::bind::Binding;
 use crate::execute::{Rows, Transformed};
@@ -23,6 +25,25 @@ pub struct Tie {
     /// The transforms that may have made the pseudonyms there. The list is empty if identifiers
     /// were kept.
     transforms: Vec<Box<dyn Transform>>,
+    pub(super) recipe: TieRecipe,
+}
+
+/// What another machine with the key needs to make the same [`Tie`].
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
+pub(super) struct TieRecipe {
+    plan: String,
+    study: String,
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    suite: Suite,
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    subject: SubjectColumn,
+}
+
+impl TieRecipe {
+    pub(super) fn tie(&self, key: &MasterKey) -> Option<Tie> {
+        let study = Study::new(key, &self.study, self.suite, None);
+        Tie::new(&Plan::from_json(&self.plan).ok()?, &study, self.subject.clone())
+    }
 }
 
 impl std::fmt::Debug for Tie {
@@ -35,13 +56,19 @@ impl Tie {
     /// The tie to a release of `plan` in `study`. `None` if the released subject column cannot be
     /// computed again.
     pub fn new(plan: &Plan, study: &Study, subject: SubjectColumn) -> Option<Tie> {
+        let recipe = TieRecipe {
+            plan: plan.to_json().to_string(),
+            study: study.id().to_owned(),
+            suite: study.suite(),
+            subject: subject.clone(),
+        };
         let Some(rule) = plan.rule_for_column(&subject.column, subject.kind) else {
             let kept = plan.head.unmatched == Unmatched::Keep;
-            return kept.then_some(Tie { subject, transforms: Vec::new() });
+            return kept.then_some(Tie { subject, transforms: Vec::new(), recipe });
         };
         let action = plan.rules[rule].action.as_ref();
         match action.method().change {
-            Change::Kept => Some(Tie { subject, transforms: Vec::new() }),
+            Change::Kept => Some(Tie { subject, transforms: Vec::new(), recipe }),
             change if change.is_token() => {
                 let site = Site { study, kind: subject.kind, label: &subject.column };
                 let mut transforms = vec![action.prepare(&site).ok()?];
@@ -50,7 +77,7 @@ impl Tie {
                     let fallback = action.prepare(&site).ok()?;
                     transforms.push(Box::new(IntegerPseudonyms::new(study, "", fallback)));
                 }
-                Some(Tie { subject, transforms })
+                Some(Tie { subject, transforms, recipe })
             }
             _ => None,
         }

@@ -10,6 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::{SEED, both, push, spread};
 use medveil_anonymity::tally::{FingerprintMap, under};
 use medveil_deid_core::cell::text;
@@ -24,7 +25,7 @@ use crate::execute::{Rows, Transformed, Value};
 use crate::reader::Reader;
 
 /// A column that repeats the numbers of other columns.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Repeated {
     /// The name of its file.
     pub file: String,
@@ -55,7 +56,7 @@ impl ChangedNumber {
 }
 
 /// The text of a number, held without an allocation.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
 struct InlineText {
     len: u8,
     bytes: [u8; 15],
@@ -80,7 +81,7 @@ const MOST_NUMBERS: usize = 1 << 21;
 const MOST_VISITS: usize = 1 << 12;
 
 /// The numbers that actions changed, and the columns that repeat them.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct ChangedNumbers {
     /// The released number by visit, column and original number.
     released: FingerprintMap<InlineText>,
@@ -108,6 +109,32 @@ impl ChangedNumbers {
                 self.sample.entry(visit).or_default().push((place, number));
             }
         }
+        self.shrink();
+    }
+
+    /// Adds the numbers of later records.
+    pub(super) fn merge(&mut self, later: ChangedNumbers) {
+        for (key, released) in later.released {
+            self.released.entry(key).or_insert(released);
+        }
+        for (visit, numbers) in later.sample {
+            self.sample.entry(visit).or_default().extend(numbers);
+        }
+        self.level = self.level.max(later.level);
+        self.sample_level = self.sample_level.max(later.sample_level);
+        self.released.retain(|key, _| under(*key, self.level));
+        self.sample.retain(|visit, _| under(*visit, self.sample_level));
+        self.repeated.extend(later.repeated);
+        self.shrink();
+    }
+
+    /// Splits off the sample by which columns are compared.
+    pub(super) fn take_sample(&mut self) -> ChangedNumbers {
+        let sample = std::mem::take(&mut self.sample);
+        ChangedNumbers { sample, sample_level: self.sample_level, ..ChangedNumbers::default() }
+    }
+
+    fn shrink(&mut self) {
         while self.released.len() > MOST_NUMBERS {
             self.level += 1;
             let level = self.level;
@@ -184,12 +211,23 @@ pub(super) fn compare<R: Reader>(
     alike: &mut Alike,
     job: &Job<'_>,
 ) -> Result<(), TableError> {
+    let seen = sample::<R>(input, terms, alike, job)?;
+    alike.changed.conclude(terms.beside.file, changed, seen);
+    Ok(())
+}
+
+/// Reads what a table has about the sampled visits.
+pub(super) fn sample<R: Reader>(
+    input: R::Input,
+    terms: &Terms<'_>,
+    alike: &Alike,
+    job: &Job<'_>,
+) -> Result<SampledVisits, TableError> {
     let compare =
         NumberComparer { sample: &alike.changed.sample, level: alike.changed.sample_level };
     let mut seen = SampledVisits::default();
     R::visit(input, terms, job, &compare, |part| seen.absorb(part))?;
-    alike.changed.conclude(terms.beside.file, changed, seen);
-    Ok(())
+    Ok(seen)
 }
 
 struct NumberComparer<'a> {
@@ -198,8 +236,8 @@ struct NumberComparer<'a> {
 }
 
 /// The data of a table about the visits in the sample.
-#[derive(Default)]
-struct SampledVisits {
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub(super) struct SampledVisits {
     visits: BTreeSet<u64>,
     /// The changed column, the name of the kept column, and a visit for which both have the same
     /// number.
@@ -207,7 +245,7 @@ struct SampledVisits {
 }
 
 impl SampledVisits {
-    fn absorb(&mut self, part: SampledVisits) {
+    pub(super) fn absorb(&mut self, part: SampledVisits) {
         self.visits.extend(part.visits);
         self.equal.extend(part.equal);
     }
@@ -257,7 +295,12 @@ impl Visitor for NumberComparer<'_> {
 
 impl ChangedNumbers {
     /// Decides which columns of a file repeat others.
-    fn conclude(&mut self, file: &str, changed: &[(String, String)], seen: SampledVisits) {
+    pub(super) fn conclude(
+        &mut self,
+        file: &str,
+        changed: &[(String, String)],
+        seen: SampledVisits,
+    ) {
         let mut shared: BTreeMap<u64, usize> = BTreeMap::new();
         for numbers in seen.visits.iter().filter_map(|visit| self.sample.get(visit)) {
             let places: BTreeSet<u64> = numbers.iter().map(|(place, _)| *place).collect();

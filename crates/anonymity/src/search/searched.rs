@@ -1,10 +1,11 @@
 //! The result of a search within a run, for receipts, reports and the privacy check. It contains
 //! figures, but no value.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
 /// The result of the search for a table.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, BorshSerialize, BorshDeserialize)]
 pub enum SearchResult {
     /// A transformation that satisfies every model.
     Found(Box<Searched>),
@@ -25,7 +26,7 @@ pub enum SearchResult {
 }
 
 /// The best transformation.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, BorshSerialize, BorshDeserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Searched {
     /// The metric that was minimised.
@@ -51,7 +52,7 @@ pub struct Searched {
 }
 
 /// A quasi-identifier and its level.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, BorshSerialize, BorshDeserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SearchedColumn {
     /// The name of the column.
@@ -71,7 +72,7 @@ pub struct SearchedColumn {
 }
 
 /// A model, with the achieved figure.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, BorshSerialize, BorshDeserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SearchedModel {
     /// The model, as the plan writes it.
@@ -84,7 +85,7 @@ pub struct SearchedModel {
 }
 
 /// The alternatives to the chosen transformation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Comparison {
     /// The number of possible transformations.
     pub lattice_size: u64,
@@ -93,7 +94,7 @@ pub struct Comparison {
 }
 
 /// A transformation that differs from the best one by one level of one column.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Step {
     pub column: String,
     /// The level of the column in this transformation.

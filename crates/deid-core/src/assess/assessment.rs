@@ -1,11 +1,12 @@
 //! The results of measuring a table.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 use super::{Found, Risk, Utility};
 
 /// The risk and utility of a table.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Assessment {
     /// The number of records that were read.
     pub records: u64,

@@ -33,7 +33,7 @@ pub struct Known {
 }
 
 /// The result of the search for persons.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Found {
     /// The number of persons who were looked for.
     pub sought: u64,

@@ -16,6 +16,7 @@
 //! target, and the number of visits. Patients are distinguished by 64-bit fingerprints. With ten
 //! million patients, chance makes a class seem too large with a probability below 10^-5.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_words::counted;
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +30,7 @@ use crate::persons::Persons;
 use crate::plan::Privacy;
 
 /// The joined classes of patients over several tables or releases.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, BorshSerialize, BorshDeserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Joined {
     /// The names of the joined parts: files of tables, or roots of releases.

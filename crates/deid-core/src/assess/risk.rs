@@ -1,5 +1,6 @@
 //! The risk figures for one side of a run.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 use super::diversity::{COUNTED, Diversity};
@@ -8,7 +9,7 @@ use super::threshold::BENCHMARKS;
 use super::{Attack, Classes, Estimate};
 
 /// The risk of the persons in a table.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Risk {
     /// Whether every class was counted. Otherwise, shares and averages are estimates, and extremes
     /// are those of the sample.
@@ -44,15 +45,17 @@ pub struct Risk {
     pub distinct_l: Vec<Diverse>,
     /// The risk in the population behind the table, if it is known.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[borsh(skip)]
     pub population: Option<Box<InPopulation>>,
     #[serde(skip)]
     pub(crate) sizes: Classes,
     #[serde(skip)]
+    #[borsh(skip)]
     pub(crate) counted: Option<Counted>,
 }
 
 /// The share of persons in classes smaller than a cell size.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct AtRisk {
     pub cell_size: u64,
     /// The risk that corresponds to the cell size.
@@ -62,7 +65,7 @@ pub struct AtRisk {
 }
 
 /// The classes within a range of sizes.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Bucket {
     /// The smallest size.
     pub from: u64,
@@ -75,7 +78,7 @@ pub struct Bucket {
 }
 
 /// The number of values of a sensitive attribute in the least diverse class.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Diverse {
     /// The name of the column.
     pub column: String,

@@ -13,15 +13,17 @@
 //! - *Total variation*: half the sum of the differences of the relative frequencies, if the
 //!   released values are raw values.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
 use super::Spec;
 use super::sample::{Row, SampledValue};
 use crate::action::Change;
+use crate::as_json;
 use crate::kind::{Class, Kind, Text};
 
 /// The utility figures of a table.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Utility {
     /// The number of records behind the figures.
     pub sampled: u64,
@@ -40,7 +42,7 @@ pub struct Utility {
 }
 
 /// The effect of the plan on a column, in the words of a report.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, BorshSerialize, BorshDeserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Treatment {
     /// The values are unchanged.
@@ -58,11 +60,12 @@ pub enum Treatment {
 }
 
 /// The utility figures of a column.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct ColumnUtility {
     /// The name.
     pub column: String,
     /// The kind of its values.
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
     pub kind: Option<Kind>,
     /// The effect of the plan.
     pub treatment: Treatment,
@@ -90,7 +93,7 @@ pub struct ColumnUtility {
 }
 
 /// Distances between the distributions of a numeric column before and after.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Numeric {
     /// The mean after minus the mean before, in standard deviations before.
     pub mean_shift: f64,
@@ -103,7 +106,7 @@ pub struct Numeric {
 }
 
 /// Pearson's correlation between numeric columns.
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
 pub struct Correlation {
     /// The names of the columns.
     pub columns: Vec<String>,

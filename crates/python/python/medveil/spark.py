@@ -1,45 +1,72 @@
-"""De-identify a data frame of Spark that does not fit one machine.
+"""De-identify Spark data frames.
 
->>> release = medveil.spark.deidentify(visits, plan, "hospital.key", out="/shared/release")
->>> release.table
+>>> tables = {"patients": patients, "visits": visits}
+>>> release = medveil.spark.deidentify(tables, plan, "hospital.key", out="hdfs:///release")
+>>> release.tables["visits"]
 
-The records, figures and refusals are those of a single machine with the same table, except
-that a plan with `infer` takes the schema from the first records and checks each record alone. Every
-worker needs this package and the folder above `out`; for a plan, it needs the key file too.
+Records, figures and refusals equal those of one machine with the same tables. Every executor needs
+this package and, for a plan, the key file.
 """
 
 from __future__ import annotations
 
+import json
 import os
-import re
+import tempfile
 from collections.abc import Iterable, Mapping
-from typing import Any
+from pathlib import Path
+from typing import Any, Union
 
 from pyspark.sql import DataFrame, SparkSession
 
-from . import _anonymize, _cluster, _plan
+from . import _anonymize, _plan
 from ._data import Path as AnyPath
-from ._data import names, path_or_none, reading
+from ._data import names, path_or_none, paths, reading
+from ._look import Checks
 from ._native import DataError
 from ._schema import Schema, declared
+from ._spark import driver, tables
+from ._spark.errors import guarded
+from ._spark.store import RECEIPT, Location
 
-__all__ = ["Anonymized", "Release", "anonymize", "deidentify"]
+__all__ = ["Anonymized", "Release", "anonymize", "deidentify", "verify"]
+
+Frames = Union[DataFrame, Mapping[str, DataFrame]]
 
 
 class Release(_plan.Release):
-    """A release whose table is a folder of Parquet files."""
+    """A release whose tables are folders of Parquet files.
 
-    def __init__(self, folder: str, session: SparkSession, answer: dict[str, Any]) -> None:
-        super().__init__(folder, None, (), answer)
-        self._session = session
+    `uri` is its location. `folder` is usable only on the driver's own file system.
+    """
+
+    def __init__(self, place: Location, answer: dict[str, Any]) -> None:
+        super().__init__(str(place), None, (), answer)
+        self.uri = place.uri
+        self._place, self._answer = place, answer
+
+    @property
+    def receipt(self) -> dict[str, Any]:
+        if self._place.scheme == "file":
+            return super().receipt
+        with tempfile.TemporaryDirectory(prefix="medveil-") as folder:
+            copy = Path(folder, RECEIPT)
+            guarded(self.uri, lambda: (self._place / RECEIPT).download(copy))
+            return dict(json.loads(copy.read_bytes()))
 
     @property
     def tables(self) -> dict[str, DataFrame]:
-        """The released table by its name, as a data frame of Spark."""
-        return {
-            file.removesuffix(".parquet"): _read(self._session, str(self.folder / file))
-            for file in self._files
-        }
+        """The released tables by name, as Spark data frames."""
+        return {file.removesuffix(".parquet"): _read(self._place / file) for file in self._files}
+
+    def save(self, folder: AnyPath, *, overwrite: bool = False) -> None:
+        """Copies the release into a folder on the driver."""
+        if self._place.scheme == "file":
+            return super().save(folder, overwrite=overwrite)
+        with tempfile.TemporaryDirectory(prefix="medveil-") as scratch:
+            copy = Path(scratch, "release")
+            guarded(self.uri, lambda: self._place.download(copy))
+            _plan.Release(str(copy), None, (), self._answer).save(folder, overwrite=overwrite)
 
 
 class Anonymized:
@@ -48,16 +75,16 @@ class Anonymized:
     `unnamed` has the columns that were left as they are, although people may be known by them.
     """
 
-    def __init__(self, folder: str, session: SparkSession, answer: dict[str, Any]) -> None:
-        self.folder, self._session = folder, session
+    def __init__(self, place: Location, answer: dict[str, Any]) -> None:
+        self.folder, self._place = str(place), place
         self.figures: dict[str, Any] = answer["figures"]
         self.report: str = answer["report"]
         self.unnamed: list[str] = answer["unnamed"]
 
     @property
     def table(self) -> DataFrame:
-        """The table, as a data frame of Spark."""
-        return _read(self._session, self.folder)
+        """The table, as a Spark data frame."""
+        return _read(self._place)
 
     def __repr__(self) -> str:
         return f"Anonymized({self.figures['rows']} rows)"
@@ -67,7 +94,7 @@ class Anonymized:
 
 
 def deidentify(
-    data: DataFrame,
+    data: Frames,
     plan: _plan.Plan | AnyPath,
     key: AnyPath,
     *,
@@ -76,6 +103,9 @@ def deidentify(
     study: str | None = None,
     subject: str | None = None,
     schema: Schema | AnyPath | None = None,
+    earlier: AnyPath | Iterable[AnyPath] = (),
+    known: AnyPath | None = None,
+    need: Iterable[str] = (),
     seed: str | None = None,
     recipient: Mapping[str, str | float] | None = None,
     worker_key: AnyPath | None = None,
@@ -83,21 +113,25 @@ def deidentify(
     overwrite: bool = False,
     date_order: str | None = None,
 ) -> Release:
-    """Applies a plan to a data frame, and writes the release with its receipt, or nothing.
+    """Applies a plan to data frames, and writes the release with its receipt, or nothing.
 
     Args:
-        data: The table.
+        data: A table, or all linked tables by name. Release them in one call: separate runs
+            cannot measure the risk of joining them.
         plan: A plan, the name of a built-in one, or the path of a plan file.
         key: The key file. Spark never gets the key: each worker reads a copy of its own.
-        out: The folder of the release, on a file system that the driver and the workers share.
-        name: The name of the table in the release. The noise depends on it.
+        out: The folder of the release: a URI that Spark can write, or a path on a shared mount.
+        name: The name of a single table in the release. The noise depends on it.
         study: Pseudonyms and date shifts agree within a study. The default is the plan's name.
         subject: The column that names the patients, if it is not found by what it holds.
         schema: A corrected schema, or the path of its file. What it leaves open is inferred.
+        earlier: Paths or URIs of earlier releases to the same recipient.
+        known: A file on the driver with names, numbers and addresses to find in free text.
+        need: Columns that the study needs, as in `Plan.apply`.
         seed: 64 hexadecimal digits that vary the noise.
         recipient: Facts for the GB/T 42460 level, as in `Plan.apply`.
         worker_key: The key file on the workers, if it is not where the driver has it.
-        files: The number of files. By default, each has about 128 MB of records.
+        files: The number of files per table. By default, each has about 128 MB of records.
         overwrite: Whether earlier output is replaced. A folder with other files is refused.
         date_order: "day-first", "month-first" or "year-first", for dates such as 03/04/2024.
 
@@ -107,7 +141,7 @@ def deidentify(
     """
     if not isinstance(plan, _plan.Plan):
         plan = _plan.Plan(plan)
-    folder = _mounted(out)
+    frames = _frames(data, name)
     options: dict[str, Any] = {
         "plan": plan.text,
         "folder": plan._folder,
@@ -117,14 +151,14 @@ def deidentify(
         "schema": declared(schema),
         "seed": seed,
         "recipient": _plan.recipient_facts(recipient),
-        "earlier": [],
-        "out": folder,
-        "overwrite": overwrite,
+        "earlier": paths(earlier),
+        "known": path_or_none(known),
+        "need": names(need),
         "reading": reading(date_order),
     }
-    theirs = os.path.abspath(key) if worker_key is None else os.fspath(worker_key)
-    answer = _cluster.run("deidentify", options, data, name=name, key=theirs, files=files)
-    release = Release(folder, data.sparkSession, answer)
+    theirs = _worker_key(key, worker_key)
+    request = driver.Request("deidentify", options, frames, _session(frames), theirs, files)
+    release = Release(*driver.release(request, out, overwrite))
     _plan.warn(release)
     return release
 
@@ -157,13 +191,13 @@ def anonymize(
 
     The workers count the distinct tuples, the driver searches, and the workers apply the levels.
     `out`, `files` and `overwrite` are those of `deidentify`, and the other arguments those of
-    `medveil.anonymize`. Only the driver reads `hierarchies` and `population`, a file of Parquet.
+    `medveil.anonymize`. Only the driver reads `hierarchies` and `population`, a Parquet file.
 
     Raises:
         Refused: Nothing satisfies the models.
         DataError: The data cannot be read, a column names people, or the cluster fails.
     """
-    folder = _mounted(out)
+    frames = _frames({"table": data}, "table")
     options: dict[str, Any] = {
         "quasi_identifiers": names(quasi_identifiers),
         "sensitive": names(sensitive),
@@ -178,20 +212,66 @@ def anonymize(
         "hierarchies": path_or_none(hierarchies),
         "population": path_or_none(population),
         "deadline": deadline,
-        "out": folder,
-        "overwrite": overwrite,
         "reading": reading(),
     }
-    answer = _cluster.run("anonymize", options, data, name="table", key=None, files=files)
-    return Anonymized(folder, data.sparkSession, answer)
+    request = driver.Request("anonymize", options, frames, _session(frames), files=files)
+    return Anonymized(*driver.release(request, out, overwrite))
 
 
-def _mounted(out: AnyPath) -> str:
-    if re.match(r"\w+:/", os.fspath(out)):
-        raise DataError(f"{out}: a folder is needed that the driver and all workers have mounted")
-    return os.path.abspath(out)
+def verify(
+    release: AnyPath,
+    *,
+    raw: Frames | None = None,
+    key: AnyPath | None = None,
+    name: str = "table",
+    seed: str | None = None,
+    earlier: AnyPath | Iterable[AnyPath] = (),
+    known: AnyPath | None = None,
+    hierarchies: AnyPath | None = None,
+    worker_key: AnyPath | None = None,
+    date_order: str | None = None,
+) -> Checks:
+    """Checks a release, given by path or URI, against its receipt on the active Spark session.
+
+    With `raw` and `key`, the cluster repeats the whole run. The other arguments are those that the
+    run was given; `hierarchies` is the folder of its plan file.
+    """
+    if (raw is None) != (key is None):
+        raise DataError("to repeat a run, both `raw` and `key` are needed")
+    frames = {} if raw is None else _frames(raw, name)
+    options = {
+        "receipt": os.fspath(release),
+        "key": path_or_none(key),
+        "known": path_or_none(known),
+        "seed": seed,
+        "earlier": paths(earlier),
+        "folder": path_or_none(hierarchies),
+        "reading": reading(date_order),
+    }
+    theirs = None if key is None else _worker_key(key, worker_key)
+    return Checks(driver.check(driver.Request("verify", options, frames, _session(frames), theirs)))
 
 
-def _read(session: SparkSession, folder: str) -> DataFrame:
-    # Spark takes a path for a pattern, on its default file system.
-    return session.read.parquet("file://" + re.sub(r"([\\{}\[\]*?])", r"\\\1", folder))
+def _frames(data: Frames, name: str) -> dict[str, DataFrame]:
+    frames = dict(data) if isinstance(data, Mapping) else {name: data}
+    if not frames:
+        raise DataError("the dictionary has no table")
+    for item in frames.items():
+        tables.check(*item)
+    return frames
+
+
+def _session(frames: Mapping[str, DataFrame]) -> SparkSession:
+    own = (frame.sparkSession for frame in frames.values())
+    session = next(own, None) or SparkSession.getActiveSession()
+    if not isinstance(session, SparkSession):
+        raise DataError("a running Spark session is needed; Spark Connect is not supported")
+    return session
+
+
+def _worker_key(key: AnyPath, worker_key: AnyPath | None) -> str:
+    return os.path.abspath(key) if worker_key is None else os.fspath(worker_key)
+
+
+def _read(folder: Location) -> DataFrame:
+    return folder.session.read.parquet(folder.pattern)

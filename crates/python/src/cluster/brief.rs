@@ -1,42 +1,110 @@
 //! The settings of a run that a worker needs. They have no key: a worker reads its own file.
 
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 
 use medveil_clinical::key_file;
+use medveil_deid::code::calendar::Date;
+use medveil_deid::hierarchy::HierarchySpec;
+use medveil_deid::known_list::KnownList;
 use medveil_deid::merkle::Hash;
 use medveil_deid::plan::Plan;
-use medveil_deid::study::Study;
+use medveil_deid::study::{FIRST_DAY, MasterKey, Study};
 use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
 
 use crate::fault::Fault;
 
 #[derive(Serialize, Deserialize)]
 pub struct Brief {
     /// The plan, as JSON.
-    pub plan: String,
-    /// The place of the key file on a worker, and the commitment to the driver's key.
-    pub key: PathBuf,
-    pub commitment: Hash,
-    pub study: String,
-    pub seed: Option<[u8; 32]>,
-    /// The driver's time, so that all machines reckon ages for one day.
-    pub seconds: u64,
-    /// The name of the table in the release.
-    pub name: String,
-    pub output_leaf_key: Hash,
+    plan: String,
+    /// The commitment to the driver's key.
+    commitment: Hash,
+    study: String,
+    seed: Option<[u8; 32]>,
+    /// The number of the day for which all machines compute ages.
+    day: i32,
+    known: Option<String>,
+    /// The plan's hierarchy files by path, if it has a folder.
+    hierarchies: Option<Vec<(PathBuf, Vec<u8>)>>,
+    output_leaf_key: Hash,
+}
+
+/// A [`Brief`] under this machine's key.
+pub(super) struct Opened {
+    pub(super) plan: Plan,
+    pub(super) key: MasterKey,
+    pub(super) study: Study,
+    pub(super) folder: Option<TempDir>,
+    pub(super) output_leaf_key: Hash,
 }
 
 impl Brief {
-    /// The plan, and the study under this machine's key.
-    pub(super) fn open(&self) -> Result<(Plan, Study), Fault> {
-        let plan = Plan::from_json(&self.plan).map_err(Fault::data)?;
-        let key = key_file::read(&self.key)
-            .map_err(|error| Fault::data(format!("this worker lacks the key: {error}")))?;
-        if key.commitment() != self.commitment {
-            let key = self.key.display();
-            return Err(Fault::data(format!("{key}: this worker has another key than the driver")));
+    /// `folder` is that of the plan.
+    pub fn new(
+        plan: &Plan,
+        key: &MasterKey,
+        study: &Study,
+        seed: Option<[u8; 32]>,
+        folder: Option<&Path>,
+        output_leaf_key: Hash,
+    ) -> Result<Brief, Fault> {
+        if plan.draws_codes() {
+            return Err(Fault::data(
+                "the plan draws random codes, and two workers would draw two for one patient; use \
+                 keyed codes, or a single machine",
+            ));
         }
-        let study = Study::new(&key, &self.study, plan.head.suite, self.seed);
-        Ok((plan, study.in_year_of(self.seconds)))
+        Ok(Brief {
+            plan: plan.to_json().to_string(),
+            commitment: key.commitment(),
+            study: study.id().to_owned(),
+            seed,
+            day: study.day().day_number(),
+            known: study.known().map(|list| list.text().to_owned()),
+            hierarchies: folder.map(|folder| read_hierarchies(plan, folder)),
+            output_leaf_key,
+        })
     }
+
+    pub(super) fn open(self, key_path: &Path) -> Result<Opened, Fault> {
+        let plan = Plan::from_json(&self.plan).map_err(Fault::coded)?;
+        let mut key = key_file::read(key_path).map_err(|error| {
+            Fault::coded(error).map(|cause| format!("this worker lacks the key: {cause}"))
+        })?;
+        if key.commitment() != self.commitment {
+            let path = key_path.display();
+            return Err(Fault::data(format!(
+                "{path}: this worker's key differs from the driver's"
+            )));
+        }
+        if let Some(known) = &self.known {
+            key = key.with_known(KnownList::of_text(known));
+        }
+        let day = Date::from_day_number(self.day).unwrap_or(FIRST_DAY);
+        let study = Study::new(&key, &self.study, plan.head.suite, self.seed).at(day);
+        let folder = self.hierarchies.map(write_hierarchies).transpose().map_err(Fault::coded)?;
+        Ok(Opened { plan, key, study, folder, output_leaf_key: self.output_leaf_key })
+    }
+}
+
+/// A missing file is reported by the search, if that needs it.
+fn read_hierarchies(plan: &Plan, folder: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+    let read = |spec: &HierarchySpec| {
+        let HierarchySpec::File(file) = spec else { return None };
+        Some((PathBuf::from(&file.path), std::fs::read(folder.join(&file.path)).ok()?))
+    };
+    plan.privacy.iter().flat_map(|privacy| privacy.hierarchies.values()).filter_map(read).collect()
+}
+
+/// The paths stay inside the folder, because a plan with others cannot be parsed.
+fn write_hierarchies(files: Vec<(PathBuf, Vec<u8>)>) -> io::Result<TempDir> {
+    let folder = tempfile::tempdir()?;
+    for (path, content) in files {
+        let path = folder.path().join(path);
+        std::fs::create_dir_all(path.parent().unwrap_or(folder.path()))?;
+        std::fs::write(path, content)?;
+    }
+    Ok(folder)
 }

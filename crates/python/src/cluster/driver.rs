@@ -2,27 +2,26 @@
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::{fmt, io};
 
 use arrow_schema::SchemaRef;
-use medveil_deid::table::{Answers, Cluster, Round, TableError, Trouble};
+use medveil_deid::table::exchange::{Exchange, Step, Tasks};
+use medveil_deid::table::{Answers, Cluster, Round, Spread, TableError, Trouble};
 use parquet::arrow::ArrowWriter;
 use pyo3::prelude::*;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::brief::Brief;
-use super::post::{self, Post};
+use super::post::Post;
 use crate::fault::Fault;
 
-/// A table on Spark.
+/// The tables of a run on Spark.
 pub struct Driver {
     run: Settings,
     requests: Sender<Request>,
-    rounds: AtomicU32,
     brief: OnceLock<Brief>,
     /// The digest of the list of the written files.
     listed: Mutex<[u8; 32]>,
@@ -31,32 +30,46 @@ pub struct Driver {
 #[derive(Deserialize)]
 struct Settings {
     post: Post,
-    records: u64,
-    /// The folder into which the workers write.
-    parts: PathBuf,
-    /// The place of the key file on the workers.
-    key: Option<PathBuf>,
+    tables: Vec<TableSettings>,
+    shards: usize,
+}
+
+#[derive(Deserialize)]
+struct TableSettings {
+    /// The name of a data frame, or the local path that stands for a released table.
+    name: String,
+    partitions: Vec<u64>,
+    is_released: bool,
+}
+
+/// One of the driver's tables.
+struct Table {
+    driver: Arc<Driver>,
+    at: usize,
 }
 
 /// A job for Spark. The thread that called the package runs it, since Spark keeps the group and the
 /// pool of jobs by thread.
 pub struct Request {
-    round: String,
+    step: String,
     reply: Sender<String>,
 }
 
 /// Python's reply about a finished job.
 #[derive(Deserialize)]
 struct Reply {
-    partitions: usize,
+    #[serde(default)]
+    answers: Vec<PathBuf>,
+    /// Why a released table cannot be read.
+    damage: Option<String>,
     listed: Option<String>,
 }
 
 impl Request {
-    /// Has `jobs`, a function of Python, run the job.
+    /// Has `jobs`, a Python function, run the job.
     pub fn run(self, jobs: &Bound<'_, PyAny>) -> PyResult<()> {
         // Nobody waits if the task was stopped.
-        let _ = self.reply.send(jobs.call1((self.round,))?.extract()?);
+        let _ = self.reply.send(jobs.call1((self.step,))?.extract()?);
         Ok(())
     }
 }
@@ -65,13 +78,20 @@ impl Driver {
     pub fn new(settings: &str) -> Result<(Driver, Receiver<Request>), Fault> {
         let (requests, received) = mpsc::channel();
         let run = serde_json::from_str(settings).map_err(Fault::data)?;
-        let (rounds, brief, listed) = Default::default();
-        Ok((Driver { run, requests, rounds, brief, listed }, received))
+        let (brief, listed) = Default::default();
+        Ok((Driver { run, requests, brief, listed }, received))
     }
 
-    /// The place of the key file on the workers.
-    pub fn key(&self) -> Result<PathBuf, Fault> {
-        self.run.key.clone().ok_or_else(|| Fault::data("on Spark, a plan needs a key file"))
+    /// The table with this name.
+    pub fn table(self: &Arc<Self>, name: &str) -> Option<Spread> {
+        let at = self.run.tables.iter().position(|table| table.name == name)?;
+        Some(Spread(Arc::new(Table { driver: Arc::clone(self), at })))
+    }
+
+    /// The released tables that the run reads, each with the path that stands for it.
+    pub fn released(self: &Arc<Self>) -> Vec<(PathBuf, Spread)> {
+        let tables = self.run.tables.iter().filter(|table| table.is_released);
+        tables.filter_map(|it| Some((PathBuf::from(&it.name), self.table(&it.name)?))).collect()
     }
 
     /// Sends this with every errand.
@@ -79,75 +99,84 @@ impl Driver {
         self.brief.get_or_init(|| brief);
     }
 
-    /// The folder of the run.
-    pub fn folder(&self) -> &Path {
-        &self.run.post.folder
-    }
-
     /// The digest of the list of the written files.
     pub fn listed(&self) -> [u8; 32] {
         *self.listed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Moves the written files into a folder.
-    pub fn deliver(&self, folder: &Path) -> io::Result<()> {
-        for entry in std::fs::read_dir(&self.run.parts)?.collect::<Result<Vec<_>, _>>()? {
-            std::fs::rename(entry.path(), folder.join(entry.file_name()))?;
-        }
-        Ok(())
-    }
-
-    /// Runs the job of a round, and returns the number of partitions that have answered.
-    fn job(&self, number: u32, round: Round<'_>, errand: &[u8]) -> Result<usize, Fault> {
-        let mut message = serde_json::to_vec(&self.brief.get()).map_err(Fault::data)?;
+    /// Has Python run a step on one of the tables.
+    fn job(&self, table: usize, step: &Step<'_>) -> io::Result<Reply> {
+        // Reading a release needs no key.
+        let brief = self.brief.get().filter(|_| !self.run.tables[table].is_released);
+        let mut message = serde_json::to_vec(&brief)?;
         message.push(b'\n');
-        message.extend_from_slice(errand);
-        self.run.post.put(&post::errand(number), message)?;
-        let round = match round {
-            Round::Read => json!({ "number": number, "kind": "read" }),
-            Round::Check => json!({ "number": number, "kind": "check" }),
-            Round::Write { schema, shuffled } => {
-                let empty = self.folder().join("empty");
-                write_empty(&empty, schema).map_err(Fault::data)?;
-                json!({ "number": number, "kind": "write", "shuffled": shuffled, "empty": empty })
+        message.extend_from_slice(&step.errand);
+        let mut request = json!({
+            "table": table, "file": step.file, "reads": step.reads, "answers": step.answers,
+            "errand": self.run.post.put(&message)?,
+        });
+        match step.tasks {
+            Tasks::Partitions(Round::Read) => {}
+            Tasks::Partitions(Round::Check) => request["check"] = true.into(),
+            Tasks::Partitions(Round::Write { schema, shuffled }) => {
+                let empty = self.run.post.folder.join("schema");
+                write_empty(&empty, schema).map_err(io::Error::other)?;
+                request["write"] = json!({ "shuffled": shuffled, "schema": empty });
             }
-        };
+            Tasks::Merge(tasks) => request["merge"] = tasks.into(),
+        }
         let (reply, replied) = mpsc::channel();
         // If Python raises, the request is dropped, and the caller gets that exception.
-        let _ = self.requests.send(Request { round: round.to_string(), reply });
-        let reply = replied.recv().map_err(|_| Fault::data("interrupted"))?;
-        let reply: Reply = serde_json::from_str(&reply).map_err(Fault::data)?;
-        if let Some(digest) = reply.listed {
+        let _ = self.requests.send(Request { step: request.to_string(), reply });
+        let reply: Reply = serde_json::from_str(&replied.recv().map_err(io::Error::other)?)?;
+        if let Some(digest) = &reply.listed {
             let mut listed = self.listed.lock().unwrap_or_else(PoisonError::into_inner);
-            hex::decode_to_slice(digest, listed.as_mut_slice()).map_err(Fault::data)?;
+            hex::decode_to_slice(digest, listed.as_mut_slice())
+                .map_err(|_| io::ErrorKind::InvalidData)?;
         }
-        Ok(reply.partitions)
+        Ok(reply)
     }
 }
 
-impl Cluster for Driver {
+impl Cluster for Table {
     fn records(&self) -> u64 {
-        self.run.records
+        self.partitions().iter().sum()
     }
 
     fn ask(&self, round: Round<'_>, errand: &[u8], each: Answers<'_>) -> Result<(), TableError> {
-        let failed = |(Fault::Data(message) | Fault::Refused { message, .. }): Fault| {
-            TableError::new(Trouble::Read(io::Error::other(message)))
-        };
-        let number = self.rounds.fetch_add(1, Ordering::Relaxed);
-        for partition in 0..self.job(number, round, errand).map_err(failed)? {
-            let name = post::answer(number, partition);
-            each(&self.run.post.get(&name).map_err(failed)?)?;
-            // It goes with its folder otherwise.
-            let _ = std::fs::remove_file(self.folder().join(name));
+        self.run(&Step::plain(Tasks::Partitions(round), errand.to_vec()), each)
+    }
+
+    fn exchange(&self) -> Option<&dyn Exchange> {
+        Some(self)
+    }
+}
+
+impl Exchange for Table {
+    fn partitions(&self) -> &[u64] {
+        &self.driver.run.tables[self.at].partitions
+    }
+
+    fn shards(&self) -> usize {
+        self.driver.run.shards
+    }
+
+    fn run(&self, step: &Step<'_>, each: Answers<'_>) -> Result<(), TableError> {
+        let reply = self.driver.job(self.at, step)?;
+        if let Some(damage) = reply.damage {
+            return Err(TableError::new(Trouble::Parquet(damage)));
+        }
+        for path in reply.answers {
+            each(&self.driver.run.post.get(&path)?)?;
+            std::fs::remove_file(path)?;
         }
         Ok(())
     }
 }
 
-impl fmt::Debug for Driver {
+impl fmt::Debug for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Driver").field("records", &self.run.records).finish_non_exhaustive()
+        f.debug_struct("Table").field("records", &self.records()).finish_non_exhaustive()
     }
 }
 

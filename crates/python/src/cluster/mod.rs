@@ -1,18 +1,17 @@
-//! A table on Spark. The engine decides on the driver, and the workers serve its errands.
+//! Tables on Spark. The engine runs on the driver, and Spark's tasks serve its steps.
 //!
-//! Spark's jobs are in `spark.py`. Errands and answers do not pass through Spark: they are sealed
-//! files in a folder that all machines share.
+//! The jobs themselves are in the Python package `medveil._spark`.
 //!
-//! - `driver` asks, and `worker` answers.
-//! - `post` keeps the files between them, and `brief` tells a worker the plan and the study.
+//! - `driver` requests a step, and `worker` is one of its tasks.
+//! - `post` encrypts their messages, and `brief` tells a worker the plan and the study.
 //! - `ranked` tells Spark where each released record belongs.
 
 mod brief;
 mod driver;
-mod post;
+pub mod post;
 mod ranked;
 mod worker;
 
 pub use brief::Brief;
 pub use driver::{Driver, Request};
-pub use worker::Worker;
+pub use worker::{Sent, Worker};

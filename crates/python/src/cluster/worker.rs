@@ -1,112 +1,143 @@
-//! A task of Spark: one errand on one partition.
+//! One task of a step.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, BufWriter, Read as _, Write as _};
+use std::io::{self, BufWriter, Write as _};
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
-use medveil_clinical::dataset::file_keys;
-use medveil_deid::table::{Beside, Job, Partition, Terms};
-use medveil_errors::Coded;
+use medveil_clinical::dataset::{compare_patients, file_keys};
+use medveil_deid::study::MasterKey;
+use medveil_deid::table::exchange::Executor;
+use medveil_deid::table::{Answers, Beside, Job, Partition, Persons, TableError, Terms};
 use serde::Deserialize;
-use sha2::{Digest as _, Sha256};
 
-use super::brief::Brief;
-use super::post::{self, Post};
+use super::brief::{Brief, Opened};
+use super::post::{Post, unseal};
 use super::ranked::{Layout, Ranked};
 use crate::fault::{Fault, in_python};
 use crate::inputs::file_of;
 use crate::tasks::Reading;
 
-/// A partition, and what is asked of it.
+/// The settings of a task.
 #[derive(Deserialize)]
 pub struct Worker {
     post: Post,
-    round: u32,
-    partition: usize,
-    /// The numbers of records before the partition, in it, and in the table.
+    task: usize,
+    /// The table's name in the release.
+    file: String,
+    /// The numbers of records before the partition, and in the table.
     first: u64,
-    records: u64,
     total: u64,
-    /// The file with the records, if the partition is one of the release.
-    written: Option<PathBuf>,
+    /// The files of its messages, by topic.
+    inbox: BTreeMap<String, Vec<PathBuf>>,
+    /// The topic of its answer.
+    answers: String,
+    /// The key file on this machine.
+    key: Option<PathBuf>,
     layout: Option<Layout>,
     threads: NonZeroUsize,
     reading: Reading,
 }
 
-/// Whether the partition had the records of its earlier readings, and what it releases.
-pub type Served = (bool, Option<Ranked>);
+/// The topic, receiver and file of each message of a task.
+pub type Sent = Vec<(String, Option<usize>, PathBuf)>;
+
+/// A task while it runs.
+struct Running<'a> {
+    worker: &'a Worker,
+    run: Option<Opened>,
+    sent: RefCell<Sent>,
+}
 
 impl Worker {
-    /// Serves the errand of its round, and posts the answer.
+    /// Serves an errand on `table`, or else on the Parquet file `content`. Returns its messages and
+    /// the records that it releases.
     pub fn serve(
         &self,
+        errand: &[u8],
         table: Option<ArrowArrayStreamReader>,
+        content: &[u8],
         cancelled: &AtomicBool,
-    ) -> Result<Served, Fault> {
-        let message = self.post.get(&post::errand(self.round))?;
+    ) -> Result<(Sent, Option<Ranked>), Fault> {
+        let message = unseal(&self.post.secret, errand.to_vec()).map_err(Fault::coded)?;
         let end = message.iter().position(|byte| *byte == b'\n').unwrap_or_default();
         let brief: Option<Brief> = serde_json::from_slice(&message[..end]).map_err(Fault::data)?;
-        let opened = brief.as_ref().map(Brief::open).transpose()?;
-        let known = brief.zip(opened).map(|(brief, (plan, study))| {
-            let keys = file_keys(&study, &brief.name, &brief.output_leaf_key);
-            (plan, study, keys)
-        });
-        let beside = Beside::default();
-        let terms = known.as_ref().map(|(plan, study, keys)| Terms { plan, study, keys, beside });
-
-        let Some(file) = self.file(table, cancelled)? else { return Ok((false, None)) };
+        let run = brief.zip(self.key.as_ref()).map(|(brief, key)| brief.open(key)).transpose()?;
+        let running = Running { worker: self, run, sent: RefCell::default() };
+        let file = match table {
+            Some(table) => file_of(table, cancelled)?.0,
+            None => temporary(content).map_err(Fault::coded)?,
+        };
         let job = Job { threads: self.threads, ..self.reading.job(cancelled)? };
-        let released = tempfile::tempfile().map_err(no_room)?;
-        let (mut output, mut ranks) = (BufWriter::with_capacity(1 << 20, &released), Vec::new());
-        let answer = Partition { file, first: self.first, total: self.total, terms }
-            .serve(&message[end + 1..], &mut output, &mut ranks, &job)
-            .map_err(|error| Fault::Data(error.to_message().map(in_python)))?;
-        output.flush().map_err(no_room)?;
-        drop(output);
-        self.post.put(&post::answer(self.round, self.partition), answer)?;
+        let served = running.serve(&message[end + 1..], file, &job);
+        let (released, ranks) = served.map_err(|error| Fault::coded(error).map(in_python))?;
         let ranked = |layout| Ranked::new(released, ranks, layout, (self.first, self.total));
-        Ok((true, self.layout.map(ranked).transpose()?))
+        Ok((running.sent.take(), self.layout.map(ranked).transpose()?))
     }
+}
 
-    /// The records as a file; `None` if they are not those of an earlier round or attempt.
-    ///
-    /// Spark computes a data frame anew each time. Decisions about one version of the records
-    /// must not be applied to another.
-    fn file(
+impl Running<'_> {
+    /// Returns the released records and their ranks.
+    fn serve(
         &self,
-        table: Option<ArrowArrayStreamReader>,
-        cancelled: &AtomicBool,
-    ) -> Result<Option<File>, Fault> {
-        match (table, &self.written) {
-            (Some(table), _) => {
-                let (file, records) = file_of(table, cancelled)?;
-                let name = format!("{}.seen", self.partition);
-                let same = records == self.records
-                    && self.post.agrees(&name, &digest(&file).map_err(no_room)?)?;
-                Ok(same.then_some(file))
-            }
-            (None, Some(path)) => File::open(path)
-                .map(Some)
-                .map_err(|error| Fault::data(format!("{}: {error}", path.display()))),
-            (None, None) => Ok(None),
-        }
+        errand: &[u8],
+        file: File,
+        job: &Job<'_>,
+    ) -> Result<(File, Vec<u128>), TableError> {
+        let (worker, run, beside) = (self.worker, self.run.as_ref(), Beside::default());
+        let keys = run.map(|run| file_keys(&run.study, &worker.file, &run.output_leaf_key));
+        let terms = run.zip(keys.as_ref()).map(|(run, keys)| Terms {
+            plan: &run.plan,
+            study: &run.study,
+            keys,
+            beside,
+        });
+        let released = tempfile::tempfile()?;
+        let (mut output, mut ranks) = (BufWriter::with_capacity(1 << 20, &released), Vec::new());
+        let partition = Partition { file, first: worker.first, total: worker.total, terms };
+        let answer = partition.serve_on(Some(self), errand, &mut output, &mut ranks, job)?;
+        output.flush()?;
+        drop(output);
+        self.send(&worker.answers, Some(0), &answer)?;
+        Ok((released, ranks))
     }
 }
 
-fn digest(mut file: &File) -> io::Result<[u8; 32]> {
-    let (mut hash, mut buffer) = (Sha256::new(), vec![0; 1 << 16]);
-    loop {
-        match file.read(&mut buffer)? {
-            0 => return Ok(hash.finalize().into()),
-            read => hash.update(&buffer[..read]),
-        }
+impl Executor for Running<'_> {
+    fn task(&self) -> usize {
+        self.worker.task
+    }
+
+    fn read(&self, topic: &str, each: Answers<'_>) -> Result<(), TableError> {
+        let paths = self.worker.inbox.get(topic);
+        let paths = paths.ok_or_else(|| io::Error::other("a task lacks some of its messages"))?;
+        paths.iter().try_for_each(|path| each(&self.worker.post.get(path)?))
+    }
+
+    fn send(&self, topic: &str, to: Option<usize>, body: &[u8]) -> Result<(), TableError> {
+        self.sent.borrow_mut().push((topic.to_owned(), to, self.worker.post.put(body)?));
+        Ok(())
+    }
+
+    fn key(&self) -> Option<&MasterKey> {
+        Some(&self.run.as_ref()?.key)
+    }
+
+    fn folder(&self) -> Option<&Path> {
+        Some(self.run.as_ref()?.folder.as_ref()?.path())
+    }
+
+    fn compare(&self, question: &[u8], patients: &[Persons]) -> Result<Vec<u8>, TableError> {
+        Ok(compare_patients(question, patients)?)
     }
 }
 
-fn no_room(error: io::Error) -> Fault {
-    Fault::data(format!("no temporary file: {error}"))
+fn temporary(content: &[u8]) -> io::Result<File> {
+    let mut file = tempfile::tempfile()?;
+    file.write_all(content)?;
+    Ok(file)
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use medveil_clinical::dataset::{Anonymization, DatasetError, Stage, count_at};
+use medveil_clinical::dataset::{Anonymization, count_at};
 use medveil_deid::detect::Language;
 use medveil_deid::metric::Metric;
 use medveil_deid::model::Model;
@@ -35,7 +35,6 @@ pub(super) struct Anonymize {
     hierarchies: Option<PathBuf>,
     population: Option<PathBuf>,
     deadline: Option<f64>,
-    /// A file; for a table on a cluster, a folder.
     out: PathBuf,
     overwrite: bool,
     reading: Reading,
@@ -65,8 +64,6 @@ impl Run for Anonymize {
             metric: self.metric.parse::<Metric>().map_err(Fault::coded)?,
         };
         let job = self.reading.job(cancelled)?;
-        let stage = inputs.cluster.as_ref().map(|_| Stage::new(&self.out, &[], self.overwrite));
-        let stage = stage.transpose().map_err(DatasetError::from)?;
         let day = day_of_run(chrono::Utc::now().timestamp().unsigned_abs());
         let table = count_at(&request, self.subject.as_deref(), day, &job)?;
         if table.is_large() && self.deadline.is_none() {
@@ -91,17 +88,10 @@ impl Run for Anonymize {
                  suppression, or add levels to the hierarchies",
             ));
         };
-        let recoded = match inputs.cluster.as_ref().zip(stage) {
-            None => table.write(recoding, &self.out, self.overwrite, &job)?,
-            Some((cluster, stage)) => {
-                let unused = cluster.folder().join("table");
-                let mut recoded = table.write(recoding, &unused, false, &job)?;
-                recoded.output_sha256 = cluster.listed();
-                cluster.deliver(stage.path()).map_err(Fault::data)?;
-                stage.publish().map_err(DatasetError::from)?;
-                recoded
-            }
-        };
+        let mut recoded = table.write(recoding, &self.out, self.overwrite, &job)?;
+        if let Some(cluster) = &inputs.cluster {
+            recoded.output_sha256 = cluster.listed();
+        }
         let names = table.problem.attributes.iter().map(|attribute| attribute.name.as_str());
         let levels = solution.map(|solution| {
             let levels = solution.candidate.levels.iter().copied();

@@ -1,12 +1,11 @@
 //! Applies a plan.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use medveil_clinical::dataset::{self, Request, RunOptions};
 use medveil_deid::detect::Language;
 use medveil_deid::plan::Plan;
-use medveil_deid::receipt::Receipt;
 use medveil_deid::report::{Document, IDENTIFIERS_REMOVED, Warning};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -67,51 +66,28 @@ impl Deidentify {
 impl Run for Deidentify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::coded)?;
-        if inputs.cluster.is_some() && plan.draws_codes() {
-            return Err(Fault::data(
-                "the plan draws random codes, and two workers would draw two for one patient; use \
-                 keyed codes, or a single machine",
-            ));
-        }
         let options = self.options()?;
         let seed = options.seed;
         let run = dataset::Run::new(plan, options)?;
         let request = run.request(inputs.paths(), Language::En)?;
         let Request { plan, key, study, .. } = request;
         let job = self.reading.job(cancelled)?;
-        let released = match &inputs.cluster {
-            None => dataset::deidentify(&request, &self.out, self.overwrite, &job)?,
-            Some(cluster) => {
-                let name =
-                    dataset::discover(inputs.paths()).map_err(Fault::coded)?.files.remove(0).name;
-                cluster.tell(Brief {
-                    plan: plan.to_json().to_string(),
-                    key: cluster.key()?,
-                    commitment: key.commitment(),
-                    study: study.id().to_owned(),
-                    seed,
-                    seconds: run.unix_seconds(),
-                    name: name.clone(),
-                    output_leaf_key: request.output_leaf_key,
-                });
-                let deliver = &mut |_: &Receipt, staged: &Path| {
-                    let table = staged.join(&name);
-                    std::fs::remove_file(&table)
-                        .and_then(|()| std::fs::create_dir(&table))
-                        .and_then(|()| cluster.deliver(&table))
-                        .map_err(|error| format!("{name}: {error}"))
-                };
-                dataset::deidentify_and_deliver(&request, &self.out, self.overwrite, &job, deliver)?
-            }
-        };
+        if let Some(cluster) = &inputs.cluster {
+            cluster.tell(Brief::new(
+                plan,
+                key,
+                study,
+                seed,
+                request.folder,
+                request.output_leaf_key,
+            )?);
+        }
+        let released = dataset::deidentify(&request, &self.out, self.overwrite, &job)?;
         let notes = released
             .notes
             .iter()
             .flat_map(|(file, notes)| notes.iter().map(move |note| format!("{file}: {}", note.en)));
         let mut warnings = Vec::new();
-        if inputs.cluster.is_some() && plan.infers_schema() {
-            warnings.push(RECORD_LOCAL.to_owned());
-        }
         // The note on a skipped file says why it was withheld.
         for (file, notes) in
             released.notes.iter().filter(|(file, _)| released.skipped.contains(file))
@@ -139,10 +115,6 @@ impl Run for Deidentify {
         }))
     }
 }
-
-const RECORD_LOCAL: &str = "on Spark, cells are not searched for the identifiers of other records, \
-    and dates that many patients share are not detected; remove columns such as the day of the \
-    extract, which would reveal a date shift";
 
 /// Whether the command prints a warning, too. The report has all of them.
 fn is_told(warning: &Warning) -> bool {

@@ -5,10 +5,13 @@ use std::sync::atomic::AtomicBool;
 
 use medveil_clinical::dataset::{self, Rerun};
 use medveil_clinical::key_file;
+use medveil_deid::receipt::{Receipt, repeats};
+use medveil_deid::table::ParquetDescription;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Reading, Run, seed, with_known};
+use crate::cluster::Brief;
 use crate::fault::Fault;
 use crate::inputs::Inputs;
 
@@ -26,6 +29,24 @@ pub(super) struct Verify {
     reading: Reading,
 }
 
+impl Verify {
+    /// What Spark's tasks need to repeat the run.
+    fn brief(&self, rerun: &Rerun<'_>) -> Result<Brief, Fault> {
+        let text = std::fs::read_to_string(&self.receipt).map_err(Fault::coded)?;
+        let receipt = Receipt::parse(&text).map_err(Fault::coded)?;
+        let mut formats = receipt.files.iter().map(|file| ParquetDescription::parse(&file.format));
+        if !repeats(&receipt.engine) || !formats.all(|format| format.by_value) {
+            return Err(Fault::data(
+                "Spark repeats only runs of this version on Parquet or data frames; repeat this \
+                 one with `medveil.verify`",
+            ));
+        }
+        let Rerun { key, seed, folder, .. } = *rerun;
+        let (plan, study) = (receipt.plan().map_err(Fault::coded)?, receipt.study_of(key, seed));
+        Brief::new(&plan, key, &study, seed, folder, receipt.output_leaf_key)
+    }
+}
+
 impl Run for Verify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let key = self.key.as_deref().map(key_file::read_to_repeat).transpose()?;
@@ -40,6 +61,9 @@ impl Run for Verify {
             folder: self.folder.as_deref(),
             earlier: &self.earlier,
         });
+        if let Some((cluster, rerun)) = inputs.cluster.as_ref().zip(rerun.as_ref()) {
+            cluster.tell(self.brief(rerun)?);
+        }
         let job = self.reading.job(cancelled)?;
         let result = dataset::verify(&self.receipt, rerun.as_ref(), &job)?;
         Ok(json!({

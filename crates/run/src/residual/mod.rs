@@ -25,6 +25,7 @@ use medveil_words::Words;
 
 pub(super) use self::people::collect;
 use self::pieces::{is_separator, long_pieces};
+use crate::cluster;
 use crate::error::DatasetError;
 use crate::packing::Packing;
 use crate::source::{Source, names, open_text};
@@ -37,7 +38,15 @@ pub(super) fn check(
     (receipt, report): (&Receipt, &Report),
     language: Language,
 ) -> Result<(), DatasetError> {
-    let identifiers = extract.index().identifiers();
+    let remote = cluster::of(sources).map(|cluster| {
+        let columns = extract.schema().tables().iter().flat_map(|table| &table.columns);
+        let columns = columns.flat_map(|column| column.label.iter().chain([&column.name]));
+        let names = sources.iter().map(|source| &source.name).chain(columns).cloned();
+        let documents = [receipt.to_text(), report.leaving().to_json_text()];
+        cluster.identifiers_in(names.chain(documents).collect())
+    });
+    let remote = remote.transpose().map_err(cluster::failed)?;
+    let identifiers = remote.as_ref().unwrap_or(extract.index().identifiers());
     if identifiers.is_empty() {
         return Ok(());
     }

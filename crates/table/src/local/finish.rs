@@ -135,6 +135,7 @@ pub(super) fn table(
     };
     let keys = columns.iter().filter(|column| column.is_key).map(|column| column.observed.at);
     let labels = Labels {
+        first: 0,
         quasi_identifiers: keys.collect(),
         removes_dates: growth.is_none(),
         echoes,

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::ops::Range;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::error::{TableError, Trouble};
@@ -15,8 +16,10 @@ use crate::execute::{Rows, Transformed};
 pub(super) const UNCHANGED: u32 = u32::MAX;
 
 /// The recoded cells of one table.
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Labels {
+    /// The first record that has labels here.
+    pub(super) first: u64,
     /// The columns that form the table's classes: one for each attribute.
     pub(super) quasi_identifiers: Vec<usize>,
     pub(super) columns: Vec<ColumnLabels>,
@@ -28,7 +31,7 @@ pub(crate) struct Labels {
     pub(super) omitted: Vec<u32>,
 }
 
-#[derive(BorshSerialize, BorshDeserialize)]
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
 pub(super) struct ColumnLabels {
     pub(super) at: usize,
     /// Whether the labels are lengths of stay, from which discharge dates follow.
@@ -74,6 +77,24 @@ impl Labels {
         }
     }
 
+    /// The labels of one partition of the table.
+    pub(crate) fn slice(&self, records: Range<u64>) -> Labels {
+        let column = |all: &ColumnLabels| {
+            let codes = all.codes.get(records.start as usize..records.end as usize);
+            let texts = if records.is_empty() { Vec::new() } else { all.texts.clone() };
+            ColumnLabels { texts, codes: codes.unwrap_or_default().to_vec(), ..*all }
+        };
+        let omitted = self.omitted.iter().filter(|record| records.contains(&u64::from(**record)));
+        Labels {
+            first: records.start,
+            quasi_identifiers: self.quasi_identifiers.clone(),
+            columns: self.columns.iter().map(column).collect(),
+            removes_dates: self.removes_dates,
+            echoes: self.echoes.clone(),
+            omitted: omitted.copied().collect(),
+        }
+    }
+
     /// The new text of a cell; `None` if it is unchanged.
     pub(crate) fn get(&self, record: usize, column: usize) -> Option<&str> {
         let column = self.columns.iter().find(|labels| labels.at == column)?;
@@ -88,8 +109,9 @@ impl Labels {
         done: &mut Transformed,
         first: u64,
     ) -> Result<(), TableError> {
+        let start = (first - self.first) as usize;
         for column in &self.columns {
-            let codes = column.codes.get(first as usize..first as usize + rows.rows());
+            let codes = column.codes.get(start..start + rows.rows());
             let codes = codes.ok_or_else(|| TableError::new(Trouble::Changed))?;
             let labels = codes.iter().enumerate().filter(|(_, code)| **code != UNCHANGED);
             let labels = labels.map(|(row, code)| (row, column.texts[*code as usize].as_str()));

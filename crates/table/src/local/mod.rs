@@ -45,8 +45,10 @@ mod solve;
 mod stay;
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::partition::Requirement;
 use medveil_deid_core::assess::Joined;
 use medveil_deid_core::code::calendar::Date;
@@ -68,10 +70,11 @@ use crate::generalise::{Generalisation, asked};
 use crate::reader::Reader;
 
 /// The local recoding of a run.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 pub struct LocalRecoding {
     tables: BTreeMap<String, Generalisation>,
     joined: Option<Joined>,
+    #[borsh(serialize_with = "write_words", deserialize_with = "read_words")]
     refusals: Vec<Words>,
 }
 
@@ -150,6 +153,10 @@ impl LocalRecoding {
         self.tables.remove(file)
     }
 
+    pub(crate) fn get_mut(&mut self, file: &str) -> Option<&mut Generalisation> {
+        self.tables.get_mut(file)
+    }
+
     /// The classes of the joined tables, if there are several.
     pub fn joined(&self) -> Option<&Joined> {
         self.joined.as_ref()
@@ -172,4 +179,13 @@ pub(super) fn search<R: Reader>(
     let tables = vec![observe::<R>(input, terms, job)?];
     let mut recoding = LocalRecoding::new(tables, privacy, folder, terms.study.day(), job)?;
     Ok(recoding.take(terms.beside.file))
+}
+
+fn write_words<W: io::Write>(all: &[Words], writer: &mut W) -> io::Result<()> {
+    all.iter().map(|words| (&words.en, &words.zh)).collect::<Vec<_>>().serialize(writer)
+}
+
+fn read_words<R: io::Read>(reader: &mut R) -> io::Result<Vec<Words>> {
+    let all = Vec::<(String, String)>::deserialize_reader(reader)?;
+    Ok(all.into_iter().map(|(en, zh)| Words { en, zh }).collect())
 }

@@ -162,6 +162,12 @@ impl Observations {
         Observations { file: file.to_owned(), ..Observations::default() }
     }
 
+    /// Refuses more records than can be numbered.
+    pub(crate) fn checked(self) -> Result<Observations, TableError> {
+        u32::try_from(self.released.len()).map_err(|_| TableError::new(Trouble::TooManyRecords))?;
+        Ok(self)
+    }
+
     /// Appends the next records of the same table.
     pub(crate) fn absorb(&mut self, part: Observations) {
         if self.headers.is_empty() {
@@ -254,8 +260,7 @@ pub(crate) fn observe<R: Reader>(
     if let Some(privacy) = &terms.plan.privacy {
         R::visit(input, terms, job, &Observer { privacy }, |part| all.absorb(part))?;
     }
-    u32::try_from(all.released.len()).map_err(|_| TableError::new(Trouble::TooManyRecords))?;
-    Ok(all)
+    all.checked()
 }
 
 struct Observer<'a> {

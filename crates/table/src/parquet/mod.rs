@@ -12,7 +12,7 @@
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `merge` | one file from the files of a partitioned table, for earlier receipts |
 //! | `order` | writes records, shuffled if the plan says so |
-//! | `spread`, `partition`, `parts` | a table on several machines; the work of one; the release |
+//! | `spread`, `parts` | a table on several machines; its release |
 
 mod chain;
 mod convert;
@@ -27,7 +27,6 @@ pub(super) mod look;
 pub(super) mod merge;
 mod order;
 pub(super) mod part;
-pub(super) mod partition;
 pub(super) mod parts;
 pub(super) mod reader;
 pub(super) mod recode;

@@ -1,0 +1,219 @@
+"""Folders on Hadoop file systems, reached through Spark with its connectors and credentials."""
+
+from __future__ import annotations
+
+import os
+import re
+import secrets
+import tempfile
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from pyspark import RDD
+from pyspark.sql import DataFrame, SparkSession, functions
+
+from .._data import Path as AnyPath
+from .._data import error, run
+from .._native import DataError
+from .errors import FAILED
+
+RECEIPT = "receipt.json"
+# The files that say which others Medveil wrote.
+_LISTS = (RECEIPT, ".medveil-files")
+# File systems that rename a folder in one step.
+_ATOMIC = ("file", "hdfs")
+_PARQUET_END = b"PAR1"
+
+
+class Location:
+    """A file or folder."""
+
+    def __init__(self, session: SparkSession, system: Any, path: Any) -> None:
+        self.session, self._system, self._path = session, system, path
+
+    @classmethod
+    def of(cls, session: SparkSession, place: AnyPath) -> Location:
+        """Takes a URI, or a path on the driver."""
+        hadoop, text = _hadoop(session), os.fspath(place)
+        path = hadoop.Path(text if re.match(r"[\w+.-]{2,}:/", text) else _local_uri(text))
+        if path.toUri().getScheme() == "file":
+            path = hadoop.Path(_local_uri(path.toUri().getPath()))
+        system = path.getFileSystem(session._jsparkSession.sessionState().newHadoopConf())
+        if path.toUri().getScheme() == "file":
+            # Without Hadoop's `.crc` files.
+            system = system.getRawFileSystem()
+        return cls(session, system, system.makeQualified(path))
+
+    def __truediv__(self, name: str) -> Location:
+        path = _hadoop(self.session).Path(f"{self.uri.rstrip('/')}/{name}")
+        return Location(self.session, self._system, path)
+
+    def __str__(self) -> str:
+        return str(self._path.toUri().getPath()) if self.scheme == "file" else self.uri
+
+    @property
+    def uri(self) -> str:
+        return str(self._path.toString())
+
+    @property
+    def scheme(self) -> str:
+        return self.uri.partition(":")[0]
+
+    @property
+    def name(self) -> str:
+        return str(self._path.getName())
+
+    @property
+    def pattern(self) -> str:
+        """The URI for Spark's readers, which expand wildcards."""
+        return re.sub(r"([\\{}\[\]*?])", r"\\\1", self.uri)
+
+    @property
+    def parent(self) -> Location:
+        if self._path.isRoot():
+            raise error("output.not_a_folder", f"{self}: choose a folder below the root")
+        return Location(self.session, self._system, self._path.getParent())
+
+    def exists(self) -> bool:
+        return bool(self._system.exists(self._path))
+
+    def is_file(self) -> bool:
+        return self.exists() and bool(self._system.getFileStatus(self._path).isFile())
+
+    def files(self) -> Iterator[str]:
+        """The relative paths of all files below a folder."""
+        for status in self._system.listStatus(self._path):
+            name = status.getPath().getName()
+            if status.isDirectory():
+                yield from (f"{name}/{inner}" for inner in (self / name).files())
+            else:
+                yield name
+
+    def download(self, target: Path) -> None:
+        target.parent.mkdir(parents=True, exist_ok=True)
+        self._system.copyToLocalFile(False, self._path, self.of(self.session, target)._path, True)
+
+    def write(self, content: bytes) -> None:
+        stream = self._system.create(self._path, False)
+        try:
+            stream.write(content)
+        finally:
+            stream.close()
+
+    def create(self) -> None:
+        if not self._system.mkdirs(self._path):
+            raise error("io.failed", f"{self.parent}: cannot write")
+
+    def move(self, target: Location) -> None:
+        # Hadoop would move it into an existing folder.
+        if target.exists() or not self._system.rename(self._path, target._path):
+            raise error("io.failed", f"{target}: cannot write")
+
+    def delete(self) -> None:
+        self._system.delete(self._path, True)
+
+
+class Stage:
+    """A hidden folder beside the output, which takes its place once it is complete."""
+
+    def __init__(self, out: Location, overwrite: bool) -> None:
+        self._out, self._overwrite = out, overwrite
+        self._check()
+        self._root = out.parent / f".medveil-{secrets.token_hex(8)}.partial"
+        self.folder, self._old = self._root / "new", self._root / "old"
+        self.folder.create()
+
+    def write_parts(self, parts: RDD[Any], places: Mapping[str, tuple[str, str]]) -> None:
+        """Has the executors write Parquet files, and read them back.
+
+        `parts` has a label and the content of each; `places` its path and SHA-256, by label.
+        """
+        session, written = self._out.session, self._root / "written"
+        written.delete()
+        # Spark has no writer for binary files, and its Parquet writer would change column types.
+        # Its text writer copies bytes, and appends a separator: here the file's own last bytes.
+        rows = parts.mapValues(lambda content: content.removesuffix(_PARQUET_END))
+        frame = session.createDataFrame(rows, "label string, content binary")
+        texts = frame.select("label", frame.content.cast("string")).write.partitionBy("label")
+        texts.text(written.uri, compression="none", lineSep=_PARQUET_END.decode())
+
+        files = read_files(session, [written]).select("path", functions.sha2("content", 256))
+        found = {}
+        for path, digest in files.collect():
+            folder, name = path.split("/")[-2:]
+            found[folder.removeprefix("label="), digest] = f"{folder}/{name}"
+        for label, (path, digest) in places.items():
+            if (label, digest) not in found:
+                advice = "the driver and all executors must reach this file system"
+                raise error(FAILED, f"{self._out}: {path} is missing or damaged; {advice}")
+            (self.folder / path).parent.create()
+            (written / found[label, digest]).move(self.folder / path)
+
+    def publish(self) -> None:
+        """Puts the folder in place. If that fails, earlier output is restored."""
+        self._check()
+        # An object store renames file by file, so there the receipt comes last.
+        receipt = self._root / RECEIPT
+        if self._out.scheme not in _ATOMIC and (self.folder / RECEIPT).exists():
+            (self.folder / RECEIPT).move(receipt)
+        if self._out.exists():
+            self._out.move(self._old)
+        try:
+            self.folder.move(self._out)
+            if receipt.exists():
+                receipt.move(self._out / RECEIPT)
+        except BaseException:
+            if self._out.scheme not in _ATOMIC and self._out.exists():
+                self._out.delete()
+            if self._old.exists():
+                self._old.move(self._out)
+            raise
+        self._old.delete()
+
+    def close(self) -> None:
+        # Earlier output that could not be restored is kept.
+        if not self._old.exists():
+            self._root.delete()
+
+    def _check(self) -> None:
+        out = self._out
+        if out.is_file():
+            raise error("output.not_a_folder", f"{out}: is a file; a folder is needed")
+        if not out.exists() or next(out.files(), None) is None:
+            return
+        if not self._overwrite:
+            advice = "choose another, or pass overwrite=True"
+            raise error("output.exists", f"{out}: the folder exists and is not empty; {advice}")
+        # The engine judges a local copy with empty files.
+        with tempfile.TemporaryDirectory(prefix="medveil-") as folder:
+            for name in out.files():
+                if name in _LISTS:
+                    (out / name).download(Path(folder, name))
+                else:
+                    touch(folder, name)
+            try:
+                run("check-overwrite", {"path": folder})
+            except DataError as failure:
+                raise error(failure.code, str(failure).replace(folder, str(out))) from None
+
+
+def read_files(session: SparkSession, places: Sequence[Location]) -> DataFrame:
+    """The path and content of these files, or of all files in these folders."""
+    reader = session.read.format("binaryFile").option("recursiveFileLookup", True)
+    return reader.load([place.pattern for place in places])
+
+
+def touch(folder: AnyPath, name: str) -> None:
+    path = Path(folder, name)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.touch()
+
+
+def _local_uri(path: str) -> str:
+    return f"file://{os.path.realpath(path)}"
+
+
+def _hadoop(session: SparkSession) -> Any:
+    java: Any = session._jvm
+    return java.org.apache.hadoop.fs

@@ -1,0 +1,196 @@
+"""Loads data frames and released tables into the exchange."""
+
+from __future__ import annotations
+
+import hashlib
+import tempfile
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+import pyarrow
+import pyarrow.parquet
+from pyspark.sql import DataFrame, Row, SparkSession
+from pyspark.sql.pandas.types import to_arrow_schema
+
+from .. import _native
+from .._data import error
+from .._native import DataError
+from .errors import CHANGED
+from .exchange import Chunk, Exchange, Message, Task, chunks_of
+from .store import Location, read_files
+
+# The number of leading records that the driver gets.
+HEAD = 4096
+COUNTS = "counts"
+_HEADS = "heads"
+
+
+@dataclass(frozen=True)
+class Table:
+    """A table in the exchange. The messages to task n under `topic` are its partition n.
+
+    They are Arrow streams, or one Parquet file if `in_files`.
+    """
+
+    topic: str
+    counts: list[int]
+    digests: list[str]
+    in_files: bool
+
+    def read(self, task: Task) -> Iterator[bytes]:
+        """A partition's messages, checked to be those that were counted.
+
+        Spark computes a lost partition again. Decisions about one version of the records must not
+        be applied to another.
+        """
+        if _digest(task.read(self.topic)) != self.digests[task.number]:
+            advice = "write it to Parquet first"
+            raise error(CHANGED, f"the table changed when Spark computed it again; {advice}")
+        return task.read(self.topic)
+
+
+def check(name: object, frame: object) -> None:
+    """Refuses what cannot be a table of a release."""
+    if not isinstance(name, str):
+        raise DataError(f"a table name must be a string, not {type(name).__name__}")
+    if not isinstance(frame, DataFrame):
+        raise DataError(f"{name}: {type(frame).__name__} is not a Spark data frame")
+    if frame.isStreaming:
+        raise DataError(f"{name}: the risk of a stream cannot be measured; pass a whole table")
+    if not frame.columns:
+        raise DataError(f"{name}: the data frame has no columns")
+    for at, column in enumerate(frame.columns):
+        if column in frame.columns[:at]:
+            raise DataError(f"{name}: column {at + 1} `{column}`: another column has the same name")
+
+
+def load_frame(exchange: Exchange, frame: DataFrame, zone: str | None) -> tuple[Table, pyarrow.Table]:
+    """Computes a data frame once, and returns it with its first records."""
+    step, names, zone = exchange.next_step(), frame.columns, zone or _zone(frame.sparkSession)
+    topic = f"records {step}"
+    # Spark would parse dots in column names.
+    numbered = frame.toDF(*(f"c{at}" for at in range(len(names))))
+    rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary").rdd
+    exchange.add(topic, rows.mapPartitionsWithIndex(partial(_seal, exchange.secret, topic, step)))
+    tasks = range(rows.getNumPartitions())
+    exchange.run(tasks, [topic], partial(_count_records, topic))
+    table = counted(exchange, topic, in_files=False)
+    if any(table.counts[1:]) and table.counts[0] < HEAD:
+        exchange.run(tasks, [topic], partial(_continue_head, table))
+    heads = _received(exchange, _HEADS, unpack)
+    empty = [] if heads else [_in_zone(to_arrow_schema(frame.schema).empty_table(), zone)]
+    return table, pyarrow.concat_tables(heads + empty)
+
+
+def load_parts(exchange: Exchange, parts: Sequence[Location]) -> Table:
+    """Reads the files of a released table on the executors."""
+    step = exchange.next_step()
+    topic, numbers = f"parts {step}", {part.name: at for at, part in enumerate(parts)}
+    files = read_files(exchange.session, parts).select("path", "content").rdd
+    exchange.add(topic, files.flatMap(partial(_seal_file, exchange.secret, topic, step, numbers)))
+    exchange.run(range(len(parts)), [topic], partial(_count_file, topic))
+    return counted(exchange, topic, in_files=True)
+
+
+def count_message(task: Task, records: int, contents: Iterable[bytes]) -> Message:
+    return task.message(COUNTS, 0, f"{records} {_digest(contents)}".encode())
+
+
+def counted(exchange: Exchange, topic: str, *, in_files: bool) -> Table:
+    """The table whose partitions have each sent a `count_message`."""
+    pairs = _received(exchange, COUNTS, lambda body: body.decode().split())
+    return Table(topic, [int(pair[0]) for pair in pairs], [pair[1] for pair in pairs], in_files)
+
+
+def pack(table: pyarrow.Table) -> bytes:
+    content = pyarrow.BufferOutputStream()
+    with pyarrow.ipc.new_stream(content, table.schema) as stream:
+        stream.write_table(table)
+    return bytes(content.getvalue())
+
+
+def unpack(content: bytes) -> pyarrow.Table:
+    return pyarrow.ipc.open_stream(content).read_all()
+
+
+def _received(exchange: Exchange, topic: str, parse: Callable[[bytes], Any]) -> list[Any]:
+    with tempfile.TemporaryDirectory(prefix="medveil-") as folder:
+        return [parse(body) for body in exchange.receive(topic, folder).read(topic)]
+
+
+def _digest(contents: Iterable[bytes]) -> str:
+    digest = hashlib.sha256()
+    for content in contents:
+        digest.update(content)
+    return digest.hexdigest()
+
+
+def _zone(session: SparkSession) -> str:
+    """The session's time zone as Arrow names it. Spark also accepts `GMT+8` and `CTT`."""
+    java: Any = session._jvm
+    name = session.conf.get("spark.sql.session.timeZone")
+    zone = java.org.apache.spark.sql.catalyst.util.DateTimeUtils.getZoneId(name)
+    normal: str = zone.normalized().toString()
+    return "UTC" if normal == "Z" else normal
+
+
+def _in_zone(table: pyarrow.Table, zone: str) -> pyarrow.Table:
+    for at, field in enumerate(table.schema):
+        if pyarrow.types.is_timestamp(field.type) and field.type.tz:
+            zoned = field.with_type(pyarrow.timestamp(field.type.unit, zone))
+            table = table.set_column(at, zoned, table.column(at).cast(zoned.type))
+    return table
+
+
+def _pack_batches(
+    names: list[str], zone: str, batches: Iterable[pyarrow.RecordBatch]
+) -> Iterator[pyarrow.RecordBatch]:
+    for batch in filter(len, batches):
+        table = pyarrow.Table.from_batches([batch]).rename_columns(names)
+        yield pyarrow.record_batch({"records": [pack(_in_zone(table, zone))]})
+
+
+def _seal(secret: str, topic: str, step: int, task: int, rows: Iterable[Row]) -> Iterator[Chunk]:
+    for number, row in enumerate(rows):
+        sealed = _native.seal(secret, bytes(row[0]))
+        yield from chunks_of((topic, task, sealed), (step, task, number))
+
+
+def _seal_file(
+    secret: str, topic: str, step: int, numbers: dict[str, int], file: Row
+) -> Iterator[Chunk]:
+    task = numbers[file.path.rpartition("/")[2]]
+    return _seal(secret, topic, step, task, [Row(file.content)])
+
+
+def _count_records(topic: str, task: Task) -> Iterator[Message]:
+    records = sum(unpack(body).num_rows for body in task.read(topic))
+    yield count_message(task, records, task.read(topic))
+    if task.number == 0:
+        yield from _head(task, task.read(topic), HEAD)
+
+
+def _continue_head(table: Table, task: Task) -> Iterator[Message]:
+    wanted = HEAD - sum(table.counts[: task.number])
+    if task.number > 0 and wanted > 0:
+        yield from _head(task, table.read(task), wanted)
+
+
+def _head(task: Task, bodies: Iterable[bytes], wanted: int) -> Iterator[Message]:
+    for records in map(unpack, bodies):
+        yield task.message(_HEADS, 0, pack(records.slice(0, wanted)))
+        wanted -= records.num_rows
+        if wanted <= 0:
+            return
+
+
+def _count_file(topic: str, task: Task) -> Iterator[Message]:
+    content = b"".join(task.read(topic))
+    try:
+        records = pyarrow.parquet.read_metadata(pyarrow.BufferReader(content)).num_rows
+    except (pyarrow.ArrowException, OSError):
+        # The engine names the damage when it reads the file.
+        records = 0
+    yield count_message(task, max(0, records), [content])

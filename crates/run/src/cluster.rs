@@ -1,0 +1,62 @@
+//! Finds the tables of a run that lie on a cluster.
+//!
+//! Their passes go through [`TableFormat`](medveil_table::TableFormat) like any other. Only the
+//! steps that combine all tables ask here where to run.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use medveil_deid_core::error::{TableError, Trouble};
+use medveil_errors::phrase;
+use medveil_table::Spread;
+
+use crate::error::DatasetError;
+use crate::source::{Source, SourceError, names};
+use crate::spool;
+
+impl Source {
+    /// The whole table, if this file holds only its first records.
+    pub(super) fn spread(&self) -> Option<&Spread> {
+        self.text.as_ref()?.spread.as_deref()
+    }
+}
+
+/// The cluster that keeps the results of all passes; `None` if this machine has them.
+pub(super) fn of(sources: &[Source]) -> Option<&Spread> {
+    sources.first().and_then(with_exchange)
+}
+
+/// Refuses sources that could not learn of each other's patients.
+pub(super) fn check(sources: &[Source]) -> Result<(), SourceError> {
+    let is_joined = sources.len() == 1 || sources.iter().all(|it| with_exchange(it).is_some());
+    match sources.iter().find(|source| !is_joined && source.spread().is_some()) {
+        Some(source) => Err(SourceError::Later {
+            path: source.name.clone(),
+            format: "a table on a cluster beside other inputs",
+        }),
+        None => Ok(()),
+    }
+}
+
+/// The released table in this folder, if its parts are read on a cluster.
+pub(super) fn released(folder: &Path) -> Option<Arc<Spread>> {
+    spool::given(folder)?.spread
+}
+
+/// Refuses such a folder if it has data that the cluster does not read.
+pub(super) fn check_parts(folder: &Path, table: &Spread) -> Result<(), TableError> {
+    if table.0.exchange().map(|all| all.partitions().len()) == Some(names(folder)?.len()) {
+        return Ok(());
+    }
+    let reason = phrase!("the folder has files other than its parts", "文件夹中含有分片之外的文件");
+    Err(TableError::new(Trouble::Parquet(reason.into())))
+}
+
+/// The error of a step that belongs to no single table.
+pub(super) fn failed(error: TableError) -> DatasetError {
+    DatasetError::Table { file: phrase!("cluster", "集群").into(), error }
+}
+
+fn with_exchange(source: &Source) -> Option<&Spread> {
+    source.spread().filter(|table| table.0.exchange().is_some())
+}

@@ -1,0 +1,284 @@
+//! Profiles and indexes of a table's partitions. Merged in order, they equal those of the table.
+//!
+//! [`Owners`] and [`IdentifierShard`] grow with the data, so they are split into shards by hash.
+//! The other parts are bounded.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_identifiers::code::calendar::Date;
+use medveil_identifiers::kind::Kind;
+
+use crate::common_dates::DayCounts;
+use crate::identifiers::FILTER_WORDS;
+use crate::joins::Joins;
+use crate::profile::{ColumnProfile, ROWS};
+use crate::redcap::Dictionary;
+use crate::sample::{Map, Sample, hash, shard};
+use crate::{Cells, Identifiers, Index, Indexer, Profile, Table};
+
+/// The samples of one partition.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub struct ProfilePart {
+    values: Vec<Sample<(String, u64)>>,
+    cells: Vec<Vec<String>>,
+    dictionary: Option<Dictionary>,
+}
+
+#[doc(hidden)]
+impl Profile {
+    /// Starts at row `first` of a table with `total` rows.
+    #[must_use]
+    pub fn starting_at(self, first: u64, total: u64) -> Profile {
+        let stride = (total as usize).div_ceil(ROWS).next_power_of_two();
+        Profile { rows: first as usize, stride, ..self }
+    }
+
+    pub fn into_part(self) -> ProfilePart {
+        let samples = |column: ColumnProfile| (column.values, column.cells);
+        let (values, cells) = self.columns.into_iter().map(samples).unzip();
+        ProfilePart { values, cells, dictionary: self.dictionary }
+    }
+
+    /// Adds the next partition.
+    pub fn absorb(&mut self, part: ProfilePart) {
+        for ((column, values), cells) in self.columns.iter_mut().zip(part.values).zip(part.cells) {
+            column.values.absorb(values, |(_, count), (_, more)| *count += more);
+            column.cells.extend(cells);
+        }
+        if let Some((own, later)) = self.dictionary.as_mut().zip(part.dictionary) {
+            own.absorb(later);
+        }
+    }
+}
+
+/// The index of one partition, without its owners.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub struct IndexPart {
+    joins: Joins,
+    days: BTreeMap<String, DayCounts>,
+    identifiers: IdentifierShard,
+}
+
+#[doc(hidden)]
+impl Indexer {
+    /// Adds the patients that a partition's links lead to.
+    pub fn add_owners(&mut self, owners: Owners) {
+        self.index.add_owners(owners);
+    }
+
+    /// Removes the owners that were found in `table`, and splits them.
+    pub fn take_owners(&mut self, table: &Table, shards: usize) -> Vec<Owners> {
+        let mut split = vec![Owners::default(); shards];
+        let given = table.through.as_ref().and_then(|_| table.link()?.key.as_ref());
+        let all = std::mem::take(&mut self.index.owners);
+        for (key, owners) in all.into_iter().filter(|(key, _)| Some(key) != given) {
+            for (value, owner) in owners {
+                let own = split[shard(value, shards)].0.entry(key.clone()).or_default();
+                own.insert(value, owner.as_deref().map(str::to_owned));
+            }
+        }
+        split
+    }
+
+    pub fn into_part(self) -> IndexPart {
+        let identifiers = self.index.identifiers.to_shard();
+        IndexPart { joins: self.joins, days: self.days, identifiers }
+    }
+
+    /// Adds the next partition.
+    pub fn absorb(&mut self, part: IndexPart) {
+        self.joins.absorb(part.joins);
+        for (column, days) in part.days {
+            self.days.entry(column).or_default().absorb(days);
+        }
+        self.index.identifiers.absorb(&part.identifiers);
+    }
+}
+
+/// What every partition needs of a finished index.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+pub struct SharedIndex {
+    common_days: BTreeMap<String, Vec<i32>>,
+    identifiers: IdentifierShard,
+}
+
+#[doc(hidden)]
+impl Index {
+    pub fn to_shared(&self) -> SharedIndex {
+        let numbers = |(column, dates): (&String, &Vec<Date>)| {
+            (column.clone(), dates.iter().map(|date| date.day_number()).collect())
+        };
+        let common_days = self.common_dates.iter().map(numbers).collect();
+        SharedIndex { common_days, identifiers: self.identifiers.to_shard() }
+    }
+
+    /// The index of a partition. `identifiers` are those from the cluster's shards.
+    pub fn from_shared(shared: SharedIndex, identifiers: Identifiers) -> Index {
+        let dates = |(column, days): (String, Vec<i32>)| {
+            (column, days.into_iter().filter_map(Date::from_day_number).collect())
+        };
+        let common_dates = shared.common_days.into_iter().map(dates).collect();
+        let mut index = Index::from_common_dates(common_dates);
+        index.identifiers = identifiers;
+        index.identifiers.append(&shared.identifiers);
+        index
+    }
+
+    /// Adds the patients that a partition's links lead to.
+    pub fn add_owners(&mut self, owners: Owners) {
+        for (key, owners) in owners.0 {
+            let owners = owners.into_iter().map(|(value, owner)| (value, owner.map(Arc::from)));
+            self.owners.entry(key).or_default().extend(owners);
+        }
+    }
+}
+
+/// The patient of each value of a key, such as a visit number; `None` if two patients have it.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub struct Owners(BTreeMap<String, Map<u64, Option<String>>>);
+
+impl Owners {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn absorb(&mut self, other: Owners) {
+        for (key, owners) in other.0 {
+            let all = self.0.entry(key).or_default();
+            for (value, owner) in owners {
+                let compare = |own: &mut Option<String>| {
+                    own.take_if(|own| Some(&*own) != owner.as_ref());
+                };
+                all.entry(value).and_modify(compare).or_insert(owner);
+            }
+        }
+    }
+
+    /// The owners of some values of a key.
+    #[must_use]
+    pub fn select(&self, key: &str, values: &[u64]) -> Owners {
+        let all = self.0.get(key);
+        let found = values.iter().filter_map(|value| Some((*value, all?.get(value)?.clone())));
+        Owners([(key.to_owned(), found.collect())].into())
+    }
+
+    /// Adds each value of a block's link column to the list of the shard that knows its owner.
+    pub fn collect_links(table: &Table, block: &dyn Cells, shards: &mut [Vec<u64>]) {
+        let at = table.link().and_then(|link| table.position(&link.name));
+        let Some(at) = at.filter(|at| *at < block.columns()) else { return };
+        for row in 0..block.rows() {
+            let value = hash(&table.columns[at].identity(block.text(row, at)));
+            shards[shard(value, shards.len())].push(value);
+        }
+    }
+}
+
+/// The identifiers in one range of hashes, and a share of the words of their Bloom filter.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub struct IdentifierShard {
+    values: Packed,
+    filter: Vec<(u32, u64)>,
+}
+
+impl IdentifierShard {
+    pub fn is_empty(&self) -> bool {
+        self.values.is_empty() && self.filter.is_empty()
+    }
+}
+
+#[doc(hidden)]
+impl Identifiers {
+    /// Splits the values that were added or absorbed.
+    pub fn split(&self, shards: usize) -> Vec<IdentifierShard> {
+        let mut split = vec![IdentifierShard::default(); shards];
+        let mut values: Vec<_> = self.values.iter().map(|(hash, kind)| (*hash, *kind)).collect();
+        values.sort_unstable();
+        for (hash, kind) in values {
+            split[shard(hash, shards)].values.push(hash, kind);
+        }
+        for (at, word) in (0_u32..).zip(&self.prefixes).filter(|(_, word)| **word != 0) {
+            split[at as usize % shards].filter.push((at, *word));
+        }
+        split
+    }
+
+    pub fn to_shard(&self) -> IdentifierShard {
+        self.split(1).remove(0)
+    }
+
+    /// Adds the identifiers of later records.
+    pub fn absorb(&mut self, later: &IdentifierShard) {
+        for (hash, kind) in later.values.entries().iter().map(unpack) {
+            self.values.entry(hash).or_insert(kind);
+        }
+        self.add_filter(later);
+    }
+
+    /// Adds a finished shard for searching. Shards that come in order stay packed.
+    pub fn append(&mut self, next: &IdentifierShard) {
+        if self.packed.entries().last() < next.values.entries().first() {
+            self.packed.0.extend_from_slice(&next.values.0);
+            self.add_filter(next);
+        } else {
+            self.absorb(next);
+        }
+    }
+
+    /// The identifiers that a search of these texts, without a patient, could find.
+    pub fn occurring_in(self, texts: &[String]) -> IdentifierShard {
+        let values = RefCell::new(Map::default());
+        for text in texts {
+            self.search(text, |hash, _| {
+                values.borrow_mut().extend(self.kind_of(hash).map(|kind| (hash, kind)));
+                None::<()>
+            });
+        }
+        let mut found = Identifiers::default();
+        found.values = values.into_inner();
+        if !found.is_empty() {
+            found.prefixes = self.prefixes;
+        }
+        found.to_shard()
+    }
+
+    fn add_filter(&mut self, shard: &IdentifierShard) {
+        if !shard.is_empty() {
+            self.prefixes.resize(FILTER_WORDS, 0);
+        }
+        for (at, word) in &shard.filter {
+            self.prefixes[*at as usize] |= word;
+        }
+    }
+}
+
+/// Sorted hashes with their kinds, nine bytes each. They are searched as they arrive, so that no
+/// task has to build a hash table of all identifiers.
+#[derive(Clone, Default, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Packed(Vec<u8>);
+
+impl Packed {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn get(&self, hash: u64) -> Option<Kind> {
+        let at = self.entries().binary_search_by_key(&hash, |entry| unpack(entry).0).ok()?;
+        Some(unpack(&self.entries()[at]).1)
+    }
+
+    fn push(&mut self, hash: u64, kind: Kind) {
+        self.0.extend(hash.to_be_bytes());
+        self.0.push(kind as u8);
+    }
+
+    fn entries(&self) -> &[[u8; 9]] {
+        self.0.as_chunks().0
+    }
+}
+
+fn unpack(&[hash @ .., kind]: &[u8; 9]) -> (u64, Kind) {
+    (u64::from_be_bytes(hash), Kind::ALL[usize::from(kind)])
+}

@@ -1,0 +1,146 @@
+//! Messages between the tasks of a cluster, which bypass the driver.
+//!
+//! A run is a sequence of [steps](Step). A task sends messages under a topic, and the tasks of
+//! later steps read them. All tables of a run share the topics.
+
+use std::path::Path;
+
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::persons::Persons;
+use medveil_deid_core::study::MasterKey;
+
+use super::partition::Errand;
+use super::{Answers, Round, encode};
+
+/// The driver's view of a cluster that carries messages.
+pub trait Exchange {
+    /// The number of records of each partition, by task.
+    fn partitions(&self) -> &[u64];
+
+    /// The number of tasks that share a join. It is the same for all tables of a run.
+    fn shards(&self) -> usize;
+
+    /// Has each task [serve](crate::Partition::serve_on) the step's errand.
+    fn run(&self, step: &Step<'_>, each: Answers<'_>) -> Result<(), TableError>;
+}
+
+/// A task's view of the cluster.
+pub trait Executor {
+    /// The number of the task in its step.
+    fn task(&self) -> usize;
+
+    /// Passes on the task's messages, by step and sender. The step must list the topic.
+    fn read(&self, topic: &str, each: Answers<'_>) -> Result<(), TableError>;
+
+    /// Sends a message to the later tasks with the number `to`, or to all.
+    fn send(&self, topic: &str, to: Option<usize>, body: &[u8]) -> Result<(), TableError>;
+
+    /// This machine's copy of the key.
+    fn key(&self) -> Option<&MasterKey>;
+
+    /// This machine's copy of the plan's hierarchy files.
+    fn folder(&self) -> Option<&Path>;
+
+    /// Answers the question of [`Spread::compare_patients`](crate::Spread::compare_patients).
+    fn compare(&self, question: &[u8], patients: &[Persons]) -> Result<Vec<u8>, TableError>;
+}
+
+/// One errand for a set of tasks.
+#[non_exhaustive]
+pub struct Step<'a> {
+    pub tasks: Tasks<'a>,
+    /// The table's name in the release, from which its keys follow.
+    pub file: &'a str,
+    pub errand: Vec<u8>,
+    /// The topics that the tasks read.
+    pub reads: Vec<String>,
+    /// The topic under which task 0 of a later step gets the answers, instead of the driver.
+    pub answers: Option<String>,
+}
+
+/// The tasks of a step.
+#[derive(Clone, Copy)]
+pub enum Tasks<'a> {
+    /// One for each partition.
+    Partitions(Round<'a>),
+    /// This number of tasks, each with the table's first records in place of a partition.
+    Merge(usize),
+}
+
+pub(super) const READ: Tasks<'static> = Tasks::Partitions(Round::Read);
+pub(super) const ONE: Tasks<'static> = Tasks::Merge(1);
+
+impl<'a> Step<'a> {
+    /// A step without topics.
+    pub fn plain(tasks: Tasks<'a>, errand: Vec<u8>) -> Self {
+        Step { tasks, file: "", errand, reads: Vec::new(), answers: None }
+    }
+
+    pub(super) fn new(tasks: Tasks<'a>, errand: &Errand) -> Result<Self, TableError> {
+        Ok(Step::plain(tasks, encode(errand)?))
+    }
+
+    pub(super) fn of(self, file: &'a str) -> Self {
+        Step { file, ..self }
+    }
+
+    pub(super) fn reading<'t>(mut self, topics: impl IntoIterator<Item = Topic<'t>>) -> Self {
+        self.reads.extend(topics.into_iter().map(Topic::name));
+        self
+    }
+
+    pub(super) fn answering(self, topic: Topic<'_>) -> Self {
+        Step { answers: Some(topic.name()), ..self }
+    }
+}
+
+/// The kinds of messages. Some belong to one table, which they name.
+#[derive(Clone, Copy)]
+pub(super) enum Topic<'a> {
+    /// From partitions to shards.
+    FoundIdentifiers,
+    /// From shards to all, without duplicates.
+    Identifiers,
+    /// From partitions to shards: the patient of each visit.
+    FoundOwners,
+    /// From partitions to shards: the visits whose patients they need.
+    Links(&'a str),
+    /// From shards to partitions: those patients, by the tables that were indexed before.
+    EarlyOwners(&'a str),
+    /// The same by all tables.
+    Owners(&'a str),
+    /// From partitions to one task: the oldest patients, noisy records and changed numbers.
+    FoundFacts,
+    /// From that task to all.
+    Facts,
+    /// From partitions to all: the patients and visits that later tables must omit.
+    LeftOut,
+    /// From partitions to one task: the input of a search or of local recoding.
+    Observed(&'a str),
+    /// From that task to partitions: levels or labels.
+    Chosen(&'a str),
+    /// From partitions to one task: their shares of the receipt.
+    Shares(&'a str),
+    /// From partitions to one task: the released quasi-identifiers of each patient.
+    Patients(&'a str),
+}
+
+impl Topic<'_> {
+    pub(super) fn name(self) -> String {
+        match self {
+            Topic::FoundIdentifiers => "found identifiers".into(),
+            Topic::Identifiers => "identifiers".into(),
+            Topic::FoundOwners => "found owners".into(),
+            Topic::FoundFacts => "found facts".into(),
+            Topic::Facts => "facts".into(),
+            Topic::LeftOut => "left out".into(),
+            Topic::Links(table) => format!("links {table}"),
+            Topic::EarlyOwners(table) => format!("early owners {table}"),
+            Topic::Owners(table) => format!("owners {table}"),
+            Topic::Observed(table) => format!("observed {table}"),
+            Topic::Chosen(table) => format!("chosen {table}"),
+            Topic::Shares(table) => format!("shares {table}"),
+            Topic::Patients(table) => format!("patients {table}"),
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! The passes that apply a plan's rules, and the decisions between them.
+
+use std::fs::File;
+use std::path::Path;
+use std::sync::Arc;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::as_json;
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::file_keys::FileKeys;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::Index;
+use medveil_schema::parts::SharedIndex;
+
+use super::exchange::{ONE, READ, Step, Tasks, Topic};
+use super::partition::{Errand, Output, Task};
+use super::release::Release;
+use super::{Parts, Spread, decode, encode, incomplete, schema};
+use crate::alike::{Alike, Beside, Facts, Grain, Terms, Wanted};
+use crate::generalise::{Chosen, Generalisation};
+use crate::local::{LocalRecoding, Observations};
+use crate::parquet::file::Source;
+use crate::parquet::reader::ParquetReader;
+use crate::parquet::run::{self, bind, detect_first};
+use crate::survey::{Survey, SurveyPart};
+use crate::{alike, generalise, local, repeated};
+
+/// A pass, with what the driver knows of the whole run.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct PlanErrand {
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    kinds: Vec<(String, Option<Kind>)>,
+    schema: String,
+    index: SharedIndex,
+    facts: Facts,
+    grain: Grain,
+    counted: bool,
+    pass: Pass,
+}
+
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) enum Pass {
+    Gather(Wanted),
+    Compare,
+    Observe,
+    Survey,
+    /// Merges the surveys, and searches.
+    Search,
+    Release(Release),
+    /// Merges the shares of the receipt.
+    Total(Release),
+}
+
+impl Pass {
+    /// The step for this pass over the table that begins with `head`.
+    pub(super) fn step<'a>(
+        self,
+        tasks: Tasks<'a>,
+        head: &Source,
+        terms: &Terms<'a>,
+        job: &Job<'_>,
+    ) -> Result<Step<'a>, TableError> {
+        let (file, none) = (terms.keys.noise.file(), Extract::default());
+        let shared = [Topic::Identifiers, Topic::Owners(file), Topic::Facts, Topic::LeftOut];
+        let shared = self.reads_records().then_some(shared).into_iter().flatten();
+        let extract = terms.study.extract().map_or(&none, |extract| &**extract);
+        let (findings, _) = detect_first(head, Some(terms.keys), job)?;
+        let errand = PlanErrand {
+            kinds: findings.into_iter().map(|finding| (finding.name, finding.kind)).collect(),
+            schema: extract.schema().to_toml(),
+            index: extract.index().to_shared(),
+            facts: terms.beside.alike.map(Alike::facts).unwrap_or_default(),
+            grain: terms.beside.grain,
+            counted: terms.beside.counted,
+            pass: self,
+        };
+        Ok(Step::new(tasks, &Errand::Plan(Box::new(errand)))?.of(file).reading(shared))
+    }
+
+    fn reads_records(&self) -> bool {
+        !matches!(self, Pass::Search | Pass::Total(_))
+    }
+}
+
+#[doc(hidden)]
+impl Spread {
+    /// Does what [`Alike::allow`] does with the facts that were gathered on the cluster, and hands
+    /// them to the later passes. `alike` gets only the sample by which columns are compared.
+    pub fn share_facts(&self, alike: &mut Alike) -> Result<(), TableError> {
+        let step = Step::new(ONE, &Errand::ShareFacts)?.reading([Topic::FoundFacts]);
+        alike.changed.merge(self.one(&step)?);
+        Ok(())
+    }
+
+    /// Does what [`LocalRecoding::new`] does with the observations of these tables. Each partition
+    /// gets its labels, and the driver only their outline.
+    pub fn recode_locally(&self, tables: &[(&str, &Spread)]) -> Result<LocalRecoding, TableError> {
+        let sizes = tables.iter().map(|(file, table)| ((*file).to_owned(), table.partitions()));
+        let step = Step::new(ONE, &Errand::RecodeLocally(sizes.collect()))?;
+        self.one(&step.reading(tables.iter().map(|(file, _)| Topic::Observed(file))))
+    }
+
+    pub(super) fn search_levels(
+        &self,
+        head: File,
+        terms: &Terms<'_>,
+        folder: Option<&Path>,
+        job: &Job<'_>,
+    ) -> Result<Option<Generalisation>, TableError> {
+        let (head, topic) = (Source::open(head)?, Topic::Observed(terms.keys.noise.file()));
+        if generalise::focus(terms.plan, &bind(&head, terms, job)?.0).is_none() {
+            return Ok(None);
+        }
+        let survey = Pass::Survey.step(READ, &head, terms, job)?.answering(topic);
+        if self.0.exchange().is_none() {
+            return search(&head, terms, folder, &|each| self.run(&survey, each), job);
+        }
+        self.send(&survey)?;
+        self.one(&Pass::Search.step(ONE, &head, terms, job)?.reading([topic]))
+    }
+}
+
+impl PlanErrand {
+    /// Restores the terms that the table has on the driver, and runs the pass.
+    pub(super) fn serve(self, task: &Task<'_>, output: Output<'_>) -> Result<Vec<u8>, TableError> {
+        let Terms { plan, study, keys, .. } = task.terms()?;
+        let file = keys.noise.file();
+        let (mut index, mut alike) = (Index::default(), Alike::default());
+        if self.pass.reads_records() {
+            index = Index::from_shared(self.index, schema::identifiers(task)?);
+            task.each(Topic::Owners(file), |owners| index.add_owners(owners))?;
+            alike.learn(self.facts);
+            task.each(Topic::Facts, |facts| alike.learn(facts))?;
+            task.each(Topic::LeftOut, |gone| alike.leave_out(gone))?;
+        }
+        let keys = &FileKeys {
+            input_leaves: keys.input_leaves.clone(),
+            output_leaves: keys.output_leaves.clone(),
+            noise: keys.noise.clone(),
+            kinds: Some(Arc::new(self.kinds.into_iter().collect())),
+        };
+        let extract = Extract::fixed(schema::parse(&self.schema)?).with_index(index);
+        let study = &study.clone().with_extract(extract);
+        let (grain, counted, first) = (self.grain, self.counted, task.first);
+        let beside =
+            Beside { file, grain, counted, first, alike: Some(&alike), ..Beside::default() };
+        serve(self.pass, task, &Terms { plan, study, keys, beside }, &alike, output)
+    }
+}
+
+fn serve(
+    pass: Pass,
+    task: &Task<'_>,
+    terms: &Terms<'_>,
+    alike: &Alike,
+    output: Output<'_>,
+) -> Result<Vec<u8>, TableError> {
+    let (input, file, job) = (task.open()?, terms.beside.file, task.job);
+    match pass {
+        Pass::Gather(wanted) => {
+            let mut found = Alike::new(contributions(terms));
+            alike::gather::<ParquetReader>(input, terms, wanted, &mut found, job)?;
+            encode(&found.facts())
+        }
+        Pass::Compare => encode(&repeated::sample::<ParquetReader>(input, terms, alike, job)?),
+        Pass::Observe => {
+            let mut observed = local::observe::<ParquetReader>(input, terms, job)?;
+            task.leave_out(&observed.take_left_out())?;
+            encode(&observed)
+        }
+        Pass::Survey => {
+            let (_, _, survey) = run::survey(input, terms, job)?.ok_or_else(incomplete)?;
+            encode(&survey.into_part(0))
+        }
+        Pass::Search => {
+            let (head, folder) = (Source::open(input)?, task.executor()?.folder());
+            let parts: Parts<'_> = &|each| task.read(Topic::Observed(file), each);
+            let mut found = search(&head, terms, folder, parts, job)?;
+            if let Some(found) = &mut found {
+                task.send(Topic::Chosen(file), None, &found.chosen)?;
+                found.chosen = found.chosen.outline();
+            }
+            encode(&found)
+        }
+        Pass::Release(release) => release.serve(task, terms, output),
+        Pass::Total(release) => {
+            let parts: Parts<'_> = &|each| task.read(Topic::Shares(file), each);
+            encode(&release.total(&Source::open(input)?, task.total, terms, parts, job)?)
+        }
+    }
+}
+
+fn search(
+    head: &Source,
+    terms: &Terms<'_>,
+    folder: Option<&Path>,
+    parts: Parts<'_>,
+    job: &Job<'_>,
+) -> Result<Option<Generalisation>, TableError> {
+    let (binding, _) = bind(head, terms, job)?;
+    let focus = generalise::focus(terms.plan, &binding).ok_or_else(incomplete)?;
+    let mut survey = Survey::new(&focus, &binding);
+    parts(&mut |part| survey.absorb(decode::<SurveyPart>(part)?))?;
+    Generalisation::search(terms, &binding, &focus, &survey.finish(), folder, job)
+}
+
+pub(super) fn share_facts(task: &Task<'_>) -> Result<Vec<u8>, TableError> {
+    let contributions = contributions(&task.terms()?);
+    let mut alike = Alike::new(contributions);
+    task.each(Topic::FoundFacts, |facts| alike.learn(facts))?;
+    alike.allow(contributions)?;
+    let sample = alike.changed.take_sample();
+    task.send(Topic::Facts, None, &alike.facts())?;
+    encode(&sample)
+}
+
+/// `tables` has the name of each table, and the sizes of its partitions.
+pub(super) fn recode_locally(
+    tables: &[(String, Vec<u64>)],
+    task: &Task<'_>,
+) -> Result<Vec<u8>, TableError> {
+    let Terms { plan, study, .. } = task.terms()?;
+    let mut observed = Vec::new();
+    for (file, _) in tables {
+        let mut all = Observations::empty(file);
+        task.each(Topic::Observed(file), |part| all.absorb(part))?;
+        observed.push(all.checked()?);
+    }
+    let (privacy, folder) =
+        (plan.privacy.as_ref().ok_or_else(incomplete)?, task.executor()?.folder());
+    let mut recoding = LocalRecoding::new(observed, privacy, folder, study.day(), task.job)?;
+    for (file, sizes) in tables {
+        let Some(found) = recoding.get_mut(file) else { continue };
+        let Chosen::Local(labels) = &found.chosen else { continue };
+        let mut first = 0;
+        for (partition, size) in sizes.iter().enumerate().filter(|(_, size)| **size > 0) {
+            let own = Chosen::Local(labels.slice(first..first + size));
+            task.send(Topic::Chosen(file), Some(partition), &own)?;
+            first += size;
+        }
+        found.chosen = found.chosen.outline();
+    }
+    encode(&recoding)
+}
+
+fn contributions(terms: &Terms<'_>) -> Option<u32> {
+    terms.plan.privacy.as_ref()?.contributions
+}

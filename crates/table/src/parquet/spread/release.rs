@@ -1,0 +1,299 @@
+//! The pass that releases the records, and the merging of its counts.
+
+use std::fs::File;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::action::{Given, Merged, Refusal};
+use medveil_deid_core::assess::{self, Assessment, Assessor};
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::extract::Notice;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::Stretch;
+use medveil_deid_core::persons::Persons;
+use medveil_deid_core::{as_json, pipeline};
+use parquet::basic::Compression;
+
+use super::exchange::{ONE, Tasks, Topic};
+use super::partition::{Output, Task};
+use super::plan::Pass;
+use super::released::{Stretches, cutter};
+use super::{Parts, Round, Spread, decode, encode, incomplete, unsupported};
+use crate::alike::Terms;
+use crate::bind::{Binding, BoundColumn, Fate};
+use crate::contributions::Contributions;
+use crate::generalise::{Chosen, Generalisation};
+use crate::linkage::{Follow, Tie, TieRecipe, patient_columns};
+use crate::outcome::{Protection, TableOutcome};
+use crate::parquet::file::{BatchSizes, Sink, Source};
+use crate::parquet::record::header;
+use crate::parquet::run::{self, BatchResult, Run, bind, next, released_schema, spec, width};
+use crate::{IN_PARTS, ParquetTable};
+
+/// A [`Protection`] on its way to the partitions.
+#[derive(Clone, BorshSerialize, BorshDeserialize)]
+pub(super) struct Release {
+    /// With an exchange, only the outline.
+    chosen: Option<Chosen>,
+    ties: Option<Vec<TieRecipe>>,
+}
+
+/// What is added up in the same way over blocks and over partitions.
+#[derive(Default, BorshSerialize, BorshDeserialize)]
+struct Sums {
+    released: u64,
+    followed: u64,
+    counts: Vec<Counts>,
+    refused: Vec<Option<(Refusal, u64)>>,
+    persons: Option<Persons>,
+}
+
+/// What actions have noted on the side: short pseudonyms by column, and notices.
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Noted {
+    given: Vec<Option<Given>>,
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    notices: Vec<(String, Notice, u64)>,
+}
+
+/// A partition's contribution to the receipt and the report.
+#[derive(BorshSerialize, BorshDeserialize)]
+struct Share {
+    input: (Stretch, u64),
+    assessed: assess::Share,
+    patients: Vec<(u64, u32)>,
+    sums: Sums,
+    noted: Noted,
+}
+
+/// The shares of all partitions.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct Total {
+    #[borsh(serialize_with = "as_json::write", deserialize_with = "as_json::read")]
+    input: Side,
+    assessment: Assessment,
+    most_records: Option<u64>,
+    sums: Sums,
+    noted: Noted,
+}
+
+impl Spread {
+    pub(super) fn release(
+        &self,
+        head: File,
+        terms: &Terms<'_>,
+        Protection { generalisation, ties }: Protection<'_>,
+        job: &Job<'_>,
+    ) -> Result<TableOutcome, TableError> {
+        if terms.plan.draws_codes() {
+            return Err(unsupported());
+        }
+        // Partitions are read by value, even if the caller's head is a plain file.
+        let table = ParquetTable::behind(&head)?.map_or_else(|| ParquetTable::of_file(head), Ok)?;
+        let (head, file, records) =
+            (Source::open(table.open()?)?, terms.keys.noise.file(), self.0.records());
+        let (chosen, search) = generalisation.map(Generalisation::into_parts).unzip();
+        let recipes = ties.map(|ties| ties.iter().map(|tie| tie.recipe.clone()).collect());
+        let release = Release { chosen, ties: recipes };
+        let (binding, _) = release.bind(&head, terms, job)?;
+        let schema = released_schema(head.schema(), &binding)?;
+
+        let round = Round::Write { schema: &schema, shuffled: terms.plan.shuffles() };
+        let step =
+            Pass::Release(release.clone()).step(Tasks::Partitions(round), &head, terms, job)?;
+        let step = step.reading([Topic::Chosen(file)]).answering(Topic::Shares(file));
+        let Total { input, assessment, most_records, sums, noted } = if self.0.exchange().is_some()
+        {
+            self.send(&step)?;
+            let merge = Pass::Total(release).step(ONE, &head, terms, job)?;
+            self.one(&merge.reading([Topic::Shares(file)]))?
+        } else {
+            release.total(&head, records, terms, &|each| self.run(&step, each), job)?
+        };
+        noted.restore(&binding, terms);
+        let patients = patient_columns(&binding);
+        let is_followed = ties.is_some() && patients.is_some();
+        Ok(TableOutcome {
+            format: run::receipt_format(IN_PARTS, &head),
+            columns: binding.columns.into_iter().zip(sums.counts).collect(),
+            refused: sums.refused,
+            input,
+            output: self.hash_written(&header(&schema), sums.released, terms)?,
+            dropped: records - sums.released,
+            dropped_records: Vec::new(),
+            assessment: Assessment { followed: sums.followed, ..assessment },
+            left_out: Vec::new(),
+            search,
+            patients,
+            most_records,
+            persons: is_followed.then(|| sums.persons.unwrap_or_default().complete()),
+        })
+    }
+}
+
+impl Release {
+    /// Releases a partition, and answers with its [`Share`].
+    pub(super) fn serve(
+        mut self,
+        task: &Task<'_>,
+        terms: &Terms<'_>,
+        output: Output<'_>,
+    ) -> Result<Vec<u8>, TableError> {
+        let file = terms.beside.file;
+        if task.executor.is_some() && self.chosen.take().is_some() {
+            task.each(Topic::Chosen(file), |own| self.chosen = Some(own))?;
+            self.chosen.as_ref().ok_or_else(incomplete)?;
+        }
+        let tie = |recipe: &TieRecipe| recipe.tie(task.executor?.key()?);
+        let ties: Option<Vec<Tie>> = self.ties.iter().flatten().map(tie).collect();
+        let mut share = self.write(task, terms, &ties.ok_or_else(unsupported)?, output)?;
+        if let Some(persons) = share.sums.persons.take_if(|_| task.executor.is_some()) {
+            task.send(Topic::Patients(file), Some(0), &persons.complete())?;
+        }
+        encode(&share)
+    }
+
+    /// Merges the shares of a table with this number of records.
+    pub(super) fn total(
+        &self,
+        head: &Source,
+        records: u64,
+        terms: &Terms<'_>,
+        parts: Parts<'_>,
+        job: &Job<'_>,
+    ) -> Result<Total, TableError> {
+        let (binding, _) = self.bind(head, terms, job)?;
+        let (leaves, suite) = (&terms.keys.input_leaves, terms.study.suite());
+        let mut input = Stretches::new(&header(head.schema()), records, leaves, suite);
+        let (mut assessor, mut sums) =
+            (Assessor::new(spec(&binding, records)), Sums::new(&binding));
+        let mut contributions = Contributions::new();
+        parts(&mut |share| {
+            let share: Share = decode(share)?;
+            input.add(share.input)?;
+            assessor.join(share.assessed);
+            contributions.extend(share.patients);
+            share.noted.restore(&binding, terms);
+            sums.add(share.sums)
+        })?;
+        let is_counted = terms.beside.counted && binding.patient.is_some();
+        Ok(Total {
+            input: input.finish()?,
+            assessment: assessor.finish(),
+            most_records: is_counted.then(|| contributions.most()),
+            sums,
+            noted: Noted::take(&binding, terms),
+        })
+    }
+
+    fn bind(
+        &self,
+        source: &Source,
+        terms: &Terms<'_>,
+        job: &Job<'_>,
+    ) -> Result<(Binding, BatchSizes), TableError> {
+        let (mut binding, sizes) = bind(source, terms, job)?;
+        if let Some(chosen) = &self.chosen {
+            chosen.mark(&mut binding);
+        }
+        Ok((binding, sizes))
+    }
+
+    fn write(
+        &self,
+        task: &Task<'_>,
+        terms: &Terms<'_>,
+        ties: &[Tie],
+        (output, ranks): Output<'_>,
+    ) -> Result<Share, TableError> {
+        let (source, job) = (Source::open(task.open()?)?, task.job);
+        let (binding, cut) = self.bind(&source, terms, job)?;
+        let follow = Follow::new(&binding, ties).filter(|_| self.ties.is_some());
+        let (spec, schema) =
+            (spec(&binding, task.total), released_schema(source.schema(), &binding)?);
+        let mut assessor = Assessor::new(spec.clone());
+        let order = run::order(terms.keys, source.schema(), task.total);
+        let run = Run {
+            terms,
+            order: terms.plan.shuffles().then_some(&order),
+            binding: &binding,
+            chosen: self.chosen.as_ref(),
+            follow: follow.as_ref(),
+            spec: &spec,
+            followed: assessor.followed(),
+            released: &schema,
+            max_record: job.max_record,
+            hashes_output: false,
+        };
+        let mut input = cutter(task, source.rows, terms.study.suite());
+        let (mut sums, mut patients, mut left_out) = (Sums::new(&binding), Vec::new(), Vec::new());
+        let mut sink =
+            Sink::new(output, schema.clone(), Compression::UNCOMPRESSED, cut.group_rows)?;
+        let mut batches = source.batches(cut.batch_rows)?.counted_from(task.first);
+        pipeline::run(
+            width(job, cut),
+            || next(&mut batches, job),
+            |batch| run.process(batch),
+            |done: BatchResult| {
+                input.extend(&done.leaves_in);
+                assessor.absorb(done.part);
+                patients.extend(done.patients);
+                left_out.extend(done.left_out);
+                ranks.extend(done.ranks);
+                let BatchResult { records, followed, counts, refused, persons, .. } = done;
+                let released = records.num_rows() as u64;
+                sums.add(Sums { released, followed, counts, refused, persons })?;
+                sink.write(&records)
+            },
+        )?;
+        sink.finish()?;
+        task.leave_out(&left_out)?;
+        let (input, noted) = ((input.finish(), source.size), Noted::take(&binding, terms));
+        Ok(Share { input, assessed: assessor.into_share(), patients, sums, noted })
+    }
+}
+
+impl Sums {
+    fn new(binding: &Binding) -> Sums {
+        let columns = binding.columns.len();
+        let (counts, refused) = (vec![Counts::default(); columns], vec![None; columns]);
+        Sums { counts, refused, ..Sums::default() }
+    }
+
+    fn add(&mut self, later: Sums) -> Result<(), TableError> {
+        self.released += later.released;
+        self.followed += later.followed;
+        self.counts.iter_mut().zip(later.counts).for_each(|(total, part)| *total += part);
+        self.refused
+            .iter_mut()
+            .zip(later.refused)
+            .for_each(|(first, next)| *first = first.or(next));
+        later.persons.map_or(Ok(()), |part| self.persons.get_or_insert_default().absorb(part))
+    }
+}
+
+impl Noted {
+    fn take(binding: &Binding, terms: &Terms<'_>) -> Noted {
+        let given = binding.columns.iter().map(|column| given(column).map(Merged::take));
+        let notices = terms.study.extract().map(|all| all.notices(terms.keys.noise.file()));
+        Noted { given: given.collect(), notices: notices.unwrap_or_default() }
+    }
+
+    fn restore(self, binding: &Binding, terms: &Terms<'_>) {
+        for (column, theirs) in binding.columns.iter().zip(self.given) {
+            if let Some((all, theirs)) = given(column).zip(theirs) {
+                all.join(theirs);
+            }
+        }
+        let Some(extract) = terms.study.extract() else { return };
+        for (column, notice, row) in self.notices {
+            extract.notice(terms.keys.noise.file(), &column, notice, row - 1);
+        }
+    }
+}
+
+fn given(column: &BoundColumn) -> Option<&Merged> {
+    match &column.fate {
+        Fate::Apply { transform, .. } => transform.given(),
+        Fate::Keep | Fate::Drop => None,
+    }
+}

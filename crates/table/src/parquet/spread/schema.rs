@@ -1,0 +1,171 @@
+//! The schema stage on a cluster: profiles, the index, and the join from visits to patients.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_deid_core::error::TableError;
+use medveil_schema::parts::{IdentifierShard, Owners};
+use medveil_schema::{Cells, Identifiers, Indexer, Profile, Schema, Table};
+
+use super::exchange::{Exchange, ONE, READ, Step, Tasks, Topic};
+use super::partition::{Errand, Task};
+use super::{Spread, encode, incomplete};
+use crate::{Parquet, TableFormat};
+
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) enum SchemaErrand {
+    Profile,
+    Links(Target),
+    Join { file: String, key: String, is_final: bool },
+    Index(Target, Vec<bool>),
+    MergeIdentifiers,
+    FindIdentifiers(Vec<String>),
+}
+
+/// A table of a schema, and the number of shards that its partitions send to.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(super) struct Target {
+    schema: String,
+    file: String,
+    shards: usize,
+}
+
+#[doc(hidden)]
+impl Spread {
+    /// Adds all records to a new profile.
+    pub fn profile(&self, profile: &mut Profile) -> Result<(), TableError> {
+        self.each(&step(READ, SchemaErrand::Profile)?, |part| profile.absorb(part))
+    }
+
+    /// Does what [`Indexer::add`] does, for all records.
+    pub fn index(
+        &self,
+        schema: &Schema,
+        table: &Table,
+        kept: Vec<bool>,
+        indexer: &mut Indexer,
+    ) -> Result<(), TableError> {
+        let target =
+            || Target { schema: schema.to_toml(), file: table.file.clone(), shards: self.shards() };
+        if table.through.is_some() {
+            self.send(&step(READ, SchemaErrand::Links(target()))?)?;
+            self.join(table, false)?;
+        }
+        let step = step(READ, SchemaErrand::Index(target(), kept))?;
+        self.each(&step.reading([Topic::EarlyOwners(&table.file)]), |part| indexer.absorb(part))
+    }
+
+    /// Finds the patients of a table that names only visits, once all tables are indexed.
+    pub fn find_patients(&self, table: &Table) -> Result<(), TableError> {
+        self.join(table, true)
+    }
+
+    /// Hands the identifiers of all tables to the later passes.
+    pub fn share_identifiers(&self) -> Result<(), TableError> {
+        let step = step(Tasks::Merge(self.shards()), SchemaErrand::MergeIdentifiers)?;
+        self.send(&step.reading([Topic::FoundIdentifiers]))
+    }
+
+    /// Those of the shared identifiers that occur in some texts.
+    pub fn identifiers_in(&self, texts: Vec<String>) -> Result<Identifiers, TableError> {
+        let step = step(ONE, SchemaErrand::FindIdentifiers(texts))?.reading([Topic::Identifiers]);
+        let mut found = Identifiers::default();
+        found.absorb(&self.one(&step)?);
+        Ok(found)
+    }
+
+    fn join(&self, table: &Table, is_final: bool) -> Result<(), TableError> {
+        let key = table.through.as_ref().and_then(|_| table.link()?.key.clone());
+        let Some(key) = key else { return Ok(()) };
+        let errand = SchemaErrand::Join { file: table.file.clone(), key, is_final };
+        let step = step(Tasks::Merge(self.shards()), errand)?;
+        self.send(&step.reading([Topic::FoundOwners, Topic::Links(&table.file)]))
+    }
+
+    fn shards(&self) -> usize {
+        self.0.exchange().map_or(1, Exchange::shards)
+    }
+}
+
+fn step(tasks: Tasks<'_>, errand: SchemaErrand) -> Result<Step<'_>, TableError> {
+    Step::new(tasks, &Errand::Schema(errand))
+}
+
+impl SchemaErrand {
+    pub(super) fn serve(self, task: &Task<'_>) -> Result<Vec<u8>, TableError> {
+        match self {
+            SchemaErrand::Profile => {
+                let findings = Parquet.kinds(task.open()?, &|_| true, task.job)?;
+                let mut profile = Profile::new("", findings).starting_at(task.first, task.total);
+                cells(task, &mut |block| profile.add(block))?;
+                encode(&profile.into_part())
+            }
+            SchemaErrand::Links(target) => target.send_links(task).map(|()| Vec::new()),
+            SchemaErrand::Join { file, key, is_final } => {
+                let to = if is_final { Topic::Owners(&file) } else { Topic::EarlyOwners(&file) };
+                let mut owners = Owners::default();
+                task.each(Topic::FoundOwners, |part| owners.absorb(part))?;
+                task.try_each(Topic::Links(&file), |(sender, values): (usize, Vec<u64>)| {
+                    task.send(to, Some(sender), &owners.select(&key, &values))
+                })?;
+                Ok(Vec::new())
+            }
+            SchemaErrand::Index(target, kept) => encode(&target.index(&kept, task)?.into_part()),
+            SchemaErrand::MergeIdentifiers => {
+                let mut all = Identifiers::default();
+                task.each(Topic::FoundIdentifiers, |part: IdentifierShard| all.absorb(&part))?;
+                task.send(Topic::Identifiers, None, &all.to_shard()).map(|()| Vec::new())
+            }
+            SchemaErrand::FindIdentifiers(texts) => {
+                encode(&identifiers(task)?.occurring_in(&texts))
+            }
+        }
+    }
+}
+
+impl Target {
+    fn send_links(&self, task: &Task<'_>) -> Result<(), TableError> {
+        let schema = parse(&self.schema)?;
+        let table = schema.table(&self.file).ok_or_else(incomplete)?;
+        let mut shards = vec![Vec::new(); self.shards];
+        cells(task, &mut |block| Owners::collect_links(table, block, &mut shards))?;
+        for (shard, mut values) in shards.into_iter().enumerate() {
+            values.sort_unstable();
+            values.dedup();
+            task.send(Topic::Links(&self.file), Some(shard), &(task.executor()?.task(), values))?;
+        }
+        Ok(())
+    }
+
+    fn index(&self, kept: &[bool], task: &Task<'_>) -> Result<Indexer, TableError> {
+        let schema = parse(&self.schema)?;
+        let table = schema.table(&self.file).ok_or_else(incomplete)?;
+        let mut indexer = Indexer::new(&schema);
+        task.each(Topic::EarlyOwners(&self.file), |owners| indexer.add_owners(owners))?;
+        cells(task, &mut |block| indexer.add(table, kept, block))?;
+        if task.executor.is_some() {
+            let owners = indexer.take_owners(table, self.shards);
+            for (shard, part) in owners.iter().enumerate().filter(|(_, part)| !part.is_empty()) {
+                task.send(Topic::FoundOwners, Some(shard), part)?;
+            }
+            let found = std::mem::take(indexer.identifiers()).split(self.shards);
+            for (shard, part) in found.iter().enumerate().filter(|(_, part)| !part.is_empty()) {
+                task.send(Topic::FoundIdentifiers, Some(shard), part)?;
+            }
+        }
+        Ok(indexer)
+    }
+}
+
+/// The identifiers of all tables.
+pub(super) fn identifiers(task: &Task<'_>) -> Result<Identifiers, TableError> {
+    let mut all = Identifiers::default();
+    task.each(Topic::Identifiers, |shard: IdentifierShard| all.append(&shard))?;
+    Ok(all)
+}
+
+pub(super) fn parse(schema: &str) -> Result<Schema, TableError> {
+    Schema::from_toml(schema).map_err(|_| incomplete())
+}
+
+fn cells(task: &Task<'_>, each: &mut (dyn FnMut(&dyn Cells) + Send)) -> Result<(), TableError> {
+    Parquet.cells(task.open()?, each, task.job).map_err(|error| task.in_table(error))
+}
