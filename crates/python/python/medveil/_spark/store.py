@@ -82,15 +82,19 @@ class Location:
         return self.exists() and bool(self._system.getFileStatus(self._path).isFile())
 
     def files(self) -> Iterator[str]:
-        """The relative paths of all files below a folder."""
+        """The relative paths of all files below a folder, without Hadoop's checksums."""
         for status in self._system.listStatus(self._path):
             name = status.getPath().getName()
             if status.isDirectory():
                 yield from (f"{name}/{inner}" for inner in (self / name).files())
-            else:
+            elif not re.fullmatch(r"\..+\.crc", name):
                 yield name
 
     def download(self, target: Path) -> None:
+        if not self.is_file():
+            for name in self.files():
+                (self / name).download(target / name)
+            return
         target.parent.mkdir(parents=True, exist_ok=True)
         self._system.copyToLocalFile(False, self._path, self.of(self.session, target)._path, True)
 

@@ -66,7 +66,9 @@ def check(name: object, frame: object) -> None:
             raise DataError(f"{name}: column {at + 1} `{column}`: another column has the same name")
 
 
-def load_frame(exchange: Exchange, frame: DataFrame, zone: str | None) -> tuple[Table, pyarrow.Table]:
+def load_frame(
+    exchange: Exchange, frame: DataFrame, zone: str | None
+) -> tuple[Table, pyarrow.Table]:
     """Computes a data frame once, and returns it with its first records."""
     step, names, zone = exchange.next_step(), frame.columns, zone or _zone(frame.sparkSession)
     topic = f"records {step}"
