@@ -42,10 +42,11 @@ pub struct Partition<'a> {
 
 /// What the tasks of a step do.
 #[derive(BorshSerialize, BorshDeserialize)]
+#[expect(clippy::large_enum_variant, reason = "a step has only one")]
 pub(super) enum Errand {
     Sample(Vec<usize>),
     Schema(SchemaErrand),
-    Plan(Box<PlanErrand>),
+    Plan(PlanErrand),
     ShareFacts,
     RecodeLocally(Vec<(String, Vec<u64>)>),
     Released(ReleasedErrand),

@@ -76,7 +76,7 @@ impl Pass {
             counted: terms.beside.counted,
             pass: self,
         };
-        Ok(Step::new(tasks, &Errand::Plan(Box::new(errand)))?.of(file).reading(shared))
+        Ok(Step::new(tasks, &Errand::Plan(errand))?.of(file).reading(shared))
     }
 
     fn reads_records(&self) -> bool {
