@@ -284,7 +284,7 @@ pub enum SourceError {
         path: String,
     },
     /// Several tables where one is needed.
-    #[error("{path}: the workbook or folder holds several tables; name one: {}", .tables.join(", "))]
+    #[error("{path}: the input holds several tables; name one: {}", .tables.join(", "))]
     #[coded(
         "workbook.several_tables",
         "{path}：工作簿或文件夹含有多个表；请指定其中之一：{}",
