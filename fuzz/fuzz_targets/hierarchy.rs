@@ -71,6 +71,10 @@ fn check(hierarchy: &Hierarchy) {
     // A zero byte in a value, which no file may hold, comes only from settings and values of this
     // target.
     if !written.contains(&0) {
-        assert!(file::read(&written).expect("what is written can be read") == *hierarchy);
+        let read = file::read(&written).expect("what is written can be read");
+        assert!(read.labels(0) == hierarchy.labels(0) && read.levels() == hierarchy.levels());
+        // Reading merges the spellings of a label, and changes nothing else.
+        let has_fewer = |level| read.labels(level).len() < hierarchy.labels(level).len();
+        assert!(read == *hierarchy || (1..=last).any(has_fewer));
     }
 }

@@ -318,6 +318,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let file = path.display().to_string();
         let unusable = |fault: String| Reason::KnownList { file: file.clone(), fault };
         let list = KnownList::open(path).map_err(|error| unusable(error.to_string()))?;
+        for note in list.report().notes() {
+            tracing::info!(%note, "read the staff list");
+        }
         // A failed export leaves an empty file, and nobody watches a custodian's run.
         if list.known().is_empty() {
             return Err(unusable("it is empty".into()));

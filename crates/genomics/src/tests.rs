@@ -284,7 +284,7 @@ fn files_of_one_chromosome_must_have_the_same_samples() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let batch = |name| (0..10).map(move |at| (format!("{name}{at}"), at < 5));
-    let phenotypes = Phenotypes(batch("100").chain(batch("200")).collect());
+    let phenotypes: Phenotypes = batch("100").chain(batch("200")).collect();
     let variants = Variants::read(&file(folder, "list.txt", "1 5 . A C\n2 5 . A C\n")).unwrap();
     let first = file(folder, "a.vcf", vcf(&["1 5 A C ."]).replace("\tS", "\t100"));
     let beside = |record| {

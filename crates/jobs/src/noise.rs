@@ -17,7 +17,7 @@
 //! guarantee needs no trust in the combiner or in other hospitals, and holds if some leave. The
 //! price is that the noise in a sum grows with the root of the number of hospitals.
 
-use medveil_errors::term;
+use medveil_errors::{Coded, term};
 use medveil_privacy::{
     Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, MechanismError, Scale, Spend,
 };
@@ -181,7 +181,7 @@ fn named(error: MechanismError) -> JobError {
             "privacy",
             term("the noise would be too large: use a larger epsilon", "噪声过大：请增大 epsilon"),
         ),
-        error => JobError::question("privacy", error.to_string()),
+        error => JobError::question("privacy", error.to_message()),
     }
 }
 

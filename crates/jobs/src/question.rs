@@ -546,7 +546,7 @@ mod tests {
         }
         let five =
             "by = [{column=\"a\"},{column=\"b\"},{column=\"c\"},{column=\"d\"},{column=\"e\"}]";
-        assert!(refused(five).contains("by: has 5 parts, at most 4 work"));
+        assert!(refused(five).contains("by: has 5 parts, at most 4 are allowed"));
         assert!(refused(&"#".repeat(70_000)).contains("longer than"));
     }
 }

@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
 use medveil_errors::{Message, message, parser_error, phrase};
+use medveil_identifiers::name;
 use serde::de::DeserializeOwned;
 
 use crate::csv::encoding::{UTF8_MARK, text_of};
@@ -55,7 +56,11 @@ pub fn decode(bytes: &[u8]) -> io::Result<String> {
             "应为纯文本，但文件格式为 {format}；请另存为文本或 CSV"
         )));
     }
-    let text = text_of(bytes).ok().or_else(|| short_chinese(bytes));
+    let chinese = str::from_utf8(bytes).err().and_then(|_| short_chinese(bytes));
+    let text = match chinese {
+        Some(text) if is_mostly_names(&text) => Some(text),
+        other => text_of(bytes).ok().or(other),
+    };
     let text = text.filter(|text| !text.contains('\0')).ok_or_else(|| {
         invalid(message!(
             "input.encoding",
@@ -94,6 +99,15 @@ fn short_chinese(bytes: &[u8]) -> Option<String> {
     };
     let has_utf8 = bytes.starts_with(UTF8_MARK) || bytes.split(|byte| *byte == b'\n').any(is_utf8);
     (!has_utf8 && !text.as_bytes().windows(2).any(is_mixed)).then(|| text.into_owned())
+}
+
+/// Whether most words are Chinese names. Statistics alone take a few of them for Cyrillic or Thai.
+fn is_mostly_names(text: &str) -> bool {
+    let words =
+        text.split(|c: char| c.is_ascii()).filter(|word| word.chars().count() > 1).take(200);
+    let is_name = |word: &&str| name::chinese_surname(word).is_some() && word.chars().count() <= 4;
+    let names = words.clone().filter(is_name).count();
+    names >= 2 && names * 2 > words.count()
 }
 
 /// Parses TOML, or JSON if the text begins with a brace.

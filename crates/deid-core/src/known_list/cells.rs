@@ -27,7 +27,9 @@ pub(super) fn cells(line: &str) -> Vec<String> {
     }
     cells.push(&line[start..]);
     let clean = |text: &str| {
-        let text = text.replace(|c| matches!(c, '"' | '①'..='⒛'), " ");
+        let text = text.replace(|c| matches!(c, '"' | '^' | '①'..='⒛'), " ");
+        // Several spaces align columns, except in Chinese, where they pad names too.
+        let text = if is_chinese { text } else { text.trim().replace("  ", " / ") };
         without_marker(&cell::text(&text)).to_owned()
     };
     match cells[..] {
@@ -96,7 +98,10 @@ pub(super) fn words_and_numbers(phrase: &str) -> (String, String) {
         return phrase.chars().partition(|c| !c.is_ascii());
     }
     let (numbers, words): (Vec<_>, Vec<_>) = phrase.split(' ').partition(|word| has_number(word));
-    (words.join(" "), numbers.join(" "))
+    // One to three digits before a name number the row.
+    let is_row = |number: &str| number.len() <= 3 && phrase.starts_with(number);
+    let is_numbered = matches!(numbers[..], [number] if is_row(number)) && words.len() == 1;
+    (words.join(" "), if is_numbered { String::new() } else { numbers.join(" ") })
 }
 
 pub(super) fn has_number(text: &str) -> bool {

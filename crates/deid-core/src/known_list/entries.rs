@@ -40,7 +40,10 @@ const WORK: [Kind; 3] = [Kind::Department, Kind::Occupation, Kind::Institution];
 
 impl<'a> Entries<'a> {
     pub(super) fn new(lines: &BTreeSet<&'a str>) -> Self {
-        let has_value = |(_, cell): &(usize, String)| !is_missing(cell) || cell == "Na";
+        // These are names, unless they are written `NA` or `NULL`.
+        let has_value = |(_, cell): &(usize, String)| {
+            !is_missing(cell) || ["Na", "Nan", "Nil", "Null"].contains(&cell.as_str())
+        };
         let row = |line: &&str| -> Row {
             let cells = said_delimiter(line.as_bytes()).map_or_else(|| cells(line), |_| Vec::new());
             cells.into_iter().enumerate().filter(has_value).collect()
@@ -102,7 +105,7 @@ impl<'a> Entries<'a> {
             return true;
         }
         let is_address = has_number(cell) && is_address(cell);
-        let (mut is_clear, mut has_name) = (true, false);
+        let (mut is_clear, mut has_name, mut has_full_name) = (true, false, false);
         for (part, is_aside) in parts(cell) {
             let (words, numbers) = words_and_numbers(&part);
             // What follows a house number is a place.
@@ -112,7 +115,7 @@ impl<'a> Entries<'a> {
             if numbers.len() > 4 || content == Content::Names {
                 self.add_number(&numbers);
             }
-            let words = without_job(&words);
+            let words = without_job(words.trim_matches(|c: char| !c.is_alphanumeric()));
             if !words.contains(char::is_alphabetic) || is_work(words) || is_name_header(words) {
                 continue;
             }
@@ -127,7 +130,10 @@ impl<'a> Entries<'a> {
                 self.values.push((Kind::PersonName, words.to_owned()));
             }
             has_name |= is_name;
-            is_clear &= is_name || !is_expected;
+            // Unless a full name precedes them, brackets may hold the name.
+            let may_be_name = is_aside && !has_full_name && name::whole(words).is_some();
+            has_full_name |= is_name && !is_one_word(words);
+            is_clear &= is_name || !(is_expected || content == Content::Names && may_be_name);
         }
         if has_number(cell) && (is_address || !has_name) {
             self.add_number(cell);
@@ -156,7 +162,7 @@ fn classify(rows: &[Row]) -> BTreeMap<usize, Content> {
             let (stated, votes) = columns.entry(*column).or_insert((Content::Unknown, 0));
             if is_header && detect::header_kind(cell).is_some_and(|kind| WORK.contains(&kind)) {
                 *stated = Content::Work.max(*stated);
-            } else if is_header && is_name_header(cell) {
+            } else if is_header && (is_name_header(cell) || is_role_header(cell)) {
                 *stated = Content::Names;
             } else {
                 *votes += if has_name(cell) { 1 } else { -1 };
@@ -183,7 +189,16 @@ fn complete_name(row: &Row, contents: &mut [Content]) {
 }
 
 fn is_header(row: &Row) -> bool {
-    row.iter().any(|(_, cell)| is_name_header(cell)) && !row.iter().any(|it| has_number(&it.1))
+    let cells = || row.iter().map(|(_, cell)| cell.as_str());
+    let has_roles =
+        row.len() > 1 && cells().all(|cell| detect::is_header_word(cell) && !has_name(cell));
+    (cells().any(is_name_header) || has_roles && cells().any(is_role_header))
+        && !cells().any(has_number)
+}
+
+/// Whether a header such as `Surgeon` stands above people.
+fn is_role_header(cell: &str) -> bool {
+    detect::header_kind(cell) == Some(Kind::PersonName)
 }
 
 fn is_name_header(cell: &str) -> bool {
@@ -219,7 +234,7 @@ fn is_address(text: &str) -> bool {
 /// Whether a phrase is a department, job or degree. Baker and Ward are surnames too.
 fn is_work(phrase: &str) -> bool {
     static WORDS: LazyLock<HashSet<String>> = LazyLock::new(|| {
-        let others = "md m.d. phd ph.d. rn mbbs tel phone ext email 电话 手机 工号 科室 男 女";
+        let others = "md m.d phd ph.d rn mbbs tel phone ext email 电话 手机 工号 科室 男 女";
         let listed = WORK.into_iter().flat_map(dictionary::listed);
         listed.chain(name::TITLES).chain(others.split(' ')).map(str::to_lowercase).collect()
     });

@@ -30,6 +30,9 @@ fn english_lists_give_names_and_not_departments() {
     let lists = [
         "1. Mary Bell\n2) Chidi Okonkwo",
         "1 Mary Bell\n2 Chidi Okonkwo",
+        "BELL^MARY\n2 Okonkwo",
+        "Mary Bell    Cardiology\n**Chidi Okonkwo**",
+        "Doctor,Nurse\nMary Bell,Chidi Okonkwo\nJohn Smith,Nkem Obi",
         "1;Mary Bell\n2;Chidi Okonkwo",
         "• Mary Bell (Cardiology)\n- Chidi Okonkwo, PhD",
         "Mary Bell <mb@example.org>; Chidi Okonkwo <co@example.org>",
@@ -64,5 +67,7 @@ fn a_list_is_the_same_in_any_encoding_and_order() {
         assert_eq!(digest(&file), plain);
     }
     assert_eq!(digest(b"M\xfcller\n"), digest("Müller".as_bytes()));
+    let short = "葛玲\n华琳\n靳亮";
+    assert_eq!(digest(&encoding_rs::GB18030.encode(short).0), digest(short.as_bytes()));
     assert_ne!(digest("冷清秋\n".as_bytes()), plain);
 }

@@ -1,7 +1,7 @@
 //! The tables and columns that a query uses, and how. All of it follows from the query alone.
 
 use medveil_cohort::{AnalysisSet, ColumnFormat, ColumnType, TableView, value};
-use medveil_errors::{phrase, recall, term};
+use medveil_errors::{Coded, phrase, recall, term};
 
 use crate::error::JobError;
 use crate::query::Query;
@@ -131,7 +131,9 @@ impl Query {
         }
         let fields: Vec<_> = self.sources().into_iter().flat_map(|input| input.fields).collect();
         for (name, format) in &self.columns {
-            format.check(name).map_err(|error| JobError::question("columns", error.to_string()))?;
+            format
+                .check(name)
+                .map_err(|error| JobError::question("columns", error.to_message()))?;
             let mut uses = fields.iter().filter(|field| field.column == name).peekable();
             let compatible = [None, Some(ColumnType::Text), Some(format.column_type)];
             let problem = if uses.peek().is_none() {

@@ -88,10 +88,13 @@ impl<'a> Layout<'a> {
                 option: "date",
             }
         })?;
-        // Numbers under `Influenza-like illness` are counts, not syndromes.
+        // Numbers under `Influenza-like illness` or `Western Area` are counts.
         let is_count = |column: &mut &ColumnFinding| {
             let has = |words: &[&str]| words.iter().any(|word| has_word(&column.name, word));
-            let is_named = has(COUNT) || has(SYNDROME) && !is_one_of(&column.name, SYNDROME);
+            let has_more = |words: &[&str]| has(words) && !is_one_of(&column.name, words);
+            // The codes of districts have one length.
+            let is_code = column.statistics.min_len == column.statistics.max_len;
+            let is_named = has(COUNT) || has_more(SYNDROME) || has_more(DISTRICT) && !is_code;
             count.is_none()
                 && is_named
                 && column.statistics.numeric_share > 0.5
@@ -211,8 +214,8 @@ fn take_whole<'a>(free: &mut Vec<&'a ColumnFinding>, words: &[&str]) -> Option<&
     Some(free.remove(at))
 }
 
-/// Takes a column by its header, or else by its kind. Those that describe a person come last: a
-/// birth date is a date too.
+/// Takes a column by its header, or else by its kind. Nearly empty ones come late, and those that
+/// describe a person last: a birth date is a date too.
 fn take<'a>(
     free: &mut Vec<&'a ColumnFinding>,
     words: &[&str],
@@ -220,8 +223,9 @@ fn take<'a>(
 ) -> Option<&'a ColumnFinding> {
     let is_personal =
         |kind: Kind| kind == Kind::BirthDate || kind.class() == Class::DirectIdentifier;
-    let (personal, others): (Vec<_>, Vec<_>) =
+    let (personal, mut others): (Vec<_>, Vec<_>) =
         free.iter().copied().partition(|column| column.kind.is_some_and(is_personal));
+    others.sort_by_key(|column| column.statistics.empty * 4 > column.statistics.rows * 3);
     let of_kind = |kind: &Kind| others.iter().copied().find(|column| column.kind == Some(*kind));
     let found = recognise(&others, words)
         .or_else(|| kinds.iter().find_map(of_kind))

@@ -135,7 +135,7 @@ impl Papers {
 /// Reads a text file of at most `max` bytes.
 ///
 /// # Errors
-/// It cannot be read, is larger, or is not UTF-8.
+/// It cannot be read, is larger, or is not text.
 pub fn read_text(path: &Path, max: usize, console: &Console) -> Result<String, Failure> {
     let text = medveil_deid::input::read_text(path, max as u64);
     text.map_err(|error| fail(path, error.to_message().in_language(console.language())))
