@@ -97,7 +97,7 @@ def test_names_after_thousands_of_empty_cells_are_recognised(tmp_path, extension
     getattr(frame, f"to_{extension}")(path, index=False)
     with pytest.raises(medveil.DataError, match="`ext`"):
         medveil.anonymize(path, ["age"], k=5)
-    assert "person-name" in repr(medveil.scan(path))
+    assert "Person name" in repr(medveil.scan(path))
     plan = keeping('{ match = { kind = "person-name" }, action = "redact" }')
     assert plan.apply(path).figures["files"][0]["rules"][1]["action"] == "redact"
 
