@@ -7,6 +7,7 @@ from pathlib import Path
 import duckdb
 import medveil
 import pandas
+import polars
 import pyarrow
 import pytest
 from pyarrow import parquet
@@ -56,6 +57,8 @@ def test_a_file_without_a_zone_warns_until_the_zone_is_stated(tmp_path):
     path = str(tmp_path / "births.parquet")
     duckdb.sql("SELECT TIMESTAMPTZ '1990-01-01 00:00+08' AS born").write_parquet(path)
     assert "time_zone" in str(keeping(YEAR).apply(path).warnings)
+    with pytest.warns(UserWarning, match="time_zone"):
+        medveil.anonymize(path, ["born"], k=1)
     for zone in ("asia/shanghai", "GMT+8", "+08:00"):
         assert "time_zone" not in str(keeping(YEAR).apply(path, time_zone=zone).warnings)
         assert released(keeping(YEAR), path, time_zone=zone) == {"born": ["1990"]}
@@ -70,6 +73,14 @@ def test_periods_durations_and_a_range_index_are_values(given):
     plan = keeping('{ match = { column = "stay" }, action = { round = { to = 1 } } }')
     last = [str(cells[1]) for cells in released(plan, given(frame)).values()]
     assert last == ["1969-05-02", "1969-05", "1969Q2", "1969", "2 days, 0:00:00", "8"]
+
+
+def test_empty_and_nested_columns_have_one_root_in_every_library(plan, key):
+    wards = pyarrow.array([["A"]], pyarrow.list_(pyarrow.dictionary("int8", "string")))
+    nested = {"wards": wards, "none": [[]], "doses": [[1.5, float("nan")]]}
+    table = pyarrow.table({"patient_id": [7], "unused": [None], **nested})
+    frames = (table, table.to_pandas(), polars.from_arrow(table), duckdb.from_arrow(table))
+    assert len({plan.apply(frame, key=key).receipt["input_root"] for frame in frames}) == 1
 
 
 def test_weeks_do_not_pass_for_numbers(given):

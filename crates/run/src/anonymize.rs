@@ -183,6 +183,11 @@ impl Table {
         &self.unnamed
     }
 
+    /// What the steward should check about the way the table was read.
+    pub fn warnings(&self) -> Vec<medveil_words::Words> {
+        crate::intake::parts::warnings(&self.source).map(|warning| warning.words).collect()
+    }
+
     /// Whether the hierarchies span so many combinations of levels that a search needs a deadline.
     /// The frontier of a larger lattice alone may not fit into memory.
     pub fn is_large(&self) -> bool {

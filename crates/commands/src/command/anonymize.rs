@@ -68,6 +68,9 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
             "没有可识别患者的列：每条记录视为一人（可用 --subject COLUMN 指定）",
         ));
     }
+    for warning in table.warnings() {
+        console.note(console.text(&warning.en, &warning.zh));
+    }
     if !table.unnamed().is_empty() {
         let names = table.unnamed().join(console.text(", ", "、"));
         console.note(match console.lang() {

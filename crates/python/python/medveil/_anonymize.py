@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import tempfile
+import warnings
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -138,6 +139,8 @@ def anonymize(
         },
         data,
     )
+    for warning in answer["warnings"]:
+        warnings.warn(warning, stacklevel=2)
     return Anonymized(out, scratch, data, answer)
 
 

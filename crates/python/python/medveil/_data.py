@@ -185,6 +185,8 @@ def _columns(table: Any) -> Any:
     After a filter or a sort, pandas would give them as a column that tells each row's place in the
     raw data.
     """
+    if library_of(table) == "polars":
+        return table.cast({name: _exportable(of) for name, of in table.schema.items()})
     if library_of(table) != "pandas":
         return table
     import pandas
@@ -206,11 +208,24 @@ def _columns(table: Any) -> Any:
     return columns
 
 
+def _exportable(of: Any, nested: bool = False) -> Any:
+    """A Polars type for the same values that the engine's Arrow library accepts."""
+    import polars
+
+    if isinstance(of, (polars.List, polars.Array)):
+        return polars.List(_exportable(of.inner, True))
+    if isinstance(of, polars.Struct):
+        return polars.Struct({field.name: _exportable(field.dtype, True) for field in of.fields})
+    if of == polars.Null or (nested and isinstance(of, (polars.Categorical, polars.Enum))):
+        return polars.String
+    return polars.Decimal(38, 0) if str(of) in ("Int128", "UInt128") else of
+
+
 def _refuse_objects(name: str, table: Any) -> None:
-    """Polars has types that Arrow lacks. Objects would come as their addresses in memory."""
+    """Polars would export objects as their addresses in memory."""
     if library_of(table) == "polars":
         for at, (column, of) in enumerate(table.schema.items()):
-            if str(of) in ("Object", "Int128", "UInt128"):
+            if str(of) == "Object":
                 raise _native.DataError(f"{name}: column {at + 1} `{column}`: {MIXED}")
 
 

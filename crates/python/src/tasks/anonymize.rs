@@ -16,7 +16,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{Reading, Run, cores, now};
-use crate::fault::Fault;
+use crate::fault::{Fault, in_python};
 use crate::inputs::Inputs;
 
 #[derive(Deserialize)]
@@ -112,6 +112,7 @@ impl Run for Anonymize {
         let sizes = solution.map(|it| &it.class_sizes).or(local.as_ref().map(|it| &it.class_sizes));
         Ok(json!({
             "report": report.to_html(Language::En),
+            "warnings": table.warnings().iter().map(|it| in_python(&it.en)).collect::<Vec<_>>(),
             "unnamed": table.unnamed(),
             "figures": {
                 "rows": recoded.rows,

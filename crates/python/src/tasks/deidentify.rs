@@ -87,7 +87,9 @@ impl Run for Deidentify {
             .notes
             .iter()
             .flat_map(|(file, notes)| notes.iter().map(move |note| format!("{file}: {}", note.en)));
-        let mut warnings = Vec::new();
+        let lists = [study.known().map(|it| it.report()), study.roster().map(|it| it.report())];
+        let of_lists = lists.into_iter().flatten().flat_map(|report| report.notes());
+        let mut warnings: Vec<String> = of_lists.map(|note| in_python(&note.to_string())).collect();
         // The note on a skipped file says why it was withheld.
         for (file, notes) in
             released.notes.iter().filter(|(file, _)| released.skipped.contains(file))

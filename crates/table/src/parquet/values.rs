@@ -19,6 +19,7 @@ use arrow_array::{Array, ArrayRef, Float64Array, Int64Array, StringArray};
 use arrow_cast::cast;
 use arrow_schema::{ArrowError, DataType, Field, Schema, SchemaRef, TimeUnit};
 
+use super::convert::convert;
 use super::record::Column;
 use super::text;
 use super::zone::{TimeZone, UTC};
@@ -45,6 +46,10 @@ pub(super) fn read(array: &ArrayRef) -> Result<Option<Column>, ArrowError> {
     Ok(Some(match array.data_type() {
         DataType::Decimal128(..) | DataType::Decimal256(..) => {
             Column::Text(text::read(array)?.iter().map(|cell| cell.map(text::plain)).collect())
+        }
+        // Within lists and structs, NaN has not become null yet.
+        of if of.is_floating() => {
+            Column::Text(text::read(convert(array, of).as_ref().unwrap_or(array))?)
         }
         DataType::Timestamp(unit, zone) => {
             let show =
