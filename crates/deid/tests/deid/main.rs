@@ -4,6 +4,7 @@
 
 mod adult;
 mod cells;
+mod cluster;
 mod generalise;
 mod hierarchy_files;
 mod neighbours;

@@ -47,11 +47,11 @@ fn written(records: &RecordBatch, properties: WriterProperties) -> Vec<u8> {
     bytes
 }
 
-fn parquet(columns: Columns) -> Vec<u8> {
+pub(super) fn parquet(columns: Columns) -> Vec<u8> {
     written(&batch(columns), properties())
 }
 
-fn file(bytes: &[u8]) -> File {
+pub(super) fn file(bytes: &[u8]) -> File {
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(bytes).unwrap();
     file.rewind().unwrap();
@@ -75,21 +75,21 @@ fn text(records: &RecordBatch, column: &str) -> Vec<Option<String>> {
     texts.iter().map(|text| text.map(str::to_owned)).collect()
 }
 
-fn plan(head: &str, rules: &str) -> Plan {
+pub(super) fn plan(head: &str, rules: &str) -> Plan {
     let head =
         format!("[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\n{head}\n");
     Plan::from_toml(&format!("{head}{rules}")).unwrap()
 }
 
-fn rule(column: &str, action: &str) -> String {
+pub(super) fn rule(column: &str, action: &str) -> String {
     format!("[[rule]]\nmatch = {{ column = \"{column}\" }}\naction = {action}\n")
 }
 
-fn study() -> Study {
+pub(super) fn study() -> Study {
     Study::new(&MasterKey::from_bytes([3; 32]), "s", Suite::International, None)
 }
 
-fn keys(study: &Study) -> FileKeys {
+pub(super) fn keys(study: &Study) -> FileKeys {
     FileKeys {
         input_leaves: study.prf(&["in"]),
         output_leaves: study.prf(&["out"]),
@@ -98,7 +98,7 @@ fn keys(study: &Study) -> FileKeys {
     }
 }
 
-fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -> T {
+pub(super) fn with_job<T>(threads: usize, memory: usize, run: impl FnOnce(&Job<'_>) -> T) -> T {
     run(&Job {
         threads: NonZeroUsize::new(threads).unwrap(),
         memory,

@@ -73,3 +73,4 @@ def spread(spark, tmp_path_factory):
 def shuffled(monkeypatch):
     """Sends even small messages through Spark's shuffle, as with large tables."""
     monkeypatch.setattr("medveil._spark.exchange.SMALL_TOPIC", 0)
+    monkeypatch.setattr("medveil._spark.driver.SMALL_TABLE", 0)

@@ -150,7 +150,7 @@ def test_suppression_and_noise_carry_over_to_other_tables(frames, shuffled, visi
     labs = pyarrow.table({"visit_id": visits["visit_id"], "value": visits["glucose"]})[::-1]
     (tmp_path / "sex.csv").write_text("F;*\nM;*\n")
     (tmp_path / "plan.toml").write_text(LINKED)
-    plan, tables = medveil.Plan(tmp_path / "plan.toml"), {"visits": visits, "labs": labs}
+    plan, tables = medveil.Plan(tmp_path / "plan.toml"), {"visits": visits, "ward_labs": labs}
     earlier = plan.apply(tables, key=key)
     release = medveil.spark.deidentify(
         frames(tables), plan, key, out=tmp_path / "out", earlier=earlier.folder

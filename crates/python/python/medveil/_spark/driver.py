@@ -31,6 +31,8 @@ from .exchange import Exchange
 from .store import RECEIPT, Location, Stage, touch
 from .tables import Table
 
+# The driver holds a table of this length anyway, so it can take the results of its passes.
+SMALL_TABLE = tables.HEAD
 # The approximate size of a released file in memory. A task sorts one file at a time.
 _FILE_BYTES = 128 << 20
 # The list of a table's files with their digests. Parquet readers skip names with this prefix.
@@ -244,7 +246,8 @@ class _Run:
         }
         body, pieces = Path(step["errand"]).read_bytes(), f"pieces {file}"
         errand = tasks.Errand(body, options, step["reads"], table, head, pieces)
-        self.exchange.run(numbers, reads, errand)
+        is_small = "check" in step or (head is None and sum(table.counts) <= SMALL_TABLE)
+        self.exchange.run(numbers, reads, errand, is_small=is_small)
         inbox = self.exchange.receive(_ANSWERS, str(self.folder)).inbox
         reply: dict[str, Any] = {"answers": inbox.paths(_ANSWERS, 0)}
         if writing:

@@ -107,25 +107,25 @@ class Exchange:
         self._large[topic].append(chunks)
 
     def run(
-        self, tasks: Sequence[int], reads: Sequence[str], work: Callable[[Task], Iterable[Message]]
+        self,
+        tasks: Sequence[int],
+        reads: Sequence[str],
+        work: Callable[[Task], Iterable[Message]],
+        *,
+        is_small: bool = False,
     ) -> None:
-        """Runs a step. If all its input is small, the driver does so itself."""
+        """Runs a step. `is_small` promises little output, which Spark then need not store.
+
+        If all its input is small, the driver runs the step itself.
+        """
         send = partial(_send, self.next_step(), work)
         if not tasks or not any(self._large[topic] for topic in reads):
             small = [chunk for topic in reads for chunk in self._small[topic]]
-            for chunk in _run_tasks(self.secret, tasks, send, small):
-                self._small[chunk.topic].append(chunk)
-            return
-        sent = self.map(tasks, reads, send).persist(StorageLevel.DISK_ONLY)
-        self._persisted.append(sent)
-        limit = SMALL_TOPIC // sent.getNumPartitions()
-        topics = sent.mapPartitions(partial(_small_topics, limit)).collect()
-        large = {topic for topic, chunks in topics if chunks is None}
-        for topic in large:
-            self.add(topic, sent)
-        for topic, chunks in topics:
-            if topic not in large:
-                self._small[topic].extend(chunks or ())
+            self._keep(_run_tasks(self.secret, tasks, send, small))
+        elif is_small:
+            self._keep(self.map(tasks, reads, send).collect())
+        else:
+            self._store(self.map(tasks, reads, send))
 
     def map(
         self, tasks: Sequence[int], reads: Sequence[str], work: Callable[[Task], Iterable[Any]]
@@ -161,6 +161,21 @@ class Exchange:
             route.cleanShuffleDependencies()
         for step in self._broadcasts:
             step.destroy()
+
+    def _keep(self, chunks: Iterable[Chunk]) -> None:
+        for chunk in chunks:
+            self._small[chunk.topic].append(chunk)
+
+    def _store(self, sent: RDD[Chunk]) -> None:
+        self._persisted.append(sent.persist(StorageLevel.DISK_ONLY))
+        limit = SMALL_TOPIC // sent.getNumPartitions()
+        topics = sent.mapPartitions(partial(_small_topics, limit)).collect()
+        large = {topic for topic, chunks in topics if chunks is None}
+        for topic in large:
+            self.add(topic, sent)
+        for topic, chunks in topics:
+            if chunks and topic not in large:
+                self._keep(chunks)
 
     def _route(self, topic: str, sent: RDD[Chunk], lanes: int) -> RDD[tuple[int, Chunk]]:
         route = topic, id(sent), lanes

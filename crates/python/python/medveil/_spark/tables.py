@@ -77,10 +77,10 @@ def load_frame(
     rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary").rdd
     exchange.add(topic, rows.mapPartitionsWithIndex(partial(_seal, exchange.secret, topic, step)))
     tasks = range(rows.getNumPartitions())
-    exchange.run(tasks, [topic], partial(_count_records, topic))
+    exchange.run(tasks, [topic], partial(_count_records, topic), is_small=True)
     table = counted(exchange, topic, in_files=False)
     if any(table.counts[1:]) and table.counts[0] < HEAD:
-        exchange.run(tasks, [topic], partial(_continue_head, table))
+        exchange.run(tasks, [topic], partial(_continue_head, table), is_small=True)
     heads = _received(exchange, _HEADS, unpack)
     empty = [] if heads else [_in_zone(to_arrow_schema(frame.schema).empty_table(), zone)]
     return table, pyarrow.concat_tables(heads + empty)
@@ -92,7 +92,7 @@ def load_parts(exchange: Exchange, parts: Sequence[Location]) -> Table:
     topic, numbers = f"parts {step}", {part.name: at for at, part in enumerate(parts)}
     files = read_files(exchange.session, parts).select("path", "content").rdd
     exchange.add(topic, files.flatMap(partial(_seal_file, exchange.secret, topic, step, numbers)))
-    exchange.run(range(len(parts)), [topic], partial(_count_file, topic))
+    exchange.run(range(len(parts)), [topic], partial(_count_file, topic), is_small=True)
     return counted(exchange, topic, in_files=True)
 
 

@@ -15,7 +15,7 @@
 //! | `released` | roots of written files; patients across tables | the driver; one task |
 //! | `format` | the search without a plan | the driver |
 //!
-//! Each module has both the driver's side and the tasks' side. `partition` dispatches to the latter.
+//! Each module has the driver's side and the tasks' side. `partition` dispatches to the latter.
 
 pub mod exchange;
 mod format;
