@@ -13,28 +13,25 @@ use medveil_commands::args::{
 use medveil_commands::console::Lang;
 use medveil_demo::bench::args::BenchArgs;
 
-/// Share medical data that stays private: de-identification by purpose, and a consortium ledger
-/// that holds everybody to it.
+/// De-identify medical data, and share it on a consortium blockchain.
 ///
-/// At each site: de-identifies tables (CSV, workbooks, Parquet, databases), FHIR, HL7 v2, DICOM and
-/// notes by a plan, measures the risk that remains, and gives a receipt that anyone can check.
-/// Between sites: hospitals and regulators run a ledger together, on which patients consent,
-/// contracts decide on requests by themselves, and every use is recorded and provable to third
-/// parties.
+/// De-identifies tables (CSV, Excel, Parquet, databases), FHIR, HL7 v2, DICOM and notes, measures
+/// the residual risk, and writes a verifiable receipt. Hospitals and regulators run a shared ledger
+/// of patient consents, data-use contracts and the audit log.
 #[derive(Parser, Debug)]
 #[command(
     name = "medveil",
     version,
     arg_required_else_help = true,
-    after_help = "Example, from nothing to a checked release:
+    after_help = "Example, from synthetic data to a verified release:
   medveil synth --patients 1000 --seed 1 --out hospital
   medveil scan hospital/visits.csv
   medveil key new --out hospital.key
   medveil deid hospital/visits.csv --plan hipaa-safe-harbor --key hospital.key --out release
   medveil verify release/receipt.json
 
-Exit codes: 0 done, 1 refused or a check that failed, 2 wrong usage or unreadable input, 3 only \
-another version can tell."
+Exit codes: 0 success, 1 refusal or failed check, 2 invalid usage or input, 3 verification needs \
+another version."
 )]
 pub struct Cli {
     /// The language of messages: zh or en [default: from the locale]

@@ -38,7 +38,7 @@ fn translate(command: Command, path: &str, lookup: &mut Lookup<'_>) -> Command {
             None => command,
         };
     }
-    command = command.subcommand_value_name("命令");
+    command = command.subcommand_value_name("命令").subcommand_help_heading("命令");
     let (usage, template) = (usage(&mut command), template(&command));
     command.override_usage(usage).help_template(template)
 }
@@ -59,6 +59,8 @@ fn about_path(path: &str) -> String {
 /// they are hidden and written here.
 fn argument(arg: Arg, path: &str, lookup: &mut Lookup<'_>) -> Arg {
     let id = arg.get_id().to_string();
+    let heading = if arg.is_positional() { "参数" } else { "选项" };
+    let arg = arg.help_heading(heading);
     let Some(help) = lookup(path, &id) else { return arg };
     let (mut short, mut long) = (help.to_owned(), help.to_owned());
     if arg.get_action().takes_values() {
@@ -90,22 +92,11 @@ fn usage(command: &mut Command) -> String {
     usage.trim_start_matches("Usage:").trim_start().replace("[OPTIONS]", "[选项]")
 }
 
-/// clap's own layout with Chinese headings, for the parts that the command has.
+/// clap's own layout, with a Chinese heading for the usage.
 fn template(command: &Command) -> String {
     let style = command.get_styles().get_header();
-    let heading = |title: &str| format!("{style}{title}：{style:#}");
-    let mut template =
-        format!("{{before-help}}{{about-with-newline}}\n{}{{usage}}", heading("用法"));
-    let mut part = |present: bool, title: &str, tag: &str| {
-        if present {
-            template.push_str(&format!("\n\n{}\n{{{tag}}}", heading(title)));
-        }
-    };
-    part(command.has_subcommands(), "命令", "subcommands");
-    part(command.get_positionals().next().is_some(), "参数", "positionals");
-    part(command.get_arguments().any(|arg| !arg.is_positional()), "选项", "options");
-    template.push_str("{after-help}");
-    template
+    let usage = format!("{style}用法：{style:#}{{usage}}");
+    format!("{{about-with-newline}}\n{usage}\n\n{{all-args}}{{after-help}}")
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 mod chinese_errors;
 mod chinese_help;
+mod headings;
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -71,10 +72,11 @@ pub fn wants_json_errors() -> bool {
 
 /// The command line with its help in a language.
 pub fn command(lang: Lang) -> Command {
-    match lang {
+    let command = match lang {
         Lang::En => Cli::command(),
         Lang::Zh => in_chinese(Cli::command()),
-    }
+    };
+    headings::with_headings(command, lang)
 }
 
 /// Replaces `--stdin` by `-`, which stands for standard input in place of a file.
@@ -104,6 +106,24 @@ fn language_named(arguments: impl IntoIterator<Item = OsString>) -> Option<Lang>
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(feature = "node")]
+    #[test]
+    fn renamed_flags_keep_their_old_names() {
+        for (line, old, new) in [
+            ("vault shred trial FLAG 5", "--patience", "--timeout"),
+            ("job run q.toml data --key k --out o FLAG folder", "--told", "--history"),
+            ("syndromes --out o FLAG 7", "--fewest", "--min-patients"),
+        ] {
+            let parse = |flag: &str, lang| {
+                let line = format!("medveil {}", line.replace("FLAG", flag));
+                let matches = command(lang).try_get_matches_from(line.split(' ')).unwrap();
+                format!("{:?}", Cli::from_arg_matches(&matches).unwrap())
+            };
+            assert_eq!(parse(old, Lang::En), parse(new, Lang::En));
+            assert_eq!(parse(old, Lang::Zh), parse(new, Lang::Zh));
+        }
+    }
 
     #[test]
     fn stdin_is_a_file_called_dash() {

@@ -1,0 +1,138 @@
+//! Groups the top-level commands, and the options of `deid`, under headings.
+
+use clap::Command;
+use medveil_commands::console::Lang;
+
+/// A heading with the command names or argument ids below it.
+struct Group {
+    english: &'static str,
+    chinese: &'static str,
+    members: &'static str,
+}
+
+impl Group {
+    const fn new(english: &'static str, chinese: &'static str, members: &'static str) -> Self {
+        Self { english, chinese, members }
+    }
+
+    fn heading(&self, lang: Lang) -> &'static str {
+        match lang {
+            Lang::En => self.english,
+            Lang::Zh => self.chinese,
+        }
+    }
+
+    fn members(&self) -> impl Iterator<Item = &'static str> {
+        self.members.split(' ')
+    }
+}
+
+const COMMANDS: &[Group] = &[
+    Group::new("Getting started", "快速上手", "demo desk synth"),
+    Group::new(
+        "De-identification",
+        "去标识化",
+        "scan deid verify plan key assess anonymize clean-text reidentify pacs",
+    ),
+    Group::new("Data sharing", "数据共享", "dataset contract request release vault"),
+    Group::new("Patients", "患者", "patient consent vitals"),
+    Group::new("Privacy computing", "隐私计算", "job study linkage genomics proof budget"),
+    Group::new("Public health", "公共卫生", "syndromes outbreaks"),
+    Group::new(
+        "Oversight",
+        "监管与审计",
+        "audit alert incident emergency drill destruction sandbox export",
+    ),
+    Group::new("Consortium", "联盟管理", "network node account governance tariff settlement"),
+    Group::new("Tools", "工具", "bench completions manual"),
+];
+
+/// The options that are not listed here come first, under clap's default heading.
+const DEID_OPTIONS: &[Group] = &[
+    Group::new(
+        "Input",
+        "输入",
+        "schema input_formats encoding delimiter no_header skip_rows date_order",
+    ),
+    Group::new("Databases and PACS", "数据库与 PACS", "query table save_extract into"),
+    Group::new("Patients", "患者", "subject patients crosswalk"),
+    Group::new("Risk and utility", "风险与可用性", "need earlier recipient workload seed"),
+    Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
+    Group::new("Other output", "其他输出", "stdout refused_report steward_report"),
+    Group::new("Performance", "性能", "threads memory max_record"),
+    Group::new("Record linkage", "跨机构记录关联", "node after account account_id genesis"),
+];
+
+/// Adds the headings. The command's help must already be in `lang`.
+pub(super) fn with_headings(command: Command, lang: Lang) -> Command {
+    let template = root_template(&command, lang);
+    command.help_template(template).mut_subcommands(|command| match command.get_name() {
+        "deid" => group_options(command, lang),
+        _ => command,
+    })
+}
+
+fn group_options(command: Command, lang: Lang) -> Command {
+    command.mut_args(|arg| {
+        let id = arg.get_id().as_str();
+        match DEID_OPTIONS.iter().find(|group| group.members().any(|member| member == id)) {
+            Some(group) => arg.help_heading(group.heading(lang)),
+            None => arg,
+        }
+    })
+}
+
+/// clap has only one heading for subcommands, so the template lists them itself.
+fn root_template(root: &Command, lang: Lang) -> String {
+    let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
+    let (usage, options) = match lang {
+        Lang::En => ("Usage: ", "Options"),
+        Lang::Zh => ("用法：", "选项"),
+    };
+    let width = root.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
+    let mut lines = vec![format!("{{about-with-newline}}\n{header}{usage}{header:#}{{usage}}")];
+    for group in COMMANDS {
+        // A build without the ledger lacks some commands.
+        let commands: Vec<_> =
+            group.members().filter_map(|name| root.find_subcommand(name)).collect();
+        if !commands.is_empty() {
+            lines.push(format!("\n{header}{}:{header:#}", group.heading(lang)));
+        }
+        for command in commands {
+            let about = command.get_about().cloned().unwrap_or_default();
+            lines.push(format!("  {literal}{:width$}{literal:#}  {about}", command.get_name()));
+        }
+    }
+    lines.push(format!("\n{header}{options}:{header:#}\n{{options}}{{after-help}}"));
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::command_line::Cli;
+
+    #[test]
+    fn every_command_is_listed_once_in_both_languages() {
+        for lang in [Lang::En, Lang::Zh] {
+            let help = crate::parser::command(lang).render_help().to_string();
+            for command in Cli::command().get_subcommands() {
+                let entry = format!("\n  {} ", command.get_name());
+                assert_eq!(help.matches(&entry).count(), 1, "{entry}");
+            }
+        }
+    }
+
+    #[test]
+    fn only_the_everyday_options_of_deid_have_no_heading() {
+        let root = crate::parser::command(Lang::En);
+        let arguments = root.find_subcommand("deid").unwrap().get_arguments();
+        let first: Vec<_> = arguments
+            .filter(|arg| arg.get_help_heading().is_none())
+            .filter_map(clap::Arg::get_long)
+            .collect();
+        assert_eq!(first, ["plan", "out", "key", "study", "overwrite", "json"]);
+    }
+}
