@@ -1,4 +1,4 @@
-//! Acts: the things that somebody did, as read from events.
+//! User activity, extracted from ledger events.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::{AccountId, DatasetId, Digest, OrganisationId, vocabulary::DataClass};

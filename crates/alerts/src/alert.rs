@@ -51,7 +51,7 @@ pub struct Alert {
 }
 
 impl Alert {
-    /// The most events that an alert names.
+    /// The maximum number of events that an alert names.
     pub const MAX_EVENTS: usize = 64;
 
     /// Adds an event that followed.

@@ -1,4 +1,4 @@
-//! The acts that a rule counts together, such as the look-ups of one account within the last hour.
+//! Sliding windows of activity, such as one account's look-ups in the last hour.
 
 use std::collections::VecDeque;
 

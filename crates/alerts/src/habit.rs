@@ -1,4 +1,4 @@
-//! Somebody's usual activity: the busiest moment of each day, and the hours of the day.
+//! An account's baseline: its daily peak and its usual hours.
 //!
 //! Both are robust. The usual number is that of the second busiest day, so one day of misuse does
 //! not make the next one usual, but a batch at the end of each month is learnt after two. An hour

@@ -1,4 +1,4 @@
-//! Early warning: rules that find misuse in the events of the ledger.
+//! Misuse detection: alert rules over ledger events.
 //!
 //! A [`Watch`] reads the events of each block, in order, and raises an [`Alert`] as soon as a rule
 //! of its [`Rules`] applies. The alert names the events that made it. The same blocks and rules

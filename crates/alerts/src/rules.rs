@@ -274,7 +274,7 @@ impl Rules {
         for (index, found) in rule.iter().enumerate() {
             let rule = found.get_ref();
             let said = if !names.insert(rule.name) {
-                format!("the rule `{}` stands twice", rule.name)
+                format!("duplicate rule `{}`", rule.name)
             } else if rule.unusual_hours && rule.by != By::Account {
                 "`unusual-hours` needs `by = \"account\"`".to_owned()
             } else if rule.times.is_some() && rule.by == By::Patient {
@@ -342,7 +342,7 @@ within = "1h"
             ("# 自\nwithout = [\"nothing\"]".to_owned(), 2, 12, "no built-in rule `nothing`"),
             (format!("{OWN}joins = \"nothing\""), 2, 1, "`joins` needs"),
             (format!("{OWN}joins = \"own-rule\""), 2, 1, "`joins` needs"),
-            (twice, 11, 1, "`own-rule` stands twice"),
+            (twice, 11, 1, "duplicate rule `own-rule`"),
             (format!("{OWN}least = 4"), 10, 1, "duplicate key"),
             (OWN.replace("by = \"account\"", "by = \"patient\"\ntimes = 2"), 2, 1, "`times` needs"),
         ] {

@@ -54,7 +54,7 @@ type Key = (ObjectRef, u64);
 
 /// The bytes are not a saved watch of this version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("what was saved of earlier events cannot be read")]
+#[error("cannot read the saved alert state")]
 pub struct SavedFault;
 
 /// The format of a saved watch.
@@ -68,7 +68,7 @@ impl Watch {
     }
 
     /// A watch that continues after the last block of another. A rule that has changed since begins
-    /// anew.
+    /// again.
     ///
     /// # Errors
     /// [`SavedFault`] if another version wrote the bytes, or nobody did.

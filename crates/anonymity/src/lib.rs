@@ -1,5 +1,5 @@
-//! Anonymity of a table: who is in one class with whom, and how coarse the values must be so that
-//! each class hides enough persons.
+//! k-anonymity and related privacy models: equivalence classes, re-identification risk and optimal
+//! generalisation.
 //!
 //! - [`hierarchy`] has the labels of a column, level by level. [`model`] says what a class must
 //!   satisfy, such as k-anonymity, and [`metric`] what generalising costs. [`search`] finds the

@@ -1,4 +1,4 @@
-//! `/api/v1/alerts`: what the node's early warning has found, and what people decide on it.
+//! `/api/v1/alerts`: misuse alerts and their triage.
 //!
 //! Regulators see all of it. The operators of the node's own member do, too, but not those of other
 //! members, whom an alert may be about.
@@ -29,7 +29,7 @@ use crate::{
     reply,
 };
 
-/// The greatest size of a body: a reason.
+/// The maximum size of a body: a reason.
 const MAX_BODY: usize = 8 << 10;
 
 const MAX_REASON: usize = Dismissal::MAX_REASON;
@@ -143,7 +143,7 @@ fn watched(app: &App, parts: &Parts) -> Result<Alerts, Problem> {
             if !session.roles.has(Role::Regulator)
                 && session.organisation != alerts.organisation() =>
         {
-            let detail = "this is for regulators and for operators of the node's own member";
+            let detail = "only regulators and this node's operators have access";
             Err(Problem::of("access.role").detail(detail))
         }
         _ => Ok(alerts.clone()),
@@ -167,7 +167,7 @@ async fn ask<T: Send + 'static>(
     match tokio::task::spawn_blocking(move || ask(&alerts)).await {
         Ok(Ok(answer)) => Ok(answer),
         Ok(Err(error)) => {
-            tracing::error!(%error, "the alerts cannot be used");
+            tracing::error!(%error, "the alert store is unavailable");
             Err(Problem::of("index.failed"))
         }
         Err(_) => Err(Problem::of("index.failed")),

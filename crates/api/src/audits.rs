@@ -1,4 +1,4 @@
-//! `GET /api/v1/audits` and `/api/v1/audits/{kind}/{id}`: the trails of objects.
+//! `GET /api/v1/audits` and `/api/v1/audits/{kind}/{id}`: audit logs.
 
 use axum::{
     extract::{Path, State},
@@ -18,7 +18,7 @@ use crate::{
     reply,
 };
 
-/// The greatest number of entries of a trail that are proven together.
+/// The maximum number of entries of an audit log that are proven together.
 const MAX_PROVEN: u64 = 1000;
 
 /// Lists the entries about all objects, newest first.
@@ -53,8 +53,8 @@ pub(crate) async fn openings(
     Ok(([(CONTENT_TYPE, "application/octet-stream")], sealed).into_response())
 }
 
-/// Returns the trail of an object. `?version=N` selects one entry, and `?at=HEIGHT` the last one at
-/// that height.
+/// Returns the audit log of an object. `?version=N` selects one entry, and `?at=HEIGHT` the last
+/// one at that height.
 pub(crate) async fn trail(
     State(app): State<App>,
     Path((kind, id)): Path<(String, String)>,
@@ -71,7 +71,7 @@ pub(crate) async fn trail(
         return answer(&app, object.to_string(), found, query, wanted, |_, _| ()).await;
     }
     let page = params.page::<u64>()?;
-    // A proof covers all entries, since a partial list would prove nothing about the trail.
+    // A proof covers all entries, since a partial list would prove nothing about the audit log.
     let numbers = |count: u64| match wanted.is_wanted() {
         true if count > MAX_PROVEN => Vec::new(),
         true => (1..=count).rev().collect(),
@@ -81,13 +81,12 @@ pub(crate) async fn trail(
         versions_of::<TrailEntry>(&app, &object, numbers, wanted).await?;
     if wanted.is_wanted() && count > MAX_PROVEN {
         return Err(Problem::of("proof.too_large").detail(format!(
-            "{count} entries are more than the {MAX_PROVEN} that one file proves: ask with \
-             `version`"
+            "{count} entries exceed the limit of {MAX_PROVEN} per evidence file; use `version`"
         )));
     }
     if count == 0 {
         return Ok(proof::absent(
-            Problem::of("object.not_found").detail("nothing was noted about it"),
+            Problem::of("object.not_found").detail("the object has no audit entries"),
             evidence,
             wanted,
         ));
@@ -110,7 +109,7 @@ pub(crate) async fn trail(
     Ok(proof::answer(value, evidence, wanted))
 }
 
-/// An entry of a trail, from its event.
+/// An entry of an audit log, from its event.
 fn note(row: &EventRow) -> AuditEntry {
     let event = &row.event;
     let facts = Facts::from(event.facts.as_slice());

@@ -1,5 +1,4 @@
-//! The times of blocks. Every answer about an object says when the object came, so they are needed
-//! all the time, and they never change.
+//! Caches block timestamps, which most responses need and which never change.
 
 use std::{
     collections::HashMap,
@@ -8,7 +7,7 @@ use std::{
 
 use crate::{node_reads::NodeReads, problem::Problem};
 
-/// The greatest number of blocks whose times are kept: about 2 MB.
+/// The maximum number of blocks whose times are kept: about 2 MB.
 const MOST: usize = 65_536;
 
 /// The times that were asked for, by height.

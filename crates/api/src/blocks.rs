@@ -20,7 +20,7 @@ use crate::{
     reply,
 };
 
-/// The greatest number of statements in a proof.
+/// The maximum number of statements in a proof.
 const MAX_CLAIMS: usize = 4096;
 
 /// Lists blocks.

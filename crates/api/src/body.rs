@@ -15,7 +15,7 @@ use tokio_stream::StreamExt as _;
 
 use crate::{app::App, problem::Problem};
 
-/// The greatest size of a body that needs no turn. A transaction in JSON is smaller.
+/// The maximum size of a body that needs no turn. A transaction in JSON is smaller.
 const SMALL: usize = 160 << 10;
 
 /// The least speed of a client in bytes per second, since it may take the turn of others.
@@ -60,7 +60,7 @@ async fn collect(length: usize, body: Body, most: usize) -> Result<Bytes, Proble
         let chunk = timeout_at(start + time_allowed(count), chunks.next()).await;
         let Some(chunk) = chunk.map_err(|_| Problem::of("request.too_slow"))? else { break };
         let chunk =
-            chunk.map_err(|_| Problem::of("request.malformed").detail("the body breaks off"))?;
+            chunk.map_err(|_| Problem::of("request.malformed").detail("the request body is truncated"))?;
         count += chunk.len();
         if count <= most {
             bytes.extend_from_slice(&chunk);

@@ -1,5 +1,4 @@
-//! Accepts connections, with a limit for their number. A connection that does nothing loses its
-//! place.
+//! Accepts a limited number of connections, and evicts idle ones.
 //!
 //! | behaviour of a client | end of its connection |
 //! |---|---|
@@ -46,7 +45,7 @@ use crate::{
     tls::Tls,
 };
 
-/// The greatest number of connections.
+/// The maximum number of connections.
 pub(crate) const CONNECTIONS: usize = 2048;
 
 /// The time within which the head of the next request must arrive. Clients usually close idle
@@ -95,7 +94,7 @@ pub(crate) async fn serve(
         };
         // Answers are small, and waiting to send several together would only delay them.
         if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!(%error, "a connection keeps its delay");
+            tracing::debug!(%error, "failed to set TCP_NODELAY");
         }
         let (http, tls, plain) = (http.clone(), tls.clone(), plain.clone());
         let peer = stream.peer_addr().ok().map(|peer| Peer(peer.ip().to_canonical()));
@@ -133,7 +132,7 @@ pub(crate) async fn serve(
             };
             // A client that disconnects early is no fault of the node.
             if let Err(error) = ended {
-                tracing::trace!(%error, "a connection broke off");
+                tracing::trace!(%error, "a connection was interrupted");
             }
             drop(room);
         });

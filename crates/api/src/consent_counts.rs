@@ -1,4 +1,4 @@
-//! How many patients have agreed, as forecasts may use it: the numbers of one moment, for a day.
+//! Consent counts for dry runs, cached for a day.
 //!
 //! Researchers may not read these numbers, but a forecast depends on them: it says whether they
 //! reach the contract's smallest cohort. With the present numbers, somebody who asks every minute

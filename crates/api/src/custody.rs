@@ -1,4 +1,4 @@
-//! Custody over HTTP: shards for other members' nodes, and for people who read objects.
+//! Shard transfer over HTTP, for other nodes and for readers.
 //!
 //! | path | client | signed with |
 //! |---|---|---|
@@ -43,7 +43,7 @@ use crate::{
     reply,
 };
 
-/// The greatest size of a body: a segment or a manifest.
+/// The maximum size of a body: a segment or a manifest.
 const MAX_BODY: usize = 9 << 20;
 
 /// A request for a version of an object.
@@ -306,9 +306,9 @@ pub(crate) async fn respond<F: Future<Output = Result<UnsignedAnswer, Problem>>>
 pub(crate) async fn on_disk<T: Send + 'static, E: std::fmt::Display>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, Problem> {
-    let logged = || work().map_err(|error| tracing::error!(%error, "a file cannot be used")).ok();
+    let logged = || work().map_err(|error| tracing::error!(%error, "a storage operation failed")).ok();
     let done = tokio::task::spawn_blocking(logged).await.ok().flatten();
-    done.ok_or_else(|| Problem::of("node.not_ready").detail("a file cannot be used; see the log"))
+    done.ok_or_else(|| Problem::of("node.not_ready").detail("a storage operation failed; see the node's log"))
 }
 
 /// Reads a request and checks its signature.

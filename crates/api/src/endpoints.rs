@@ -42,9 +42,9 @@ macro_rules! endpoints {
 
 endpoints! {
     Public GET "/healthz" "the process lives" "进程存活";
-    Public GET "/readyz" "the node follows the chain, or why not" "节点是否跟随链及原因";
+    Public GET "/readyz" "readiness, with the reasons if the node is not ready" "节点是否跟随链及原因";
     Public GET "/metrics" "figures for Prometheus" "Prometheus 指标";
-    Public GET "/api/v1/status" "how the node is: tip, validators, peers, queue" "节点状态";
+    Public GET "/api/v1/status" "node status: height, validators, peers and queue" "节点状态";
     Public GET "/api/v1/genesis" "the genesis file" "创世文件";
     Public POST "/api/v1/sessions/challenges" "a challenge to sign, for a session" "获取登录挑战值";
     Public POST "/api/v1/sessions"
@@ -55,10 +55,10 @@ endpoints! {
         "who the visitor is, and in which roles" "当前登录的账户及角色";
     Public DELETE "/api/v1/sessions/current" "ends the session" "退出登录";
     Public POST "/api/v1/transactions"
-        "hands in one transaction (JSON) or up to 4,096 (binary)" "提交交易";
+        "submits one transaction (JSON) or up to 4,096 (binary)" "提交交易";
     Own GET "/api/v1/transactions" "transactions" "交易列表";
     Account GET "/api/v1/transactions/{id}"
-        "a transaction, what became of it, its events" "单笔交易及结果";
+        "a transaction with its outcome and events" "单笔交易及结果";
     Account GET "/api/v1/blocks" "blocks" "区块列表";
     Account GET "/api/v1/blocks/{height}" "a block with the ids of its transactions" "单个区块";
     Own GET "/api/v1/events" "events; live ones as text/event-stream" "事件列表与实时事件流";
@@ -70,7 +70,7 @@ endpoints! {
     Public GET "/api/v1/datasets" "registered datasets" "已登记数据集列表";
     Public GET "/api/v1/datasets/{id}" "a dataset's fingerprint" "单个数据集指纹";
     Supervisor GET "/api/v1/sources"
-        "the sources of this node's datasets, and their faults" "本节点各数据集的数据源及故障";
+        "this node's data sources and their errors" "本节点各数据集的数据源及故障";
     Own GET "/api/v1/consents" "consents" "同意列表";
     Own GET "/api/v1/consents/{id}" "a consent" "单项同意";
     Public GET "/api/v1/contracts" "contracts" "数据合约列表";
@@ -82,16 +82,16 @@ endpoints! {
     Member GET "/api/v1/requests" "requests for data" "数据申请列表";
     Concerned GET "/api/v1/requests/{id}" "a request with its decisions" "单项数据申请及裁决";
     Member POST "/api/v1/forecasts"
-        "what the ledger would answer to a request for data" "预测账本对数据申请的裁决";
+        "a dry run of a data request" "预测账本对数据申请的裁决";
     Concerned GET "/api/v1/releases" "releases" "数据发布列表";
     Concerned GET "/api/v1/releases/{id}" "a release" "单次数据发布";
-    Member GET "/api/v1/jobs" "questions that hospitals answer together" "联合计算任务列表";
+    Member GET "/api/v1/jobs" "federated queries" "联合计算任务列表";
     Concerned GET "/api/v1/members/{id}/jobs"
         "the jobs that a hospital has joined, once for each attempt"
         "医院参与过的联合计算任务，每次尝试列出一次";
     Concerned GET "/api/v1/jobs/{id}"
         "a job: its rules, hospitals, round and end" "单项联合计算任务";
-    Member GET "/api/v1/jobs/{id}/question" "the question of a job" "联合计算任务的问题";
+    Member GET "/api/v1/jobs/{id}/question" "a job's query" "联合计算任务的问题";
     Member GET "/api/v1/jobs/{id}/answer"
         "its answer, sealed to the requester" "任务结果，仅申请方可解封";
     Supervisor GET "/api/v1/jobs/{id}/review"
@@ -100,7 +100,7 @@ endpoints! {
     Member GET "/api/v1/job-reviews"
         "jobs whose answers have been held, once for each review" "结果曾被暂扣待审的任务";
     Supervisor GET "/api/v1/small-selections"
-        "questions to this node's hospital that selected too few patients, by recipient"
+        "queries to this node's hospital that selected too few patients, by recipient"
         "向本院提出且选中患者过少的问题，按接收方列出";
     Member GET "/api/v1/accesses" "requests for access to a record" "访问申请列表";
     Member GET "/api/v1/accesses/{id}" "a request for access" "单项访问申请";
@@ -128,12 +128,12 @@ endpoints! {
     Member GET "/api/v1/staff" "staff accounts, with a session" "员工账户（须登录）";
     Member POST "/api/v1/staff/{id}"
         "records an account's holder, with an administrator's session" "管理员登录后登记账户持有人";
-    Watch GET "/api/v1/alerts" "alerts of this node's early warning" "本节点的预警列表";
+    Watch GET "/api/v1/alerts" "this node's misuse alerts" "本节点的预警列表";
     Watch GET "/api/v1/alerts/{id}" "an alert with its events" "单项预警及相关事件";
     Watch POST "/api/v1/alerts/{id}/acknowledge"
-        "says that somebody looks into an alert" "确认预警，表示已有人处理";
+        "marks an alert as under investigation" "确认预警，表示已有人处理";
     Watch POST "/api/v1/alerts/{id}/dismiss"
-        "closes an alert in which nothing was wrong, with the reason" "注明理由并关闭误报的预警";
+        "dismisses an alert, with a reason" "注明理由并关闭误报的预警";
     Member GET "/api/v1/certificates"
         "certificates of organisations' SM2 keys" "机构 SM2 密钥证书列表";
     Member GET "/api/v1/certificates/{id}" "the certificate of a key" "单个密钥的证书";
@@ -152,7 +152,7 @@ endpoints! {
     Member GET "/api/v1/tariffs/{id}" "the tariff of a contract, with its balances and open period"
         "合同的计费标准、余额及当前结算期";
     Member GET "/api/v1/settlements" "settlements" "结算列表";
-    Member GET "/api/v1/settlements/{id}" "a settlement: who is paid what" "单次结算及各方应得金额";
+    Member GET "/api/v1/settlements/{id}" "a settlement with its payees and amounts" "单次结算及各方应得金额";
     Own GET "/api/v1/patients/{id}/recorded"
         "decisions that the hospital recorded; for the patient and their hospital alone"
         "医院代录的决定，仅限患者本人及其医院";
@@ -173,13 +173,13 @@ endpoints! {
     Member GET "/api/v1/sandboxes" "sandboxes that regulators run" "监管沙盒列表";
     Member GET "/api/v1/sandboxes/{id}"
         "the sandbox of a contract, with its participants" "单个监管沙盒及参与机构";
-    Member GET "/api/v1/export-rule" "the rule for data that leave the country" "数据出境规则";
-    Member GET "/api/v1/exports" "papers for recipients abroad" "出境材料列表";
-    Member GET "/api/v1/exports/{id}" "the papers of one owner for one recipient" "单份出境材料";
+    Member GET "/api/v1/export-rule" "the cross-border transfer rule" "数据出境规则";
+    Member GET "/api/v1/exports" "cross-border filings" "出境材料列表";
+    Member GET "/api/v1/exports/{id}" "one owner's filing for one recipient" "单份出境材料";
     Member GET "/api/v1/members/{id}/outflow"
         "the persons whose data a member has sent abroad in the year" "成员当年累计出境人数";
-    Member GET "/api/v1/destructions" "orders to destroy, with who has attested" "销毁令列表及证明";
-    Member GET "/api/v1/destructions/{kind}/{id}" "an order to destroy" "单项销毁令";
+    Member GET "/api/v1/destructions" "destruction orders and their attestations" "销毁令列表及证明";
+    Member GET "/api/v1/destructions/{kind}/{id}" "a destruction order" "单项销毁令";
     Member GET "/api/v1/custody" "objects in custody" "托管对象列表";
     Member GET "/api/v1/custody/{id}" "an object in custody" "单个托管对象";
     Member GET "/api/v1/key-requests" "requests for keys of objects in custody" "托管密钥申请列表";
@@ -188,13 +188,13 @@ endpoints! {
         "the partial keys that were given for a request" "密钥申请收到的全部分片";
     Member GET "/api/v1/partials/{id}" "a member's partial key" "单个密钥分片";
     Member GET "/api/v1/offers"
-        "questions about one patient each, which proofs answer" "证明请求列表";
+        "requests for zero-knowledge proofs about a patient" "证明请求列表";
     Member GET "/api/v1/offers/{id}"
         "an offer, and whether a proof has answered it" "单项证明请求及其结果";
     Member GET "/api/v1/members/{id}/credential-key"
         "a hospital's key for credentials, with its last revocations" "医院的凭证密钥及最近的吊销";
     Supervisor GET "/api/v1/state/{key}"
-        "the bytes that the state has under a key" "状态中某键的字节";
+        "the raw value of a state key" "状态中某键的字节";
     Signed GET "/api/v1/custody/{id}/{version}/manifest"
         "its manifest (signed)" "托管对象清单（须签名）";
     Signed PUT "/api/v1/custody/{id}/{version}/manifest"
@@ -202,7 +202,7 @@ endpoints! {
     Signed GET "/api/v1/custody/{id}/{version}/holders"
         "who holds its shards (signed)" "分片持有者（须签名）";
     Signed GET "/api/v1/custody/{id}/{version}/health"
-        "how many more losses it can bear (signed)" "托管健康状况（须签名）";
+        "how many more shards it can lose (signed)" "托管健康状况（须签名）";
     Signed POST "/api/v1/custody/{id}/{version}/check"
         "has the members check and rebuild their shards (signed)" "令成员校验并修复分片（须签名）";
     Signed GET "/api/v1/custody/{id}/{version}/{shard}/{segment}"
@@ -255,17 +255,17 @@ endpoints! {
     Public GET "/api/v1/parameters" "the versions of the parameters" "参数版本列表";
     Public GET "/api/v1/parameters/current" "the parameters in force" "当前参数";
     Own GET "/api/v1/audits" "entries of trails" "审计记录列表";
-    Own GET "/api/v1/audits/{kind}/{id}" "the trail of an object" "对象的审计轨迹";
+    Own GET "/api/v1/audits/{kind}/{id}" "an object's audit log" "对象的审计轨迹";
     Member GET "/api/v1/audits/challenges/{id}/openings"
         "what the custodian of this node opened for a challenge, sealed to the auditor"
         "本节点就质询开启的记录，仅审计方可解封";
     Public GET "/api/v1/openapi.json"
         "this API as an OpenAPI 3.1 document" "本接口的 OpenAPI 3.1 描述";
     Public GET "/api/v1/docs" "the same document as a page" "接口说明页面";
-    Public GET "/fhir/metadata" "what the FHIR R4 facade can do" "FHIR R4 能力声明";
+    Public GET "/fhir/metadata" "the FHIR R4 capability statement" "FHIR R4 能力声明";
     Own GET "/fhir/Consent" "consents in FHIR" "FHIR 同意列表";
     Public POST "/fhir/Consent"
-        "hands in a consent that the patient has signed" "提交患者已签名的同意";
+        "submits a consent that the patient has signed" "提交患者已签名的同意";
     Own GET "/fhir/Consent/{id}" "a consent in FHIR" "单项 FHIR 同意";
     Own GET "/fhir/AuditEvent" "decisions in FHIR" "FHIR 审计事件列表";
     Own GET "/fhir/AuditEvent/{id}" "a decision in FHIR" "单个 FHIR 审计事件";

@@ -1,4 +1,4 @@
-//! `ETag` and `If-None-Match`: a program that asks again gets a body only if it is another one.
+//! Conditional requests with `ETag` and `If-None-Match`.
 //!
 //! The tag is a digest of the bytes that would be sent, so nothing is serialised for it. The
 //! answer is made first, and with it every check of the visitor.

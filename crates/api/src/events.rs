@@ -37,7 +37,7 @@ pub(crate) async fn list(
     let params = Params::read(&uri, &[a, b, c, d, "about", "from", "to", "limit", "cursor"])?;
     let about = params.parse::<ObjectRef>("about", "`KIND/ID`, such as `dataset/HEX`")?;
     if about.is_some() && ["object", "account"].iter().any(|other| params.get(other).is_some()) {
-        return Err(bad("about", "neither `object` nor `account` beside it"));
+        return Err(bad("about", "no `object` or `account` parameter with it"));
     }
     let filter = EventFilter { about, times: params.times()?, ..filter(&params)? };
     let page = params.page::<Place>()?;

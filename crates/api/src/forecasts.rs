@@ -1,9 +1,9 @@
-//! `POST /api/v1/forecasts`: what the ledger would answer to a request for data.
+//! `POST /api/v1/forecasts`: a dry run of a data request.
 //!
 //! The answer is a decision with its reason, and without the number of patients who have agreed.
 //! `consent_counts` keeps that number from those who ask often. There are no forecasts about one
 //! patient: they would say whether the patient has agreed, and the patient would never learn who
-//! asked. A real request stays in the patient's trail.
+//! asked. A real request stays in the patient's audit log.
 
 use axum::{
     extract::{Request, State},
@@ -26,7 +26,7 @@ use crate::{
     transactions::outcome_value,
 };
 
-/// The greatest size of a body.
+/// The maximum size of a body.
 const MAX_BODY: usize = 16 << 10;
 
 /// Returns the ledger's answer. If a committee decides, it is assumed to approve.
@@ -38,14 +38,15 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         Problem::of("request.malformed").detail(format!(
-            "expected `ask`, as requests have it; it breaks off at line {line}, column {column}"
+            "expected `ask` in the format of a request; invalid JSON at line {line}, column \
+             {column}"
         ))
     })?;
     let account = match (access::recognise(&app, &parts).await?, question.account) {
         (Visitor::Account(session), None) => session.account,
         (Visitor::Account(session), Some(account)) if account == session.account => account,
         (Visitor::Account(_), Some(_)) => {
-            return Err(Problem::of("access.role").detail("forecasts are for your own account"));
+            return Err(Problem::of("access.role").detail("dry runs are limited to your own account"));
         }
         (_, Some(account)) => account,
         (_, None) => {

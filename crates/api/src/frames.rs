@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-/// The greatest number of transactions in a body.
+/// The maximum number of transactions in a body.
 pub(crate) const MAX_TRANSACTIONS: usize = 4096;
 
 /// The reason why a body is not a batch.
@@ -35,7 +35,7 @@ pub(crate) fn frames(body: &Bytes) -> Result<Vec<Bytes>, FramesError> {
         let broken = |what: String| FramesError::BreaksOff { number, at, what };
         let length = body[at..].first_chunk();
         let length =
-            length.ok_or_else(|| broken("the length of four bytes breaks off".to_owned()))?;
+            length.ok_or_else(|| broken("the four-byte length prefix is truncated".to_owned()))?;
         let (start, length) = (at + 4, u32::from_le_bytes(*length) as usize);
         let end = start.checked_add(length).filter(|end| *end <= body.len());
         let end = end.ok_or_else(|| {

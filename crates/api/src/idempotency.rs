@@ -1,5 +1,5 @@
-//! `Idempotency-Key`: a client that got no answer hands the same in again, and gets the answer to
-//! the first time (draft-ietf-httpapi-idempotency-key-header).
+//! `Idempotency-Key`: a retried request gets the original response
+//! (draft-ietf-httpapi-idempotency-key-header).
 //!
 //! | the same key comes | answer |
 //! |---|---|
@@ -28,16 +28,16 @@ use crate::{access::origin::Origin, problem::Problem};
 /// The header with the key.
 const HEADER: &str = "idempotency-key";
 
-/// The greatest length of a key.
+/// The maximum length of a key.
 const MAX_KEY: usize = 255;
 
 /// The time for which an answer is kept.
 const LIFETIME: Duration = Duration::from_secs(3600);
 
-/// The greatest number of answers that are kept. The oldest ones give way.
+/// The maximum number of answers that are kept. The oldest ones give way.
 const MOST: usize = 10_000;
 
-/// The greatest size of their bodies together.
+/// The maximum size of their bodies together.
 const MOST_BYTES: usize = 16 << 20;
 
 /// The answers to requests with a key.

@@ -1,4 +1,4 @@
-//! Output checking: held answers, and questions that selected too few patients.
+//! Output checking: held answers, and queries that selected too few patients.
 
 use axum::{
     Extension,

@@ -1,4 +1,4 @@
-//! `GET /api/v1/jobs`: questions that hospitals answer together, and their sealed answers.
+//! `GET /api/v1/jobs`: federated queries and their encrypted answers.
 
 use axum::{
     extract::{Path, State},

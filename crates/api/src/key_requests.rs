@@ -1,5 +1,5 @@
-//! `GET /api/v1/key-requests` and `/api/v1/partials`: requests for keys in custody, and the
-//! partials that members gave.
+//! `GET /api/v1/key-requests` and `/api/v1/partials`: threshold decryption requests and the
+//! members' partial keys.
 
 use axum::{
     extract::{Path, State},

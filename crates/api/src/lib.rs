@@ -1,5 +1,4 @@
-//! The HTTP API of a node. People and programs get JSON and described errors, and can also get
-//! evidence that needs no trust in the node.
+//! A node's HTTP API: JSON resources, structured errors, and proofs that need no trust in the node.
 //!
 //! Lists and searches come from the read model ([`medveil_node::Index`]), and current values from
 //! the state. With `?proof=1`, every answer from the ledger contains

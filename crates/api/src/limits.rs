@@ -6,13 +6,13 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use crate::problem::Problem;
 
-/// The greatest number of requests in progress.
+/// The maximum number of requests in progress.
 const REQUESTS: usize = 1024;
 
 /// The number of these that may wait for a block, so that there is room for others.
 const WAITING: usize = 768;
 
-/// The greatest number of requests from other members' nodes. They have their own limit, so that
+/// The maximum number of requests from other members' nodes. They have their own limit, so that
 /// other clients cannot displace them.
 const MEMBERS: usize = 256;
 

@@ -1,5 +1,4 @@
-//! The places of clients that follow live events. A client keeps its place for hours, so each
-//! visitor has only a share of them, and nobody can take them all.
+//! Subscription slots for live events. Subscriptions last for hours, so each client has a quota.
 
 use std::{
     collections::HashMap,
@@ -8,7 +7,7 @@ use std::{
 
 use crate::{access::origin::Origin, problem::Problem};
 
-/// The greatest number of clients.
+/// The maximum number of clients.
 const ALL: usize = 1_280;
 
 /// Those of programs at this machine. A proxy here that does not say for whom it asks is one, too.
@@ -41,7 +40,7 @@ impl LivePlaces {
         let own = taken.entry(visitor).or_default();
         if *own >= share {
             return Err(Problem::of("request.too_many")
-                .detail(format!("this visitor follows live events {share} times already"))
+                .detail(format!("this client already has {share} event subscriptions"))
                 .retry_after(RETRY_AFTER));
         }
         *own += 1;

@@ -47,7 +47,7 @@ impl VersionQuery {
     pub(crate) fn read(params: &Params) -> Result<Self, Problem> {
         match (params.parse("version", "a number")?, params.parse("at", "a height")?) {
             (Some(_), Some(_)) => Err(bad("at", "`version` or `at`, not both")),
-            (Some(0), None) => Err(bad("version", "a number from 1 on")),
+            (Some(0), None) => Err(bad("version", "a positive integer")),
             (Some(version), None) => Ok(Self::Version(version)),
             (None, Some(height)) => Ok(Self::At(height)),
             (None, None) => Ok(Self::Latest),
@@ -233,7 +233,7 @@ pub(crate) async fn answer<R: Record + Serialize, X: Serialize>(
             VersionQuery::Version(_) if found.versions > 0 => Problem::of("object.no_such_version")
                 .detail(format!("there are {} versions, counted from 1", found.versions)),
             VersionQuery::At(height) if found.versions > 0 => {
-                Problem::of("object.not_found").detail(format!("there was none at height {height}"))
+                Problem::of("object.not_found").detail(format!("it did not exist at height {height}"))
             }
             _ => Problem::of("object.not_found"),
         };

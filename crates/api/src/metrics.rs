@@ -51,17 +51,17 @@ async fn node(app: &App, registry: &mut Registry) {
     let figures = app.node().figures();
     let seconds = |ms: Option<u64>| ms.map(|ms| ms / 1000);
     let foreseen = [
-        ("disk_free_bytes", "Free bytes of the disk that has the fewest", figures.disk_free),
+        ("disk_free_bytes", "Free bytes on the fullest disk", figures.disk_free),
         ("open_files", "Files that the process has open", figures.open_files),
-        ("open_files_limit", "Files that it may have open", figures.open_files_limit),
+        ("open_files_limit", "Open-file limit", figures.open_files_limit),
         (
             "certificate_ends_seconds",
-            "When the certificate for HTTP ends, since 1970",
+            "Expiry of the TLS certificate, in Unix time",
             seconds(figures.certificate_ends_ms),
         ),
         (
             "account_certificate_ends_seconds",
-            "When the first certificate of the organisation's keys ends, since 1970",
+            "Earliest expiry of the organisation's key certificates, in Unix time",
             seconds(figures.account_certificate_ends_ms),
         ),
     ];
@@ -75,13 +75,13 @@ async fn node(app: &App, registry: &mut Registry) {
         Warning::MembersAway { away, .. } => *away,
         _ => 0,
     });
-    gauge("validators_away", "Validators that are away or far behind", away.sum());
+    gauge("validators_away", "Validators that are offline or far behind", away.sum());
     let count = warnings.len() as u64 + u64::from(app.node().backlog_warning().is_some());
     gauge("warnings", "Active warnings, as listed by /readyz", count);
     if let Some(status) = app.node().engine().status().await {
         gauge("height", "Height of the chain", status.tip.map_or(0, |tip| tip.height));
         gauge("mempool_transactions", "Transactions that wait", status.mempool.transactions as u64);
-        gauge("mempool_bytes", "Bytes of transactions that wait", status.mempool.bytes as u64);
+        gauge("mempool_bytes", "Bytes of pending transactions", status.mempool.bytes as u64);
         gauge("validators", "Validators of the epoch", status.validators.len() as u64);
     }
 }
@@ -100,8 +100,8 @@ async fn alerts(app: &App, registry: &mut Registry) {
     registry.register("alerts", "Alerts by rule and status", by_rule);
     let open = counts.alerts.iter().filter(|(_, status, _)| *status == AlertStatus::Open);
     let figures = [
-        ("alerts_open", "Alerts that nobody has looked at", open.map(|(_, _, count)| count).sum()),
-        ("alerts_height", "Height up to which early warning has come", counts.height),
+        ("alerts_open", "Unacknowledged alerts", open.map(|(_, _, count)| count).sum()),
+        ("alerts_height", "Height that the alert service has processed", counts.height),
         ("alerts_to_post", "Alerts that wait for the webhook", counts.to_post),
     ];
     for (name, help, value) in figures {

@@ -66,7 +66,7 @@ impl NodeReads {
         match tokio::task::spawn_blocking(move || ask(&index)).await {
             Ok(Ok(answer)) => Ok(answer),
             Ok(Err(error)) => {
-                tracing::error!(%error, "the index does not answer");
+                tracing::error!(%error, "the index is unavailable");
                 Err(Problem::of("index.failed"))
             }
             Err(_) => Err(Problem::of("index.failed")),

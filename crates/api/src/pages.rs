@@ -17,7 +17,7 @@ use crate::{
     problem::Problem,
 };
 
-/// The greatest size of an answer that a page uses.
+/// The maximum size of an answer that a page uses.
 const MAX_ANSWER: usize = 16 << 20;
 
 /// The routes of the API, with all their checks.

@@ -146,11 +146,11 @@ pub(crate) async fn check_private(
     if let Some(Extension(reader)) = reader
         && !reader.owns(app, handle, Some(hospital), &[]).await?
     {
-        return Err(Problem::of("access.role").detail("this is for the patient and the hospital"));
+        return Err(Problem::of("access.role").detail("only the patient and their hospital have access"));
     }
     Ok(hospital)
 }
 
-/// The greatest number of consents in one answer. At most 16 are in force. A patient with more than
+/// The maximum number of consents in one answer. At most 16 are in force. A patient with more than
 /// a thousand must request them one by one.
 const MOST: u32 = 1000;

@@ -1,4 +1,4 @@
-//! Tariffs with their books, settlements, and what a patient has earned.
+//! Tariffs, balances, settlements and patients' earnings.
 
 use axum::{
     Extension,

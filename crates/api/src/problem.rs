@@ -102,7 +102,7 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "request.too_many",
         StatusCode::TOO_MANY_REQUESTS,
-        "Too many requests come from this visitor",
+        "Too many requests from this client",
         "该访问者的请求过于频繁",
     ),
     reason(
@@ -120,27 +120,27 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "request.media_type",
         StatusCode::UNSUPPORTED_MEDIA_TYPE,
-        "The content type is not one that is read here",
+        "Unsupported content type",
         "不支持的内容类型",
     ),
-    reason("request.no_such_path", StatusCode::NOT_FOUND, "There is nothing here", "路径不存在"),
+    reason("request.no_such_path", StatusCode::NOT_FOUND, "Not found", "路径不存在"),
     reason(
         "request.method",
         StatusCode::METHOD_NOT_ALLOWED,
-        "That cannot be done here",
+        "Method not allowed",
         "不支持的请求方法",
     ),
     reason(
         "request.not_encrypted",
         StatusCode::FORBIDDEN,
-        "Other machines are answered over TLS: ask https://",
+        "Remote clients must use https://",
         "其他主机须使用 TLS：请改用 https://",
     ),
     reason("access.sign_in", StatusCode::UNAUTHORIZED, "Sign in to see this", "请登录后查看"),
     reason(
         "access.session_over",
         StatusCode::UNAUTHORIZED,
-        "The session is over: sign in again",
+        "The session has expired: sign in again",
         "登录已失效，请重新登录",
     ),
     reason(
@@ -152,25 +152,25 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "access.other_origin",
         StatusCode::FORBIDDEN,
-        "A page of another site may not do this",
+        "Cross-site requests are not allowed",
         "其他网站的页面不得执行此操作",
     ),
     reason(
         "access.challenge",
         StatusCode::UNAUTHORIZED,
-        "The challenge is too old or was used: ask for another",
+        "The challenge has expired or was used: request a new one",
         "挑战值已过期或已使用，请重新获取",
     ),
     reason(
         "access.signature",
         StatusCode::UNAUTHORIZED,
-        "The signature does not belong to this key and challenge",
+        "The signature is invalid for this key and challenge",
         "签名与密钥或挑战值不符",
     ),
     reason(
         "access.account",
         StatusCode::FORBIDDEN,
-        "The key is none of an account that may act",
+        "The key does not belong to an active account",
         "该密钥不属于可用账户",
     ),
     reason(
@@ -180,7 +180,7 @@ pub(crate) const REASONS: &[Reason] = &[
         "链尚未到达该高度",
     ),
     reason("block.not_found", StatusCode::NOT_FOUND, "There is no such block", "区块不存在"),
-    reason("block.not_kept", StatusCode::GONE, "The block is not kept any more", "区块已不再保留"),
+    reason("block.not_kept", StatusCode::GONE, "The block is no longer stored", "区块已不再保留"),
     reason(
         "transaction.not_found",
         StatusCode::NOT_FOUND,
@@ -190,7 +190,7 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "alert.off",
         StatusCode::NOT_FOUND,
-        "This node does not watch for misuse: `[alerts]` in node.toml turns it on",
+        "Alerts are disabled on this node: enable `[alerts]` in node.toml",
         "本节点未开启预警：可在 node.toml 的 `[alerts]` 中开启",
     ),
     reason(
@@ -212,7 +212,7 @@ pub(crate) const REASONS: &[Reason] = &[
         "请先通知此发布包涉及的患者",
     ),
     reason("alert.not_found", StatusCode::NOT_FOUND, "There is no such alert", "预警不存在"),
-    reason("alert.closed", StatusCode::CONFLICT, "The alert is closed already", "预警已关闭"),
+    reason("alert.closed", StatusCode::CONFLICT, "The alert is already closed", "预警已关闭"),
     reason("event.not_found", StatusCode::NOT_FOUND, "There is no such event", "事件不存在"),
     reason("object.not_found", StatusCode::NOT_FOUND, "There is no such object", "对象不存在"),
     reason(
@@ -231,13 +231,13 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "mempool.duplicate",
         StatusCode::CONFLICT,
-        "The transaction is known already",
+        "The transaction was already submitted",
         "交易已存在",
     ),
     reason(
         "mempool.nonce_taken",
         StatusCode::CONFLICT,
-        "Another transaction waits with the same nonce",
+        "Another pending transaction has the same nonce",
         "相同序号的交易正在等待",
     ),
     reason("mempool.full", StatusCode::TOO_MANY_REQUESTS, "The queue is full", "交易队列已满"),
@@ -298,26 +298,27 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "forecast.one_patient",
         StatusCode::UNPROCESSABLE_ENTITY,
-        "There are no forecasts about one patient: they would tell whether the patient has agreed",
+        "Dry runs for a single patient are not allowed, since they would reveal the patient's \
+         consent",
         "不提供针对单个患者的预测，以免透露其是否已授权",
     ),
-    reason("node.busy", StatusCode::SERVICE_UNAVAILABLE, "The node has too much to do", "节点繁忙"),
+    reason("node.busy", StatusCode::SERVICE_UNAVAILABLE, "The node is overloaded", "节点繁忙"),
     reason(
         "node.behind",
         StatusCode::SERVICE_UNAVAILABLE,
-        "The node has not come as far as the client has seen",
+        "The node is behind the height that the client has seen",
         "节点尚未到达客户端已见的高度",
     ),
     reason(
         "node.not_ready",
         StatusCode::SERVICE_UNAVAILABLE,
-        "The node does not follow the chain",
+        "The node is not in sync with the chain",
         "节点未就绪",
     ),
     reason(
         "custody.none",
         StatusCode::SERVICE_UNAVAILABLE,
-        "The node takes no part in custody",
+        "Encrypted storage is disabled on this node",
         "该节点未参与托管",
     ),
     reason(
@@ -329,30 +330,30 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "custody.not_signed",
         StatusCode::UNAUTHORIZED,
-        "The request is not signed as it must be",
+        "The request signature is missing or invalid",
         "请求签名无效",
     ),
     reason(
         "custody.not_allowed",
         StatusCode::FORBIDDEN,
-        "The account may not ask for this",
+        "The account is not authorised for this request",
         "该账户无权提出此请求",
     ),
-    reason("custody.absent", StatusCode::NOT_FOUND, "It is not here", "此处没有所求内容"),
-    reason("custody.not_taken", StatusCode::UNPROCESSABLE_ENTITY, "It is not taken", "不予接收"),
+    reason("custody.absent", StatusCode::NOT_FOUND, "The item is not stored on this node", "此处没有所求内容"),
+    reason("custody.not_taken", StatusCode::UNPROCESSABLE_ENTITY, "The item was rejected", "不予接收"),
     reason(
         "custody.full",
         StatusCode::INSUFFICIENT_STORAGE,
-        "There is no room for it",
+        "Insufficient storage",
         "存储空间不足",
     ),
     reason(
         "custody.slow",
         StatusCode::GATEWAY_TIMEOUT,
-        "The member did not answer in time",
+        "The request to the member timed out",
         "成员未及时应答",
     ),
-    reason("custody.failed", StatusCode::BAD_GATEWAY, "It cannot be had", "无法取得"),
+    reason("custody.failed", StatusCode::BAD_GATEWAY, "The item is unavailable", "无法取得"),
     reason(
         "download.other_node",
         StatusCode::FORBIDDEN,
@@ -374,19 +375,19 @@ pub(crate) const REASONS: &[Reason] = &[
     reason(
         "proof.too_large",
         StatusCode::UNPROCESSABLE_ENTITY,
-        "One file does not prove so much",
+        "Too many entries for one evidence file",
         "单个证明文件容纳不下",
     ),
     reason(
         "state.unreadable",
         StatusCode::INTERNAL_SERVER_ERROR,
-        "The state has something that this software cannot read",
+        "This version cannot decode the ledger state",
         "状态数据无法读取",
     ),
     reason(
         "index.failed",
         StatusCode::INTERNAL_SERVER_ERROR,
-        "The read model does not answer",
+        "The index is unavailable",
         "读模型无响应",
     ),
 ];

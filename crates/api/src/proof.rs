@@ -1,4 +1,4 @@
-//! Evidence, and the answers that are read from it.
+//! Evidence, and the responses derived from it.
 
 use axum::{
     http::{HeaderMap, StatusCode},

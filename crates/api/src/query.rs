@@ -16,7 +16,7 @@ use crate::problem::Problem;
 /// The parameters of a request.
 pub(crate) struct Params(Vec<(String, String)>);
 
-/// The number of items in a page: the default and the greatest.
+/// The number of items in a page: the default and the maximum.
 const LIMIT: (u32, u32) = (50, 500);
 
 /// The longest time that a request may wait for a transaction, in seconds.
@@ -108,7 +108,7 @@ impl Params {
         }
         let before = match self.get("cursor") {
             Some(cursor) => Some(
-                T::read(cursor).ok_or_else(|| bad("cursor", "the `next` of the page before"))?,
+                T::read(cursor).ok_or_else(|| bad("cursor", "the previous page's `next` cursor"))?,
             ),
             None => None,
         };

@@ -1,4 +1,4 @@
-//! Answers that hold until the next block. What many ask is worked out once, and not for each.
+//! Caches responses until the next block.
 //!
 //! Only answers that follow from the chain alone are stored, and none for an account: it may see
 //! less than others. An answer is given again while neither the index nor any state that was read
@@ -40,7 +40,7 @@ const PATHS: [&str; 12] = [
     "/api/v1/requests",
 ];
 
-/// The greatest number of answers, and the greatest size of one.
+/// The maximum number of answers, and the maximum size of one.
 const MOST: (usize, u64) = (256, 64 << 10);
 
 /// The time after which answers are worked out again if no block comes. Some tell what is in force

@@ -1,5 +1,4 @@
-//! Predicts the ledger's answer to an action in the next block. The ledger's own rules run here on
-//! the present state. Nothing is handed in, and nothing changes.
+//! Dry runs: executes an action against the current state, without submitting it.
 
 use std::{collections::BTreeMap, time::Instant};
 

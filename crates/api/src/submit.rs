@@ -25,7 +25,7 @@ use crate::{
     reply, transactions,
 };
 
-/// The greatest size of a body.
+/// The maximum size of a body.
 const MAX_BODY: usize = 4 << 20;
 
 /// Answers the request.
@@ -92,7 +92,7 @@ async fn single(app: &App, body: RequestBody, wait: Option<Duration>) -> Result<
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         malformed(format!(
-            "expected `{{\"transaction\": \"HEX\"}}`; it breaks off at line {line}, column {column}"
+            "expected `{{\"transaction\": \"HEX\"}}`; invalid JSON at line {line}, column {column}"
         ))
     })?;
     let bytes: Bytes = hex::decode(transaction)

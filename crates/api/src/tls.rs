@@ -57,7 +57,7 @@ impl Tls {
                 }
                 // If only one of the two files was replaced, the next change of the times leads to
                 // another attempt.
-                Err(error) => tracing::warn!(%error, "the certificate stays the one from before"),
+                Err(error) => tracing::warn!(%error, "keeping the previous certificate"),
             }
             current.0 = stamp;
         }
@@ -78,7 +78,7 @@ fn read(certificate: &Path, key: &Path) -> Result<Arc<ServerConfig>, TlsError> {
         .and_then(Iterator::collect)
         .map_err(|error| fault(certificate, &error))?;
     if chain.is_empty() {
-        return Err(fault(certificate, &"there is no certificate in PEM"));
+        return Err(fault(certificate, &"no PEM certificate found"));
     }
     let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| fault(key, &error))?;
     let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))

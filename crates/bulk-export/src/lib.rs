@@ -255,7 +255,7 @@ async fn status(State(exports): State<Arc<Exports>>, Parts(number): Parts<u64>) 
         None => refused(StatusCode::NOT_FOUND, "there is no such export"),
         Some(Export::Running) => {
             let headers =
-                [("x-progress", "the release is taken out of custody"), ("retry-after", "2")];
+                [("x-progress", "fetching and decrypting the release"), ("retry-after", "2")];
             (StatusCode::ACCEPTED, headers).into_response()
         }
         Some(Export::Done(manifest)) => Json(manifest).into_response(),

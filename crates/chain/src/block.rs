@@ -15,10 +15,10 @@ use crate::{
     entry::{EntryKind, EntryTree},
 };
 
-/// The greatest size of an encoded block body, in bytes.
+/// The maximum size of an encoded block body, in bytes.
 pub const MAX_BLOCK_BYTES: usize = 4 << 20;
 
-/// The greatest number of transactions, receipts or events in a block.
+/// The maximum number of transactions, receipts or events in a block.
 pub const MAX_ENTRIES: usize = 1 << 16;
 
 /// The size of the number before each list (its count) and before each entry (its length).

@@ -12,7 +12,7 @@ use rand_core::SeedableRng as _;
 
 use crate::{Digest, Genesis, Header, MAX_VALIDATORS, Untrusted, ValidatorSet, tagged_hash};
 
-/// The greatest number of headers between a proven header and the one whose certificate makes it
+/// The maximum number of headers between a proven header and the one whose certificate makes it
 /// final.
 pub const MAX_DESCENDANTS: usize = 256;
 

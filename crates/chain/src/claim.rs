@@ -17,10 +17,10 @@ use crate::{
     entry::{EntryKind, EntryProof},
 };
 
-/// The greatest length of a key of the state, in bytes. Keys are ordered bytewise and never empty.
+/// The maximum length of a key of the state, in bytes. Keys are ordered bytewise and never empty.
 pub const MAX_KEY_BYTES: usize = 128;
 
-/// The greatest length of a value of the state, in bytes.
+/// The maximum length of a value of the state, in bytes.
 pub const MAX_VALUE_BYTES: usize = 1 << 20;
 
 /// The size of a chunk of the bitmap that marks the operations in the state's log that are in

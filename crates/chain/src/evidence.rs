@@ -1,4 +1,4 @@
-//! Evidence files, which prove statements about a chain to anybody who has its genesis.
+//! Evidence files: proofs about a chain that are verified offline against its genesis.
 
 use bytes::BufMut;
 use commonware_codec::{
@@ -7,13 +7,13 @@ use commonware_codec::{
 
 use crate::{Claim, Digest, Finality, Genesis, Header, LightClient, Link, Untrusted};
 
-/// The greatest size of a file that is read, in bytes.
+/// The maximum size of a file that is read, in bytes.
 pub const MAX_EVIDENCE_BYTES: usize = 32 << 20;
 
 /// The first bytes of every file: letters, then the version of the format.
 const MAGIC: [u8; 8] = *b"MEDVEIL\x01";
 
-/// The greatest number of links or claims in a file.
+/// The maximum number of links or claims in a file.
 const MAX_ITEMS: usize = 4096;
 
 /// Statements about one block, or about the state after it, with their complete proofs.
@@ -39,7 +39,7 @@ pub struct Evidence {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EvidenceError {
     /// It belongs to another chain.
-    #[error("the evidence is of the chain {found}, not of {expected}")]
+    #[error("the evidence is for chain {found}, expected {expected}")]
     OtherChain {
         /// The genesis digest in the file.
         found: Digest,
@@ -47,7 +47,7 @@ pub enum EvidenceError {
         expected: Digest,
     },
     /// A change of validators is not proven.
-    #[error("change {number} of the validators does not hold: {reason}")]
+    #[error("validator change {number} is invalid: {reason}")]
     Link {
         /// The number of the change, from 1.
         number: usize,
@@ -57,7 +57,7 @@ pub enum EvidenceError {
     #[error("the header is not final: {0}")]
     Header(Untrusted),
     /// The proof of a claim does not fit the header.
-    #[error("the proof of statement {number} does not lead to the header")]
+    #[error("the proof of statement {number} does not match the header")]
     Claim {
         /// The number of the claim, from 1.
         number: usize,

@@ -17,7 +17,7 @@ use crate::{
     tagged_hash,
 };
 
-/// The greatest length of a chain's name, in bytes.
+/// The maximum length of a chain's name, in bytes.
 const MAX_NAME_BYTES: usize = 64;
 
 /// The reason why a genesis is not valid.

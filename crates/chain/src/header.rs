@@ -94,7 +94,7 @@ impl Header {
             && self.genesis == child.genesis
     }
 
-    /// The greatest size of an encoded header, in bytes.
+    /// The maximum size of an encoded header, in bytes.
     pub const MAX_ENCODE_SIZE: usize = 1 + 9 * 32 + 7 * 8 + 1 + 32;
 }
 

@@ -1,4 +1,4 @@
-//! The parts of a Medveil chain, and the check of statements about it without trust in anybody.
+//! Blockchain data structures and the light client that verifies them.
 //!
 //! The crate contains the [genesis](Genesis), [blocks](Block) with their [headers](Header), and
 //! [finality](Finality) by Ed25519 certificates of the [validators](ValidatorSet). The [light

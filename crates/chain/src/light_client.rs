@@ -10,7 +10,7 @@ use crate::{Finality, Genesis, Header, ValidatorSet};
 pub enum Untrusted {
     /// The header does not fit the genesis: it names another chain, its epoch does not match its
     /// height, or next validators are missing or not due.
-    #[error("the header of height {height} does not fit the genesis")]
+    #[error("the header at height {height} does not match the genesis")]
     Misplaced {
         /// The header's height.
         height: u64,
@@ -48,7 +48,7 @@ pub enum Untrusted {
         height: u64,
     },
     /// The certificate's epoch is before the first epoch whose validators are known.
-    #[error("epoch {epoch} lies before epoch {known_from}, from which on the validators are known")]
+    #[error("epoch {epoch} precedes epoch {known_from}, the first with known validators")]
     TooOld {
         /// The epoch of the certificate.
         epoch: u64,

@@ -9,7 +9,7 @@ use commonware_utils::{Faults as _, N3f1, ordered::Set};
 
 use crate::{Digest, tagged_hash};
 
-/// The greatest number of validators in a set. It bounds the size of certificates and votes.
+/// The maximum number of validators in a set. It bounds the size of certificates and votes.
 pub const MAX_VALIDATORS: usize = 128;
 
 /// The reason why a list of keys is not a validator set.

@@ -45,7 +45,7 @@ pub struct Cli {
 /// The commands of `medveil`.
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// Say what is in the data, and draft a plan
+    /// Detect identifiers in data, and draft a plan
     #[command(after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\
                             \n  medveil scan extract.csv --write-hierarchies hierarchies")]
     Scan(ScanArgs),
@@ -56,7 +56,7 @@ pub enum Command {
                             PLAN is a file or the name of a built-in plan (see `medveil plan \
                             list`).")]
     Deid(Box<DeidArgs>),
-    /// Find the generalisation of a table that loses least under privacy models
+    /// Generalise one table to k-anonymity or another privacy model
     #[command(after_help = "Examples:
   medveil anonymize visits.csv --quasi-identifiers sex,age,district --model k=5 --out release.csv
   medveil anonymize adult.csv --hierarchies hierarchies/ --quasi-identifiers sex,age,race \
@@ -72,7 +72,7 @@ METRIC is one of: loss, loss-geometric, precision, entropy, discernibility, aver
 A column without a hierarchy file gets a drafted one. Suppressed records keep their row; their \
 quasi-identifiers are `*`.")]
     Anonymize(AnonymizeArgs),
-    /// Measure the re-identification risk of a table as it stands
+    /// Measure the re-identification risk of a table
     #[command(after_help = "Examples:\
                             \n  medveil assess release/visits.csv --quasi-identifiers sex,age,\
                             district --sensitive diagnosis\
@@ -81,7 +81,7 @@ quasi-identifiers are `*`.")]
     Assess(AssessArgs),
     /// List, show, check and import plans
     Plan(PlanArgs),
-    /// Make a key file
+    /// Generate a de-identification key
     Key(KeyArgs),
     /// Restore reversible pseudonyms (authorised use: needs the key)
     #[command(after_help = "Example:\
@@ -90,14 +90,13 @@ quasi-identifiers are `*`.")]
                             The study is read from receipt.json beside INPUT unless --study names \
                             it.")]
     Reidentify(ReidentifyArgs),
-    /// Check a receipt against its release (with raw data and key, the whole run), or an evidence
-    /// file against a genesis
+    /// Verify a release's receipt, or ledger evidence
     #[command(after_help = "Examples:\n  medveil verify release/receipt.json\
                             \n  medveil verify release/receipt.json --raw extract/ --key \
                             hospital.key\
                             \n  medveil verify dataset.evidence --genesis genesis.toml")]
     Verify(VerifyArgs),
-    /// Remove what identifies people from notes and documents
+    /// Remove identifiers from clinical notes and documents
     #[command(
         name = "clean-text",
         after_help = "Example:\n  medveil clean-text notes/ --known staff.txt --out clean\n\n\
@@ -109,7 +108,7 @@ quasi-identifiers are `*`.")]
     #[cfg(feature = "node")]
     #[command(subcommand, after_help = "Example:\n  medveil pacs echo dimse:PACS@pacs.example:104")]
     Pacs(medveil_commands::command::pacs::PacsCommand),
-    /// De-identify files on pages in a browser, on this machine alone
+    /// De-identify files in a local web interface
     #[cfg(feature = "desk")]
     #[command(after_help = "Example:\n  medveil desk --open")]
     Desk(medveil_commands::args::DeskArgs),
@@ -117,18 +116,18 @@ quasi-identifiers are `*`.")]
     #[cfg(feature = "node")]
     #[command(flatten)]
     Consortium(Box<consortium::Command>),
-    /// Answer questions where the data are: tables, regressions, survival and trained models
+    /// Run statistical queries and federated learning
     #[cfg(feature = "node")]
     #[command(subcommand)]
     Job(medveil_commands::command::job::JobCommand),
-    /// Find signals of outbreaks in counts by district and syndrome
+    /// Detect outbreaks in case counts by district and syndrome
     #[cfg(feature = "node")]
     #[command(after_help = "Examples:\n  medveil outbreaks counts.csv --out signals\
                             \n  medveil outbreaks counts.csv --known outbreaks.csv\n\n\
                             A row of the table is a count (date, district, syndrome, cases), or a \
                             case.")]
     Outbreaks(Box<medveil_commands::command::outbreaks::OutbreaksArgs>),
-    /// Count syndromes in the messages of a hospital, for the public-health office
+    /// Run syndromic surveillance on a hospital's HL7 or FHIR messages
     #[cfg(feature = "node")]
     #[command(
         after_help = "Example:\n  medveil syndromes --listen 127.0.0.1:2575 --out syndromes\n\n\
@@ -136,12 +135,12 @@ quasi-identifiers are `*`.")]
                       the hospital."
     )]
     Syndromes(medveil_commands::command::syndromes::SyndromesArgs),
-    /// Make a synthetic Chinese hospital
+    /// Generate the data of a synthetic Chinese hospital
     #[command(after_help = "Example:\
                             \n  medveil synth --patients 1000 --seed 1 --out hospital --formats \
                             csv,fhir")]
     Synth(SynthArgs),
-    /// Print a script that completes commands and arguments in a shell
+    /// Print a shell completion script
     #[command(after_help = "Example:\
                             \n  medveil completions bash > ~/.local/share/bash-completion/\
                             completions/medveil")]
@@ -150,7 +149,7 @@ quasi-identifiers are `*`.")]
         #[arg(value_enum)]
         shell: clap_complete::Shell,
     },
-    /// Write the manual pages of all commands
+    /// Write man pages for all commands
     #[command(after_help = "Example:\n  medveil manual --out ~/.local/share/man/man1")]
     Manual {
         /// The folder for the pages

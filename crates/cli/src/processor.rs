@@ -1,4 +1,4 @@
-//! Checks that this processor supports the vector instructions that it announces.
+//! Checks that the CPU supports the vector instructions that it advertises.
 //!
 //! An emulator may announce vectors that it does not have. The system ends a process that uses
 //! them. So the program first starts itself as another process, which tries the vectors and ends.
@@ -50,8 +50,7 @@ pub fn check(console: &Console) {
             medveil_lanes::refuse_avx512();
             if !avx2 {
                 slower(console.text(
-                    "the processor announces AVX-512 and ends a process that uses it, as some \
-                     emulators do",
+                    "the CPU advertises AVX-512 but crashes when it is used, as some emulators do",
                     "处理器声称支持 AVX-512，但使用该指令的进程被终止（某些模拟器如此）",
                 ));
             }
@@ -59,17 +58,17 @@ pub fn check(console: &Console) {
     }
     let why = match medveil_lanes::alone() {
         None => return,
-        Some(Alone::Refused) if off => console.text("no vectors are used", "未使用向量指令"),
+        Some(Alone::Refused) if off => console.text("SIMD is disabled", "未使用向量指令"),
         Some(Alone::Refused) => console.text(
-            "the processor announces AVX2 and ends a process that uses it, as some emulators do",
+            "the CPU advertises AVX2 but crashes when it is used, as some emulators do",
             "处理器声称支持 AVX2，但使用该指令的进程被终止（某些模拟器如此）",
         ),
         Some(Alone::Wrong) => console.text(
-            "the processor computes wrongly with AVX2, as some emulators do",
+            "the CPU gives wrong results with AVX2, as some emulators do",
             "处理器的 AVX2 运算结果有误（某些模拟器如此）",
         ),
         Some(Alone::Missing) => console.text(
-            "this processor has neither instructions for SHA-256 nor AVX2",
+            "this CPU has neither SHA-256 instructions nor AVX2",
             "此处理器既无 SHA-256 指令，也无 AVX2",
         ),
     };

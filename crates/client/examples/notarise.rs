@@ -1,4 +1,4 @@
-//! Records the SHA-256 digest of a result in the trail of an object, and prints the trail.
+//! Records the SHA-256 digest of a result in the audit log of an object, and prints the audit log.
 //!
 //! ```text
 //! cargo run --release -p medveil-client --example notarise -- URL KEY_FILE KIND/ID DIGEST
@@ -27,7 +27,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     let signer = Signer::connect(Client::new(url)?, AccountKey::open(key_file.as_ref())?)?;
     let answer = signer.execute(note)?;
-    // The client has seen the height of the transaction, so the trail includes it.
+    // The client has seen the height of the transaction, so the audit log includes it.
     let trail = signer.client().get(&format!("/api/v1/audits/{object}"))?;
     writeln!(std::io::stdout(), "final at height {}\n{trail:#}", answer["height"])?;
     Ok(())

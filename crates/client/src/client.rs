@@ -295,7 +295,7 @@ impl Client {
             return Ok(bytes);
         }
         successful_answer((status, bytes))?;
-        Err(ClientError::Answer("it is no evidence file".into()))
+        Err(ClientError::Answer("invalid evidence file".into()))
     }
 
     /// Sends a request with a body and one additional header, and returns the body of the answer.

@@ -1,4 +1,4 @@
-//! Access to custody through a node, for an owner or a reader.
+//! The client of encrypted distributed storage.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -210,7 +210,7 @@ fn client_error(error: ClientError) -> CustodyClientError {
 }
 
 fn unreadable(error: impl std::fmt::Display) -> CustodyClientError {
-    CustodyClientError::Unreachable(format!("the node's answer cannot be read: {error}"))
+    CustodyClientError::Unreachable(format!("invalid response from the node: {error}"))
 }
 
 impl<S: Submitter> CustodyClient for HttpCustodyClient<S> {

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// A text that is not the address of a node.
 #[derive(Debug, thiserror::Error)]
-#[error("`{0}`: a node is named as http://HOST:PORT or https://HOST:PORT")]
+#[error("`{0}`: expected a node URL such as http://HOST:PORT or https://HOST:PORT")]
 pub struct AddressError(pub String);
 
 /// The problem with which a node refuses a request (RFC 9457).
@@ -42,7 +42,7 @@ impl std::fmt::Display for ClientError {
         match self {
             ClientError::Problem(problem) => write!(f, "{} ({})", problem.detail, problem.code),
             ClientError::Unreachable(what) | ClientError::Answer(what) => f.write_str(what),
-            ClientError::NoAccount => f.write_str("the node shows this to accounts alone"),
+            ClientError::NoAccount => f.write_str("the node requires authentication"),
             ClientError::Key(refusal) => write!(f, "{refusal}"),
         }
     }

@@ -44,7 +44,7 @@ impl Reader for HttpLedger {
     fn tip(&self) -> Result<Tip, LedgerError> {
         let status = self.client.status().map_err(fault)?;
         if status.chain != self.chain {
-            return Err(LedgerError(format!("the node is of the chain {}", status.chain)));
+            return Err(LedgerError(format!("the node belongs to chain {}", status.chain)));
         }
         Ok(Tip { height: status.height, time_ms: status.time_ms })
     }
@@ -76,7 +76,7 @@ impl Reader for HttpLedger {
                 answer => break answer.map_err(fault)?,
             }
         };
-        let unreadable = || LedgerError("the node's answer about a key cannot be read".to_owned());
+        let unreadable = || LedgerError("invalid response from the node for a state key".to_owned());
         if answer.key != key {
             return Err(unreadable());
         }

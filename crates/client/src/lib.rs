@@ -1,4 +1,4 @@
-//! A client of a Medveil node: it reads the ledger, signs transactions and reaches custody.
+//! A client of a Medveil node: ledger queries, transactions and encrypted storage.
 //!
 //! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
 //! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns

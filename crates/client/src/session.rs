@@ -1,4 +1,4 @@
-//! Signs in at a node that shows its ledger to accounts alone.
+//! Signs in to a node that requires authentication.
 //!
 //! The account's key signs a challenge, as `POST /api/v1/sessions` asks for it. The token that the
 //! node returns stays in this process, and is sent to this node only. When the session is over, the

@@ -34,10 +34,10 @@ pub enum SignerError {
     #[error(transparent)]
     Client(#[from] ClientError),
     /// The ledger does not know the account.
-    #[error("the ledger has no account/{0}, whose key this is")]
+    #[error("this key's account/{0} does not exist on the ledger")]
     UnknownAccount(AccountId),
     /// In every attempt another transaction took the nonce, or the node had too many requests.
-    #[error("other transactions of the account were always faster; try again")]
+    #[error("repeated nonce conflicts with other transactions of this account; try again")]
     NonceTaken,
     /// No block included the transaction in time, and none will.
     #[error("no block up to height {expires} included the transaction {id}")]

@@ -1,4 +1,4 @@
-//! A node for tests, which gives prepared answers.
+//! A mock node with canned responses.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpListener;

@@ -1,4 +1,4 @@
-//! Plans applied to FHIR, and whole runs over files of every format.
+//! De-identification of FHIR, HL7 v2, DICOM and mixed extracts.
 //!
 //! This crate is a facade: it re-exports `medveil-run` and the clinical formats under stable paths.
 //!

@@ -21,7 +21,7 @@ pub struct RunArgs {
     /// Memory for data in flight, such as 200MB
     #[arg(long, value_name = "SIZE", default_value = "128MB", value_parser = parse_size)]
     pub memory: usize,
-    /// The longest record that is read
+    /// The maximum size of a record
     #[arg(long, value_name = "SIZE", default_value = "4MB", value_parser = parse_size)]
     pub max_record: usize,
     /// Encoding of CSV files, such as gb18030, windows-1252, big5, shift_jis, utf-16 [default:
@@ -73,15 +73,15 @@ pub struct DatabaseArgs {
     /// such as Asia/Shanghai
     #[arg(long, value_name = "ZONE")]
     pub time_zone: Option<medveil_deid::table::TimeZone>,
-    /// A query to the database that INPUT names (odbc:DSN=..): a file of SQL, or a folder of such
-    /// files. Each file gives one table
+    /// For a database INPUT (odbc:DSN=..): an SQL file, or a folder of them. Each file gives one
+    /// table
     #[arg(long, value_name = "FILE.sql")]
     pub query: Vec<PathBuf>,
-    /// A table of that database, whole
+    /// Read this whole table from the database
     #[arg(long, value_name = "NAME")]
     pub table: Vec<String>,
-    /// Keep the tables of the database, or the images of the PACS, in this folder, so that the run
-    /// can be repeated. They are patients' data
+    /// Save the identifiable tables or images from a database or PACS in this folder, so that the
+    /// run can be repeated
     #[arg(long, value_name = "DIR")]
     pub save_extract: Option<PathBuf>,
 }
@@ -93,7 +93,7 @@ pub enum DateOrderArg {
     DayFirst,
     /// 4 March
     MonthFirst,
-    /// Of years of two digits: 03/04/05 is 5 April 2003
+    /// With two-digit years: 03/04/05 is 5 April 2003
     YearFirst,
 }
 
@@ -104,7 +104,7 @@ pub struct ScanArgs {
     /// dicomweb:URL or dimse:AE_TITLE@HOST:PORT for a PACS
     #[arg(required = true)]
     pub inputs: Vec<PathBuf>,
-    /// Write a draft of a plan
+    /// Write a draft plan
     #[arg(long, value_name = "FILE")]
     pub write_plan: Option<PathBuf>,
     /// Write the inferred schema, to correct it and pass it to `deid --schema`
@@ -113,18 +113,17 @@ pub struct ScanArgs {
     /// A schema file; what it leaves out is inferred
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
-    /// Write a hierarchy of generalisation for each quasi-identifier, as ARX reads them; they hold
-    /// values of the data
+    /// Write a generalisation hierarchy for each quasi-identifier, in ARX format; the files contain
+    /// data values
     #[arg(long, value_name = "DIR")]
     pub write_hierarchies: Option<PathBuf>,
-    /// The columns that hierarchies are written for [default: those that are found to be
-    /// quasi-identifiers]
+    /// The columns to write hierarchies for [default: the detected quasi-identifiers]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..", requires = "write_hierarchies")]
     pub quasi_identifiers: Vec<String>,
-    /// Read every value with every pattern, not a sample
+    /// Check every value instead of a sample
     #[arg(long)]
     pub full: bool,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -148,33 +147,32 @@ pub struct DeidArgs {
     /// A plan file, or the name of a built-in plan
     #[arg(long)]
     pub plan: String,
-    /// The folder of the release
+    /// The output folder
     #[arg(long)]
     pub out: PathBuf,
-    /// Write the released tables into a database, too: odbc:DSN=..
+    /// Also write the released tables to a database: odbc:DSN=..
     #[arg(long, value_name = "DATABASE")]
     pub into: Option<String>,
-    /// Write the released data to standard output, too: for one file
+    /// Also write the released data to standard output (one input file only)
     #[arg(long, conflicts_with = "json")]
     pub stdout: bool,
     /// Write images as PATIENT/STUDY/SERIES/INSTANCE.dcm, by their released Patient ID
     #[arg(long)]
     pub by_patient: bool,
-    /// The key file [default: a key that is used once and forgotten]
+    /// The key file [default: a one-time key]
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// The study: pseudonyms and date shifts agree within it and nowhere else [default: the plan's
-    /// name]
+    /// The study name: pseudonyms and date shifts are consistent only within a study [default: the
+    /// plan's name]
     #[arg(long, value_name = "ID")]
     pub study: Option<String>,
-    /// The column that tells the patients, in every table [default: what the plan says, else found
-    /// by what it holds]
+    /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
     /// A schema file from `scan --write-schema`; what it leaves out is inferred
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
-    /// Columns that the study needs, by name or kind; the others give way to them
+    /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
     /// 64 hexadecimal digits that vary the noise [default: from key and study]
@@ -184,7 +182,7 @@ pub struct DeidArgs {
     /// with this one
     #[arg(long, value_name = "RELEASE", requires = "key", num_args = 1..)]
     pub earlier: Vec<PathBuf>,
-    /// A file of names, numbers and addresses to look for in free text, one a line: staff
+    /// A list of names, numbers and addresses to remove from free text, such as a staff list
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
     /// A CSV table of patients: subject numbers for the action `lookup`, or an earlier crosswalk
@@ -193,7 +191,7 @@ pub struct DeidArgs {
     /// Write the patients' identifiers and pseudonyms into this CSV file, for the honest broker
     #[arg(long, value_name = "FILE")]
     pub crosswalk: Option<PathBuf>,
-    /// Write the place, kind, layer and reason of each decision on free text into this file
+    /// Write the location, kind, layer and reason of each decision on free text to this file
     #[arg(long, value_name = "FILE")]
     pub explain: Option<PathBuf>,
     /// With --explain: add the words themselves. The file then identifies patients
@@ -213,11 +211,11 @@ pub struct DeidArgs {
     /// The file for the report if the release is refused for its risk
     #[arg(long, value_name = "FILE")]
     pub refused_report: Option<PathBuf>,
-    /// The file for the report with exact figures about the raw data, for the steward alone
+    /// The file for the steward's confidential report, with exact figures about the raw data
     /// [default: OUT.steward.html]
     #[arg(long, value_name = "FILE")]
     pub steward_report: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -229,7 +227,7 @@ pub struct DeidArgs {
     /// The settings of the run.
     #[command(flatten)]
     pub run: RunArgs,
-    /// The way to the members, for a plan that links.
+    /// The connection to the consortium, for record linkage.
     #[cfg(feature = "node")]
     #[command(flatten)]
     pub linkage: LinkArgs,
@@ -250,26 +248,25 @@ pub struct AnonymizeArgs {
     /// Columns that an attacker wants to learn
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub sensitive: Vec<String>,
-    /// Columns that are left out
+    /// Columns to omit
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub drop: Vec<String>,
-    /// Columns that are released as they are although they look like direct identifiers
+    /// Columns to release unchanged although they look like direct identifiers
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub keep: Vec<String>,
-    /// The column that tells the patients, of whom each class must have enough [default: found by
-    /// what it holds]
+    /// The patient id column; class sizes count distinct patients [default: detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// A condition for every class, such as k=5; several may be given
+    /// A privacy model, such as k=5; may be repeated
     #[arg(long, required = true, value_name = "MODEL")]
     pub model: Vec<Model>,
-    /// The largest share of records that may be suppressed
+    /// The maximum share of records to suppress
     #[arg(long, value_name = "SHARE", default_value = "0", value_parser = parse_share)]
     pub suppression: f64,
-    /// The cost that the search keeps low
+    /// The information-loss metric to minimise
     #[arg(long, default_value = "loss")]
     pub metric: Metric,
-    /// The weight of a quasi-identifier in the cost, such as age=2; 1 unless given
+    /// The weight of a quasi-identifier in the metric, such as age=2 [default: 1]
     #[arg(long, value_name = "COLUMN=WEIGHT", value_parser = parse_weight)]
     pub weight: Vec<(String, f64)>,
     /// Generalise each record only as far as its class needs, instead of each column to one level
@@ -279,14 +276,13 @@ pub struct AnonymizeArgs {
     /// k-map and delta-presence
     #[arg(long, value_name = "FILE")]
     pub population_table: Option<PathBuf>,
-    /// Stop searching after so many seconds, with the best found and how far it may be from the
-    /// optimum
+    /// Stop searching after this many seconds; reports the best result and its optimality gap
     #[arg(long, value_name = "SECONDS", value_parser = parse_seconds)]
     pub deadline: Option<f64>,
-    /// Say why this generalisation won, and what each quasi-identifier costs
+    /// Explain the chosen generalisation and the loss of each quasi-identifier
     #[arg(long)]
     pub explain: bool,
-    /// Say what other k and suppression limits would cost
+    /// Show the loss at other values of k and other suppression limits
     #[arg(long)]
     pub frontier: bool,
     /// Measure what an analysis loses, such as target=COLUMN, associations, regression=OUTCOME~A+B
@@ -296,11 +292,10 @@ pub struct AnonymizeArgs {
     /// The file to write, in the input's format; `-` for standard output
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Write a report on it too: one HTML page in Chinese and English, with --explain and
-    /// --frontier in it if they are asked for
+    /// Also write a bilingual HTML report, including the output of --explain and --frontier
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -325,24 +320,23 @@ pub struct AssessArgs {
     /// Columns that an attacker wants to learn
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     pub sensitive: Vec<String>,
-    /// The column that tells the patients [default: found by what it holds]
+    /// The patient id column [default: detected]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// The people who will see the table
+    /// The release model: who gets access to the table
     #[arg(long, value_enum, default_value = "controlled")]
     pub release_model: ReleaseModelArg,
-    /// Persons of the population that the records are a random sample of: estimates who is unique
-    /// in it
+    /// The size of the population from which the records were randomly sampled, to estimate
+    /// population uniqueness
     #[arg(
         long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
         group = "background"
     )]
     pub population: Option<u64>,
-    /// The same, as the share of the population that the records are
+    /// The sampling fraction, instead of --population
     #[arg(long, value_name = "SHARE", value_parser = parse_fraction, group = "background")]
     pub sampling_fraction: Option<f64>,
-    /// A table of the population with the same columns, written alike: counts in it instead of
-    /// estimating
+    /// A population table with the same columns and coding, for exact counts instead of estimates
     #[arg(long, value_name = "FILE", group = "background")]
     pub population_table: Option<PathBuf>,
     /// Print one JSON object
@@ -359,11 +353,11 @@ pub struct AssessArgs {
 /// Release models on the command line.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum ReleaseModelArg {
-    /// Anybody.
+    /// Open to everyone.
     Public,
     /// Named recipients under contract.
     Controlled,
-    /// Nobody: only results leave.
+    /// A secure environment that only results leave.
     Enclave,
 }
 
@@ -440,16 +434,17 @@ pub struct KeyArgs {
 /// The commands of `medveil key`.
 #[derive(Subcommand, Debug)]
 pub enum KeyCommand {
-    /// Make a new key file, readable by you alone
-    #[command(after_help = "Example:\n  medveil key new --out hospital.key\n\n\
-                            Who has the key can undo pseudonyms, date shifts and noise: keep it as \
-                            you keep the raw data.")]
+    /// Generate a key file that only you can read
+    #[command(after_help = "Example:\
+                            \n  medveil key new --out hospital.key\n\n\
+                            Anyone with the key can undo pseudonyms, date shifts and noise: \
+                            protect it like the raw data.")]
     New {
         /// The key file
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// Replace what exists: releases made with the old key can then no longer be extended,
-        /// restored or proven
+        /// Replace an existing key; its releases can then no longer be extended, re-identified or
+        /// reproduced
         #[arg(long)]
         overwrite: bool,
     },
@@ -469,7 +464,7 @@ pub struct ReidentifyArgs {
     /// The study [default: that of receipt.json beside INPUT]
     #[arg(long, value_name = "ID")]
     pub study: Option<String>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -480,12 +475,12 @@ pub struct ReidentifyArgs {
 /// `medveil verify`.
 #[derive(Args, Debug)]
 pub struct VerifyArgs {
-    /// A receipt, or an evidence file of a ledger
+    /// A receipt or a ledger evidence file
     pub file: PathBuf,
-    /// The genesis of the evidence's chain: all that it is checked against
+    /// The genesis file: the trust root for ledger evidence
     #[arg(long, value_name = "FILE", conflicts_with_all = ["raw", "key"])]
     pub genesis: Option<PathBuf>,
-    /// The raw data, as they were given to the run
+    /// The run's raw input; with --key, the whole run is reproduced
     #[arg(long, value_name = "INPUT", requires = "key", num_args = 1..)]
     pub raw: Vec<PathBuf>,
     /// The key file
@@ -530,7 +525,7 @@ pub struct CleanTextArgs {
     /// also have `keep: WORDS`, `pattern: REGEX` and `misspellings: yes`
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
-    /// The readiness to remove doubtful words, from 0 to 100
+    /// How aggressively to remove uncertain words, from 0 to 100
     #[arg(
         long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,
         value_parser = clap::value_parser!(u8).range(0..=100)
@@ -546,13 +541,13 @@ pub struct CleanTextArgs {
     /// Encoding of text files, such as gb18030, windows-1252, big5 [default: detected]
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<Encoding>,
-    /// Write the place, kind, layer and reason of each decision into this file, as JSON Lines
+    /// Write the location, kind, layer and reason of each decision to this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     pub explain: Option<PathBuf>,
     /// With --explain: add the words themselves. The file then identifies patients
     #[arg(long, requires = "explain")]
     pub quote: bool,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -600,7 +595,7 @@ pub struct SynthArgs {
     /// csv, fhir, hl7v2, dicom (CT), ultrasound (with burnt-in text), notes (labelled free text)
     #[arg(long, value_delimiter = ',', default_value = "csv,fhir")]
     pub formats: Vec<String>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -612,10 +607,10 @@ pub struct SynthArgs {
 #[cfg(feature = "node")]
 #[derive(Args, Debug)]
 pub struct LinkArgs {
-    /// The node that is asked, and the account that signs.
+    /// The node and the signing account.
     #[command(flatten)]
     pub node: crate::node_args::NodeArgs,
-    /// For a plan that links: check the study's key against this genesis, whatever the node says
+    /// For record linkage: verify the study's key against this genesis instead of trusting the node
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
 }
@@ -637,15 +632,14 @@ pub enum BenchName {
     Synth,
     /// `anonymize` of synthetic visits by seven quasi-identifiers, with drafted hierarchies.
     Anonymize,
-    /// The share of people found in releases of a synthetic hospital, by built-in plan, and the use
-    /// of these releases.
+    /// Re-identification attacks on a synthetic hospital's releases, and their utility, by plan.
     Privacy,
     /// The diagnoses, ages, patients and regression results that releases keep, by plan and size.
     Utility,
     /// Identifiers that are found in labelled notes: yours with `--corpus`, or generated ones.
     Text,
-    /// Questions: a cohort among `--size` / 100 rows, a regression on a tenth of them, and a round
-    /// of learning at five hospitals.
+    /// Statistical queries: a cohort among `--size` / 100 rows, a regression on a tenth of them,
+    /// and a round of federated learning at five hospitals.
     #[cfg(feature = "node")]
     Jobs,
     /// The time from a message to the chart of `syndromes`, at 200 messages a second.
@@ -751,7 +745,7 @@ fn parse_delimiter(text: &str) -> Result<u8, String> {
         _ => match text.as_bytes() {
             [byte] if byte.is_ascii() && !matches!(byte, b'"' | b'\n' | b'\r') => Ok(*byte),
             _ => Err(term(
-                "a delimiter is one ASCII letter, such as ';'",
+                "a delimiter is one ASCII character, such as ';'",
                 "分隔符须为单个 ASCII 字符，如 ';'",
             )
             .to_owned()),

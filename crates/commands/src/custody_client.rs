@@ -1,4 +1,4 @@
-//! The custody client of a command, which tells about its transactions in the user's language.
+//! A command's storage client, which reports its transactions in the user's language.
 
 use medveil_client::Submitter;
 use medveil_ledger::Action;

@@ -120,7 +120,7 @@ pub fn read_each(
     if queries.is_empty() {
         return Err(Failure::invalid(message!(
             "usage.invalid",
-            "say what to read of the database: --query FILE.sql or --table NAME",
+            "specify what to read from the database: --query FILE.sql or --table NAME",
             "请说明读取数据库中的什么：--query FILE.sql 或 --table NAME",
         )));
     }

@@ -1,5 +1,4 @@
-//! The log of a node on standard error: lines for people, or JSON for programs. It never contains
-//! the content of a transaction.
+//! A node's log on standard error, as text or JSON. It never contains the content of a transaction.
 
 use std::io::IsTerminal as _;
 

@@ -14,14 +14,13 @@ const DEFAULT_NODE: &str = "http://127.0.0.1:8080";
 /// The node that is asked, and the account that asks.
 #[derive(Args, Debug, Clone, Default)]
 pub struct NodeArgs {
-    /// The node that is asked [default: MEDVEIL_NODE, or http://127.0.0.1:8080]
+    /// The node's URL [default: MEDVEIL_NODE, or http://127.0.0.1:8080]
     #[arg(long, value_name = "URL")]
     pub node: Option<String>,
-    /// Wait until the node has come to this height, such as that of a transaction at another node
+    /// Wait until the node has reached this block height
     #[arg(id = "seen", long = "after", value_name = "HEIGHT")]
     pub after: Option<u64>,
-    /// The key file of the account that signs, also to sign in where a node asks for it [default:
-    /// MEDVEIL_ACCOUNT]
+    /// The account's key file, for signing and signing in [default: MEDVEIL_ACCOUNT]
     #[arg(long, value_name = "FILE")]
     pub account: Option<PathBuf>,
     /// The account's id, if the key is not the account's first one

@@ -47,8 +47,8 @@ pub fn unusable(refusal: &Refusal, console: &Console) -> Failure {
 
 /// The advice for a user whom a node asks to sign in.
 const NO_ACCOUNT: (&str, &str) = (
-    "the node shows this to accounts alone: name your account's key file with --account FILE, or \
-     in MEDVEIL_ACCOUNT. On the node's machine, you can also run this as the node's user",
+    "the node requires authentication: name your account's key file with --account FILE, or in \
+     MEDVEIL_ACCOUNT. On the node's machine, you can also run this as the node's user",
     "节点仅向已登录的账户显示此内容：请用 --account 或环境变量 MEDVEIL_ACCOUNT 指定账户密钥文件；\
      在节点主机上，也可以节点所用的系统用户运行此命令",
 );
@@ -72,7 +72,7 @@ impl IntoFailure for ClientError {
             )),
             ClientError::Answer(what) => Failure::Unusable(format!(
                 "{}: {what}",
-                console.text("the node's answer cannot be read", "节点的回答无法解读")
+                console.text("invalid response from the node", "节点的回答无法解读")
             )),
             ClientError::NoAccount => Failure::unusable(console.text(NO_ACCOUNT.0, NO_ACCOUNT.1)),
             ClientError::Key(refusal) => unusable(&refusal, console),

@@ -1,4 +1,4 @@
-//! The resources that a run has used: time, processor time and memory.
+//! A run's resource usage: elapsed time, CPU time and memory.
 
 use std::time::Instant;
 
@@ -9,7 +9,7 @@ use serde::Serialize;
 pub struct Resources {
     /// The elapsed time, in seconds.
     pub wall_seconds: f64,
-    /// Processor seconds, user and system; absent if the system does not report them.
+    /// CPU seconds, user and system; absent if the system does not report them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cpu_seconds: Option<f64>,
     /// The largest resident memory, in bytes; absent if the system does not report it.
@@ -28,7 +28,7 @@ impl Resources {
     }
 }
 
-/// Processor seconds of this process, user and system. proc(5): fields 14 and 15 of
+/// CPU seconds of this process, user and system. proc(5): fields 14 and 15 of
 /// /proc/self/stat, in ticks of 1/100 s.
 pub fn cpu_seconds() -> Option<f64> {
     let stat = std::fs::read_to_string("/proc/self/stat").ok()?;

@@ -22,13 +22,13 @@ use crate::node_failure::{IntoFailure as _, unusable};
 /// The signer, and the chain.
 #[derive(Args, Debug, Clone)]
 pub struct SignArgs {
-    /// The node that is asked, and the account that signs.
+    /// The node and the signing account.
     #[command(flatten)]
     pub node: NodeArgs,
-    /// Sign for the chain of this genesis only, whatever the node says
+    /// Sign only for the chain with this genesis
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
-    /// Return when the node has taken the transaction, not when it is final
+    /// Return when the node accepts the transaction, without waiting for finality
     #[arg(long)]
     pub no_wait: bool,
 }
@@ -50,7 +50,8 @@ impl Signer {
     pub fn new(args: &SignArgs, console: &Console) -> Result<Self, Failure> {
         let file = args.node.key_file().ok_or_else(|| {
             Failure::unusable(console.text(
-                "who signs? Name the account's key file with --account FILE, or in MEDVEIL_ACCOUNT",
+                "no signing key: name the account's key file with --account FILE, or in \
+                 MEDVEIL_ACCOUNT",
                 "由谁签署？请用 --account 或环境变量 MEDVEIL_ACCOUNT 指定账户密钥文件",
             ))
         })?;
@@ -63,7 +64,7 @@ impl Signer {
             if expected != chain {
                 return Err(Failure::Refused(match console.lang() {
                     Lang::En => {
-                        format!("the node is of the chain {chain}, the genesis begins {expected}")
+                        format!("the node belongs to chain {chain}, but the genesis is for {expected}")
                     }
                     Lang::Zh => format!("节点属于链 {chain}，而创世文件对应的链为 {expected}"),
                 }));

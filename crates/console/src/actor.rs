@@ -34,7 +34,8 @@ pub(crate) struct Actor {
 /// The parameter with the organisation that a visitor has chosen.
 pub(crate) const CHOSEN: &str = "as";
 
-/// The most pages of accounts that are read for the staff among them. Patients have accounts, too.
+/// The maximum number of pages of accounts that are read for the staff among them. Patients have
+/// accounts, too.
 const PAGES: usize = 10;
 
 impl Actor {

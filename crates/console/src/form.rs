@@ -16,7 +16,7 @@ use crate::{Console, visit::part};
 /// There is no `Debug`, because a field may contain a secret, such as an enrolment code.
 pub(crate) struct Form(Vec<(String, String)>);
 
-/// The greatest size of a form.
+/// The maximum size of a form.
 const MOST: usize = 2 << 20;
 
 /// How much of a larger one is still read. A browser shows an answer only when it has sent all.

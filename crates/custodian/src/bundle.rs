@@ -22,10 +22,10 @@ pub enum BundleError {
         error: std::io::Error,
     },
     /// A name that an archive of this form cannot hold.
-    #[error("{0}: the name is too long for an archive, or is no UTF-8")]
+    #[error("{0}: the name is too long for an archive, or is not UTF-8")]
     Name(String),
     /// Not an archive of this form.
-    #[error("not a bundle of a release: at byte {at}")]
+    #[error("invalid release bundle at byte {at}")]
     Damaged {
         /// The offset.
         at: u64,

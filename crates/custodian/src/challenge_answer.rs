@@ -1,4 +1,4 @@
-//! Answers a challenge: opens the drawn rows for the auditor only.
+//! Responds to an audit challenge by disclosing the sampled rows to the auditor.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -180,8 +180,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     }
 }
 
-/// The digest of a reason on the trail of a request or challenge. It covers the name of the reason,
-/// the id of the release or challenge, and the version.
+/// The digest of a reason on the audit log of a request or challenge. It covers the name of the
+/// reason, the id of the release or challenge, and the version.
 pub fn reason_digest(name: &str, of: Digest, version: u64) -> Digest {
     Digest::of("medveil/custodian-reason/1", &[name.as_bytes(), &of.0, &version.to_be_bytes()])
 }

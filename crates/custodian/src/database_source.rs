@@ -36,7 +36,7 @@ pub(crate) fn period(hours: NonZeroU32) -> i64 {
 /// Runs the queries, and writes their results into `folder`, which is private.
 pub(crate) fn extract(source: &DatabaseSource, folder: &Path) -> Result<(), JobError> {
     let nobody =
-        |_: &str| Err(io::Error::other("nobody is there to type it; use `env:` or `file:`"));
+        |_: &str| Err(io::Error::other("a node cannot prompt for it; use `env:` or `file:`"));
     let fault = |error: DatabaseError| match error {
         DatabaseError::Connect { .. } | DatabaseError::NoManager => {
             Reason::StoreUnreachable { place: source.address.to_string(), fault: error.to_string() }

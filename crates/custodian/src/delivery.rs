@@ -1,6 +1,6 @@
-//! Why a granted release waits or has failed, as any node can tell from the request's trail.
+//! The delivery status of a granted release, derived from the request's audit log.
 //!
-//! The trail has the digest of a reason's name. Explanations are fixed, so they hold no patient
+//! The audit log has the digest of a reason's name. Explanations are fixed, so they hold no patient
 //! data; the details stay in the owner's log.
 
 use medveil_ledger::{Digest, ReleaseId, Text};
@@ -21,7 +21,7 @@ pub struct Obstacle {
 }
 
 impl Obstacle {
-    /// Decodes the details of a trail entry; `None` if they are not about this version.
+    /// Decodes the details of an audit log entry; `None` if they are not about this version.
     pub fn decode(details: Digest, release: ReleaseId, version: u64) -> Option<Obstacle> {
         [(WAITING, false), (FAILED, true), (refusal::FINAL, true)].into_iter().find_map(
             |(reasons, is_final)| {

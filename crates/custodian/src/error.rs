@@ -46,7 +46,7 @@ pub enum CustodianError {
         name: String,
     },
     /// The machine gives no randomness.
-    #[error("the machine gives no randomness: {0}")]
+    #[error("the system's random number generator failed: {0}")]
     Randomness(String),
     /// A note in the private file cannot be read.
     #[error("the note of a job in the private file cannot be read: {0}")]

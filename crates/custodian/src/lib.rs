@@ -1,5 +1,4 @@
-//! The custodian carries out for an organisation what the ledger has decided, and nothing else. An
-//! auditor detects a custodian that deviates.
+//! The custodian: a member's auditable off-chain service that executes the ledger's decisions.
 //!
 //! ```text
 //!  sources --sync--> registered versions, each with a private copy
@@ -23,7 +22,7 @@
 //!   ledger is asked before a step is repeated. A repeated run gives the same bytes. So a restart
 //!   at any [`Point`] leads to the same end.
 //! - Nothing partial is released. A job that cannot be done ends with a named [`Reason`], and the
-//!   trail of the request holds its digest.
+//!   audit log of the request holds its digest.
 //!
 //! A custodian's operator can change its program, so audits check the results. [`audit`] lists
 //! what they detect and what they do not.

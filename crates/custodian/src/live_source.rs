@@ -244,7 +244,7 @@ impl LiveSources {
             return Err(Reason::Source { fault: format!("{address} has no data files") }.into());
         }
         if !fit_files(objects.iter().map(|object| object.name.as_str())) {
-            let fault = format!("{address} has objects whose names cannot all be names of files");
+            let fault = format!("{address} has objects whose names are not valid file names");
             return Err(Reason::Source { fault }.into());
         }
         Ok(objects)
@@ -276,7 +276,7 @@ impl LiveSources {
     }
 }
 
-/// Whether objects can lie in a folder under their names: no part of a name is too long, and no
+/// Whether objects can are in a folder under their names: no part of a name is too long, and no
 /// name is that of another object's folder.
 fn fit_files<'a>(names: impl Iterator<Item = &'a str>) -> bool {
     let names: BTreeSet<&str> = names.collect();

@@ -236,7 +236,7 @@ pub enum OpenError {
     #[error("the openings were not sealed to this key for this challenge")]
     Sealed,
     /// The sealed bytes do not encode openings.
-    #[error("what was sealed is no openings")]
+    #[error("the decrypted data is not a valid audit response")]
     Unreadable,
 }
 

@@ -1,4 +1,4 @@
-//! Divides what patients have earned among them.
+//! Distributes earnings among patients.
 //!
 //! The ledger knows what the patients of each release have earned together. Only their hospital
 //! knows who they are, so its custodian makes the payroll of each settlement, keeps it in its

@@ -1,4 +1,4 @@
-//! Shows a steward what a request would get, before anybody applies.
+//! Previews the release that a request would get.
 //!
 //! A preview takes the same steps as a release, in a temporary folder. It can run beside the
 //! node's custodian, because it changes neither the ledger nor the private database.

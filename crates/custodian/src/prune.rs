@@ -47,7 +47,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             left.iter().try_for_each(|path| remove(path))?;
             // The folder can only be removed when it is empty, after the last version.
             let _ = std::fs::remove_dir(self.releases(id));
-            tracing::info!(release = %id, version = number, "what was never posted is removed");
+            tracing::info!(release = %id, version = number, "removed an unposted release");
         }
         Ok(())
     }

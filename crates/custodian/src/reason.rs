@@ -68,7 +68,7 @@ pub enum Reason {
     #[error("no record belongs to the handle that the request is about")]
     HandleUnknown,
     /// There are too few patients.
-    #[error("{}, at least {least} are asked for", counted(patients, "patient", "patients"))]
+    #[error("{}, at least {least} are required", counted(patients, "patient", "patients"))]
     CohortSmall {
         /// The number of possible patients.
         patients: u64,
@@ -77,7 +77,7 @@ pub enum Reason {
     },
     /// A comparison with an earlier release would reveal a few patients.
     #[error(
-        "{} from an earlier release to the recipient, 0 or at least {least} are asked for",
+        "{} from an earlier release to the recipient, 0 or at least {least} are required",
         counted(difference, "patient differs", "patients differ")
     )]
     Differencing {
@@ -170,7 +170,7 @@ impl Reason {
         }
     }
 
-    /// The most specific name, which the trail records.
+    /// The most specific name, which the audit log records.
     pub(crate) fn code(&self) -> &str {
         match self {
             Reason::Held { name } if name.starts_with("custodian.") => name,

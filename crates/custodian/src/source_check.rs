@@ -1,4 +1,4 @@
-//! Checks a new source before it is registered, so that a fault is not first found after a grant.
+//! Validates a source at registration, so that errors surface before a grant.
 
 use std::collections::{BTreeMap, BTreeSet};
 

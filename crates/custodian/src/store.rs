@@ -266,8 +266,8 @@ impl Store {
         self.unclean = busy != 0;
         if self.unclean {
             tracing::warn!(
-                "another program reads the custodian's private file: what was erased is gone when \
-                 it has ended"
+                "the custodian's database is in use: erased data remains on disk until the other \
+                 process exits"
             );
         }
         Ok(())

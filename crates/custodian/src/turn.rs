@@ -55,7 +55,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                     | CustodianError::File { .. }
                     | CustodianError::Job(_)),
                 ) => {
-                    tracing::warn!(job = ?kind, %id, %error, "a job goes on later");
+                    tracing::warn!(job = ?kind, %id, %error, "a job will be retried");
                     failed.get_or_insert(error);
                 }
                 Err(error) => return Err(error),
@@ -194,7 +194,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(self.store.save(&job)?)
     }
 
-    /// Adds the reason to the trail of the request or challenge, unless it is the latest there.
+    /// Adds the reason to the audit log of the request or challenge, unless it is the latest there.
     fn record(&self, job: &Job, reason: &Reason) -> Result<(), CustodianError> {
         let object = match job.kind {
             JobKind::Release => ObjectRef::request(Progress::of(job)?.request),

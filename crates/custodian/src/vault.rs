@@ -1,4 +1,4 @@
-//! The interface to custody, which stores releases sealed and distributed over the members.
+//! The interface to encrypted distributed storage.
 
 use std::path::Path;
 
@@ -54,7 +54,7 @@ pub trait Vault {
         _study: Digest,
         _request: &[u8],
     ) -> Vec<Result<Vec<u8>, VaultError>> {
-        holders.iter().map(|holder| Err(VaultError(format!("no way to `{holder}`")))).collect()
+        holders.iter().map(|holder| Err(VaultError(format!("no route to `{holder}`")))).collect()
     }
 
     /// Asks another member for a sealed message of a job. The caller checks its digest.
@@ -67,7 +67,7 @@ pub trait Vault {
         job: RequestId,
         message: Digest,
     ) -> Result<Vec<u8>, VaultError> {
-        Err(VaultError(format!("no way to `{sender}` for the message `{message}` of `{job}`")))
+        Err(VaultError(format!("no route to `{sender}` for message `{message}` of `{job}`")))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The columns of an answer: what a driver gives, and what becomes of it.
+//! Maps the columns of an ODBC result set to Arrow types.
 
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ pub(crate) enum Form {
 pub(crate) enum Misfit {
     /// The column has to be fetched in another form.
     Form(Form),
-    /// A text that is none, in this row of the batch.
+    /// Invalid text, in this row of the batch.
     Text(usize),
 }
 

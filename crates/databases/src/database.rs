@@ -12,7 +12,7 @@ use crate::dialect::Dialect;
 use crate::echo::Echo;
 use crate::error::{DatabaseError, Known};
 
-/// A database that let us in. All that is done lies in one transaction, which is undone unless it
+/// A database that let us in. All that is done is in one transaction, which is undone unless it
 /// is committed.
 pub struct Database {
     pub(crate) connection: Connection<'static>,

@@ -1,5 +1,4 @@
-//! The differences between databases: how a transaction sees one state of the data, and what types
-//! are called.
+//! SQL dialects: snapshot isolation and type names.
 
 use arrow_schema::DataType;
 

@@ -1,4 +1,4 @@
-//! The test of a driver on connecting: whether Chinese text comes back as it was sent.
+//! Checks on connecting that the driver round-trips Chinese text.
 
 use arrow_array::cast::AsArray as _;
 use medveil_errors::term;
@@ -51,7 +51,7 @@ impl Echo {
     pub(crate) fn check(self, statement: &str) -> Result<(), String> {
         if self.loses_rare_letters && statement.chars().any(|letter| letter.len_utf16() > 1) {
             return Err(term(
-                "the driver cannot take a letter beyond U+FFFF in a statement",
+                "the driver does not support characters beyond U+FFFF in a statement",
                 "驱动不支持在语句中使用 U+FFFF 以上的字符",
             )
             .to_owned());

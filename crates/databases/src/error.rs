@@ -76,7 +76,7 @@ pub enum DatabaseError {
         /// The fault.
         what: &'static str,
     },
-    /// Text that is none.
+    /// Invalid text.
     #[error(
         "{place}, row {row}, column `{column}`: the driver returned invalid text; set the \
          database's encoding in the driver's settings"

@@ -1,4 +1,4 @@
-//! The answer to a query as a Parquet file.
+//! Writes a query's result set as a Parquet file.
 //!
 //! The file has no name: patients' data do not stay on the disk, even if the process is killed. Its
 //! rows stand in the order in which the database gave them, and its columns keep their types.

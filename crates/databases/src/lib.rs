@@ -1,4 +1,4 @@
-//! Tables out of databases and into them, by ODBC.
+//! Reads and writes database tables over ODBC.
 //!
 //! Every database that a clinic runs has a driver for ODBC: Oracle, SQL Server, PostgreSQL, MySQL,
 //! MariaDB, Dameng, Kingbase, GaussDB, OceanBase.

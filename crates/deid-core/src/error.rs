@@ -1,4 +1,4 @@
-//! Errors in a table, with their places. No error contains a value of the table.
+//! Table errors and their locations. They contain no cell values.
 
 use std::fmt;
 
@@ -48,7 +48,7 @@ pub enum Trouble {
     #[error("the required columns take more than {limit} bytes")]
     #[coded("run.memory", "所需的列超过 {limit} 字节")]
     TooMuchToHold {
-        /// The most bytes.
+        /// The maximum number of bytes.
         limit: usize,
     },
     /// The file has no record.

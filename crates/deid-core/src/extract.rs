@@ -1,4 +1,4 @@
-//! What a run knows of its whole input before it changes a cell, and what it notices on the way.
+//! Extract-wide context that a run collects before and while it transforms cells.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};

@@ -1,5 +1,4 @@
-//! The patients of a table, each with the quasi-identifiers of all his released records. This is
-//! what someone learns who joins tables or releases.
+//! Per-patient profiles: the quasi-identifiers of all their released records, which a join reveals.
 //!
 //! A patient takes two fingerprints of memory: one of the identifier, and one of the multiset of
 //! records. The second is the sum of the fingerprints of the tuples, so that their order doesn't

@@ -252,7 +252,7 @@ pub enum ReceiptError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 pub enum Contradiction {
     /// The plan was exchanged or edited.
-    #[error("the plan is not the one that the digest names: it was exchanged or edited")]
+    #[error("the plan does not match its digest: it was exchanged or edited")]
     #[coded("verify.receipt", "方案与其摘要不符：方案已被替换或修改")]
     Plan,
     /// The input root does not follow from the roots of the files.
@@ -282,7 +282,7 @@ pub enum Contradiction {
     #[coded("verify.known", "`--known` 须与当次运行所用的清单一致；若当时未使用，请省略")]
     Known,
     /// The receipt was changed.
-    #[error("the receipt was changed after it was made: its authentication code does not hold")]
+    #[error("the receipt was changed after it was made: its authentication code is invalid")]
     #[coded("verify.receipt", "回执在生成后被修改：认证码无效")]
     Mac,
 }

@@ -1,4 +1,4 @@
-//! Restores the values of reversible pseudonyms in a released file, for those who are authorised.
+//! Authorised re-identification: reverses the reversible pseudonyms of a released file.
 //!
 //! A reversible pseudonym authenticates itself (AES-SIV). So it is found by its mark at any place:
 //! in a CSV cell, in a FHIR id, or within text. Other texts with that mark, and pseudonyms of other

@@ -37,7 +37,7 @@ pub struct DemoArgs {
     /// 2000]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(0..=10_000_000))]
     pub patients: Option<u64>,
-    /// The nodes answer HTTP on this port of 127.0.0.1 and the six after it
+    /// The first of seven consecutive HTTP ports on 127.0.0.1
     #[arg(long, default_value_t = 8080, value_parser = clap::value_parser!(u16).range(1..=65_529))]
     pub port: u16,
     /// De-identify a hospital's tables, then follow a dataset through the consortium step by step.
@@ -322,7 +322,7 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     let answer = signer.act(action, console)?;
     let latency = start.elapsed();
     let missing = || {
-        Failure::unusable(console.text("the node's answer cannot be read", "节点的回答无法解读"))
+        Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
     };
     let Included { id, height, index, .. } = answer.included.ok_or_else(missing)?;
     let mut digests = Vec::new();

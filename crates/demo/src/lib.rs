@@ -1,5 +1,5 @@
-//! Everything that shows or measures Medveil on made-up data: the demo with its tour, drills and
-//! benchmarks. It is built on the commands and runs their code. No command uses it.
+//! The demo, drills and benchmarks, all on synthetic data. They call the commands' code; no command
+//! depends on them.
 //!
 //! | module | subject |
 //! |---|---|

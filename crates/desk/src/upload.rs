@@ -37,7 +37,7 @@ pub(super) fn routes() -> Router<Desk> {
         .route("/data/{id}/stop", post(stop))
 }
 
-/// The most bytes that are copied. A file that is named by its path has no limit.
+/// The maximum number of bytes that are copied. A file that is named by its path has no limit.
 const MAX_BYTES: u64 = 4_000_000_000;
 
 async fn files(visitor: Visitor) -> Response {

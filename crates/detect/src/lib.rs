@@ -1,4 +1,4 @@
-//! Detection finds the identifiers in data, with their places and the evidence.
+//! Detects identifiers in data, with their locations and evidence.
 //!
 //! A [`TableScanner`] reads a table as a stream. For each column, it reports the kind of the
 //! values, the confidence, and the evidence. The evidence consists of:

@@ -118,7 +118,7 @@ fn is_number(value: &[u8]) -> bool {
         return true;
     }
     let body = match value {
-        // Exports with a fixed width have blanks. Other values skip the search for them.
+        // Exports with a fixed width have spaces. Other values skip the search for them.
         [b' ', ..] | [.., b' '] => value.trim_ascii(),
         _ => value,
     };

@@ -1,4 +1,4 @@
-//! Compares the number of images per processor second with dicognito
+//! Compares the number of images per CPU second with dicognito
 //! (<https://pypi.org/project/dicognito/>) and with pydicom, which only reads and writes the
 //! images.
 //!
@@ -11,7 +11,7 @@
 //! All programs read each file, de-identify it and write it again, each time from the start.
 //! Medveil does the full work of a run: `hipaa-safe-harbor` on every attribute, text in pixels, the
 //! patients' demographics for risk, and the leaves of both sides. Files that one program refuses
-//! are left out. The programs take turns. Processor time is measured by the system for each
+//! are left out. The programs take turns. CPU time is measured by the system for each
 //! process.
 
 #![expect(clippy::print_stdout, reason = "an example for the terminal")]
@@ -80,7 +80,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         }
         let ours = images as f64 / (processor_seconds()? - before);
         println!(
-            "dicognito {dicognito:.0}, pydicom {pydicom:.0}, medveil {ours:.0} images a processor \
+            "dicognito {dicognito:.0}, pydicom {pydicom:.0}, medveil {ours:.0} images a CPU \
              second: {:.1} and {:.1} times",
             ours / dicognito,
             ours / pydicom

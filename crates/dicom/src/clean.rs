@@ -37,7 +37,7 @@ pub struct Executor {
     pub(crate) patients: Option<Arc<PatientIndex>>,
     plan_rules: usize,
     pub(crate) recoder: Option<Recoder>,
-    /// The most bytes that a compressed data set, or compressed pixels, may have.
+    /// The maximum number of bytes that a compressed data set, or compressed pixels, may have.
     pub(crate) limit: usize,
     kept: KeptIdentifiers,
     pub(crate) pixel_counts: Mutex<PixelCounts>,

@@ -44,7 +44,7 @@ const WITHOUT_SURFACE: [&str; 15] = [
     "XA",
 ];
 
-/// Terms of Body Part Examined (PS3.16, Annex L) that lie below the neck, without blanks.
+/// Terms of Body Part Examined (PS3.16, Annex L) that lie below the neck, without spaces.
 const BELOW_THE_NECK: &str = "ABDOMEN ABDOMENPELVIS ADRENAL ANKLE BLADDER BREAST CALF CHEST \
     CHESTABDOMEN CHESTABDPELVIS COCCYX COLON ELBOW FEMUR FINGER FOOT FOREARM GALLBLADDER HAND \
     HEART HIP KIDNEY KNEE LEG LIVER LSPINE LSSPINE LUNG OVARY PANCREAS PELVIS PROSTATE RECTUM \

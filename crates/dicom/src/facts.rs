@@ -1,4 +1,4 @@
-//! Reads facts from a data set: its patient, its kind of image, and the words that name somebody.
+//! Reads a data set's patient, image type and identifying words.
 
 use dicom_core::{Tag, VR};
 use medveil_deid_core::kind::{Class, Kind};

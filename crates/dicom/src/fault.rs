@@ -1,4 +1,4 @@
-//! The faults of images, with their places. They contain no values.
+//! DICOM errors and their locations. They contain no values.
 
 use dicom_core::Tag;
 use medveil_deid_core::action::{ParameterError, Refusal};

@@ -306,7 +306,7 @@ fn write(
     Ok((file.metadata()?.len(), Some(leaf)))
 }
 
-/// A file name that is still free. The same image may lie in a folder twice.
+/// A file name that is still free. The same image may are in a folder twice.
 fn free_name<T>(name: &str, taken: &BTreeMap<String, T>) -> String {
     let stem = name.strip_suffix(".dcm").unwrap_or(name);
     let numbered = (2..).map(|number| format!("{stem}-{number}.dcm"));

@@ -1,4 +1,4 @@
-//! Plans applied to DICOM images.
+//! De-identification of DICOM images.
 //!
 //! A data set is read in place. The [`profile`] of the standard gives the meaning and the treatment
 //! of each attribute, and the rules of the plan override it. The data set is copied with the new

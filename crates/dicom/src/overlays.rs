@@ -1,5 +1,4 @@
-//! Overlays: pictures of one bit that a viewer draws over an image (PS3.3, C.9.2). Each has a group
-//! of its own, and stays or goes as a whole.
+//! Overlay planes (PS3.3, C.9.2). Each has its own group, which is kept or removed as a whole.
 
 use dicom_core::{Tag, VR};
 use medveil_textspot::{Plane, find_text};
@@ -18,7 +17,7 @@ pub(crate) fn is_overlay(group: u16) -> bool {
     matches!(group, 0x6000..=0x60ff) && group.is_multiple_of(2)
 }
 
-/// Whether an overlay lies in the unused bits of the pixels, as old devices store it.
+/// Whether an overlay is in the unused bits of the pixels, as old devices store it.
 pub(crate) fn is_in_pixels(set: &DataSet<'_>) -> bool {
     set.elements.iter().map(|(element, _)| element.tag).any(|tag| {
         is_overlay(tag.0)

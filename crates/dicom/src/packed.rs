@@ -54,7 +54,7 @@ impl Codec {
         })
     }
 
-    /// The most bytes of a sample that are decoded.
+    /// The maximum number of bytes of a sample that are decoded.
     fn widest_sample(self) -> usize {
         match self {
             Codec::Baseline => 1,

@@ -1,4 +1,4 @@
-//! What an image's attributes tell about text in its pixels, and the reasons to withhold it.
+//! Header evidence of burnt-in text, and the reasons to withhold an image.
 
 use std::fmt;
 
@@ -41,7 +41,7 @@ pub enum Withheld {
     Unreadable,
     /// It is not an image but a directory. The release changes the file names that it lists.
     Directory,
-    /// An overlay lies in unused bits of its pixels, and cannot be removed as an attribute.
+    /// An overlay is in unused bits of its pixels, and cannot be removed as an attribute.
     Overlay,
     /// The image declares that its patient can be recognised in it.
     Recognizable,

@@ -1,4 +1,4 @@
-//! The places in images that rules can name.
+//! The attribute paths that rules can match.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,4 @@
-//! Single values of an image, for programs that choose or compare images instead of releasing them.
+//! Reads single attributes, to select or compare images.
 
 use medveil_deid_core::kind::Kind;
 

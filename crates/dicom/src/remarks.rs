@@ -1,7 +1,7 @@
-//! Remarks in the headers of compressed frames: comments, and the data that cameras add (Exif,
-//! XMP). They may hold names, days and places.
+//! Metadata in compressed frames: comments, Exif and XMP. It may contain names, dates and
+//! locations.
 //!
-//! They are overwritten with blanks. So all lengths and offsets stay right, and no pixel changes.
+//! They are overwritten with spaces. So all lengths and offsets stay right, and no pixel changes.
 
 use std::io;
 use std::ops::Range;

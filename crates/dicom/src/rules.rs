@@ -1,4 +1,4 @@
-//! Decides how a plan treats each attribute of DICOM, before the first image is read.
+//! Compiles a plan into an action for each DICOM attribute.
 //!
 //! The first rule that matches an attribute by its kind or place decides. Attributes that no rule
 //! matches follow the options that the plan selects, and then the Basic Profile.
@@ -47,7 +47,7 @@ pub(crate) enum Fate {
     Apply(u16),
     /// It is a private sequence, even if the file does not state a VR.
     Enter,
-    /// A vendor's header is built anew.
+    /// A vendor's header is built again.
     Rebuild(Header),
 }
 

@@ -1,5 +1,5 @@
-//! Images out of a PACS, by DICOMweb (DICOM PS3.18): QIDO-RS finds studies, and WADO-RS retrieves
-//! them into a folder.
+//! A DICOMweb client (DICOM PS3.18): QIDO-RS finds studies, and WADO-RS retrieves them into a
+//! folder.
 //!
 //! # Guarantees
 //! - It only reads, and only from the address that it was given: no redirect, no proxy.

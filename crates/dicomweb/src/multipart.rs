@@ -10,7 +10,7 @@ use crate::error::{PacsError, broken};
 /// The bytes that are read at once.
 const CHUNK: usize = 64 << 10;
 
-/// The most bytes of the text before the first part, and of the headers of a part.
+/// The maximum number of bytes of the text before the first part, and of the headers of a part.
 const MAX_HEAD: usize = 64 << 10;
 
 /// Takes the next bytes of a part.
@@ -64,7 +64,7 @@ impl<R: Read> Parts<R> {
             skipped += bytes.len();
             match skipped > MAX_HEAD {
                 true => Err(PacsError::Malformed(term(
-                    "a part of a study does not begin",
+                    "a multipart boundary is missing",
                     "检查的某个分段缺少起始标记",
                 ))),
                 false => Ok(()),

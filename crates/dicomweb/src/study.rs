@@ -1,4 +1,4 @@
-//! A study, as a search describes it in the JSON model of DICOM (PS3.18, Annex F).
+//! A study in a QIDO-RS response, in the DICOM JSON model (PS3.18, Annex F).
 
 use std::fmt;
 

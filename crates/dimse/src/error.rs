@@ -44,7 +44,7 @@ pub enum DimseError {
     #[coded("pacs.address", "无法监听 {_0}：{_1}")]
     Listen(SocketAddr, io::Error),
     /// The peer aborted or closed the connection.
-    #[error("the association broke off")]
+    #[error("the association was interrupted")]
     #[coded("pacs.unreachable", "关联中断")]
     Broken,
     /// The peer was silent for this many seconds.

@@ -1,6 +1,6 @@
 //! A folder for studies that others push with C-STORE.
 //!
-//! C-STORE does not say how many images a study has. So a study lies in the staging folder while it
+//! C-STORE does not say how many images a study has. So a study is in the staging folder while it
 //! is being sent, and moves out when its associations have ended normally. An image that was cut
 //! off or refused leaves a marker there, which holds the study back until that image arrives.
 

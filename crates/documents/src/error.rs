@@ -4,7 +4,7 @@ use std::io::{self, Read};
 
 use medveil_errors::Coded;
 
-/// The most bytes of a document, and of all parts that are unpacked from it.
+/// The maximum number of bytes of a document, and of all parts that are unpacked from it.
 pub const MAX_SIZE: usize = 64 << 20;
 
 /// The deepest nesting of XML elements and RTF groups.

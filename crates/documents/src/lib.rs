@@ -1,4 +1,4 @@
-//! The containers in which clinical notes arrive.
+//! Document formats of clinical notes: CDA, DOCX, RTF, HTML and PDF.
 //!
 //! DOCX, RTF, HTML and PDF are reduced to their text, so no metadata can survive. [CDA](cda) and
 //! [JSON lines](json_lines) keep their structure, and the caller decides about each value.

@@ -1,4 +1,4 @@
-//! Where the model lies, and that it is the right one.
+//! Locates the model's files and verifies their digests.
 //!
 //! A [`Published`] model is read only if its files have the known digests. A classifier may come
 //! from anybody, so the size of every tensor is checked.

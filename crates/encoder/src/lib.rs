@@ -1,4 +1,4 @@
-//! Runs the language model BERT, with the same numbers on every machine.
+//! BERT inference that is bit-identical on every machine.
 //!
 //! BERT (Devlin and others, 2019) gives each piece of a sentence a vector that tells what the piece
 //! means there. `medveil-notes` finds names by these vectors.

@@ -1,4 +1,4 @@
-//! The exponential function, and what is made of it. The system's own differs between machines.
+//! A deterministic `exp` and the functions built on it. The system's differs between machines.
 //!
 //! The functions are plain arithmetic on slices, so the compiler makes vectors of them.
 

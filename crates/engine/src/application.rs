@@ -41,7 +41,7 @@ use crate::{
 /// The number of recent final blocks that are kept in memory.
 const RECENT_BLOCKS: usize = 32;
 
-/// The greatest number of transactions in one call of the state machine's `verify`. A larger batch
+/// The maximum number of transactions in one call of the state machine's `verify`. A larger batch
 /// of signatures costs less for each.
 const VERIFY_CHUNK: usize = 512;
 
@@ -507,7 +507,7 @@ where
         if finality == Finality::Candidate {
             let parent = ancestry.next().await?.inner_shared();
             if !header.fits(&core.genesis) {
-                return invalid("it is of another chain or epoch");
+                return invalid("it belongs to another chain or epoch");
             }
             if header.time <= parent.header().time {
                 return invalid("its time is not after its parent's");
@@ -529,14 +529,14 @@ where
             };
         if body != *block.body() {
             return invalid(
-                "its receipts, events or next validators are not those of executing it",
+                "its receipts, events or next validators do not match its execution",
             );
         }
         let merkleized = Self::commit::<E>(state, writes).await;
         // The caller compares the roots of the log, but not the root of the state.
         if roots::<E>(&merkleized) != (header.state_root, header.operations_root, header.operations)
         {
-            return invalid("its state is not that of executing it");
+            return invalid("its state root does not match its execution");
         }
         Some(merkleized)
     }

@@ -118,7 +118,7 @@ pub struct ChainConfig {
     pub mempool: MempoolLimits,
     /// The part of the past that is kept.
     pub retention: Retention,
-    /// The greatest difference between a proposal's time and this node's clock for which the node
+    /// The maximum difference between a proposal's time and this node's clock for which the node
     /// votes.
     pub clock_drift: Duration,
     /// An offset in milliseconds that is added to this node's clock. It simulates wrong clocks and

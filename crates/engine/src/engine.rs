@@ -281,6 +281,6 @@ fn run(
     });
 }
 
-/// The greatest difference between the clocks of two members that can connect. A member with a
+/// The maximum difference between the clocks of two members that can connect. A member with a
 /// wrong clock must hear the others to notice it, and a forgotten time zone can mean 14 hours.
 const CLOCKS: Duration = Duration::from_secs(24 * 60 * 60);

@@ -22,13 +22,13 @@ use crate::{
     node::Runtime,
 };
 
-/// The greatest length of a gossip message, in bytes.
+/// The maximum length of a gossip message, in bytes.
 pub(crate) const MAX_GOSSIP_BYTES: usize = 512 * 1024;
 
 // Every transaction must fit into a message.
 const _: () = assert!(MAX_TRANSACTION_BYTES + 64 <= MAX_GOSSIP_BYTES);
 
-/// The greatest number of transactions in one message.
+/// The maximum number of transactions in one message.
 const MAX_TRANSACTIONS: usize = 4096;
 
 /// The time for which transactions are collected before they are sent. It is long enough to stay
@@ -39,7 +39,7 @@ const GATHER: Duration = Duration::from_millis(10);
 /// that still wait, since a peer may have been away.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The greatest number of messages that send own transactions again at one time.
+/// The maximum number of messages that send own transactions again at one time.
 const MAX_MESSAGES_AGAIN: usize = 8;
 
 /// The last message of a peer.
@@ -235,7 +235,7 @@ impl<E: Runtime, B: Blocker<PublicKey = PublicKey>> Incoming<E, B> {
                 // The peer may know another state. If it does not, the refused transaction does no
                 // harm.
                 Admission::Refused(refusal) => {
-                    debug!(peer = %from, %refusal, "gossip is not taken")
+                    debug!(peer = %from, %refusal, "gossip was rejected")
                 }
                 Admission::Forged(refusal) => {
                     // Whoever passes on a transaction must verify it first, and this one fails on

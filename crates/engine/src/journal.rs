@@ -1,5 +1,5 @@
-//! Stores transactions on disk that were acknowledged here and are not yet final, so that a crash
-//! loses none. They are written before the answer is sent.
+//! A write-ahead journal of accepted transactions that are not yet final, so that a crash loses
+//! none.
 //!
 //! ```text
 //!  submit --> mempool --> append, commit --> acknowledged
@@ -168,7 +168,7 @@ impl Writer {
             }
         }
         self.core.work.notify_waiters();
-        info!(read, waiting = self.waiting.len(), "acknowledged transactions wait again");
+        info!(read, waiting = self.waiting.len(), "restored acknowledged transactions to the mempool");
     }
 
     async fn run<E: Runtime>(
@@ -235,7 +235,7 @@ impl Writer {
                 let mempool = self.core.mempool.lock();
                 ids.iter().filter_map(|id| mempool.get(id)).collect()
             };
-            debug!(transactions = again.len(), "long waiting transactions are written again");
+            debug!(transactions = again.len(), "rewrote long-pending transactions to the journal");
             store = self.append(store, &again).await;
         }
         let oldest = self.waiting.keys().next().copied().unwrap_or(store.size());

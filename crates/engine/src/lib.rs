@@ -1,4 +1,4 @@
-//! Runs consensus, the network and authenticated storage for a deterministic state machine.
+//! BFT consensus, networking and authenticated storage for a deterministic state machine.
 //!
 //! This is the only crate that runs commonware. It receives the rules as an
 //! [`Arc<dyn StateMachine>`](StateMachine), so a change of the rules does not compile it again. It

@@ -13,11 +13,11 @@ use crate::TransactionInfo;
 /// The limits of the mempool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MempoolLimits {
-    /// The greatest number of transactions.
+    /// The maximum number of transactions.
     pub transactions: usize,
-    /// The greatest number of bytes.
+    /// The maximum number of bytes.
     pub bytes: usize,
-    /// The greatest number of transactions of one account.
+    /// The maximum number of transactions of one account.
     pub per_account: usize,
 }
 
@@ -31,10 +31,10 @@ impl Default for MempoolLimits {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotQueued {
     /// The node already has it, or it was included recently.
-    #[error("the transaction is known already")]
+    #[error("the transaction was already submitted")]
     Duplicate,
     /// Another transaction of the account waits with the same nonce.
-    #[error("another transaction of the account waits with nonce {0}")]
+    #[error("the account has another pending transaction with nonce {0}")]
     NonceTaken(u64),
     /// The mempool is full. Try again later.
     #[error("the queue of transactions is full")]
@@ -50,7 +50,7 @@ pub enum NotQueued {
     Expired(u64),
 }
 
-/// The greatest length of a transaction that is passed on, in bytes.
+/// The maximum length of a transaction that is passed on, in bytes.
 pub const MAX_TRANSACTION_BYTES: usize = 256 * 1024;
 
 /// A transaction that waits for a block.

@@ -78,7 +78,7 @@ pub const CHANNELS: [(u64, Quota); 6] = [
     (5, Quota::per_second(NZU32!(128)).allow_burst(NZU32!(16))), // transactions
 ];
 
-/// The greatest number of nodes that connect, including this one. It allows for the validators of
+/// The maximum number of nodes that connect, including this one. It allows for the validators of
 /// two epochs, which can all differ, and for the configured peers.
 pub fn max_peers(config: &ChainConfig) -> usize {
     1 + 2 * MAX_VALIDATORS + config.followers.len() + config.peers.len() + config.addresses.len()
@@ -91,7 +91,7 @@ pub(crate) struct Channels<S, R> {
     pub(crate) resolver: (S, R),
 }
 
-/// The greatest length of a message.
+/// The maximum length of a message.
 pub fn max_message_size() -> u32 {
     let validators = u32::try_from(MAX_VALIDATORS).expect("there are at most 128 validators");
     let consensus = mux::prefixed(simplex::max_payload_size::<Scheme, Digest>(validators));
@@ -343,7 +343,7 @@ where
         start = recover(context.child("recover"), &core, &marshal, &epochs, base) => start,
     };
     let Some(start) = start else {
-        error!("the blocks on disk cannot be gone on from");
+        error!("cannot resume from the blocks on disk");
         return context.child("node").spawn(|_| async {});
     };
     let stateful_task = stateful.start();
@@ -431,7 +431,7 @@ async fn recover<E: Runtime>(
             (Floor::Genesis(block.digest()), Some(block.inner().header().time))
         }
         (None, _) => {
-            error!(block = boundary, epoch, "the block on which the epoch builds is not here");
+            error!(block = boundary, epoch, "the epoch's parent block is missing");
             return None;
         }
     };

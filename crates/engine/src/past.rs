@@ -215,7 +215,7 @@ impl<E: Runtime, V: CodecShared> Past<E, V> {
         }
         // The node does not need past blocks to continue, and peers can request this one from
         // others.
-        error!(height, partition = self.partition, "a block of the past is damaged on disk");
+        error!(height, partition = self.partition, "an archived block is corrupt");
         Ok(None)
     }
 

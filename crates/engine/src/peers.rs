@@ -27,7 +27,7 @@ const STALE_MILLISECONDS: u64 = 60_000;
 pub(crate) struct Peers<M> {
     manager: M,
     directory: Directory,
-    /// The greatest number of peers, since the network ends the process if it is given more.
+    /// The maximum number of peers, since the network ends the process if it is given more.
     most: usize,
     tracked: Mutex<Option<(u64, Vec<Peer>)>>,
 }

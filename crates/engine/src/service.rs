@@ -1,4 +1,4 @@
-//! Answers requests to a running node.
+//! Handles requests to a running node.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -481,7 +481,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
                     // The state's log was pruned in the meantime. A newer block still has all of
                     // its log.
                     Err(SnapshotError::State(error)) if tries < SNAPSHOT_TRIES => {
-                        warn!(height, error, "the snapshot is begun again");
+                        warn!(height, error, "restarting the snapshot");
                     }
                     written => return written.map(|()| height),
                 }

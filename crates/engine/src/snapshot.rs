@@ -47,7 +47,7 @@ pub(crate) const BATCH: NonZeroU64 = NZU64!(256);
 /// The first bytes of every snapshot: letters, then the version of the format.
 const MAGIC: [u8; 8] = *b"MEDVSNP\x01";
 
-/// The greatest size of a part of a snapshot, in bytes.
+/// The maximum size of a part of a snapshot, in bytes.
 const MAX_PART: usize = 1 << 30;
 
 /// The reason why a snapshot cannot be made or used.
@@ -57,16 +57,16 @@ pub enum SnapshotError {
     #[error("the snapshot cannot be read or written: {0}")]
     File(#[from] std::io::Error),
     /// The file is not a snapshot, or is damaged.
-    #[error("the snapshot is damaged or not one: {0}")]
+    #[error("the snapshot is damaged or invalid: {0}")]
     Damaged(#[from] CodecError),
     /// It belongs to another chain.
-    #[error("the snapshot is of another chain")]
+    #[error("the snapshot belongs to another chain")]
     OtherChain,
     /// Its block is not proven final.
     #[error("the snapshot's block is not final: {0}")]
     Untrusted(#[from] Untrusted),
     /// Its state is not that of its block.
-    #[error("the snapshot's state is not that of its block")]
+    #[error("the snapshot's state does not match its block")]
     OtherState,
     /// The node cannot read the state now.
     #[error("the state cannot be read: {0}")]

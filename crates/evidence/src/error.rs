@@ -11,13 +11,13 @@ pub enum ReadError {
     #[error("the file is damaged or of an unknown version: {0}")]
     Damaged(String),
     /// No chain can begin with this genesis.
-    #[error("no chain begins with this genesis: {0}")]
+    #[error("invalid genesis: {0}")]
     Genesis(String),
-    /// The proof does not hold on the chain of the genesis.
+    /// The proof is invalid on the chain of the genesis.
     #[error(transparent)]
     Unproven(#[from] EvidenceError),
     /// The key is of an unknown kind.
-    #[error("statement {number} is about the key {key}, which is of no kind that is known")]
+    #[error("statement {number} has the unknown state key {key}")]
     Key {
         /// The number of the statement.
         number: usize,
@@ -35,7 +35,7 @@ pub enum ReadError {
         reason: String,
     },
     /// The value names another id, version or chain than its key.
-    #[error("statement {number} gives `{subject}` a value with another {field} than its key says")]
+    #[error("statement {number}: the {field} of `{subject}` does not match its key")]
     Mismatch {
         /// The number of the statement.
         number: usize,
@@ -45,7 +45,7 @@ pub enum ReadError {
         field: &'static str,
     },
     /// An entry of a block cannot be read, or belongs to another chain, block or transaction.
-    #[error("statement {number} shows an entry of the block that is none: {reason}")]
+    #[error("statement {number} refers to an invalid block entry: {reason}")]
     Entry {
         /// The number of the statement.
         number: usize,

@@ -1,5 +1,4 @@
-//! Reads evidence files and tells in the ledger's terms what they prove. The reader needs the
-//! genesis and trusts nobody.
+//! Verifies evidence files against a genesis, and describes what they prove.
 //!
 //! [`medveil_chain`] checks that the statements of a file hold on a chain: keys of the state with
 //! or without a value, and entries of a block. [`medveil_ledger`] knows the meaning of keys and

@@ -1,4 +1,4 @@
-//! Questions about the ledger, and the keys that answer them.
+//! Ledger queries and the state keys that answer them.
 
 use medveil_ledger::{Digest, Event, Key, ObjectRef};
 
@@ -14,7 +14,7 @@ pub enum Question {
     Version(Subject, u64),
     /// The state of an object after the block of this height, or its absence.
     At(Subject, u64),
-    /// All entries of the trail of an object, and the proof that there are no others.
+    /// All entries of the audit log of an object, and the proof that there are no others.
     Trail(ObjectRef),
     /// The inclusion of a transaction, and its outcome.
     Transaction(Digest),
@@ -34,7 +34,7 @@ pub enum Answer<'a> {
     Version(&'a Period),
     /// The object does not exist, or did not exist then.
     Absent,
-    /// All entries of the trail.
+    /// All entries of the audit log.
     Trail(&'a [Period]),
     /// The value, which has no history.
     Number(u64),

@@ -76,7 +76,7 @@ pub struct History {
     pub versions: Vec<Period>,
     /// The least possible number of versions.
     pub at_least: u64,
-    /// The greatest possible number of versions;
+    /// The maximum possible number of versions;
     /// `None` if the file does not show it. Equal to `at_least` if the number is known.
     pub at_most: Option<u64>,
 }

@@ -217,7 +217,7 @@ subjects! {
         Freeze(ObjectRef) = "freeze", state::freeze::Freeze;
         /// A dataset.
         Dataset(DatasetId) = "dataset", state::dataset::Dataset;
-        /// The trail of an object; version n is entry n.
+        /// The audit log of an object; version n is entry n.
         Trail(ObjectRef) = "trail", state::trail::TrailEntry;
         /// A patient.
         Patient(AccountId) = "patient", state::patient::Patient;

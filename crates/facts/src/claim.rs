@@ -1,6 +1,6 @@
-//! The claim that a question's answer is yes, and its proof.
+//! The zero-knowledge proof of a statement.
 //!
-//! A proof shows a few points, each made random anew, and proves equations about them with
+//! A proof shows a few points, each made random again, and proves equations about them with
 //! [`Relation`]. In the equations, capitals are points and small letters are secrets.
 //!
 //! 1. The credentials are about the asker's patient: `S = name·Hn + s·Hs`.
@@ -13,7 +13,7 @@
 //! number and day. The first three are the same secrets in all conditions, so two patients cannot
 //! pool their credentials.
 //!
-//! A number lies in one of several intervals if exactly one selecting bit is set, and its distances
+//! A number is in one of several intervals if exactly one selecting bit is set, and its distances
 //! from the ends of the selected interval are sums of bits. All these numbers are below 2^41, so
 //! no sum wraps around the group's order.
 
@@ -54,13 +54,13 @@ pub struct Claim<'a> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProveError {
     /// The credentials were signed with another key.
-    #[error("the credentials are of another hospital, or of a key that it has replaced")]
+    #[error("the credentials were issued by another hospital, or with a replaced key")]
     OtherKey,
     /// The question names another patient.
-    #[error("the question is about another patient than the credentials")]
+    #[error("the offer is about another patient than the credentials")]
     OtherPatient,
     /// The claim lacks revocations that were made before the credentials.
-    #[error("the question is older than the credentials; ask for it again")]
+    #[error("the offer is older than the credentials; request a new one")]
     Outdated,
     /// The hospital has revoked the credentials.
     #[error("the hospital has revoked the credentials")]
@@ -235,7 +235,7 @@ impl Claim<'_> {
     }
 }
 
-/// Requires that a secret lies in one of the intervals. The hospital signs only numbers from 0 to
+/// Requires that a secret is in one of the intervals. The hospital signs only numbers from 0 to
 /// `max`, so an end of that range needs no proof.
 fn within(
     relation: &mut Relation,

@@ -7,7 +7,7 @@ use crate::curve::{
 };
 use crate::record::{Day, Record};
 
-/// The most records that are signed at once.
+/// The maximum number of records that are signed at once.
 pub const MAX_RECORDS: usize = 10_000;
 
 /// The bases of what is signed, and of the blinding of a subject.

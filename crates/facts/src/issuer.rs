@@ -1,4 +1,4 @@
-//! The hospital: its keys, and how it signs and revokes.
+//! The credential issuer: keys, signing and revocation.
 
 use std::collections::BTreeSet;
 

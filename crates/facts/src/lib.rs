@@ -1,4 +1,4 @@
-//! Proves a fact about a patient without the record that it comes from.
+//! Zero-knowledge proofs of facts about a patient, from anonymous credentials.
 //!
 //! ```text
 //!  wallet --request--> hospital --credentials--> wallet --proof--> asker --proof--> every node
@@ -40,7 +40,7 @@
 //! | `holder`, `subject` | the wallet's secret; the hidden name of the patient |
 //! | `issuer`, `credential` | BBS signatures on BLS12-381; the wallet's secret is signed blindly |
 //! | `revocation` | a positive accumulator, whose witnesses anybody can update |
-//! | `claim` | codes, values and days that lie in one of several intervals, shown bit by bit |
+//! | `claim` | codes, values and days that are in one of several intervals, shown bit by bit |
 //! | `relation` | a non-interactive Schnorr proof of all these equations under one challenge |
 //! | `curve` | points, scalars, hashes into them, and the pairing |
 //!

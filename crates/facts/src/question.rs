@@ -1,4 +1,4 @@
-//! Questions, as people write them and as the ledger keeps them.
+//! Statements to prove, in text form and in the ledger's encoding.
 //!
 //! ```text
 //! diagnosis E10-E14,O24.4
@@ -19,7 +19,7 @@ pub const MAX_CONDITIONS: usize = 4;
 /// The most codes and ranges of a diagnosis.
 const MAX_RANGES: usize = 12;
 
-/// The most bytes of a condition, as it is displayed.
+/// The maximum number of bytes of a condition, as it is displayed.
 const MAX_BYTES: usize = 160;
 
 /// One to four conditions, all of which must hold.
@@ -81,7 +81,7 @@ const SIGNS: [(&str, Comparison); 6] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum QuestionError {
     /// Too few or too many conditions.
-    #[error("a question has 1 to {MAX_CONDITIONS} conditions")]
+    #[error("a statement has 1 to {MAX_CONDITIONS} conditions")]
     Count,
     /// Neither a diagnosis nor a comparison, or too long.
     #[error(

@@ -1,4 +1,4 @@
-//! The patient whom a question is about, hidden from everybody but the asker and the patient.
+//! A commitment to the patient of a statement, which only the verifier and the patient can open.
 
 use crate::credential::BASES;
 use crate::curve::{POINT_BYTES, Scalar, hash, point_bytes, secret_sum};

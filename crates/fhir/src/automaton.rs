@@ -180,7 +180,8 @@ fn words(bytes: &[u8; SPELLING]) -> Spelling {
 /// No branch.
 pub const NO_EDGE: u32 = u32::MAX;
 
-/// The most bytes of memory for known objects and lists. Real data takes a fraction of it.
+/// The maximum number of bytes of memory for known objects and lists. Real data takes a fraction of
+/// it.
 const REMEMBERED: usize = 8 << 20;
 
 /// The states that one thread's data has met.

@@ -1,5 +1,4 @@
-//! The patients of FHIR data as a table, to measure risk by the facts that an attacker may know
-//! from a census or a neighbourhood.
+//! Tabulates the demographics of FHIR patients for risk assessment.
 
 use std::borrow::Cow;
 

@@ -1,4 +1,4 @@
-//! Plans applied to FHIR R4 (4.0.1) JSON.
+//! De-identification of FHIR R4 (4.0.1) JSON.
 //!
 //! Rules name elements by [paths](path) (`match = { fhir = "Patient.name" }`). They are compiled
 //! over the [model] of FHIR into an [automaton]. A record is a resource or a Bundle of resources.

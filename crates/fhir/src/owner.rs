@@ -1,5 +1,4 @@
-//! Records of FHIR and their patients. A record is a line of NDJSON or a whole file, with a
-//! resource or a Bundle.
+//! Finds the patient of a FHIR record: an NDJSON line or a whole file, with a resource or a Bundle.
 //!
 //! A Bundle is one record, since it is one leaf. So it can only be released as a whole, and must
 //! belong to one patient.

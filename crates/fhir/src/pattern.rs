@@ -1,4 +1,4 @@
-//! The format that a replaced identifier must have in its place.
+//! Format constraints on replacement identifiers.
 //!
 //! The formats are those of FHIR R4, 2.24.0.1. An `id` has at most 64 letters, digits, `-` and
 //! `.`. A UUID in lower case follows `urn:uuid:`, and an OID follows `urn:oid:`. An action may

@@ -1,5 +1,4 @@
-//! Replaces identifiers in every place: alone, in a reference, in the path of a request and in a
-//! search.
+//! Replaces identifiers in ids, references, request URLs and searches.
 //!
 //! One function replaces the identifier in all these places, so that a reference still leads to its
 //! resource. The text around the identifier stays, unless it may name somebody. The URL of a server

@@ -136,7 +136,7 @@ impl Token {
 pub fn space(bytes: &[u8], mut at: usize) -> usize {
     while let Some(b' ' | b'\n' | b'\r' | b'\t') = bytes.get(at) {
         at += 1;
-        // Skips indentation, eight blanks at a time.
+        // Skips indentation, eight spaces at a time.
         while bytes.get(at..at + 8).is_some_and(|eight| eight == b"        ") {
             at += 8;
         }

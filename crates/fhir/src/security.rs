@@ -1,4 +1,4 @@
-//! Labels in `meta.security` that tell how a resource was changed.
+//! Security labels in `meta.security` that record how a resource was changed.
 //!
 //! The codes come from HL7's v3 ObservationValue for altered data
 //! (<http://terminology.hl7.org/CodeSystem/v3-ObservationValue>, groups

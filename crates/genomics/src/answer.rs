@@ -1,4 +1,4 @@
-//! The answer of an association job: the sums after the rules of disclosure.
+//! The result of an association job, after disclosure control.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub struct Answer {
     pub title: String,
     /// The rules that were applied.
     pub rules: Rules,
-    /// How the case has raised the fewest patients.
+    /// How the case has raised the minimum number of patients.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strength: Option<Strength>,
     /// The noise in the counts.

@@ -251,7 +251,7 @@ fn tally(
             continue;
         }
         let genotype = sample.split(':').next().unwrap_or_default();
-        // Half a call is none: which half is missing depends on the allele.
+        // Half a call counts as missing: which half is missing depends on the allele.
         let Some(is_case) = group.filter(|_| !genotype.contains('.')) else { continue };
         // VCF 4.4 may write the phase before the first allele too.
         for (copy, called) in genotype.trim_start_matches(['/', '|']).split(['/', '|']).enumerate()

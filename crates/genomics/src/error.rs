@@ -40,9 +40,9 @@ pub enum Fault {
     Site,
     /// The genotype in this column, from 1, cannot be read.
     Genotype(usize),
-    /// A sample stands twice in a VCF, or is case and control.
+    /// A sample occurs twice in a VCF, or is case and control.
     Sample,
-    /// A variant stands twice in the list.
+    /// A variant occurs twice in the list.
     Twice,
     /// The list has no variants, or too many.
     Variants,
@@ -67,24 +67,24 @@ impl Fault {
             Self::Read(what) => (format!("cannot be read: {what}"), format!("无法读取：{what}")),
             Self::Long => both("the line is longer than 64 MiB", "该行超过 64 MiB"),
             Self::NoText => both(
-                "this is no VCF text in UTF-8; convert BCF with `bcftools view`",
+                "not a UTF-8 VCF file; convert BCF with `bcftools view`",
                 "不是 UTF-8 的 VCF 文本；BCF 请用 `bcftools view` 转换",
             ),
             Self::NoHeader => {
                 both("there is no line `#CHROM` with samples", "缺少含样本的 `#CHROM` 行")
             }
             Self::Fields => {
-                both("the record has not the fields of the header", "记录的字段数与标题行不符")
+                both("the record's fields do not match the header", "记录的字段数与标题行不符")
             }
             Self::Site => {
                 both("expected CHROM, POS, ID, REF and ALT", "应为 CHROM、POS、ID、REF、ALT")
             }
             Self::Genotype(column) => (
-                format!("column {column} is no genotype of one or two of the record's alleles"),
+                format!("column {column} is not a valid haploid or diploid genotype"),
                 format!("第 {column} 列不是由本记录的一至两个等位基因构成的基因型"),
             ),
-            Self::Sample => both("a sample stands twice", "同一样本出现两次"),
-            Self::Twice => both("the variant stands twice", "同一变异出现两次"),
+            Self::Sample => both("duplicate sample", "同一样本出现两次"),
+            Self::Twice => both("duplicate variant", "同一变异出现两次"),
             Self::Variants => (
                 format!("a study has 1 to {MAX_VARIANTS} variants"),
                 format!("一项研究应有 1 至 {MAX_VARIANTS} 个变异"),
@@ -105,7 +105,7 @@ impl Fault {
             Self::Absent(count) => (
                 format!(
                     "{count} of the study's variants are absent; check the reference genome, and \
-                     say what that means with `--absent`"
+                     choose their treatment with `--absent`"
                 ),
                 format!("缺少研究的 {count} 个变异；请核对参考基因组，并用 `--absent` 说明其含义"),
             ),

@@ -1,4 +1,4 @@
-//! Association of variants with a disease, from the allele counts of several hospitals.
+//! Genomic association tests on the allele counts of several hospitals.
 //!
 //! A study fixes its [`Variants`]. Each hospital [counts](count) their alleles among its cases and
 //! controls ([`Phenotypes`]), and encrypts the [`Counts`] with the crate `quorum`. From the sums

@@ -1,4 +1,4 @@
-//! The written question of an association job: who is a case, and which variants are counted.
+//! The query of an association job: the case definition and the variants.
 
 use std::collections::BTreeSet;
 
@@ -205,7 +205,7 @@ mod tests {
         for (old, new, expected) in [
             ("1:1000100:A:G", "rs1", "variant 1: expected CHROM:POS:REF:ALT"),
             ("1:1000100:A:G", "1:x:A:G", "variant 1: expected"),
-            ("3:3000300:G:A", "chr1:1000100:A:G", "variant 3: the variant stands twice"),
+            ("3:3000300:G:A", "chr1:1000100:A:G", "variant 3: duplicate variant"),
             ("3:3000300:G:A", "1:1000100:A:T", "variant 3: another variant has the same position"),
             (", starts-with = [\"E10\", \"E11\"]", "", "cases 1: say what holds"),
             ("# privacy = { epsilon = 1.0", "privacy = { epsilon = 1.0, delta = 1e-9", "only"),

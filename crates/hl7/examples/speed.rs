@@ -1,4 +1,4 @@
-//! Compares the number of HL7 v2 messages per processor second with python-hl7
+//! Compares the number of HL7 v2 messages per CPU second with python-hl7
 //! (<https://pypi.org/project/hl7/>) on the same files.
 //!
 //! ```text
@@ -8,7 +8,7 @@
 //!
 //! python-hl7 reads a message, empties five fields of PID and writes it again. Medveil does the
 //! full work of a run: `hipaa-safe-harbor` on every field, the patients' demographics for risk, and
-//! the leaves of both sides. The two take turns. Processor time is measured by the system for each
+//! the leaves of both sides. The two take turns. CPU time is measured by the system for each
 //! process.
 
 #![expect(clippy::print_stdout, reason = "an example for the terminal")]
@@ -70,7 +70,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let messages = run(&input)?;
         let ours = messages as f64 / (processor_seconds()? - before);
         println!(
-            "python-hl7 {theirs:.0}, medveil {ours:.0} messages a processor second: {:.0} times",
+            "python-hl7 {theirs:.0}, medveil {ours:.0} messages a CPU second: {:.0} times",
             ours / theirs
         );
     }

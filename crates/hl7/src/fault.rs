@@ -1,4 +1,4 @@
-//! The faults of messages, with their places. They contain no values.
+//! HL7 v2 errors and their locations. They contain no values.
 
 use medveil_deid_core::action::{ParameterError, Refusal};
 use medveil_errors::Coded;

@@ -1,4 +1,4 @@
-//! Plans applied to HL7 v2 messages.
+//! De-identification of HL7 v2 messages.
 //!
 //! A message is read in place. The [`model`] gives the meaning of each field, the rules of the plan
 //! decide its treatment, and the message is copied with the new values in place.

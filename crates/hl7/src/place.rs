@@ -1,4 +1,4 @@
-//! The places in messages that rules can name: `PID`, `PID-5`, `PID-5.1`, `PID-5.1.2`.
+//! The field paths that rules can match: `PID`, `PID-5`, `PID-5.1`, `PID-5.1.2`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -27,7 +27,7 @@ pub struct Place {
 pub struct PlaceError;
 
 impl Place {
-    /// Whether `other` is this place or lies in it.
+    /// Whether `other` is this place or is in it.
     pub fn covers(&self, other: &Place) -> bool {
         let within = |mine: usize, theirs: usize| mine == 0 || mine == theirs;
         self.segment == other.segment

@@ -1,4 +1,4 @@
-//! Single values of a message, for programs that count messages instead of releasing them.
+//! Reads single fields of a message, for surveillance counts.
 
 use crate::escape;
 use crate::fault::Fault;

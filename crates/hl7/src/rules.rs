@@ -1,4 +1,4 @@
-//! Decides how a plan treats each value of HL7 v2, before the first message is read.
+//! Compiles a plan into an action for each HL7 v2 field.
 //!
 //! The first rule that matches a value by its kind or place decides. A rule for a whole field or
 //! segment may neither keep nor remove it. Then it applies only to the main value of the field. So

@@ -30,7 +30,7 @@ use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfkc_quick};
 use crate::code::resident_id::ResidentId;
 
 /// The text of a cell as a person reads it. Compatibility forms are replaced (NFKC), and there is
-/// only one kind of blanks, dashes and quotation marks. Surrounding blanks and invisible characters
+/// only one kind of spaces, dashes and quotation marks. Surrounding spaces and invisible characters
 /// are removed, and also the characters by which spreadsheets keep a number as text (`'123`,
 /// `="123"`).
 #[inline]
@@ -249,7 +249,7 @@ pub fn is_same(a: &[u8], b: &[u8]) -> bool {
 
 /// Whether a text needs no change, judged by its bytes alone. It may have printable ASCII and
 /// common ideographs, which begin with `0xE4` to `0xE9`. In valid UTF-8, any other character has
-/// another first byte. There must be no surrounding blanks or spreadsheet marks, and no two blanks
+/// another first byte. There must be no surrounding spaces or spreadsheet marks, and no two spaces
 /// together.
 #[inline]
 fn is_plain(bytes: &[u8]) -> bool {
@@ -260,7 +260,7 @@ fn is_plain(bytes: &[u8]) -> bool {
     is_visible_ascii(bytes) || is_common(bytes)
 }
 
-/// Whether all bytes belong to printable ASCII or common ideographs, without two blanks together.
+/// Whether all bytes belong to printable ASCII or common ideographs, without two spaces together.
 #[inline(never)]
 fn is_common(bytes: &[u8]) -> bool {
     let odd = bytes
@@ -392,7 +392,7 @@ fn undressed(text: &str) -> &str {
     }
 }
 
-/// The text without blanks between two ideographs.
+/// The text without spaces between two ideographs.
 fn joined(text: Cow<'_, str>) -> Cow<'_, str> {
     let han = |c: Option<char>| {
         c.is_some_and(|c| matches!(c, '\u{3400}'..='\u{4dbf}' | '\u{4e00}'..='\u{9fff}'))

@@ -1,4 +1,4 @@
-//! The kinds of identifiers and other values. A kind says what a column, an element or a span *is*.
+//! The kinds of identifiers and other values that a column, element or span can contain.
 //!
 //! Plans name kinds, detectors find them, and reports mention them. A kind has a [`Class`], which
 //! says how it endangers a person. It also has a *namespace*. Values of two kinds in one namespace

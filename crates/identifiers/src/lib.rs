@@ -1,4 +1,4 @@
-//! Identifiers: which kinds there are, what form each has, and where they stand in a text.
+//! Identifier kinds, their formats, and pattern matching in text.
 //!
 //! # Modules
 //! | module | subject |

@@ -23,7 +23,7 @@ pub enum Mark {
 pub struct Dressed<'a> {
     plain: String,
     comma: bool,
-    /// The text after the number, with any blanks before it.
+    /// The text after the number, with any spaces before it.
     unit: &'a str,
 }
 

@@ -63,7 +63,7 @@ pub struct Affected {
     pub datasets: Vec<HeldDataset>,
     /// Objects in custody that are no releases, with their owners.
     pub objects: BTreeMap<CustodyId, OrganisationId>,
-    /// Whether more may be affected, since a part of the trail could not be read.
+    /// Whether more may be affected, since a part of the audit log could not be read.
     pub incomplete: bool,
 }
 
@@ -158,7 +158,7 @@ impl Affected {
         self.counts().max().unwrap_or(0)
     }
 
-    /// The greatest number of patients; `None` if the ledger does not know one.
+    /// The maximum number of patients; `None` if the ledger does not know one.
     pub fn at_most(&self) -> Option<u64> {
         let is_known = !self.incomplete && self.datasets.is_empty() && self.objects.is_empty();
         is_known.then(|| self.counts().fold(0, u64::saturating_add))

@@ -1,4 +1,4 @@
-//! The kinds of emergencies, and what people state about one.
+//! Incident types, and the reporter's statement.
 
 use medveil_ledger::{Digest, ObjectKind, ObjectRef, OrganisationId};
 use medveil_words::Text;
@@ -156,7 +156,7 @@ medveil_words::reasons! {
         Unreadable {
             /// The parser's words.
             fault: String,
-        } = "case.unreadable", "it is no case: {fault}", "不是事件陈述：{fault}";
+        } = "case.unreadable", "invalid case file: {fault}", "不是事件陈述：{fault}";
         /// Another version has written it.
         Format {
             /// Its format.
@@ -186,7 +186,7 @@ impl Case {
     /// The present version of the format.
     pub const FORMAT: u32 = 1;
 
-    /// The greatest number of characters of a text.
+    /// The maximum number of characters of a text.
     pub const MAX_TEXT: usize = 4000;
 
     /// A real case under Chinese law, of which nothing else is known yet. `salt` must be random.
@@ -257,8 +257,9 @@ impl Case {
         sha256(self.to_json().as_bytes())
     }
 
-    /// The object in whose trail a drill is noted. It is outside the ledger, so the notes appear in
-    /// the trail of nothing real. Its id begins with the letters `DRILL!`, `4452494c4c21`.
+    /// The object in whose audit log a drill is noted. It is outside the ledger, so the notes
+    /// appear in the audit log of nothing real. Its id begins with the letters `DRILL!`,
+    /// `4452494c4c21`.
     pub fn drill_object(&self) -> ObjectRef {
         let mut id = Digest::of("medveil/drill/1", &[&self.salt.0]);
         id.0[..6].copy_from_slice(b"DRILL!");

@@ -32,7 +32,7 @@ pub struct Dossier {
     pub incident: Option<IncidentId>,
     /// People's statement about the emergency.
     pub case: Option<Case>,
-    /// Whether a part of the trail could not be read.
+    /// Whether a part of the audit log could not be read.
     pub incomplete: bool,
     /// The number of transactions that the time line leaves out.
     pub left_out: u64,
@@ -68,7 +68,7 @@ medveil_words::reasons! {
             en: String,
             /// The reason in Chinese.
             zh: String,
-        } = "report.exhibit", "exhibit {number} does not hold: {en}", "证据 {number} 不成立：{zh}";
+        } = "report.exhibit", "exhibit {number} is invalid: {en}", "证据 {number} 不成立：{zh}";
         /// No evidence shows the incident.
         NoIncident {} = "report.no_incident", "no exhibit shows the incident", "没有证据显示该事件";
         /// No evidence shows the digest of the case.
@@ -77,15 +77,15 @@ medveil_words::reasons! {
             "没有证据显示该陈述与账本上的摘要一致";
         /// The page says something else than its evidence.
         Changed {} = "report.changed",
-            "the page is not the one that follows from its evidence: it was changed",
+            "the page does not match its evidence: it was changed",
             "页面与其证据得出的内容不符：页面已被改动";
         /// The evidence holds, but this version writes other pages.
         OtherVersion {
             /// The version that the page names.
             engine: String,
         } = "report.other_version",
-            "the exhibits hold, but the words of the page were NOT checked: it says that version \
-             {engine:?} wrote it",
+            "the exhibits are valid, but the page's text was NOT checked: it claims to be \
+             written by version {engine:?}",
             "各项证据成立，但页面文字未经核验：页面称其由版本 {engine:?} 生成";
     }
 }
@@ -172,7 +172,7 @@ impl Dossier {
         Ok(Checked { dossier: self, readings, records, affected, stated })
     }
 
-    /// The object whose trail tells of an incident about this one: of an access, its release.
+    /// The object whose audit log tells of an incident about this one: of an access, its release.
     pub fn focus(object: ObjectRef, records: &Records) -> ObjectRef {
         use medveil_evidence::{Subject, Value};
         let access = records.latest(Subject::Access(medveil_ledger::AccessId(object.id)));

@@ -73,7 +73,7 @@ medveil_words::reasons! {
             key: &'static str,
             /// The least value.
             min: u64,
-            /// The greatest value.
+            /// The maximum value.
             max: u64,
         } = "drill.range", "`{key}` is from {min} to {max}", "`{key}` 应在 {min} 至 {max} 之间";
         /// `leaked-by` does not fit the emergency.

@@ -1,5 +1,5 @@
-//! The response to an emergency: the people affected, the legal duties to notify and their
-//! deadlines, the notices, the report, and drills.
+//! Incident response: affected patients, notification duties and deadlines, notices, reports and
+//! drills.
 //!
 //! Figures about data come from evidence files, never from a node's plain word. Facts that only
 //! people know, such as the time of discovery, are in a [`Case`], whose digest goes on the ledger.

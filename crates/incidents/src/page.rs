@@ -1,4 +1,4 @@
-//! The page of a report. It keeps apart what is proven, what somebody states, and what is open.
+//! The HTML incident report. It separates proven facts, statements and open questions.
 //!
 //! A change of its words changes what `Dossier::check` accepts: raise `PAGE` in `dossier.rs`.
 

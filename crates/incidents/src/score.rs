@@ -16,7 +16,7 @@ pub enum Criterion {
     Empowered,
     /// The findings match what was planted.
     Found,
-    /// The whole trail can be read.
+    /// The whole audit log can be read.
     Readable,
     /// The notices are drafted, with a contact.
     Notices,
@@ -97,7 +97,7 @@ pub struct Score {
     pub file: Digest,
     /// The chain on which it was played.
     pub chain: ChainId,
-    /// The object in whose trail the score is noted.
+    /// The object in whose audit log the score is noted.
     pub object: ObjectRef,
     /// The results.
     pub checks: Vec<Check>,

@@ -1,4 +1,4 @@
-//! The steps of a response, and how far each has come.
+//! The steps of an incident response and their status.
 
 use medveil_ledger::ObjectRef;
 use medveil_words::{Text, Words};

@@ -1,4 +1,4 @@
-//! The answer to a question: checked, and in the forms in which it leaves.
+//! A query's checked answer and its output formats.
 
 use medveil_clinical::dataset::TableColumns;
 use medveil_deid::study::Prf;
@@ -35,7 +35,7 @@ pub struct Answer {
     pub question: String,
     /// The rules that were applied.
     pub rules: Rules,
-    /// The reasons for the fewest patients of these rules, if they follow from a case.
+    /// The reasons for the minimum number of patients of these rules, if they follow from a case.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strength: Option<Strength>,
     /// The hospitals, if the answer was made in rounds.

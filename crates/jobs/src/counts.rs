@@ -166,7 +166,7 @@ impl Counts {
         check_size(sizes.iter().copied())?;
         if sizes.contains(&0) && !selection.records.is_empty() {
             return Err(JobError::Protocol(term(
-                "the agreed groups have no place for some records",
+                "some records belong to none of the agreed groups",
                 "部分记录不属于任何已商定的分组",
             )));
         }

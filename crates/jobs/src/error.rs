@@ -1,4 +1,4 @@
-//! The reasons why a question has no answer. None contains a value of the data.
+//! Query errors. They contain no data values.
 
 use medveil_clinical::dataset::DatasetError;
 use medveil_cohort::CohortError;
@@ -10,7 +10,7 @@ use medveil_privacy::BudgetError;
 #[derive(Debug, thiserror::Error, Coded)]
 pub enum JobError {
     /// The text is no question.
-    #[error("the question cannot be read: {0}")]
+    #[error("the query cannot be read: {0}")]
     #[coded("input.syntax", "无法读取查询：{}", recall(_0))]
     Syntax(String),
     /// A part of the question has no meaning.
@@ -62,8 +62,7 @@ pub enum JobError {
     NoPatient { table: String },
     /// The question would look up persons.
     #[error(
-        "column `{column}` identifies people or has free text; a question may not ask for its \
-         values"
+        "column `{column}` identifies people or has free text; a query may not use its values"
     )]
     #[coded("query.refused", "列 `{column}` 可识别个人或含自由文本，不能查询其取值")]
     Identifies { column: String },
@@ -77,7 +76,7 @@ pub enum JobError {
     },
     /// There would be more cells than anybody reads.
     #[error(
-        "the question has {cells} cells, at most {most} are allowed; use `bands`, `first` or fewer \
+        "the query has {cells} cells, at most {most} are allowed; use `bands`, `first` or fewer \
          groups"
     )]
     #[coded(
@@ -92,7 +91,7 @@ pub enum JobError {
     },
     /// The records that the question selects do not fit into memory.
     #[error(
-        "the question needs more than {megabytes} MB for a table; select fewer records or columns, \
+        "the query needs more than {megabytes} MB for a table; select fewer records or columns, \
          or raise `--memory`"
     )]
     #[coded(
@@ -119,7 +118,7 @@ pub enum JobError {
     #[coded("query.too_large", "数值过大，无法求和：请改用更大的单位，或设置 `range`")]
     Overflow,
     /// A message between hospitals would be too large.
-    #[error("the question is too large for several hospitals: {0}")]
+    #[error("the query is too large for several hospitals: {0}")]
     #[coded("query.too_large", "查询过大，无法由多家医院联合计算：{}", recall(_0))]
     TooLarge(&'static str),
     /// Too few hospitals take part, or are left.
@@ -132,7 +131,7 @@ pub enum JobError {
         least: usize,
     },
     /// A call, a sum, a stored state or a list of hospitals is not as the protocol has it.
-    #[error("the job cannot go on: {0}")]
+    #[error("the job cannot continue: {0}")]
     #[coded("query.failed", "任务无法继续：{}", recall(_0))]
     Protocol(&'static str),
     /// One of several hospitals cannot answer.
@@ -149,7 +148,7 @@ pub enum JobError {
     #[coded("query.refused", "隐私预算不足：{}", shortfall(_0))]
     Budget(#[from] BudgetError),
     /// The records of earlier answers cannot be read or written.
-    #[error("the record of earlier answers: {0}")]
+    #[error("the query history: {0}")]
     #[coded("query.failed", "历史答复记录：{}", recall(_0))]
     Told(String),
     /// The recipient has had more figures than can be compared.
@@ -192,7 +191,7 @@ impl From<MaskError> for JobError {
                 "the round has been answered otherwise, or is over",
                 "本轮已有不同的答复，或已结束",
             ),
-            MaskError::Groundless => term("the inquiry has no ground", "该质询没有依据"),
+            MaskError::Groundless => term("the inquiry is unfounded", "该质询没有依据"),
         })
     }
 }

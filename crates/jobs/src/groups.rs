@@ -1,4 +1,4 @@
-//! Groups of patients by their ids, for jobs that count something else than records.
+//! Groups of patient ids, for jobs that do not count records.
 //!
 //! A genomic association counts alleles among cases and controls. Its groups go into the same
 //! [record](Told) as the cells of tables, so one kind of answer cannot be subtracted from another.

@@ -1,4 +1,4 @@
-//! Learning: what a question says of the model, the step that trains it, and the result.
+//! Federated learning: the model specification, the training step and the result.
 
 use medveil_errors::{phrase, term};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Questions that go to the data. The data stay at home, and a checked answer leaves.
+//! Statistical queries with disclosure control, run locally or across hospitals.
 //!
 //! 1. [`Question::parse`] reads a written question.
 //! 2. [`read`] reads the columns that the question needs, and no others.

@@ -39,7 +39,7 @@ pub struct Privacy {
     /// With delta the noise is Gaussian, and otherwise Laplace's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delta: Option<f64>,
-    /// The most records of one patient that count in a table; 1 if it is not said.
+    /// The maximum number of records of one patient that count in a table; 1 if it is not said.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub records: Option<u32>,
 }

@@ -1,4 +1,4 @@
-//! The patients behind a figure, in the form in which the rules of disclosure look at them.
+//! The patients who contribute to a figure, as disclosure rules see them.
 //!
 //! Enough patients are not always enough:
 //!

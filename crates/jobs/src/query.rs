@@ -1,4 +1,4 @@
-//! A query: a question, with the sections that a study adds to it.
+//! A query, with the sections that define a study.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! A written question: the records that count, their groups, and the amounts to measure.
+//! The core of a query: filters, groups and measures.
 //!
 //! ```
 //! use medveil_jobs::Question;
@@ -385,7 +385,7 @@ impl Condition {
         if texts.iter().all(|texts| texts.is_empty()) && bounds.iter().all(|bound| bound.is_none())
         {
             return Err(term(
-                "say what holds: is, is-not, starts-with, from or below",
+                "specify a test: is, is-not, starts-with, from or below",
                 "请给出条件：is、is-not、starts-with、from 或 below",
             ));
         }

@@ -1,4 +1,4 @@
-//! The rules of disclosure: what may leave about a group of patients.
+//! Disclosure rules for groups of patients.
 
 use serde::Serialize;
 
@@ -8,7 +8,7 @@ use serde::Serialize;
 pub struct Rules {
     /// The name by which they are known.
     pub name: &'static str,
-    /// The fewest patients of a cell that is shown.
+    /// The minimum number of patients of a cell that is shown.
     pub fewest: u64,
     /// Whether a cell without any patient is shown as 0.
     pub zero: bool,

@@ -1,4 +1,4 @@
-//! The records that a question selects.
+//! The records that a query selects.
 //!
 //! Conditions were [worked out](crate::prepared) for each distinct value, so a record is selected
 //! by its codes alone.

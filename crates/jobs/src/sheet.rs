@@ -1,4 +1,4 @@
-//! A table for people to read, in English and Chinese, on a page or in a terminal.
+//! A bilingual result table, for HTML or a terminal.
 
 use maud::{Markup, html};
 use medveil_deid::detect::Language;

@@ -1,5 +1,5 @@
-//! A small picture of a set of people. It shows whether two sets differ by a few persons only, and
-//! names nobody.
+//! A sketch of a patient set. It detects sets that differ by a few patients, without identifying
+//! any.
 //!
 //! Each person has a keyed fingerprint, which is added (by exclusive or) to one of the buckets. So
 //! two sets that differ by n persons differ in at most n buckets. Sets that differ by more persons

@@ -1,6 +1,5 @@
-//! Finds out whether a group of patients is nearly a sum and difference of several other groups.
-//! That is how a tracker works (Denning, Denning and Schwartz, ACM Trans Database Syst 4, 1979):
-//! no two of its questions are alike, but together they leave one person.
+//! Detects tracker attacks (Denning, Denning and Schwartz, ACM Trans Database Syst 4, 1979):
+//! dissimilar queries whose sums and differences isolate one person.
 //!
 //! Sketches add up by exclusive or, so that of a sum or difference of groups is the sum of theirs.
 //! Gaussian elimination reduces the new sketch by the others. The remainder is the few persons who

@@ -1,4 +1,4 @@
-//! The strength of an answer: how its case has raised the fewest patients behind a figure, and why.
+//! The minimum cell size of an answer, and the circumstances that raised it.
 
 use maud::{Markup, html};
 use medveil_deid::report::Words;
@@ -20,7 +20,7 @@ pub struct Strength {
 struct Raise {
     reason: &'static str,
     why: Words,
-    /// The fewest patients after it.
+    /// The minimum number of patients after it.
     fewest: u64,
 }
 

@@ -1,5 +1,4 @@
-//! Survival: which share of patients is still without an event after a time, and what changes the
-//! risk of it.
+//! Survival analysis: Kaplan-Meier curves and Cox regression.
 //!
 //! Each patient counts once: with the first event, or else with the longest time without one.
 

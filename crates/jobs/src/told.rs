@@ -1,4 +1,4 @@
-//! The record of answers to a recipient: the groups of patients behind every cell that was shown.
+//! A recipient's query history: the patient groups behind every disclosed cell.
 //!
 //! Two answers about groups that differ by one person tell about that person, whichever question
 //! they come from. So a new cell is compared with all earlier ones, and with their

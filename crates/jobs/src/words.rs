@@ -1,4 +1,4 @@
-//! A question in plain words, in English and Chinese.
+//! Describes a query in English and Chinese.
 
 use medveil_cohort::{ColumnFormat, Missing};
 use medveil_deid::report::Words;

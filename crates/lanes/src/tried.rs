@@ -1,4 +1,4 @@
-//! Tests the vectors before they are used, since their answers must be right.
+//! A self-test of the SIMD code, run before its first use.
 
 use std::sync::OnceLock;
 

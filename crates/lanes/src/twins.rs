@@ -1,4 +1,4 @@
-//! Hashes two messages at once with the processor's instructions for SHA-256.
+//! Hashes two messages at once with the CPU's SHA-256 instructions.
 //!
 //! Each of these instructions must wait for the previous one. Meanwhile the processor can work on a
 //! second message. This takes 26 ns per block instead of 48 on an AMD EPYC.

@@ -1,4 +1,4 @@
-//! Measures decisions with a million consents and a thousand contracts, in processor time (printed
+//! Measures decisions with a million consents and a thousand contracts, in CPU time (printed
 //! first) and in elapsed time. The ledger must reach at least 50,000 access decisions per
 //! core-second. This includes everything except the signature: reading contract, request, release,
 //! freezes and coverage, deciding, and writing the access and its event.
@@ -74,7 +74,7 @@ forbid (principal, action, resource) unless { [Organisation::"hospital-2", Organ
 "#;
 /// The number of decisions in the measured block.
 const BLOCK: usize = 2_000;
-/// The number of blocks of each kind whose processor time is measured.
+/// The number of blocks of each kind whose CPU time is measured.
 const REPEATS: usize = 41;
 
 struct World {
@@ -92,7 +92,7 @@ fn resident() -> usize {
     statm.split(' ').nth(1).and_then(|pages| pages.parse::<usize>().ok()).unwrap_or(0) * 4096
 }
 
-/// The processor time of this thread, in nanoseconds. Other processes affect it less than the
+/// The CPU time of this thread, in nanoseconds. Other processes affect it less than the
 /// elapsed time.
 fn processor_ns<R>(run: impl FnOnce() -> R) -> u64 {
     let ran = || -> u64 {

@@ -1,4 +1,4 @@
-//! The rules for answers under a contract for jobs, and how a case strengthens them.
+//! A contract's disclosure rules for queries, and the circumstances that tighten them.
 //!
 //! Such a contract releases no records, so it needs no plan. The 32 bytes of its
 //! [plan](Terms::plan) hold these rules instead, and owners countersign them with the other terms.
@@ -24,7 +24,7 @@ use crate::terms::{ReleaseModel, Terms};
 pub struct AnswerRules {
     /// The rules of disclosure.
     pub preset: Preset,
-    /// The fewest hospitals behind an answer: 1, or at least [`FEWEST_TOGETHER`].
+    /// The minimum number of hospitals behind an answer: 1, or at least [`FEWEST_TOGETHER`].
     pub hospitals: u8,
     /// Whether each answer must have noise, paid from the budgets.
     pub noise: bool,
@@ -60,7 +60,8 @@ vocabulary! {
     }
 }
 
-/// The fewest hospitals whose sums are added. Of two, each would learn the sums of the other.
+/// The minimum number of hospitals whose sums are added. Of two, each would learn the sums of the
+/// other.
 pub const FEWEST_TOGETHER: u8 = 3;
 
 /// The beginning of a plan that holds rules. No digest begins with 25 chosen bytes.
@@ -150,9 +151,9 @@ impl AnswerPlan {
     }
 }
 
-/// The fewest patients behind a figure (JOB-3). One of n patients is found with a chance of 1/n, so
-/// the contract's risk gives a number. Each circumstance adds half of it: this is a convention and
-/// no measurement.
+/// The minimum number of patients behind a figure (JOB-3). One of n patients is found with a chance
+/// of 1/n, so the contract's risk gives a number. Each circumstance adds half of it: this is a
+/// convention and no measurement.
 pub fn fewest_patients(max_risk_ppm: u32, circumstances: &BTreeSet<Circumstance>) -> u32 {
     let by_risk = 1_000_000_u32.div_ceil(max_risk_ppm.max(1));
     by_risk + by_risk.div_ceil(2) * circumstances.len() as u32

@@ -1,4 +1,4 @@
-//! Decides whether data may leave the country, and counts the persons whose data do.
+//! Authorises cross-border transfers, and counts the people that they affect.
 //!
 //! Data leave with an access. So that is where persons are counted, and an access that would reach
 //! a threshold without the papers for it is refused whole. A request is checked with the smallest

@@ -67,7 +67,7 @@ impl<'de, T: Deserialize<'de> + Ord, const MIN: usize, const MAX: usize> Deseria
         let values = <Vec<T> as Deserialize>::deserialize(d)?;
         let written = values.len();
         let set = BoundedSet::new(values).map_err(D::Error::custom)?;
-        if set.len() == written { Ok(set) } else { Err(D::Error::custom("a value stands twice")) }
+        if set.len() == written { Ok(set) } else { Err(D::Error::custom("duplicate value")) }
     }
 }
 
@@ -188,7 +188,7 @@ mod tests {
         let set = Set::new([7, 3]).unwrap();
         assert_eq!(Set::decode(&set.encode()), Ok(set.clone()));
         assert_eq!(serde_json::from_str::<Set>("[7,3]").unwrap(), set);
-        assert!(serde_json::from_str::<Set>("[7,7]").is_err(), "a value stands twice");
+        assert!(serde_json::from_str::<Set>("[7,7]").is_err(), "duplicate value");
         let bytes = Bytes::new(vec![0xab]).unwrap();
         assert_eq!(serde_json::to_string(&bytes).unwrap(), "\"ab\"");
         assert_eq!(format!("{bytes:?}"), "1 bytes");

@@ -40,11 +40,11 @@ refusals! {
     pub enum DecisionRefusal in "decision" {
         /// DEC-2: other terms hold by now.
         Revision { asked: u64, current: u64 } = "revision",
-            "asked under revision {asked} of the contract, the current is {current}",
+            "the request is for contract revision {asked}, but the current one is {current}",
             "合同已有新版条款";
         /// DEC-2: an owner has not countersigned.
         Awaiting { contract: ContractId, organisation: OrganisationId } = "awaiting",
-            "the contract `{contract}` waits for `{organisation}`", "合同尚待会签";
+            "the contract `{contract}` needs the signature of `{organisation}`", "合同尚待会签";
         /// DEC-2: the contract is frozen or closed.
         Standing { contract: ContractId, standing: Standing, since: u64 } = "standing",
             "the contract `{contract}` has been `{standing}` since height {since}",
@@ -54,23 +54,23 @@ refusals! {
             "`{object}` has been frozen since height {since}", "对象已被表决冻结";
         /// DEC-2: not yet.
         NotBegun { from_ms: u64, now_ms: u64 } = "not_begun",
-            "the contract begins at {from_ms}, it is {now_ms}", "合同尚未生效";
+            "the contract begins at {from_ms} (now {now_ms})", "合同尚未生效";
         /// DEC-2: no longer.
         Ended { until_ms: u64, now_ms: u64 } = "ended",
-            "the contract or its sandbox ended at {until_ms}, it is {now_ms}", "合同或沙盒已到期";
+            "the contract or its sandbox ended at {until_ms} (now {now_ms})", "合同或沙盒已到期";
         /// DEC-3: the organisation is no recipient.
         Recipient { organisation: OrganisationId, role: Role } = "recipient",
-            "`{organisation}`, a `{role}`, is no recipient under the contract",
+            "`{organisation}` (`{role}`) is not a recipient under the contract",
             "该机构不是合同约定的接收方";
         /// DEC-3: the purpose is outside of the contract.
         Purpose { purpose: Purpose } = "purpose",
-            "the purpose `{purpose}` is not within the contract's", "用途超出合同范围";
+            "the contract does not allow the purpose `{purpose}`", "用途超出合同范围";
         /// DEC-3: the class of data is outside of the contract.
         Class { class: DataClass } = "class",
-            "the class `{class}` is not one of the contract's", "数据类别超出合同范围";
+            "the contract does not cover the class `{class}`", "数据类别超出合同范围";
         /// DEC-3: the dataset is outside of the contract.
         Dataset { dataset: DatasetId } = "dataset",
-            "the dataset `{dataset}` is not one of the contract's", "数据集超出合同范围";
+            "the contract does not cover the dataset `{dataset}`", "数据集超出合同范围";
         /// DEC-3: commercial use.
         Commercial {} = "commercial",
             "commercial uses are not allowed", "不允许商业用途";
@@ -79,17 +79,17 @@ refusals! {
             "the condition `{condition}` is not met", "未满足附加条件";
         /// DEC-3: data may not leave the country, or not without an assessment.
         Export { rule: ExportRule } = "export",
-            "a use abroad, and the rule of export is `{rule}`", "出境不符合合同规定";
+            "the use is abroad, and the contract's export rule is `{rule}`", "出境不符合合同规定";
         /// DEC-4: a contract for one patient at a time asked for many, or the other way round.
         Subject { one_patient: bool } = "subject",
             "the contract is for one patient at a time: {one_patient}", "申请对象与合同类型不符";
         /// DEC-4: the patient is another hospital's.
         OtherHospital { patient: AccountId, organisation: OrganisationId } = "other_hospital",
-            "the patient `{patient}` is none of `{organisation}`, whose dataset is asked for",
+            "the patient `{patient}` does not belong to `{organisation}`, the dataset's owner",
             "患者与数据集不属于同一医院";
         /// DEC-4: the patient has not permitted it.
         NoConsent { patient: AccountId } = "no_consent",
-            "no consent in force of the patient `{patient}` covers the use", "患者未授权该用途";
+            "no active consent of the patient `{patient}` covers the use", "患者未授权该用途";
         /// DEC-4: the patient has denied it.
         Denied { patient: AccountId } = "denied",
             "the patient `{patient}` denies the use", "患者已拒绝该用途";
@@ -107,11 +107,11 @@ refusals! {
             "隐私预算不足";
         /// DEC-7: asked too often.
         Rate { of: ObjectRef, limit: u32, window_ms: u64 } = "rate",
-            "`{of}` has asked {limit} times in a window of {window_ms} milliseconds",
+            "`{of}` has reached the limit of {limit} requests in {window_ms} ms",
             "申请过于频繁";
         /// DEC-8: another request for the dataset is under way.
         Overlap { dataset: DatasetId, request: RequestId } = "overlap",
-            "the request `{request}` of the organisation for the dataset `{dataset}` is under way",
+            "the organisation's request `{request}` for the dataset `{dataset}` is still open",
             "该机构对同一数据集已有未结申请";
         /// DEC-9: the sandbox has its participants.
         Participants { limit: u32 } = "participants",
@@ -119,21 +119,20 @@ refusals! {
             "监管沙盒参与机构已满";
         /// REQ-3: the committee is against it.
         Committee { against: u64, members: u64 } = "committee",
-            "{against} of {members} organisations of the committee are against it",
+            "{against} of {members} committee members voted against it",
             "审批委员会已否决";
         /// DEC-10: policies of the contract forbid it.
         Policy { dataset: DatasetId, policies: String, because: String } = "policy",
-            "of the dataset `{dataset}`, the contract's policies forbid it: `{policies}` \
+            "the contract's policies forbid it for the dataset `{dataset}`: `{policies}` \
              ({because})",
             "合同策略禁止";
         /// DEC-10: the contract has policies that permit, and none of them applies.
         PolicyPermits { dataset: DatasetId, policies: String } = "policy_permits",
-            "of the dataset `{dataset}`, none of the contract's policies that permit applies: \
-             `{policies}`",
+            "no permit policy applies to the dataset `{dataset}`: `{policies}`",
             "合同策略均未许可";
         /// DEC-10: policies of the contract cannot be evaluated.
         PolicyFailed { dataset: DatasetId, policies: String } = "policy_failed",
-            "of the dataset `{dataset}`, the contract's policies cannot be evaluated: `{policies}`",
+            "the contract's policies cannot be evaluated for the dataset `{dataset}`: `{policies}`",
             "合同策略无法求值";
     }
 }

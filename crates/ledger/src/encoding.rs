@@ -90,7 +90,7 @@ pub enum DecodeError {
     /// The bytes from here on are not a canonical encoding.
     #[error("malformed at byte {at}: {what}")]
     Malformed {
-        /// The offset at which the invalid value begins or breaks off.
+        /// The offset at which the invalid value begins or is truncated.
         at: usize,
         /// The fault, without the bytes.
         what: String,

@@ -91,13 +91,13 @@ refusals! {
     pub enum Inadmissible in "transaction" {
         /// TX-1: it is for another chain.
         WrongChain { expected: ChainId, got: ChainId } = "wrong_chain",
-            "the transaction is for the chain {got}, this is {expected}", "交易属于其他链";
+            "the transaction is for chain {got}, expected {expected}", "交易属于其他链";
         /// TX-2: it is larger than the parameter allows.
         TooLarge { bytes: u64, limit: u64 } = "too_large",
             "{bytes} bytes, at most {limit} are allowed", "交易超过大小上限";
         /// TX-3: its last height is past.
         Expired { expires: u64, height: u64 } = "expired",
-            "the transaction could be included until height {expires}, this is {height}",
+            "the transaction expired at height {expires} (now {height})",
             "交易已过期";
         /// TX-3: its last height is too far away.
         ExpiryTooFar { expires: u64, limit: u64 } = "expiry_too_far",
@@ -106,18 +106,18 @@ refusals! {
         /// TX-5: there is no such account.
         UnknownAccount { account: AccountId } = "unknown_account",
             "there is no account `{account}`", "账户不存在";
-        /// TX-5: the key is none of the account's.
+        /// TX-5: the key does not belong to the account.
         UnknownKey { account: AccountId, key: PublicKey } = "unknown_key",
-            "`{key}` is no key of the account `{account}`", "签名公钥不属于该账户";
+            "`{key}` is not a key of the account `{account}`", "签名公钥不属于该账户";
         /// TX-7: the nonce is used.
         NonceUsed { account: AccountId, next: u64, got: u64 } = "nonce_used",
             "nonce {got} of `{account}` is used, the next is {next}", "交易序号已被使用";
         /// TX-7: transactions of the account before this one are missing.
         NonceAhead { account: AccountId, next: u64, got: u64 } = "nonce_ahead",
-            "nonce {got} of `{account}` is not the next, which is {next}", "交易序号不连续";
+            "expected nonce {next} for `{account}`, got {got}", "交易序号不连续";
         /// TX-12: members do not allow the passkey's origin.
         PasskeyOrigin { allowed: u64 } = "passkey_origin",
-            "the passkey's origin is none of the {allowed} that members allow",
+            "the passkey's origin is not among the {allowed} allowed origins",
             "通行密钥的来源未获成员允许";
         /// TX-13: members do not allow passkeys of RSA.
         RsaPasskey {} = "rsa_passkey",

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-/// The greatest amount, and the greatest sum of amounts under a contract: ten trillion yuan. It is
+/// The maximum amount, and the maximum sum of amounts under a contract: ten trillion yuan. It is
 /// below 2^53, so programs that read JSON numbers as doubles read every amount exactly.
 pub const MAX_FEN: u64 = 1_000_000_000_000_000;
 

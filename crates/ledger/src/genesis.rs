@@ -115,7 +115,7 @@ refusals! {
             "创世文件不含患者账户";
         /// GEN-2: the key is no point.
         InvalidKey { organisation: OrganisationId, key: PublicKey } = "invalid_key",
-            "`{key}` of `{organisation}` is no valid public key", "公钥无效";
+            "`{key}` of `{organisation}` is not a valid public key", "公钥无效";
         /// GEN-2: one key twice.
         DuplicateKey { organisation: OrganisationId, key: PublicKey } = "duplicate_key",
             "`{key}` of `{organisation}` is another account's key", "公钥重复";
@@ -123,7 +123,7 @@ refusals! {
         InvalidValidatorKey {
             organisation: OrganisationId, key: ValidatorKey
         } = "invalid_validator_key",
-            "the validator key `{key}` of `{organisation}` is no valid Ed25519 key",
+            "the validator key `{key}` of `{organisation}` is not a valid Ed25519 key",
             "验证者公钥无效";
         /// GEN-3: one validator's key twice.
         DuplicateValidatorKey {
@@ -141,7 +141,7 @@ refusals! {
             "{validators} validators, at most {max} are allowed", "验证者过多";
         /// GEN-4: a threshold that a minority meets, or nobody can meet.
         Threshold { class: &'static str, threshold: String, above: &'static str } = "threshold",
-            "the threshold `{class} = {threshold}` is not more than {above} and at most all",
+            "the threshold `{class} = {threshold}` must be above {above} and at most all",
             "表决阈值不当";
         /// GEN-5: a parameter is out of bounds.
         Parameters { reason: String } = "parameters",
@@ -151,19 +151,19 @@ refusals! {
             "an epoch of {epoch_length} blocks is not between {min} and {max}", "纪元长度不当";
         /// GEN-6: the relying party's id is no domain.
         RelyingParty { id: String } = "relying_party",
-            "the relying party's id `{id}` is no lowercase domain", "依赖方标识不是域名";
+            "the relying party id `{id}` is not a lowercase domain", "依赖方标识不是域名";
         /// GEN-6: no origins, or too many.
         Origins { origins: u64, max: u64 } = "origins",
             "{origins} origins, 1 to {max} are allowed", "来源数量不符";
         /// GEN-6: an origin that passkeys of the relying party are not used from.
         Origin { origin: String, id: String } = "origin",
-            "`{origin}` is no https origin of `{id}` (http is for localhost)", "来源与依赖方不符";
+            "`{origin}` is not an https origin of `{id}` (http is allowed for localhost)", "来源与依赖方不符";
         /// GEN-7: too many certification authorities.
         TooManyIssuers { issuers: u64, max: u64 } = "too_many_issuers",
             "{issuers} certification authorities, at most {max} are allowed", "证书签发机构过多";
         /// GEN-7: one authority twice, or not in the order of the ids.
         IssuerOrder { issuer: IssuerId } = "issuer_order",
-            "the certification authority `{issuer}` stands twice or out of order",
+            "the certification authority `{issuer}` is duplicated or out of order",
             "证书签发机构重复或未排序";
         /// GEN-7: the certificate is not that of an authority, or not valid when the chain begins.
         Issuer { issuer: IssuerId, reason: String } = "issuer",
@@ -195,7 +195,7 @@ impl fmt::Display for GenesisError {
 impl std::error::Error for GenesisError {}
 
 impl Genesis {
-    /// The most members.
+    /// The maximum number of members.
     pub const MAX_MEMBERS: usize = 1000;
     /// The most accounts of a member.
     pub const MAX_ACCOUNTS: usize = 100;

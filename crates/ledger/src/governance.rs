@@ -32,7 +32,7 @@ refusals! {
             "proposal {proposal} is {status}", "提案已有结果";
         /// GOV-7: the proposal has expired.
         Expired { proposal: u64, expires: u64, height: u64 } = "expired",
-            "proposal {proposal} could be voted on until height {expires}, this is {height}",
+            "voting on proposal {proposal} closed at height {expires} (now {height})",
             "提案已过期";
     }
 }

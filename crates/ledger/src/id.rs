@@ -237,7 +237,7 @@ pub enum NameError {
     #[error("expected 64 hexadecimal digits")]
     NotHex,
     /// The length is 0 or more than the maximum.
-    #[error("expected 1 to {max} letters, found {found}")]
+    #[error("expected 1 to {max} characters, found {found}")]
     Length {
         /// Bytes found.
         found: usize,
@@ -246,8 +246,7 @@ pub enum NameError {
     },
     /// A character that slugs do not have.
     #[error(
-        "expected lowercase letters, digits and single hyphens inside; the fault is at character \
-         {at}"
+        "expected lowercase letters, digits and single inner hyphens; invalid at character {at}"
     )]
     Character {
         /// The position, counted from 1.
@@ -336,7 +335,7 @@ impl BorshDeserialize for Slug {
         let mut bytes = [0; Slug::MAX];
         let bytes =
             bytes.get_mut(..length).ok_or_else(|| invalid("a name of more than 32 bytes"))?;
-        reader.read_exact(bytes).map_err(|_| invalid("a name breaks off"))?;
+        reader.read_exact(bytes).map_err(|_| invalid("truncated name"))?;
         let text = std::str::from_utf8(bytes).map_err(|_| invalid("a name is not UTF-8"))?;
         Slug::new(text).map_err(|error| invalid(error.to_string()))
     }
@@ -728,7 +727,7 @@ impl BorshDeserialize for ObjectRef {
         if object.is_well_formed() {
             Ok(object)
         } else {
-            Err(invalid("an id that its kind does not have"))
+            Err(invalid("invalid id for its kind"))
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The rules of the consortium's ledger: a deterministic state machine.
+//! The consortium blockchain's state machine: membership, consents, smart contracts and the audit
+//! log.
 //!
 //! [`execute_block`] takes a block's transactions and the state before it. It returns the changes
 //! of the state, the outcome of each transaction, and the events. The result is the same on every

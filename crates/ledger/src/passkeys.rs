@@ -89,14 +89,14 @@ refusals! {
     pub enum OriginRefusal in "origins" {
         /// PAR-4: the origin is no app, and no page of the relying party's domain.
         Foreign { origin: String, id: String } = "foreign",
-            "`{origin}` is no app and no page of `{id}` or below it",
+            "`{origin}` is neither an app nor an origin within `{id}`",
             "来源既不是应用，也不属于依赖方域名";
         /// PAR-4: the number of origins.
         TooMany { origins: u64, max: u64 } = "too_many",
             "{origins} origins, at most {max} are allowed", "来源数量过多";
         /// PAR-3: the origins are the same already.
         NoChange {} = "no_change",
-            "these origins are allowed already, and no others", "允许的来源没有变化";
+            "the allowed origins are unchanged", "允许的来源没有变化";
     }
 }
 

@@ -34,26 +34,25 @@ refusals! {
             "策略嵌套过深";
         /// CTR-7: it has too many expressions.
         Expressions { limit: u64, line: u64, column: u64 } = "policy_expressions",
-            "the {limit} expressions that a policy may have end before line {line}, column \
-             {column}",
+            "the policy exceeds {limit} expressions at line {line}, column {column}",
             "策略表达式过多";
         /// CTR-7: there are no policies in the text, or too many.
         Count { policies: u64, limit: u64 } = "policy_count",
             "{policies} policies, from 1 to {limit} are needed", "策略条数不当";
         /// CTR-7: it is not Cedar.
         Syntax { line: u64, column: u64 } = "policy_syntax",
-            "the policy cannot be read from line {line}, column {column} on", "策略语法错误";
+            "policy syntax error at line {line}, column {column}", "策略语法错误";
         /// CTR-7: it uses of Cedar what is not admitted.
         NotAdmitted { line: u64, column: u64 } = "policy_not_admitted",
-            "what stands at line {line}, column {column} is not admitted in a policy",
+            "unsupported policy construct at line {line}, column {column}",
             "策略使用了不允许的语言成分";
-        /// CTR-7: an annotation is none that is known, or its text is none.
+        /// CTR-7: an annotation is unknown, or its text is none.
         Annotation { line: u64, column: u64 } = "policy_annotation",
-            "the annotation at line {line}, column {column} is no `@id` used once or `@reason`",
+            "the annotation at line {line}, column {column} must be a unique `@id` or a `@reason`",
             "策略注解不当";
         /// CTR-7: it does not fit the schema.
         Type { line: u64, column: u64 } = "policy_type",
-            "what stands at line {line}, column {column} does not fit the schema", "策略与模式不符";
+            "the policy does not match the schema at line {line}, column {column}", "策略与模式不符";
         /// CTR-7: a policy promises what nobody enforces.
         NeverApplies { line: u64, column: u64 } = "policy_never_applies",
             "the policy at line {line}, column {column} can never apply", "策略永远不会生效";

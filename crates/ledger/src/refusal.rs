@@ -14,7 +14,7 @@ use crate::id::{OrganisationId, Slug};
 
 /// A reason that programs can recognise.
 pub trait Named: fmt::Display {
-    /// The name for programs, `module.reason`. It keeps its meaning for ever.
+    /// The name for programs, `module.reason`. It keeps its meaning forever.
     fn name(&self) -> &'static str;
 
     /// The reason in Chinese, without the values.

@@ -198,7 +198,7 @@ pub struct Approvals {
 pub struct Sandbox {
     /// The most organisations that may take part.
     pub participants: u32,
-    /// The most records that may be released, over all releases.
+    /// The maximum number of records that may be released, over all releases.
     pub records: u64,
     /// The end of the sandbox.
     pub until_ms: u64,
@@ -219,7 +219,7 @@ vocabulary! {
 refusals! {
     /// The reasons why terms are refused.
     pub enum TermsRefusal in "contract" {
-        /// CTR-4: the term is none, or over.
+        /// CTR-4: the term is invalid or over.
         Term { from_ms: u64, until_ms: u64, now_ms: u64 } = "term",
             "a term from {from_ms} until {until_ms} at {now_ms}: it must end after it begins, and \
              in the future",
@@ -237,7 +237,7 @@ refusals! {
             "the condition `{condition}` contradicts {term}", "附加条件与其他条款矛盾";
         /// CTR-4: a waiver is not for gain.
         CommercialWaiver {} = "commercial_waiver",
-            "data of those who were not asked are not for commercial use",
+            "commercial use requires consent",
             "豁免知情同意的数据不得商用";
         /// CTR-4: what is public cannot be destroyed, limited or taken back.
         PublicRelease { term: String } = "public_release",
@@ -249,7 +249,7 @@ refusals! {
             "风险阈值超出发布方式的上限";
         /// CTR-4: cohorts too small to hide in.
         Cohort { min_cohort: u32, least: u32 } = "cohort",
-            "a cohort of {min_cohort}, at least {least} are asked for", "最小人群规模过小";
+            "a cohort of {min_cohort}, at least {least} are required", "最小人群规模过小";
         /// CTR-4: one request could spend more than all.
         Epsilon { per_request: u64, total: u64, per_recipient: u64 } = "epsilon",
             "{per_request} millionths of epsilon for a request, {total} for all, {per_recipient} \

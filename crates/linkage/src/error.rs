@@ -37,14 +37,14 @@ pub enum LinkageError {
     #[error("the plan must treat `{0}` with `pseudonymize = {{ linkage = \"consortium\" }}`")]
     Rule(String),
     /// A row of a file of links is not as it was written.
-    #[error("{file}: record {record} is no link")]
+    #[error("{file}: record {record} is not a valid link")]
     Link {
         file: String,
         /// The record, from 1.
         record: usize,
     },
     /// The links are of different studies, so none would match.
-    #[error("{0}: these links are of another study")]
+    #[error("{0}: these links belong to another study")]
     OtherStudy(String),
     /// There are no links.
     #[error("the inputs have no links")]

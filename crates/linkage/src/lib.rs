@@ -1,4 +1,4 @@
-//! One pseudonym for a patient in all hospitals of a study.
+//! Privacy-preserving record linkage: one pseudonym per patient across a study's hospitals.
 //!
 //! ```text
 //!  a hospital's table --> Register --inputs--> the members' oblivious function (crate `quorum`)

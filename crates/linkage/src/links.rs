@@ -1,4 +1,4 @@
-//! The file that a hospital gives to whoever joins the study's releases.
+//! The link file that a hospital gives to the party that joins the releases.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

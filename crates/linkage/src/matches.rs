@@ -1,4 +1,4 @@
-//! Joins the hospitals' pseudonyms to persons, and tells how well that went.
+//! Matches the hospitals' pseudonyms, and reports match rates.
 //!
 //! Equal identity numbers are one person, and different ones never are. A patient without a number
 //! joins the only person with that name and birth date. If there are several, the patient joins

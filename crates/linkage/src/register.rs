@@ -1,4 +1,4 @@
-//! A hospital's patients, with what each is known by elsewhere.
+//! A hospital's patients and their linkage keys.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The patients of FHIR resources, with what each is known by elsewhere.
+//! Extracts linkage keys from FHIR resources.
 
 use serde_json::Value;
 

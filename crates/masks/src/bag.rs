@@ -1,4 +1,4 @@
-//! Counts of keys that nobody knows beforehand, as a list of numbers that can be added.
+//! An additive encoding of counts whose keys are not known in advance.
 //!
 //! This is an invertible Bloom lookup table (Goodrich and Mitzenmacher, Allerton 2011,
 //! <https://arxiv.org/abs/1101.2245>). A key is added to four cells, times its count. A cell with

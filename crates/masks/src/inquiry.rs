@@ -1,4 +1,4 @@
-//! Finds the party whose masks are wrong, without opening an honest party's numbers.
+//! Identifies a party with invalid masks, without revealing an honest party's input.
 //!
 //! A wrong mask leaves a huge number at some place of the sum.
 //!

@@ -35,7 +35,8 @@ impl Key {
     }
 }
 
-/// Whether these bytes are a public key. The neutral element is none: its masks are known to all.
+/// Whether these bytes are a public key. The neutral element is invalid: its masks are known to
+/// all.
 pub fn is_public_key(key: &[u8; 32]) -> bool {
     point(key).is_some()
 }

@@ -1,4 +1,4 @@
-//! Secure aggregation: a combiner learns the sum of the parties' lists of numbers, and no part.
+//! Secure aggregation: a combiner learns the sum of the parties' vectors, but no single vector.
 //!
 //! Each two parties agree on a key (Diffie-Hellman in ristretto255). From it and the [`Round`] both
 //! draw the same stream of numbers (ChaCha20). One adds the stream to its list and the other takes

@@ -1,4 +1,4 @@
-//! A party's side: numbers go in, a masked and signed message comes out.
+//! A party's side: masks and signs its vector.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use rand_core::Rng;

@@ -1,4 +1,4 @@
-//! A round: who takes part, and what it is for. Every mask and every signature hangs on it.
+//! A round's participants and context, to which all masks and signatures are bound.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -34,7 +34,7 @@ pub enum MaskError {
     #[error("the round has been answered otherwise, or is over")]
     Used,
     /// The inquiry is malformed, a second one, or without proof of a dispute.
-    #[error("the inquiry has no ground")]
+    #[error("the inquiry is unfounded")]
     Groundless,
 }
 

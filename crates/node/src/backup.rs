@@ -60,7 +60,7 @@ impl Folder {
     /// copied. Returns the height of the saved chain; `None` if no node runs.
     ///
     /// # Errors
-    /// [`Refusal`] if `out` exists or lies in the folder, or if a file cannot be copied.
+    /// [`Refusal`] if `out` exists or is in the folder, or if a file cannot be copied.
     pub fn backup(&self, out: &Path) -> Result<Option<u64>, Refusal> {
         let out = &std::path::absolute(out).map_err(fault(out))?;
         backup_history::record(&self.data(), out, || self.write_backup(out))

@@ -226,9 +226,9 @@ pub struct PacingSettings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct Blocks {
-    /// The greatest number of bytes of transactions.
+    /// The maximum number of bytes of transactions.
     pub bytes: Bounded<131_072, 1_572_864>,
-    /// The greatest number of transactions.
+    /// The maximum number of transactions.
     pub transactions: Bounded<1, 10_000>,
 }
 
@@ -242,11 +242,11 @@ impl Default for Blocks {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct Mempool {
-    /// The greatest number of transactions.
+    /// The maximum number of transactions.
     pub transactions: Bounded<1, 1_000_000>,
-    /// The greatest size in MiB.
+    /// The maximum size in MiB.
     pub mib: Bounded<1, 1024>,
-    /// The greatest number of transactions of one account.
+    /// The maximum number of transactions of one account.
     pub per_account: Bounded<1, 1_000_000>,
 }
 
@@ -272,7 +272,7 @@ pub struct Retained {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
 pub struct Clock {
-    /// The greatest difference between a block's time and this machine's clock, in milliseconds.
+    /// The maximum difference between a block's time and this machine's clock, in milliseconds.
     pub drift_ms: Bounded<100, 60_000>,
 }
 

@@ -1,5 +1,4 @@
-//! Answers requests from the node's own machine, over a socket in the data folder. Only the owner
-//! of the folder can open it.
+//! The local control socket in the data folder. Only the folder's owner can open it.
 //!
 //! Each request and each answer is one JSON object on a line. These requests cannot be made over
 //! the network, so no port must be protected.
@@ -76,10 +75,10 @@ impl Reason {
 /// The time limit for a request to arrive.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The greatest length of a line, in bytes.
+/// The maximum length of a line, in bytes.
 const MAX_LINE: u64 = 64 * 1024;
 
-/// The greatest length of a socket's path in bytes, with a reserve for systems other than Linux
+/// The maximum length of a socket's path in bytes, with a reserve for systems other than Linux
 /// (`sockaddr_un`: 108 there, 104 elsewhere).
 const MAX_PATH: usize = 100;
 
@@ -103,12 +102,12 @@ pub async fn serve(folder: &Folder, node: Node) -> Result<(), Refusal> {
                 let node = node.clone();
                 tokio::spawn(async move {
                     if let Err(error) = answer(stream, node).await {
-                        warn!(%error, "a request over the control socket broke off");
+                        warn!(%error, "a control request was interrupted");
                     }
                 });
             }
             Err(error) => {
-                warn!(%error, "the control socket cannot be listened on");
+                warn!(%error, "failed to listen on the control socket");
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
         }
@@ -138,7 +137,7 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
                     warnings: warnings.collect(),
                 }
             }
-            None => refused(&Refusal::Engine { error: "it has stopped; its log says why".into() }),
+            None => refused(&Refusal::Engine { error: "it has stopped; see its log".into() }),
         },
         Ok(Request::Snapshot { path }) => snapshot(&node, &path).await,
         Err(error) => {

@@ -386,7 +386,7 @@ fn work<V: Vault>(
             Ok(()) => SOURCE_INTERVAL,
             // Before the chain has begun, there is nothing to read.
             Err(error) => {
-                tracing::warn!(%error, "the custodian goes on later");
+                tracing::warn!(%error, "the custodian will retry");
                 RETRY_INTERVAL
             }
         };

@@ -48,7 +48,7 @@ impl Node {
             let posted = self.latest::<Release>(&release).await?.map_or(0, |found| found.version);
             let owner =
                 self.latest::<Dataset>(&dataset).await?.map(|found| found.value.organisation);
-            // Any member can write to a trail, so only the owner's entries count.
+            // Any member can write to an audit log, so only the owner's entries count.
             let obstacle = trail
                 .iter()
                 .filter(|entry| Some(entry.value.organisation) == owner)
@@ -71,5 +71,5 @@ impl Node {
     }
 }
 
-/// How many of a trail's latest entries are read.
+/// How many of an audit log's latest entries are read.
 const MAX_ENTRIES: usize = 256;

@@ -385,7 +385,7 @@ impl Opened {
             return Err(match restored {
                 Some(_) => Refusal::Snapshot {
                     path: path.display().to_string(),
-                    error: "its state is not that of its block".into(),
+                    error: "its state does not match its block".into(),
                 },
                 None => match self.folder.check_disk() {
                     Err(refusal) => refusal,

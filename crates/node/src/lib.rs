@@ -1,4 +1,4 @@
-//! A member's node.
+//! A member's blockchain node: consensus, indexing, encrypted storage and the custodian.
 //!
 //! It runs the [rules](Rules) of the ledger on the [engine](medveil_engine), with an [index](Index)
 //! of the chain for searches. All files of a member are in one [folder](Folder). A new

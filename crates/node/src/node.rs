@@ -55,7 +55,7 @@ pub struct Config {
     pub mempool: MempoolLimits,
     /// The part of the past that is kept.
     pub retention: Retention,
-    /// The greatest difference between a block's time and this node's clock.
+    /// The maximum difference between a block's time and this node's clock.
     pub clock_drift: Duration,
     /// An offset in milliseconds that is added to this node's clock. It is for tests of wrong
     /// clocks and otherwise 0.

@@ -15,7 +15,7 @@ pub enum ReadError {
     #[error(transparent)]
     Engine(#[from] ProveError),
     /// Other rules wrote it.
-    #[error("the state holds what this software cannot read: {0}")]
+    #[error("this version cannot decode the ledger state: {0}")]
     Unreadable(#[from] DecodeError),
 }
 

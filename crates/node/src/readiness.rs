@@ -1,4 +1,4 @@
-//! Tells whether a node follows the chain, and if not, why.
+//! Readiness checks: whether the node is in sync, and why not.
 
 use std::{
     sync::{Arc, Mutex, PoisonError, Weak},
@@ -22,12 +22,12 @@ reasons! {
         /// The engine has ended, since the disk is full or its execution differs from a final
         /// block.
         Halted {} = "node.halted",
-            "the node has stopped; its log says why", "节点已停止，原因见日志";
+            "the node has stopped; see its log", "节点已停止，原因见日志";
         /// The read model has halted.
         IndexHalted {
             /// The reason.
             error: String
-        } = "node.index_halted", "the read model goes no further: {error}", "读模型已停止：{error}";
+        } = "node.index_halted", "indexing has stopped: {error}", "读模型已停止：{error}";
         /// There is no final block yet.
         NoBlock {} = "node.no_block", "no block has become final yet", "尚无最终区块";
         /// The node has data but has not seen a new block since its start.
@@ -40,7 +40,7 @@ reasons! {
         Behind {
             /// This node's height.
             height: u64,
-            /// The greatest height that a peer reported.
+            /// The maximum height that a peer reported.
             best: u64
         } = "node.behind", "the node is at height {height}, a peer at {best}",
             "节点落后：当前高度 {height}，其他节点为 {best}";
@@ -52,7 +52,7 @@ reasons! {
             validators: u64,
             /// The number of validators that are needed.
             needed: u64
-        } = "node.no_quorum", "{heard} of {validators} validators are heard, {needed} are needed",
+        } = "node.no_quorum", "{heard} of {validators} validators are reachable, {needed} are needed",
             "{validators} 个验证者中可联系到 {heard} 个，需要 {needed} 个";
         /// The node hears enough validators, but no block comes.
         Stalled {
@@ -73,7 +73,7 @@ reasons! {
             far: u64,
             /// The number of validators whose time is known, including this machine.
             heard: u64,
-            /// The greatest difference, in milliseconds.
+            /// The maximum difference, in milliseconds.
             widest_ms: u64
         } = "node.clocks", "the clocks of {far} of {heard} validators are up to {widest_ms} ms \
                             from this machine's, so that no block gets enough votes: compare the \
@@ -83,7 +83,7 @@ reasons! {
         Clock {
             /// The difference in milliseconds. It is positive if this clock is slow.
             off_by_ms: i64,
-            /// The greatest allowed difference.
+            /// The maximum allowed difference.
             drift_ms: u64
         } = "node.clock",
             "this machine's clock is {off_by_ms} ms behind the validators' (ahead of them, if \

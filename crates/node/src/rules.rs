@@ -53,7 +53,7 @@ impl OwnPacing {
     }
 }
 
-/// The greatest number of members whose records are loaded with every block.
+/// The maximum number of members whose records are loaded with every block.
 const MAX_MEMBERS: usize = 128;
 
 impl Rules {

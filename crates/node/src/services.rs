@@ -37,7 +37,7 @@ impl Watched {
         let watcher = tokio::spawn(async move {
             // The message of the panic is in the log already.
             if task.await.is_err_and(|error| error.is_panic()) {
-                tracing::error!(service = name, "a service has ended by a fault");
+                tracing::error!(service = name, "a service has crashed");
                 ended();
             }
         });
@@ -91,12 +91,12 @@ impl Services {
             // Its threads end within the time limit of a post.
             let ending = tokio::task::spawn_blocking(move || alerts.stop());
             if tokio::time::timeout(TIMEOUT, ending).await.is_err() {
-                tracing::warn!("a post to the webhook does not end and is given up");
+                tracing::warn!("abandoned a webhook request at shutdown");
             }
         }
         for Watched { name, task, mut watcher } in self.tasks {
             if tokio::time::timeout(TIMEOUT, &mut watcher).await.is_err() {
-                tracing::warn!(service = name, "a service does not end and is given up");
+                tracing::warn!(service = name, "a service did not stop in time");
                 task.abort();
                 watcher.abort();
             }

@@ -1,4 +1,4 @@
-//! The stores in `node.toml`: the place of the shards, and buckets from which sources are read.
+//! The stores in `node.toml`: shard storage and source buckets.
 //!
 //! Before the node takes part in anything, its store of shards must answer, accept its access keys
 //! and belong to it. The file `format.toml` in a store names its owner, as in a data folder.

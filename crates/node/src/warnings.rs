@@ -46,8 +46,8 @@ reasons! {
             /// The free megabytes.
             free_mb: u64
         } = "disk.fills_up",
-            "the disk of {path} is full in {days} days if it goes on as lately; {free_mb} MB are \
-             free",
+            "at the current rate, the disk of {path} will be full in {days} days; {free_mb} MB \
+             are free",
             "{path} 所在磁盘按近期增速将在 {days} 天内写满，剩余 {free_mb} MB";
         /// A disk has little free space.
         DiskShort {
@@ -65,7 +65,7 @@ reasons! {
             /// The limit.
             limit: u64
         } = "node.open_files",
-            "{open} files are open, {limit} may be: raise the limit (LimitNOFILE, ulimit -n)",
+            "{open} of at most {limit} files are open: raise the limit (LimitNOFILE, ulimit -n)",
             "已打开 {open} 个文件，上限为 {limit}：请提高上限（LimitNOFILE、ulimit -n）";
         /// The certificate for HTTP will soon end.
         CertificateEnds {
@@ -74,7 +74,7 @@ reasons! {
             /// The days until it ends, or 0 if it has ended.
             days: u64
         } = "tls.certificate_ends",
-            "the certificate {path} ends in {days} days: put the next one in its place",
+            "the certificate {path} expires in {days} days: replace it",
             "证书 {path} 将在 {days} 天后到期：请更换";
         /// Certificates of the organisation's accounts will soon end.
         AccountCertificatesEnd {
@@ -84,9 +84,8 @@ reasons! {
             account: String,
             /// The days until the first one ends, or 0 if it has ended.
             days: u64
-        } = "certificate.ends", "{count} certificates of this organisation's keys end soon, the \
-                                 first in {days} days, that of account/{account}: register the \
-                                 next ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} \
+        } = "certificate.ends", "{count} key certificates expire soon, the first in {days} days \
+                                 (account/{account}): register new ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} \
                      天后（account/{account}）：请登记新证书";
         /// The node has a seat but does not vote.
         VotesMissing {} = "node.votes_missing",
@@ -98,7 +97,7 @@ reasons! {
             /// Its name.
             service: String
         } = "node.service_ended",
-            "the service `{service}` has ended by a fault, which the log tells: restart the node",
+            "the service `{service}` has crashed: see the log, and restart the node",
             "服务 `{service}` 因故障终止，原因见日志：请重启节点";
         /// The custodian cannot release from some of its sources.
         SourcesFaulty {
@@ -116,8 +115,8 @@ reasons! {
             /// The number of others that may fail before no more blocks are made.
             spare: u64
         } = "members.away",
-            "{away} validators are away or far behind: {members}; blocks are made while at most \
-             {spare} others fail",
+            "{away} validators are offline or far behind: {members}; the chain tolerates {spare} \
+             more failures",
             "{away} 个验证者失联或严重落后：{members}；再有超过 {spare} 个故障时将无法产生区块";
     }
 }
@@ -141,7 +140,7 @@ pub struct Figures {
     pub disk_free: Option<u64>,
     /// The number of files that the process has open.
     pub open_files: Option<u64>,
-    /// The greatest number of open files; `None` if there is no limit.
+    /// The maximum number of open files; `None` if there is no limit.
     pub open_files_limit: Option<u64>,
     /// The end of the certificate for HTTP, in milliseconds since 1970.
     pub certificate_ends_ms: Option<u64>,
@@ -163,7 +162,7 @@ const ENDS_IN: Duration = Duration::from_secs(30 * 86_400);
 /// The number of free bytes below which there is always a warning.
 const SHORT: u64 = 1 << 30;
 
-/// The greatest number of an organisation's certificates that are checked, the newest first.
+/// The maximum number of an organisation's certificates that are checked, the newest first.
 const CERTIFICATES: u32 = 1000;
 
 /// The time after which a silent validator counts as away, and the number of blocks by which one
@@ -323,7 +322,7 @@ impl Monitor {
         let ending = match account_certificates(engine, index, organisation).await {
             Ok(ending) => ending,
             // There is no block yet, so the node tries again in a minute.
-            Err(error) => return debug!(%error, "certificates cannot be looked at"),
+            Err(error) => return debug!(%error, "failed to check certificate expiry"),
         };
         let mut seen = self.seen();
         seen.certificates_looked = Some(Instant::now());

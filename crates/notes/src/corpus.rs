@@ -1,4 +1,4 @@
-//! Labelled notes: what a generator writes, what training reads and what a hospital measures on.
+//! Labelled notes for training and evaluation.
 //!
 //! One JSON object a line (JSON Lines), or an array of them:
 //!

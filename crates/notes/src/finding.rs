@@ -1,4 +1,4 @@
-//! What the layers find, and how overlapping findings merge.
+//! The layers' findings, and the merging of overlaps.
 
 use medveil_identifiers::kind::Kind;
 use serde::Serialize;

@@ -1,7 +1,7 @@
 //! Identifiers known beforehand: those in the patient's own record, and the hospital's staff.
 //!
 //! Names, numbers and addresses are looked up in the text as people write them: without regard to
-//! blanks, hyphens and other marks inside, to letter case, accents and full width, names also
+//! spaces, hyphens and other marks inside, to letter case, accents and full width, names also
 //! without their surname, or the surname with a title (张先生, Ms Novak).
 
 use std::cmp::Reverse;

@@ -1,5 +1,4 @@
-//! Words that are places, and words of medicine: what the model is told of a token beside its
-//! letters, and what it may never take for a name.
+//! Gazetteers of places and medical terms, used as model features and as an allow-list.
 
 use std::collections::HashSet;
 use std::sync::OnceLock;
@@ -100,7 +99,7 @@ pub(crate) fn medicine_at(text: &str) -> usize {
     }
 }
 
-/// Words that anybody uses, in Chinese and English, apart by blanks: what the project's own texts
+/// Words that anybody uses, in Chinese and English, apart by spaces: what the project's own texts
 /// consist of, and what else came to mind.
 pub const COMMON_WORDS: [&str; 2] =
     [include_str!("words/common_zh.txt"), include_str!("words/common_en.txt")];

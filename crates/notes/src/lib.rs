@@ -1,5 +1,4 @@
-//! Notes: what identifies people in free text, in Chinese and English, and what to write in its
-//! place.
+//! De-identification of Chinese and English clinical text: detection and surrogates.
 //!
 //! Three layers look at a text, and what any of them finds is removed:
 //!

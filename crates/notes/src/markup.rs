@@ -1,10 +1,10 @@
-//! XHTML, as the narratives of FHIR have it: its tags are no text.
+//! Separates tags from text in the XHTML of FHIR narratives.
 
 use std::borrow::Cow;
 
 use crate::Finding;
 
-/// The text with blanks in the place of its tags, each byte where it was; `None` where it is no
+/// The text with spaces in the place of its tags, each byte where it was; `None` where it is no
 /// XHTML.
 pub(crate) fn hidden(text: &str) -> Option<String> {
     let inner = text.trim_start();

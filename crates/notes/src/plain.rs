@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-/// A text with plain blanks for no-break spaces, and without separate accents, characters of no
+/// A text with plain spaces for no-break spaces, and without separate accents, characters of no
 /// width, and the colour codes of terminals.
 pub(crate) struct Plain {
     pub(crate) text: String,

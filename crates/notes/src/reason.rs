@@ -9,7 +9,7 @@ use crate::Layer;
 /// Why a layer decided about a piece of a text. It never holds any of the text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// It is a known value, apart from blanks, marks and letter case.
+    /// It is a known value, apart from spaces, marks and letter case.
     Known,
     /// It is a part or another spelling of a known value: a given name, a street, 1980年3月4日.
     Variant,

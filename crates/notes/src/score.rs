@@ -1,4 +1,4 @@
-//! How well a cleaner does on labelled notes.
+//! Precision and recall on labelled notes.
 //!
 //! A labelled piece is *found* when each of its letters and digits is removed, as whatever kind. A
 //! removal is *right* when it touches a labelled piece. Recall is the share of labelled pieces that

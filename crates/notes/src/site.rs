@@ -1,4 +1,4 @@
-//! What a site knows beyond its people: words to keep, its own numbers, and misspelt names.
+//! Site rules: an allow-list, local identifier patterns and misspelt names.
 
 use std::ops::Range;
 

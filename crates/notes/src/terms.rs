@@ -142,7 +142,7 @@ fn has_medical_ending(word: &str) -> bool {
         })
 }
 
-/// The classes of an English word in any letter case, or of a place with blanks in its name.
+/// The classes of an English word in any letter case, or of a place with spaces in its name.
 pub(crate) fn english(word: &str) -> Classes {
     let mut key = [0; 32];
     let Some(key) = key.get_mut(..word.len()) else { return 0 };

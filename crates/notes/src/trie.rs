@@ -1,4 +1,4 @@
-//! Finds the longest listed word at a place, in any ASCII case.
+//! Longest-prefix matching of listed words, ignoring ASCII case.
 //!
 //! It steps by characters. Aho-Corasick steps by bytes, and for Chinese words it is slower both to
 //! build and to search.

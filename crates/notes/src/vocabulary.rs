@@ -1,4 +1,4 @@
-//! Chinese words and the ideographs of names, each with how rare it is.
+//! Frequencies of Chinese words and name characters.
 //!
 //! There are two lists. In both, a heading such as `#noun:14` says what the words below it are, and
 //! that one in 2^14 words of a text is such a word.

@@ -1,4 +1,4 @@
-//! Signals of outbreaks in series of counts, by published methods.
+//! Outbreak detection in count series: EARS, Farrington and Noufaily.
 //!
 //! | method | compares a count with | for |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! Compiles a text into policies, and gets their verdict on a question.
+//! Compiles policies, and evaluates them on a request.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;

@@ -47,7 +47,7 @@ pub enum PolicyError {
         depth: usize,
     },
     /// It has too many expressions.
-    #[error("{at}: the {MAX_EXPRESSIONS} expressions that are allowed end before it")]
+    #[error("{at}: the policy exceeds {MAX_EXPRESSIONS} expressions")]
     Expressions {
         /// The place of the first expression over the limit.
         at: Position,
@@ -67,7 +67,7 @@ pub enum PolicyError {
         detail: String,
     },
     /// It uses a template, or a part of Cedar that is not admitted.
-    #[error("{at}: {what} is not admitted in a contract")]
+    #[error("{at}: {what} is not allowed in a contract")]
     NotAdmitted {
         /// The place of the fault.
         at: Position,

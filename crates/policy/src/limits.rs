@@ -8,22 +8,22 @@
 //!   parsing numbers would become rules of consensus;
 //! - templates, since nobody would fill them.
 
-/// The greatest length of a text, in bytes.
+/// The maximum length of a text, in bytes.
 pub const MAX_BYTES: usize = 8192;
 
-/// The greatest nesting depth of expressions. Each bracket, operator and attribute is a level, and
+/// The maximum nesting depth of expressions. Each bracket, operator and attribute is a level, and
 /// so is each link of a chain of `||`.
 pub const MAX_DEPTH: usize = 32;
 
-/// The greatest number of expressions in a text, without those in the heads of policies. It bounds
+/// The maximum number of expressions in a text, without those in the heads of policies. It bounds
 /// the cost of compiling a text and of each decision.
 pub const MAX_EXPRESSIONS: usize = 1024;
 
-/// The greatest number of policies in a text.
+/// The maximum number of policies in a text.
 pub const MAX_POLICIES: usize = 32;
 
-/// The greatest length of an `@id`, in characters.
+/// The maximum length of an `@id`, in characters.
 pub const MAX_ID: usize = 64;
 
-/// The greatest length of a `@reason`, in characters.
+/// The maximum length of a `@reason`, in characters.
 pub const MAX_REASON: usize = 200;

@@ -1,5 +1,4 @@
-//! Questions to policies: who asks for which data, when and under which contract, in the terms of
-//! the schema.
+//! Cedar authorisation requests: the applicant, data, time and contract.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::{Arc, LazyLock};
@@ -71,7 +70,7 @@ impl UsedAttributes {
     }
 }
 
-/// A question to policies. Its words are those of the schema. Cedar's greatest number is 2^63 - 1,
+/// A question to policies. Its words are those of the schema. Cedar's maximum number is 2^63 - 1,
 /// which stands for every greater one.
 #[derive(Clone, Copy, Debug)]
 pub struct Question<'a> {

@@ -99,7 +99,7 @@ impl DiscreteGaussian {
     }
 }
 
-/// The greatest numerator and denominator: see [`Variance`].
+/// The maximum numerator and denominator: see [`Variance`].
 const LARGEST: u64 = 1 << 60;
 
 #[cfg(test)]

@@ -103,7 +103,7 @@ pub(crate) fn gcd(mut a: u128, mut b: u128) -> u128 {
     a
 }
 
-/// The greatest numerator and denominator: see [`Scale`].
+/// The maximum numerator and denominator: see [`Scale`].
 const LARGEST: u64 = 1 << 62;
 
 #[cfg(test)]

@@ -49,7 +49,7 @@ pub enum GridError {
 }
 
 impl Grid {
-    /// The greatest number of decimals. `10^18` is the largest power of ten that fits a signed
+    /// The maximum number of decimals. `10^18` is the largest power of ten that fits a signed
     /// 64-bit number.
     pub const MAX_DECIMALS: u8 = 18;
 
@@ -124,7 +124,7 @@ impl Grid {
     }
 }
 
-/// The greatest length of a number: a sign, the 19 digits of `2^63`, and a point.
+/// The maximum length of a number: a sign, the 19 digits of `2^63`, and a point.
 const LONGEST: usize = 21;
 
 #[cfg(test)]

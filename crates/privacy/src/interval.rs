@@ -68,7 +68,7 @@ pub enum IntervalError {
 }
 
 impl Interval {
-    /// The greatest width. With the resolution of epsilon (`10^6 < 2^20`), a scale's numerator then
+    /// The maximum width. With the resolution of epsilon (`10^6 < 2^20`), a scale's numerator then
     /// stays below `2^61`.
     pub const MAX_STEPS: u64 = 1 << 41;
 
@@ -106,7 +106,7 @@ impl Interval {
         self.upper
     }
 
-    /// The sensitivity in steps: the greatest distance of two clamped values. It is from 1 to
+    /// The sensitivity in steps: the maximum distance of two clamped values. It is from 1 to
     /// [`Interval::MAX_STEPS`].
     pub fn width(&self) -> u64 {
         self.upper.abs_diff(self.lower)

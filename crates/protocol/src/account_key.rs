@@ -125,8 +125,8 @@ impl AccountKey {
         let content: Content = toml::from_str(&text).map_err(|error| Refusal::KeyDamaged {
             path: name.clone(),
             line: error.span().map_or(1, |span| line_at(&text, span.start)),
-            fault: "a key file that names a token says kind, suite, public, perhaps account, and \
-                    in [token] library, label, key and perhaps pin-file"
+            fault: "a token's key file needs kind, suite, public and [token] with library, label \
+                    and key; account and pin-file are optional"
                 .into(),
         })?;
         if content.kind != Kind::Account {
@@ -137,7 +137,7 @@ impl AccountKey {
             });
         }
         if content.suite != "ed25519" {
-            let fault = "a key in a token is of suite ed25519".into();
+            let fault = "hardware tokens support only ed25519 keys".into();
             return Err(Refusal::KeyDamaged { path: name, line: 0, fault });
         }
         let pin = content.token.pin(path)?;
@@ -204,7 +204,7 @@ impl InToken {
         match key.sign(&digest.0) {
             Ok(signature) => return Ok(signature),
             Err(error) => {
-                tracing::warn!(path = self.path, %error, "the token is logged in to again")
+                tracing::warn!(path = self.path, %error, "logging in to the token again")
             }
         }
         let again = self.place.open(Path::new(&self.path), &self.pin)?.key(&self.place.key);

@@ -1,4 +1,4 @@
-//! What a committee reads about a request, and the reasons for its votes.
+//! Applications and the reasons for committee votes.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Audit trails.
+//! Audit logs.
 
 use medveil_ledger::{AccountId, Digest, ObjectRef, OrganisationId, state::trail::TrailEntry};
 
@@ -8,13 +8,13 @@ messages! {
     /// One page of an object's audit trail, newest entry first.
     pub struct Trail {
         pub id: ObjectRef,
-        /// The number of entries in the whole trail.
+        /// The number of entries in the whole audit log.
         pub versions: u64,
         pub items: Vec<TrailItem>,
         pub next: Option<String>,
     }
 
-    /// An entry in the trail of one object.
+    /// An entry in the audit log of one object.
     pub struct TrailItem {
         pub version: u64,
         pub height: u64,
@@ -22,7 +22,7 @@ messages! {
         pub value: TrailEntry,
     }
 
-    /// An entry in the list of all trails.
+    /// An entry in the list of all audit logs.
     pub struct AuditEntry {
         pub object: ObjectRef,
         pub version: Option<u64>,
@@ -33,7 +33,7 @@ messages! {
         pub value: AuditValue,
     }
 
-    /// A trail entry as its event reports it.
+    /// An audit log entry as its event reports it.
     pub struct AuditValue {
         pub actor: Option<AccountId>,
         pub organisation: Option<OrganisationId>,

@@ -25,13 +25,13 @@ const LETTERS: usize = 55;
 #[non_exhaustive]
 pub enum CodeError {
     /// Too many or too few characters.
-    #[error("an enrolment code has {LETTERS} letters, this has {0}")]
+    #[error("an enrolment code has {LETTERS} characters, found {0}")]
     Length(usize),
     /// A character that codes do not contain.
-    #[error("letter {0} of the enrolment code is none that codes have")]
+    #[error("character {0} of the enrolment code is invalid")]
     Letter(usize),
     /// The check value is wrong.
-    #[error("the enrolment code is mistyped: its check letters do not fit")]
+    #[error("the enrolment code is mistyped: its checksum does not match")]
     Check,
 }
 

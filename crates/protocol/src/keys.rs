@@ -261,20 +261,21 @@ impl KeyFileError {
     fn at(&self, path: &str, line: usize) -> Refusal {
         let fault = match self {
             KeyFileError::Content => {
-                "a key file says kind (node, account or authority), suite, public and secret, each \
-                 once, and nothing else"
+                "a key file needs exactly the fields kind (node, account or authority), suite, \
+                 public and secret"
             }
             KeyFileError::Suite => {
-                "a key of a node is `ed25519`, one of an authority `sm2`, one of an account either"
+                "a node key must be `ed25519` and an authority key `sm2`; an account key may be \
+                 either"
             }
-            KeyFileError::Secret => "the secret is not 64 hexadecimal digits of a key of its suite",
-            KeyFileError::Halves => "the public key is not that of the secret",
+            KeyFileError::Secret => "the secret is not a valid key in 64 hexadecimal digits",
+            KeyFileError::Halves => "the public key does not match the secret",
         };
         Refusal::KeyDamaged { path: path.into(), line, fault: fault.into() }
     }
 }
 
-/// The greatest size of a key file.
+/// The maximum size of a key file.
 const MAX_BYTES: u64 = 8192;
 
 /// Reads a file that only its owner may read, and unlocks it if necessary.

@@ -13,7 +13,7 @@ pub struct Tip {
 
 /// The ledger does not answer now. A later attempt may succeed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the ledger does not answer: {0}")]
+#[error("the ledger is unavailable: {0}")]
 pub struct LedgerError(pub String);
 
 /// Reads the state after the last final block.

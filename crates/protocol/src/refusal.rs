@@ -22,8 +22,8 @@ reasons! {
         /// The system's error.
         error: String
     } = "node.disk_full",
-        "the disk of {path} is full ({error}): make room; nothing is lost, and the node goes on \
-         where it was",
+        "the disk of {path} is full ({error}): free some space; nothing is lost, and the node \
+         will resume",
         "{path} 所在磁盘已满（{error}）：请腾出空间；数据未丢失，节点将从原处继续";
     /// The data cannot be written to.
     ReadOnly {
@@ -71,7 +71,7 @@ reasons! {
         path: String,
         /// The faults.
         faults: String
-    } = "node.genesis", "{path}: no chain can begin so: {faults}", "{path}：创世内容无效：{faults}";
+    } = "node.genesis", "{path}: invalid genesis: {faults}", "{path}：创世内容无效：{faults}";
     /// Others may read the key file.
     KeyOpen {
         /// The file.
@@ -79,7 +79,7 @@ reasons! {
         /// Its mode, in octal digits.
         mode: String
     } = "key.open",
-        "{path} has mode {mode}: others may read the key; say `chmod 600 {path}`",
+        "{path} has mode {mode}: others may read the key; run `chmod 600 {path}`",
         "{path} 的权限为 {mode}：他人可读取密钥；请执行 `chmod 600 {path}`";
     /// The key file is invalid.
     KeyDamaged {
@@ -232,9 +232,8 @@ reasons! {
         /// The file that notes this place.
         note: String
     } = "store.left_behind",
-        "shards of this member lie in {before}, which destruction would not reach any more: copy \
-         what is there to {place} or do without it (it is rebuilt), remove it there, then remove \
-         {note}",
+        "this member still has shards in {before}, which destruction orders would miss: copy \
+         them to {place} or let them be rebuilt, delete the originals, then remove {note}",
         "本成员的分片仍在 {before}，销毁将无法触及：请将其复制到 {place}（或不复制，\
          缺失的会重建），从原处删除，然后删除 {note}";
     /// The system provides no random numbers.
@@ -242,7 +241,7 @@ reasons! {
         /// The system's error.
         error: String
     } = "key.no_randomness",
-        "the system gives no random numbers: {error}", "系统未能提供随机数：{error}";
+        "the system's random number generator failed: {error}", "系统未能提供随机数：{error}";
     /// `keys/node.key` is not the key that `node.toml` names.
     WrongKey {
         /// The file.
@@ -276,7 +275,7 @@ reasons! {
         /// The chain of the genesis.
         genesis: String
     } = "node.wrong_genesis",
-        "{path} holds the chain {data}, genesis.toml begins the chain {genesis}",
+        "{path} contains chain {data}, but genesis.toml is for chain {genesis}",
         "{path} 中是链 {data} 的数据，而 genesis.toml 对应的链为 {genesis}";
     /// The data were not written by a node.
     ForeignData {
@@ -292,8 +291,8 @@ reasons! {
         /// The folder.
         path: String
     } = "node.data_damaged",
-        "the node cannot go on from {path}; its log says why. If the disk has failed, or the \
-         folder was copied while a node ran: move it away and begin with a snapshot",
+        "the node cannot resume from {path}; see its log. If the disk failed, or the folder was \
+         copied from a running node, move it away and restore a snapshot",
         "节点无法从 {path} 继续，原因见日志。若磁盘曾出故障，或该文件夹是在节点运行时复制的：\
          请将其移走，并以快照重新开始";
     /// The data were written by a newer version.
@@ -335,7 +334,7 @@ reasons! {
     ClockBeforeGenesis {
         /// The difference in milliseconds.
         behind_ms: u64,
-        /// The greatest allowed difference.
+        /// The maximum allowed difference.
         drift_ms: u64
     } = "node.clock_before_genesis",
         "this machine's clock is {behind_ms} ms before the genesis, more than {drift_ms} ms: set \
@@ -345,7 +344,7 @@ reasons! {
     ClockBeforeTip {
         /// The difference in milliseconds.
         behind_ms: u64,
-        /// The greatest allowed difference.
+        /// The maximum allowed difference.
         drift_ms: u64,
         /// The height of that block.
         height: u64
@@ -383,8 +382,7 @@ reasons! {
         /// The name in `node.toml`.
         peer: String
     } = "node.unknown_peer",
-        "[peers] or [followers] names `{peer}`, which is no Ed25519 key and no organisation with a \
-         seat in the genesis",
+        "`{peer}` in [peers] or [followers] is neither an Ed25519 key nor a genesis validator",
         "[peers] 或 [followers] 中的 `{peer}` 既不是 Ed25519 公钥，也不是创世文件中有席位的机构";
     }
 }

@@ -1,4 +1,4 @@
-//! Requests for data: forecasts of their decisions, and the progress of their releases.
+//! Data requests: dry runs, and the progress of their releases.
 
 use medveil_ledger::state::request::{Ask, Request};
 use medveil_ledger::{AccountId, DatasetId};

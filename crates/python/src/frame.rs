@@ -1,4 +1,4 @@
-//! A table that lies in Python's memory, as the engine reads it.
+//! A table that is in Python's memory, as the engine reads it.
 //!
 //! The table stays where it is. Only the batch that a pass asks for is copied, into the types that
 //! a Parquet file of the table would give.

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use pyo3::prelude::*;
 use pyo3::types::PyCapsule;
 
-/// Runs a task. Each of `tables` has a name and a stream of Arrow, and says whether it lies in
+/// Runs a task. Each of `tables` has a name and a stream of Arrow, and says whether it is in
 /// memory. `paths` are files and folders. With a `cluster`, which is its settings and the function
 /// that runs its jobs, each table is the beginning of a table on Spark.
 ///

@@ -57,7 +57,7 @@ impl Counters {
     /// `seed` must be random, secret, and used once.
     ///
     /// # Errors
-    /// The key is none, a count is too large, or there are none or too many.
+    /// The key is invalid, a count is too large, or there are none or too many.
     pub fn encrypt(
         key: &Element,
         counts: &BTreeMap<u16, u32>,

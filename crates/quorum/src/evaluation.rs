@@ -1,4 +1,4 @@
-//! Batches of elements, the members' answers to them, and the product with the whole key.
+//! Batch evaluation with a threshold key: partial results and their combination.
 
 use std::collections::BTreeMap;
 
@@ -25,8 +25,8 @@ pub enum BatchError {
     /// Too few or too many, or a part of one.
     #[error("{0} bytes are not 1 to {MAX_BATCH} elements of 32 bytes")]
     Size(usize),
-    /// The element at this place, from 0, is none, or is the identity.
-    #[error("element {0} is not one of the group")]
+    /// The element at this place, from 0, is invalid, or is the identity.
+    #[error("element {0} is not a valid group element")]
     Element(usize),
     /// The input at this place is longer than the function allows.
     #[error("input {0} has more than 65,535 bytes")]
@@ -136,7 +136,7 @@ pub enum TallyError {
     #[error("it holds no share of the key")]
     NoHolder(Member),
     /// The member's answer is not the batch multiplied by its share.
-    #[error("its answer is false")]
+    #[error("its response is invalid")]
     False(Member),
     /// There is no quorum.
     #[error("{answers} members have answered, {needed} are needed")]

@@ -1,4 +1,4 @@
-//! A key that is shared by Shamir's scheme: what everybody knows of it, and a member's share.
+//! A Shamir-shared key: its public part and a member's share.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! A Schnorr proof that somebody knows the discrete logarithms of elements.
+//! A Schnorr proof of knowledge of discrete logarithms.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use curve25519_dalek::traits::VartimeMultiscalarMul as _;

@@ -1,4 +1,4 @@
-//! Keys that only a quorum of members can use, over ristretto255.
+//! Threshold cryptography over ristretto255: key generation, an OPRF and homomorphic sums.
 //!
 //! Members make a key in a [`ceremony`] without a dealer: nobody ever has the whole key. Each
 //! member multiplies a [`Batch`] of elements by its [`Share`] and proves that it did so. Whoever
@@ -31,7 +31,7 @@
 //! # Modules
 //! | module | subject |
 //! |---|---|
-//! | [`ceremony`], `key` | makes a key or shares it anew; the public key and a member's share |
+//! | [`ceremony`], `key` | makes a key or shares it again; the public key and a member's share |
 //! | `evaluation`, `panel` | batches and the members' answers; asks all holders at once |
 //! | [`oprf`] | the oblivious function |
 //! | `counters`, `sum` | encrypted counts with range proofs; their sum |

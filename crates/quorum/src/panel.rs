@@ -1,4 +1,4 @@
-//! Asks all holders of a key at once, and remembers those that failed.
+//! Queries all shareholders in parallel, and tracks failures.
 
 use std::collections::BTreeMap;
 

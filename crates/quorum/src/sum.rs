@@ -15,7 +15,7 @@ use crate::evaluation::{Batch, BatchError, Tally, TallyError};
 use crate::group::{Element, element};
 use crate::knowledge::Knowledge;
 
-/// The fewest parties in a sum. Of two, each could subtract its own counts.
+/// The minimum number of parties in a sum. Of two, each could subtract its own counts.
 pub const FEWEST: usize = 3;
 
 /// The random halves of a party's encrypted counts, with their places.
@@ -31,13 +31,13 @@ pub struct Summand {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SumError {
     /// A count is out of range, or the key is not one.
-    #[error("a count is out of its range, or the key is none")]
+    #[error("count out of range, or invalid key")]
     Unfit,
     /// There are no counts, or too many.
     #[error(transparent)]
     Batch(#[from] BatchError),
     /// The summand at this place, from 0, is not its party's.
-    #[error("the proof of summand {0} does not hold")]
+    #[error("the proof of summand {0} is invalid")]
     Summand(usize),
     /// No place has the counts of enough parties.
     #[error("nothing was counted by {FEWEST} parties")]

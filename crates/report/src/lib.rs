@@ -1,5 +1,4 @@
-//! Reports for the person who signs for a release: what was done to the data, why, and what risk is
-//! left.
+//! De-identification reports: the transformations, their reasons and the residual risk.
 //!
 //! A [`Document`] writes a [`Report`] as `report.json`, and as a self-contained `report.html`
 //! with the same figures in Chinese and English. **Neither contains a value of the data**, only

@@ -1,4 +1,4 @@
-//! The report on a search for the best generalisation, for the person who decides about it.
+//! The report on a generalisation search.
 
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::metric::Metric;

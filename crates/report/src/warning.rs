@@ -302,7 +302,7 @@ pub(super) fn identifiers_kept(places: &[impl Borrow<str>]) -> Option<Warning> {
     })
 }
 
-/// Warns that the patients may be counted by a number that each visit has anew.
+/// Warns that the patients may be counted by a number that each visit has again.
 fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
     const FEW: u64 = 20;
     let subject = outcome.assessment.subject.as_ref()?;

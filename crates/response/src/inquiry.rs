@@ -1,4 +1,4 @@
-//! Follows the trail of an incident, and collects the evidence of what it finds.
+//! Searches the audit log for an incident, and collects the evidence.
 //!
 //! The node's lists say where to look. What is found there is taken from evidence files alone.
 
@@ -19,10 +19,10 @@ use serde::de::DeserializeOwned;
 use crate::frontend::{Api, invalid_id, newest, refused};
 use crate::response::{RECENT, target};
 
-/// The greatest number of items that are read of one list.
+/// The maximum number of items that are read of one list.
 const MAX_ITEMS: usize = 10_000;
 
-/// The greatest number of transactions of the past in a time line, and of the response.
+/// The maximum number of transactions of the past in a time line, and of the response.
 const MAX_ACTS: usize = 200;
 
 /// The number of releases whose requests and contracts are in a time line.

@@ -14,7 +14,7 @@ use crate::remedies::again;
 use crate::{Frontend, Response};
 
 impl<F: Frontend> Response<F> {
-    /// Has everything sealed anew whose data key a stolen key has asked for.
+    /// Has everything sealed again whose data key a stolen key has asked for.
     ///
     /// # Errors
     /// The node cannot be asked.

@@ -271,7 +271,7 @@ impl<F: Frontend> Response<F> {
     }
 }
 
-/// A note in the trail of a drill.
+/// A note in the audit log of a drill.
 pub fn drill_note(drill: ObjectRef, details: Digest) -> AuditNotarise {
     AuditNotarise {
         object: drill,

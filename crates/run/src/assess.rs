@@ -113,15 +113,15 @@ impl Assessed {
                 Some(column) => format!(
                     "{} `{}`: {}",
                     say(
-                        "patients, each once a class, told by",
+                        "distinct patients per class, identified by",
                         "患者人数（每个等价类内每人计一次），依据列"
                     ),
                     column.escape_debug(),
                     risk.persons
                 ),
                 None => say(
-                    "no column tells the patients: each record is taken for a person (--subject \
-                     COLUMN names one)",
+                    "no patient column was found, so each record counts as one person; name it \
+                     with --subject COLUMN",
                     "没有可识别患者的列：每条记录视为一人（可用 --subject COLUMN 指定）",
                 ),
             },
@@ -288,8 +288,7 @@ fn estimated_lines(population: &PopulationRisk, say: &Say<'_>) -> Vec<String> {
         lines.push(format!("  {}: {figure}", outcome.method.title()));
     }
     lines.push(say(
-        "the intervals cover chance in the sample, not whether the model fits; the records are \
-         taken for a simple random sample",
+        "the intervals reflect sampling error, not model fit; they assume a simple random sample",
         "区间只反映抽样的偶然性，不反映模型是否合适；并假定记录是简单随机样本",
     ));
     lines
@@ -324,8 +323,8 @@ fn census_lines(census: &Census, say: &Say<'_>) -> Vec<String> {
         lines.push(format!(
             "{}: {}",
             say(
-                "records of classes of which the population has too few: no part of it, or written \
-                 otherwise",
+                "records with too few matches in the population: not part of it, or coded \
+                 differently",
                 "所在等价类在总体中人数不足的记录：不属于该总体，或取值写法不同",
             ),
             with_interval(&census.beyond)

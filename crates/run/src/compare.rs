@@ -1,4 +1,4 @@
-//! Tells where two files of a release differ, without quoting a value.
+//! Locates the difference between two released files, without quoting a value.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};

@@ -1,5 +1,5 @@
-//! A run: applies the plan to every file, measures risk and utility, writes receipt and report, and
-//! then puts everything in place at once.
+//! A run: applies the plan to every file, measures risk and utility, and atomically writes the
+//! release with its receipt and report.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

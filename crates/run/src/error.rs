@@ -1,5 +1,4 @@
-//! The reasons why a run stops. Every message names the file and the place in it, and none contains
-//! a value.
+//! Run errors. Every message gives the file and location, and none contains a value.
 
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::hierarchy::file::FileError;

@@ -1,4 +1,4 @@
-//! Replaces the names of files and folders that could identify somebody.
+//! Replaces file and folder names that could identify a person.
 //!
 //! A table is usually named after its subject, so its name stays unless it looks like a person, a
 //! date or a number. A note, message or Bundle is often named after its patient, so its name stays

@@ -1,4 +1,4 @@
-//! Whole runs over files and folders.
+//! The de-identification pipeline over files and folders.
 //!
 //! - [`Run::new`] sets up a run from a plan and a user's options.
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.

@@ -1,4 +1,4 @@
-//! Tells the files that Medveil wrote into a folder from all others, which must never be replaced.
+//! Identifies the files that Medveil wrote, since no others may be overwritten.
 //!
 //! A release lists its files in its receipt, and the results of jobs have fixed names. Any other
 //! output folder gets a hidden list of its files.

@@ -174,7 +174,7 @@ pub(super) struct Output {
 }
 
 impl Output {
-    /// Writes into `place`. Temporary files lie in `scratch` and have no name.
+    /// Writes into `place`. Temporary files are in `scratch` and have no name.
     pub(super) fn new(place: File, packing: Packing, scratch: &Path) -> io::Result<Output> {
         let text = match packing {
             Packing::Plain => None,

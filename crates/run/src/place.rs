@@ -39,7 +39,7 @@ impl Place<'_> {
         Ok(done)
     }
 
-    /// Makes a temporary file. It holds data of the release, so it lies in the same folder.
+    /// Makes a temporary file. It holds data of the release, so it is in the same folder.
     pub(super) fn scratch(self) -> io::Result<File> {
         tempfile::tempfile_in(self.0)
     }

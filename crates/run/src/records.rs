@@ -1,4 +1,4 @@
-//! Files whose records are no rows of a table, such as resources, messages, images and texts.
+//! Non-tabular files: resources, messages, images and texts.
 //!
 //! A run knows their formats only by [`RecordFormat`].
 

@@ -1,5 +1,4 @@
-//! Looks at all tables of a run before the first is written: for facts that each needs from the
-//! others, and for the order of writing.
+//! The first pass over all tables: collects cross-table facts and orders the output.
 
 use std::collections::BTreeMap;
 

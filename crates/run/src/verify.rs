@@ -372,7 +372,7 @@ fn side_of(
     let name = source.format.table().map_or("", TableFormat::name);
     let other = || {
         phrase!(
-            "it is {name}, the receipt speaks of another format",
+            "it is {name}, but the receipt has another format",
             "文件格式为 {name}，与回执不符"
         )
     };
@@ -489,7 +489,7 @@ fn run_again(
     let released = match release_readable(request, sources, again.path(), job) {
         Err(error @ DatasetError::Refused { .. }) => {
             result.add(
-                phrase!("the plan makes a release of the raw data", "按方案可由原始数据生成发布包"),
+                phrase!("the plan can be run on the raw data", "按方案可由原始数据生成发布包"),
                 vec![error.to_message()],
             );
             return Ok(());
@@ -501,7 +501,7 @@ fn run_again(
     if names(now) != names(receipt) {
         let message = message!(
             "verify.raw_data",
-            "the raw data are other files than those of the receipt",
+            "the raw files differ from those in the receipt",
             "原始数据的文件与回执所列不同"
         );
         result.add(
@@ -571,7 +571,7 @@ fn run_again(
         } else {
             vec![message!(
                 "verify.not_reproduced",
-                "the counts of the receipt are not those of the run",
+                "the receipt's counts do not match the run",
                 "回执中的计数与重新运行的结果不符"
             )]
         };
@@ -589,7 +589,7 @@ fn run_again(
                 false => {
                     vec![message!(
                         "verify.not_reproduced",
-                        "the search on the raw data comes to other levels or figures",
+                        "the search on the raw data gives different levels or figures",
                         "在原始数据上重新搜索，得到的层级或指标不同"
                     )]
                 }

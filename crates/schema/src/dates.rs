@@ -92,7 +92,7 @@ pub fn mentions_day(text: &str) -> bool {
         || parts.windows(3).any(is_worded)
 }
 
-/// Whether software writes this day for "none" or "for ever". It is never a patient's date, and
+/// Whether software writes this day for "none" or "forever". It is never a patient's date, and
 /// shifting it would reveal the shift.
 pub fn is_placeholder(day: Date) -> bool {
     matches!(

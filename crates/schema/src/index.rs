@@ -1,4 +1,4 @@
-//! Collects what a run must know from all rows before it changes the first.
+//! The index over all rows that a run builds before it transforms any.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

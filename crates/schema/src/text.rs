@@ -1,4 +1,4 @@
-//! Tells numbers, codes, everyday words and names apart.
+//! Distinguishes numbers, codes, common words and names.
 
 use std::collections::HashSet;
 use std::sync::LazyLock;

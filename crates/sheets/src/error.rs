@@ -1,4 +1,4 @@
-//! The reasons why a workbook cannot be read, with their places. No error contains a value.
+//! Workbook errors and their locations. They contain no values.
 
 use std::fmt;
 

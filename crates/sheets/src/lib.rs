@@ -1,5 +1,4 @@
-//! Workbooks as text: each sheet with a table becomes delimited text, as if somebody had saved it
-//! as CSV.
+//! Converts each sheet of a workbook to delimited text.
 //!
 //! So every operation on CSV also works for sheets. [`Workbook::open`] lists the sheets, and
 //! [`Workbook::table`] gives the text of one. It is UTF-8 with commas, and each row of the sheet is

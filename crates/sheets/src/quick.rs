@@ -334,7 +334,7 @@ struct Tag<'a> {
     attributes: &'a [u8],
     /// Whether the tag closes itself.
     closed: bool,
-    /// The length with both brackets and the blanks before it.
+    /// The length with both brackets and the spaces before it.
     len: usize,
 }
 

@@ -58,7 +58,7 @@ const CELLS: usize = 20_000_000;
 
 impl Workbook {
     /// Opens a workbook of Excel (`.xlsx`, `.xlsm`, `.xls`) or OpenDocument (`.ods`), recognised by
-    /// its content. `open` must open the file anew each time, with its own reading position.
+    /// its content. `open` must open the file again each time, with its own reading position.
     ///
     /// # Errors
     /// A password, damage, or a part that would take too much memory.
@@ -298,7 +298,7 @@ fn of_xlsx(error: XlsxError) -> SheetError {
         | XlsxError::WorksheetNotFound(_) => {
             Fault::Damaged(term("a part is missing", "部分内容缺失"))
         }
-        _ => Fault::Damaged(term("a cell or its place", "单元格或其位置有误")),
+        _ => Fault::Damaged(term("a cell or its position", "单元格或其位置有误")),
     };
     fault.into()
 }
@@ -308,7 +308,7 @@ fn of_xls(error: XlsError) -> SheetError {
         XlsError::Io(error) if error.kind() != io::ErrorKind::UnexpectedEof => Fault::File(error),
         XlsError::Password => Fault::Password,
         XlsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells lie too far apart", "单元格相距过远"))
+            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
         }
         _ => Fault::Damaged(term("its records", "记录有误")),
     };
@@ -319,7 +319,7 @@ fn of_ods(error: OdsError) -> SheetError {
     let fault = match error {
         OdsError::Password => Fault::Password,
         OdsError::CellLimitExceeded { .. } => {
-            Fault::Damaged(term("cells lie too far apart", "单元格相距过远"))
+            Fault::Damaged(term("cells are too far apart", "单元格相距过远"))
         }
         OdsError::Zip(_) => Fault::Damaged(term("its compressed parts", "压缩数据有误")),
         OdsError::FileNotFound(_) => Fault::Damaged(term("a part is missing", "部分内容缺失")),

@@ -15,11 +15,11 @@ use crate::typed::Formats;
 /// table from the blank rows below it.
 pub(crate) const TABLE: &str = "released_table";
 
-/// The most rows of a sheet.
+/// The maximum number of rows of a sheet.
 const ROWS: u32 = 1 << 20;
-/// The most columns of a sheet.
+/// The maximum number of columns of a sheet.
 pub(crate) const COLUMNS: u32 = 1 << 14;
-/// The most characters in a cell.
+/// The maximum number of characters in a cell.
 const LETTERS: usize = 32_767;
 
 /// Writes `text` (UTF-8 with commas) as a workbook into `out`. Every cell is text and none is a

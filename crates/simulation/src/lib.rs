@@ -1,4 +1,4 @@
-//! Runs the nodes of a chain in one deterministic process.
+//! Deterministic simulation of a blockchain network in one process.
 //!
 //! [`World`] runs for every member what a real process runs: [`medveil_engine::node::start`]. The
 //! runtime derives the order of tasks from a seed, and time passes when no task can continue.

@@ -34,7 +34,7 @@ use crate::{
     wire::{Wire, Withheld},
 };
 
-/// The greatest number of requests that wait at a node.
+/// The maximum number of requests that wait at a node.
 const REQUESTS: usize = 1024;
 
 type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;

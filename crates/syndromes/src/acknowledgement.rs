@@ -1,4 +1,4 @@
-//! The answer to a message (HL7 v2, chapter 2).
+//! Message acknowledgements (HL7 v2, chapter 2).
 //!
 //! | answer | the message | what senders do |
 //! |---|---|---|

@@ -1,4 +1,4 @@
-//! Counts of syndromes by district: taken from a stream of messages, and watched for outbreaks.
+//! Syndromic surveillance: counts by district from a message stream, with outbreak detection.
 //!
 //! ```text
 //!  HL7 v2 (mllp) ─┐                                        ┌─ page    trends, districts, signals

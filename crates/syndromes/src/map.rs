@@ -122,7 +122,7 @@ fn names(properties: &Value) -> Option<Vec<String>> {
     Some(NAMES.iter().filter_map(of).collect::<Vec<_>>()).filter(|names| !names.is_empty())
 }
 
-/// The rings of a geometry, holes included. `None` if a position is none.
+/// The rings of a geometry, holes included. `None` if a position is invalid.
 fn rings(geometry: &Value) -> Option<Vec<Vec<Point>>> {
     let polygons: Vec<&Value> = match geometry["type"].as_str() {
         Some("Polygon") => vec![&geometry["coordinates"]],

@@ -1,4 +1,4 @@
-//! Connections over which HL7 v2 messages come.
+//! MLLP connections for HL7 v2 messages.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

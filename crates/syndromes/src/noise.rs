@@ -1,4 +1,4 @@
-//! Counts with noise, in place of groups of patients.
+//! Differentially private counts, as an alternative to minimum group sizes.
 //!
 //! # Guarantee
 //! > All counts of a register are `epsilon`-private for adding or removing the visits of one

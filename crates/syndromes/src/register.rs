@@ -57,22 +57,21 @@ pub enum RegisterError {
     #[error("the counts cannot be read or written: {0}")]
     Database(#[from] rusqlite::Error),
     /// Another process has it open.
-    #[error("another process counts in this folder")]
+    #[error("another process is using this folder")]
     InUse,
     /// It was made by another version.
     #[error("the counts were written by another version")]
     Version,
     /// Fewer patients than before would be told together.
     #[error(
-        "these counts were told in groups of {was}: a smaller number would tell about single \
-         patients"
+        "these counts were reported in groups of {was}: a smaller size would reveal single patients"
     )]
     Fewer {
         /// The number so far.
         was: u64,
     },
     /// Noise would be left out, added or changed.
-    #[error("these counts were told {was}: tell them so again, or take another folder")]
+    #[error("these counts were reported {was}: use the same settings, or another folder")]
     OtherWay {
         /// The way so far.
         was: String,

@@ -1,4 +1,4 @@
-//! The systems that send messages, and what is wrong with their streams.
+//! Sending systems and the health of their streams.
 
 use std::collections::{HashSet, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};

@@ -32,7 +32,7 @@ use crate::watch::{Extent, Watch, iso};
 pub struct Settings {
     /// The folder for the counts and the page.
     pub folder: PathBuf,
-    /// The fewest patients that are told together.
+    /// The minimum number of patients that are told together.
     pub fewest: u64,
     /// The noise, if counts are told with noise and not in groups.
     pub noise: Option<Noise>,
@@ -173,7 +173,7 @@ impl Stream {
         let stored = self.register.count(&visits);
         if let Err(error) = &stored {
             report(&Words {
-                en: format!("{error}; the senders are told to try again"),
+                en: format!("{error}; the senders are asked to retry"),
                 zh: format!("{error}；已要求发送方重试"),
             });
         }
@@ -366,7 +366,7 @@ mod tests {
             stream.publish(true, &report);
             let read = |name| std::fs::read_to_string(folder.path().join(name)).unwrap();
             assert_eq!(read("office/hours.csv").contains("Leeds,fever,2"), !is_held);
-            assert_eq!(read("office/index.html").contains("No new counts"), is_held);
+            assert_eq!(read("office/index.html").contains("Reporting is paused"), is_held);
         }
     }
 }

@@ -50,7 +50,7 @@ pub enum VisitFault {
     NoPatient,
     /// It says no time.
     NoTime,
-    /// The visit lies in the future.
+    /// The visit is in the future.
     Future,
     /// The visit is too long ago.
     Past,
@@ -62,9 +62,9 @@ impl VisitFault {
         match self {
             VisitFault::NoPatient => "no patient is named: PID-3 is empty",
             VisitFault::NoTime => {
-                "no time that can be read: PV1-44, EVN-2 and MSH-7 are empty or no times"
+                "no valid time: PV1-44, EVN-2 and MSH-7 are empty or invalid"
             }
-            VisitFault::Future => "the visit lies in the future: check the clock of the sender",
+            VisitFault::Future => "the visit is in the future: check the sender's clock",
             VisitFault::Past => "the visit is more than seven days ago",
         }
     }

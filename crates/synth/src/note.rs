@@ -1,5 +1,5 @@
-//! The notes of physicians. Half of them name somebody or contain a number or an address, like real
-//! ones. So free text stays identifying after the columns with names are removed.
+//! Physicians' notes. Like real ones, half contain a name, number or address, so they stay
+//! identifying after name columns are removed.
 
 use std::fmt::Write as _;
 

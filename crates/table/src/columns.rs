@@ -22,7 +22,7 @@ pub struct Filter<'a> {
     /// A column without a test that gets the labels of the held records only. The other columns get
     /// those of all records, so the tests don't change how their values are read.
     pub narrow: Option<String>,
-    /// The most bytes of the columns.
+    /// The maximum number of bytes of the columns.
     pub most: Option<usize>,
 }
 

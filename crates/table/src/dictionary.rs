@@ -1,4 +1,4 @@
-//! Gives each distinct value of a column a code, in the order in which the values come.
+//! Dictionary encoding of a column, in order of first occurrence.
 //!
 //! Most values are short: numbers, codes, ids. Up to 15 bytes are packed into one number, so that a
 //! value needs no allocation, and looking it up follows no pointer.

@@ -133,7 +133,7 @@ impl Transformed {
         // In a kept column, `removed` counts identifiers that were found.
         self.counts[column].removed -= emptied;
         self.counts[column].changed += emptied;
-        // A typed format builds a recoded column anew in every block.
+        // A typed format builds a recoded column again in every block.
         self.columns[column].get_or_insert_with(|| {
             let mut kept = NewColumn::with_capacity(rows.rows());
             (0..rows.rows()).for_each(|_| kept.push(Effect::Kept, ""));

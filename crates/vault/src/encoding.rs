@@ -56,7 +56,7 @@ pub enum DecodeError {
     TooLarge {
         /// The number of bytes found.
         bytes: usize,
-        /// The greatest number allowed.
+        /// The maximum number allowed.
         limit: usize,
     },
 }

@@ -1,4 +1,5 @@
-//! Custody: all members together hold a shared object, and none of them can read it alone.
+//! Encrypted distributed storage (custody): erasure-coded shards and threshold keys, so that no
+//! single member can read an object.
 //!
 //! An object is sealed under its own key and cut into one shard for each member, and any `k` shards
 //! restore it. The key is wrapped so that only a quorum of the members can open it. Whoever has

@@ -1,4 +1,4 @@
-//! Manifests: the public facts about an object in custody. The ledger holds their digests.
+//! Manifests: the public metadata of stored objects. Their digests are on the ledger.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -8,7 +8,7 @@ use crate::encoding::{Canonical, DecodeError, invalid};
 use crate::envelope::{Envelope, MAX_LENGTH, Subject, sealed_length};
 use crate::shards::{Layout, ReadError, Scheme, SegmentCheck, Sharded};
 
-/// The greatest length of a manifest, which is enough for 2 TiB in the default units.
+/// The maximum length of a manifest, which is enough for 2 TiB in the default units.
 pub const MAX_MANIFEST_BYTES: usize = 4 << 20;
 
 /// Describes how an object was sealed and cut, with the digests of its shards. Every member keeps

@@ -1,4 +1,4 @@
-//! Puts objects into custody and reads them again. Each takes a single pass.
+//! Stores and reads objects, each in a single pass.
 
 use std::io::{self, Read, Write};
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! Devices: whose they are, and how they prove that a message is theirs.
+//! Device pairing and message authentication.
 
 use std::fmt;
 

@@ -133,7 +133,7 @@ impl Gateway {
         self.shared.stop.store(true, SeqCst);
         // A thread that has panicked has said so.
         self.threads.into_iter().for_each(|thread| drop(thread.join()));
-        let ended = |_| SealError::Custody("the thread that seals has ended".to_owned());
+        let ended = |_| SealError::Custody("the encryption thread has exited".to_owned());
         let (store, vault) = self.sealer.join().map_err(ended)?;
         self.shared.seal(&store, &*vault)
     }

@@ -1,4 +1,4 @@
-//! Decides which readings of a message are taken, and notes what is wrong with a stream.
+//! Validates a message's readings, and records stream errors.
 
 use rusqlite::{OptionalExtension as _, Transaction, params};
 

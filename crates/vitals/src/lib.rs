@@ -1,4 +1,4 @@
-//! Vital signs from devices to the doctor whom the patient permitted, and into custody.
+//! Streams vital signs from devices to authorised doctors, and into encrypted storage.
 //!
 //! ```text
 //!  device --HTTP--+                               +-- permit -- plan --> viewing --> the doctor

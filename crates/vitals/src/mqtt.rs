@@ -42,7 +42,7 @@ pub enum BrokerError {
     #[error("the broker's password belongs in MEDVEIL_MQTT_PASSWORD, where others cannot see it")]
     Password,
     /// Readings would cross the network in the clear.
-    #[error("a broker at another machine needs mqtts://")]
+    #[error("a remote broker needs mqtts://")]
     NotEncrypted,
 }
 

@@ -53,8 +53,8 @@ reasons! {
         /// The access has had its viewing.
         Used {} = "vitals.used", "this viewing has been opened before: ask for a new one",
             "本次查看已打开过：请重新申请";
-        /// The key is none of the account's.
-        Key {} = "vitals.key", "the key is none of the account that was granted the access",
+        /// The key does not belong to the account.
+        Key {} = "vitals.key", "the key does not belong to the account that was granted access",
             "密钥不属于获准访问的账户";
         /// The request is about something else.
         Scope {} = "vitals.scope",
@@ -65,7 +65,7 @@ reasons! {
         /// The patient has ended it.
         Withdrawn {} = "vitals.withdrawn", "the patient no longer permits it", "患者已不再授权";
         /// The grant is over.
-        Over {} = "vitals.over", "the time that was granted is over", "获准的时间已结束";
+        Over {} = "vitals.over", "the granted access has expired", "获准的时间已结束";
         /// Another rule of the ledger refuses.
         Refused {
             /// The name of its reason.

@@ -1,4 +1,4 @@
-//! Readings go into custody in batches, and then leave the disk.
+//! Moves batches of readings from the disk to encrypted storage.
 //!
 //! The bounds of a batch are noted before it is written. So after a crash the same bytes go under
 //! the same label again, and no reading is in two batches or in none.

@@ -1,4 +1,4 @@
-//! The possible troubles of a message or a stream. No trouble repeats anything of a message.
+//! Message and stream errors. They never quote a message.
 
 use medveil_words::Text;
 
@@ -11,13 +11,13 @@ pub enum Trouble {
     TooLong,
     /// The message is no Observation of FHIR, nor a Bundle of them.
     Format,
-    /// The code is none of a vital sign in LOINC.
+    /// The code is not a vital sign in LOINC.
     OtherCode,
     /// The reading is cancelled, or its meaning is modified.
     Status,
     /// The reading has no exact number.
     NoValue,
-    /// The unit is none of this sign.
+    /// The unit is invalid for this sign.
     Unit,
     /// The value is impossible.
     Impossible,
@@ -97,12 +97,12 @@ impl Trouble {
             }
             Trouble::Format => (
                 "vitals.format",
-                "the message is no Observation of FHIR, nor a Bundle of them",
+                "the message is neither a FHIR Observation nor a Bundle of them",
                 "消息不是 FHIR Observation，也不是其 Bundle",
             ),
             Trouble::OtherCode => (
                 "vitals.other_code",
-                "the code is none of a vital sign in LOINC",
+                "the code is not a LOINC vital sign",
                 "编码不是 LOINC 中的生命体征",
             ),
             Trouble::Status => (
@@ -113,7 +113,7 @@ impl Trouble {
             Trouble::NoValue => {
                 ("vitals.no_value", "the reading has no exact number", "读数没有确切数值")
             }
-            Trouble::Unit => ("vitals.unit", "the unit is none of this sign", "单位与该体征不符"),
+            Trouble::Unit => ("vitals.unit", "the unit is invalid for this vital sign", "单位与该体征不符"),
             Trouble::Impossible => (
                 "vitals.impossible",
                 "the value is impossible: check the sensor and the patient",

@@ -35,7 +35,7 @@ pub(crate) struct Viewing {
 /// The rounds that may wait for the connection. The last place is for the end.
 const WAITING: usize = 4;
 
-/// The most entries of a round.
+/// The maximum number of entries of a round.
 const MOST: usize = 5_000;
 
 /// How long a viewing waits for the node, or for the doctor's program.

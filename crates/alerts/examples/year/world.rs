@@ -118,7 +118,7 @@ impl World {
     }
 
     /// A waiting time with about this average. It falls by half each time, like a half-life, and is
-    /// reckoned in whole numbers, so that it is the same on any machine.
+    /// calculated in whole numbers, so that it is the same on any machine.
     pub fn pause(&mut self, average_ms: u64) -> u64 {
         let halves = u64::from(self.rng.next_u64().leading_zeros());
         average_ms * (halves * 1000 + self.between(0, 1000)) / 1443

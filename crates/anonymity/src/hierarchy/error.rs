@@ -1,5 +1,5 @@
-//! Errors in a hierarchy, with their places. No error contains a value, because a hierarchy may
-//! have been made from data.
+//! Hierarchy errors and their locations. They contain no values, because a hierarchy may be derived
+//! from data.
 
 use medveil_errors::Coded;
 

@@ -241,8 +241,8 @@ pub const MODELS: &[ModelEntry] = &[
         name: "delta-presence",
         takes: "two shares, the lower first, and a population table",
         example: "delta-presence=0,0.2",
-        guarantee: "that a person of the population is in the table can be told with a probability \
-                    within the bounds only",
+        guarantee: "the probability that a given person of the population is in the table stays \
+                    within the bounds",
         guarantee_zh: "推断总体中某人是否在表中的概率被限制在给定范围内",
         source: "Nergiz, Atzori and Clifton 2007, definition 3",
         read: |text| {

@@ -1,4 +1,4 @@
-//! An open-addressing index from hashes to places in the caller's arrays.
+//! An open-addressing index from hashes to positions in the caller's arrays.
 //!
 //! Grouping is the inner loop of the search. Keys stay in plain arrays, and the index holds only
 //! 32-bit places. To reuse it, one fill clears it. With the map of `std`, the same loop took twice

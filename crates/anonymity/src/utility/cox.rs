@@ -1,4 +1,4 @@
-//! Cox's regression: how predictors change the risk of an event at any time.
+//! Cox proportional-hazards regression.
 //!
 //! It maximises the partial likelihood by Newton's method (Cox, J Royal Stat Soc B 34, 1972).
 //! Tied events follow Efron (J Am Stat Assoc 72, 1977) or Breslow.

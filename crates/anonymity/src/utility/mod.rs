@@ -1,4 +1,4 @@
-//! Measures how useful a release is, by carrying out the tasks of analysts on it.
+//! Measures a release's utility by running typical analyses on it.
 //!
 //! The raw and the released table have the same records in the same order. A suppressed record has
 //! only `*`. Each [`Task`] is carried out on both tables, and the report compares the results. It
@@ -146,7 +146,7 @@ pub enum WorkloadError {
         records: u64,
     },
     /// The target has only one value.
-    #[error("`{column}` has less than two values, so nothing can be predicted")]
+    #[error("`{column}` has fewer than two distinct values, so it cannot be predicted")]
     #[coded("workload.data", "`{column}` 的取值少于两种，无法预测")]
     OneClass {
         /// The target.

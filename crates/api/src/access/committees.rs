@@ -1,4 +1,4 @@
-//! The members of data access committees: the organisations whose votes a contract asks for.
+//! Data access committee membership.
 //!
 //! The ledger has the committee of each contract in its terms, but no list by organisation. So this
 //! follows the contracts that are published. A node that began with a snapshot knows those that

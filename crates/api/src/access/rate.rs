@@ -1,4 +1,4 @@
-//! Limits how often each visitor asks, so that one program cannot take the node from the others.
+//! Per-client rate limiting.
 //!
 //! A visitor may ask [`BURST`] times at once, and regains [`PER_SECOND`] a second. For each, only
 //! the time is kept at which all of it is regained (the generic cell rate algorithm, ITU-T I.371).

@@ -36,7 +36,7 @@ pub(crate) const CHALLENGE_LASTS: Duration = Duration::from_secs(300);
 /// The time after which the account of a session is looked up again.
 const RECHECK: Duration = Duration::from_secs(5);
 
-/// The greatest number of sessions, of challenges without an answer, and of visitors whose requests
+/// The maximum number of sessions, of challenges without an answer, and of visitors whose requests
 /// are counted. The oldest ones give way.
 const MOST: usize = 50_000;
 

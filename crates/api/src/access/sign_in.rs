@@ -33,7 +33,7 @@ use super::{
 };
 use crate::{access::origin::WithoutTls, app::App, body, problem::Problem, query::Params, reply};
 
-/// The greatest size of a body: a passkey's assertion in JSON.
+/// The maximum size of a body: a passkey's assertion in JSON.
 const MAX_BODY: usize = 8 << 10;
 
 /// Returns a challenge.
@@ -69,8 +69,8 @@ pub(crate) async fn begin(State(app): State<App>, request: Request) -> Result<Re
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
         Problem::of("request.malformed").detail(format!(
-            "expected `challenge`, `key` or `account`, and `signature` or `passkey`; it breaks off \
-             at line {line}, column {column}"
+            "expected `challenge`, `key` or `account`, and `signature` or `passkey`; invalid \
+             JSON at line {line}, column {column}"
         ))
     })?;
     let signature = match (&asked.signature, &asked.passkey) {

@@ -22,7 +22,7 @@ use crate::{
     reply,
 };
 
-/// The number of datasets in a page: the default and the greatest.
+/// The number of datasets in a page: the default and the maximum.
 const LIMIT: (u32, u32) = (10, 500);
 
 /// The step to which sizes are rounded if no open contract asks for more.

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::meta::{Granularity, of_request};
 use crate::app::App;
 
-/// The greatest size of a problem.
+/// The maximum size of a problem.
 const MAX_PROBLEM: usize = 1 << 20;
 
 /// Gives the problems of the beacon's paths its form. This is an outer layer, so that errors of the

@@ -1,4 +1,4 @@
-//! The endpoints from which a client learns what it can query.
+//! Beacon's discovery endpoints.
 
 use axum::{
     extract::State,

@@ -1,4 +1,4 @@
-//! `GET /beacon`, `/beacon/info` and `/beacon/service-info`: who answers.
+//! `GET /beacon`, `/beacon/info` and `/beacon/service-info`: service metadata.
 
 use axum::{extract::State, http::Uri, response::Response};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The metadata that every answer includes.
+//! The metadata of every Beacon response.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Which datasets there are, and what for, in [GA4GH Beacon v2](https://docs.genomebeacons.org/).
+//! Dataset discovery with [GA4GH Beacon v2](https://docs.genomebeacons.org/).
 //!
 //! A beacon usually tells how many people have a variant. The ledger has no data about people, so
 //! this one tells only which datasets are registered, how large they are, and for which purposes

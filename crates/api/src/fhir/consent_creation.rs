@@ -37,7 +37,7 @@ use crate::{
 /// The extension with the canonical bytes of the signed transaction.
 const TRANSACTION: &str = "urn:medveil:signed-transaction";
 
-/// The greatest size of a resource.
+/// The maximum size of a resource.
 const MAX_BODY: usize = 512 << 10;
 
 /// The time to wait until the consent is in a final block.
@@ -63,7 +63,7 @@ async fn create(app: App, parts: Parts, body: RequestBody) -> Result<Response, P
     let resource: Value = serde_json::from_slice(&body.bytes).map_err(|error| {
         // The parser's message is not used, since it could repeat data of the client.
         let (line, column) = (error.line(), error.column());
-        malformed(format!("this is not JSON: it breaks off at line {line}, column {column}"))
+        malformed(format!("invalid JSON at line {line}, column {column}"))
     })?;
     drop(body);
     let (stated, bytes) = signed(resource)?;

@@ -1,4 +1,4 @@
-//! `GET /fhir/metadata`: what the facade can do.
+//! `GET /fhir/metadata`: the capability statement.
 
 use axum::{
     extract::State,

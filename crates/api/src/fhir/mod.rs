@@ -1,4 +1,4 @@
-//! The ledger in [HL7 FHIR R4](https://hl7.org/fhir/R4/), for programs that speak it.
+//! An [HL7 FHIR R4](https://hl7.org/fhir/R4/) facade over the ledger.
 //!
 //! | resource | of the ledger |
 //! |---|---|

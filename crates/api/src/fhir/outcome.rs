@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 /// The media type of resources.
 pub(super) const FHIR_JSON: &str = "application/fhir+json";
 
-/// The greatest size of a problem.
+/// The maximum size of a problem.
 const MAX_PROBLEM: usize = 1 << 20;
 
 /// Turns the problems of the facade's paths into outcomes. This is the outermost layer, so that

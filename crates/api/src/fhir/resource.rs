@@ -1,4 +1,4 @@
-//! Answers with a resource or a bundle.
+//! Responses with a FHIR resource or bundle.
 
 use axum::{
     http::{HeaderMap, HeaderValue, StatusCode, Uri, header},

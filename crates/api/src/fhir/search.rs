@@ -13,7 +13,7 @@ use crate::{
     query::{AFTER, Cursor, bad},
 };
 
-/// The number of resources in a page: the default and the greatest.
+/// The number of resources in a page: the default and the maximum.
 const COUNT: (u32, u32) = (50, 500);
 
 /// The parameters of a request. As everywhere in this API, unknown ones are refused.
@@ -57,7 +57,7 @@ impl Search {
         if is_json {
             return Ok(());
         }
-        let mut problem = Problem::of("request.media_type").detail("only JSON is spoken here");
+        let mut problem = Problem::of("request.media_type").detail("only JSON is supported");
         problem.status = StatusCode::NOT_ACCEPTABLE;
         Err(problem)
     }
@@ -92,7 +92,7 @@ impl Search {
         let limit = limit.ok_or_else(|| bad("_count", "a number"))?.min(COUNT.1);
         let before = match self.get("_cursor") {
             Some(cursor) => {
-                Some(T::read(cursor).ok_or_else(|| bad("_cursor", "the place in a link `next`"))?)
+                Some(T::read(cursor).ok_or_else(|| bad("_cursor", "the cursor from a `next` link"))?)
             }
             None => None,
         };

@@ -1,5 +1,4 @@
-//! `GET /api/v1/openapi.json` and `GET /api/v1/docs`: the description of the API, for programs and
-//! for people.
+//! `GET /api/v1/openapi.json` and `GET /api/v1/docs`: the OpenAPI document and its HTML rendering.
 //!
 //! The document is built from the table [`ENDPOINTS`], which also gives the paths to metrics and
 //! documentation. Its schemas are derived from the types in [`medveil_protocol`].
@@ -158,20 +157,20 @@ impl Schemas {
 }
 
 const DESCRIPTION: (&str, &str) = (
-    "Every member's node serves this API. An unknown parameter is refused, so a list that was not \
-     narrowed as asked never looks as if it was. With `proof=1` an answer contains evidence that \
-     anybody can check with the genesis alone.",
+    "Every member's node serves this API. Unknown parameters are rejected, so a filter is never \
+     silently ignored. With `proof=1`, a response contains evidence that can be verified against \
+     the genesis.",
     "每个成员的节点都提供同一套接口。未知参数一律拒绝。加 `proof=1` 的回答附带证据，\
      任何人只凭创世文件即可核验。",
 );
 
 /// The groups of endpoints, with their descriptions.
 const TAGS: &[(&str, &str, &str)] = &[
-    ("ledger", "What the ledger says", "账本内容"),
+    ("ledger", "Ledger resources", "账本内容"),
     ("custody", "Shards of sealed objects: requests are signed", "密封对象的分片：请求须签名"),
     ("node", "The node itself", "节点自身"),
     ("fhir", "The same in HL7 FHIR R4", "HL7 FHIR R4 视图"),
-    ("beacon", "Which datasets there are, in GA4GH Beacon v2", "GA4GH Beacon v2 数据集发现"),
+    ("beacon", "Dataset discovery with GA4GH Beacon v2", "GA4GH Beacon v2 数据集发现"),
 ];
 
 fn tag(path: &str) -> &'static str {

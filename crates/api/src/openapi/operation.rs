@@ -179,8 +179,8 @@ impl Operation {
                 "schema": {
                     "type": "string", "minLength": 1, "maxLength": 255, "pattern": "^\"?[!#-~]+\"?$"
                 },
-                "description": "A key of the client's choice: the same request with it gets the \
-                                first answer again",
+                "description": "A client-chosen key: retrying a request with it returns the \
+                                original response",
                 "x-description-zh": "由客户端自定的键：以同一键重发相同请求，得到首次的回答",
             })
         })

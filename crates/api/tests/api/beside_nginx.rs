@@ -27,7 +27,7 @@ fn reading_beside_files_of_nginx() {
     let node = Process::node();
     let folder = tempfile::tempdir().unwrap();
     let nginx = nginx(folder.path());
-    println!("| path | bytes | node, a processor second | nginx | ratio |");
+    println!("| path | bytes | node, a CPU second | nginx | ratio |");
     println!("|---|---|---|---|---|");
     for path in [
         "/api/v1/members/hospital-1",
@@ -63,7 +63,7 @@ fn memory_while_reading() {
     let paths = ["/api/v1/members/hospital-1", "/api/v1/events?limit=50", "/api/v1/contracts"];
     for minute in 1..=minutes {
         let rates = paths.map(|path| turn(&node, path, Duration::from_secs(20)) as u64);
-        println!("after {minute} min: {:.0} MB; {rates:?} a processor second", node.memory());
+        println!("after {minute} min: {:.0} MB; {rates:?} a CPU second", node.memory());
     }
 }
 
@@ -95,7 +95,7 @@ fn nginx(folder: &std::path::Path) -> Process {
     nginx
 }
 
-/// Asks a server over all connections for a while. Returns the answers for each processor second
+/// Asks a server over all connections for a while. Returns the answers for each CPU second
 /// that it has used.
 fn turn(server: &Process, path: &str, lasts: Duration) -> f64 {
     let (answers, is_over) = (AtomicU64::new(0), AtomicBool::new(false));

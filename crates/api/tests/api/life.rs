@@ -489,7 +489,7 @@ fn a_trail_has_what_happened_to_other_things_on_account_of_one() {
     );
 
     // After a withdrawal the release is outdated. A use that is refused for this reason also
-    // appears in the trail of the release.
+    // appears in the audit log of the release.
     let withdrawn =
         server.act(patient, ConsentWithdraw { consent: consent_id })["height"].as_u64().unwrap();
     let action = AccessRequest { release, version: 1, keys: Default::default() };

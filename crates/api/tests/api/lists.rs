@@ -91,7 +91,7 @@ fn pages_stay_as_they_are_while_blocks_come() {
     assert_eq!(page["next"], Value::Null);
     let newest_first: Vec<Value> = ids.into_iter().rev().collect();
     assert_eq!(seen, newest_first);
-    // Events and the trail give the same result for an object.
+    // Events and the audit log give the same result for an object.
     let events = server.ok("/api/v1/events?kind=audit.notarised&limit=500&\
                             object=external/0303030303030303030303030303030303030303030303030303030\
                             303030303");

@@ -69,8 +69,8 @@ async fn measure(node: &Process) {
     spreads.sort();
     let [median, most] = [spreads[spreads.len() / 2], spreads[spreads.len() - 1]];
     println!(
-        "{EVENTS} events, from the first client to the last: median {} ms, at most {} ms; {cpu:.1} \
-         processor seconds",
+        "{EVENTS} events, from the first client to the last: median {} ms, at most {} ms; \
+         {cpu:.1} CPU seconds",
         median.as_millis(),
         most.as_millis()
     );

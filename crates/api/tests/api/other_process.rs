@@ -1,4 +1,4 @@
-//! Programs in processes of their own, so that their memory and processor time are theirs alone.
+//! Programs in processes of their own, so that their memory and CPU time are theirs alone.
 //! proc(5) describes the files.
 
 use std::{
@@ -41,7 +41,7 @@ impl Process {
         std::fs::read_to_string(format!("/proc/{}/{name}", self.child.id())).unwrap()
     }
 
-    /// The processor seconds that it has used.
+    /// The CPU seconds that it has used.
     pub fn cpu_seconds(&self) -> f64 {
         let stat = self.file("stat");
         let fields: Vec<&str> = stat.rsplit_once(')').unwrap().1.split_whitespace().collect();

@@ -14,78 +14,79 @@ use medveil_demo::drill;
 #[derive(Subcommand, Debug)]
 pub enum Command {
     /// Run a whole consortium on this machine: five hospitals, two regulators
-    #[command(after_help = "Examples:\n  medveil demo\n  medveil demo --tour --exit\
+    #[command(after_help = "Examples:\
+                            \n  medveil demo\
+                            \n  medveil demo --tour --exit\
                             \n  medveil demo --dir trial --port 9000 --exit\n\n\
                             Ctrl-C stops it. The next start continues the same chain; remove DIR \
-                            to begin anew.")]
+                            to start over.")]
     Demo(medveil_demo::consortium::DemoArgs),
-    /// Make the genesis of a consortium, and a folder for each member
+    /// Found a consortium: create its genesis file
     Network(network::NetworkArgs),
-    /// Run a member's node, ask how it is, take and restore snapshots
+    /// Set up, run, inspect, back up and restore a node
     Node(node::NodeCommandArgs),
-    /// Make keys of accounts, open accounts on a ledger, show them
+    /// Manage staff accounts, keys and certificates
     Account(account::AccountArgs),
-    /// Make patients' handles, bind wallets, name guardians
+    /// Invite and enrol patients, and manage their guardians
     Patient(patient::PatientArgs),
-    /// Give, narrow, withdraw and list a patient's consents
+    /// Record, import, withdraw and list patient consents
     Consent(consent::ConsentArgs),
-    /// Register fingerprints of datasets on a ledger, list and show them
+    /// Register, describe and search datasets
     Dataset(dataset::DatasetArgs),
-    /// Put files into custody of all members, take them out, keep them whole, destroy them
+    /// Manage files in encrypted distributed storage
     Vault(vault::VaultArgs),
     /// Publish, countersign, freeze and show data-use contracts
     Contract(Box<contract::ContractArgs>),
-    /// Ask for data under a contract, vote on requests, show what was decided
+    /// Apply for data, and review applications
     Request(request::RequestArgs),
-    /// List and show releases, and use them
+    /// List, inspect and download releases
     Release(release::ReleaseArgs),
-    /// Show vital signs from devices live to the doctor whom the patient permitted
+    /// Stream live vital signs to a doctor, with the patient's consent
     Vitals(Box<vitals::VitalsArgs>),
-    /// Set and show privacy budgets
+    /// Set and show differential-privacy budgets
     Budget(budget::BudgetArgs),
-    /// Prove one fact about a patient without the record
+    /// Prove a fact about a patient in zero knowledge
     Proof(Box<proof::ProofArgs>),
-    /// Agree on the quotas of a study, whose key the members hold together
+    /// Manage multi-centre studies, their quotas and threshold keys
     Study(study::StudyArgs),
     /// Give a patient the same pseudonym in all hospitals of a study
     Linkage(linkage::LinkageArgs),
-    /// Have the uses of a contract charged, record what is paid in, show balances
+    /// Set up billing for a contract, record deposits and show balances
     Tariff(tariff::TariffArgs),
-    /// Settle periods, write the files for bank and payroll, show what was earned
+    /// Settle billing periods, and export bank and payroll files
     Settlement(settlement::SettlementArgs),
-    /// Open a sandbox as a regulator, enrol organisations, watch, report and end it
+    /// Manage regulatory sandboxes
     Sandbox(sandbox::SandboxArgs),
-    /// Data that leave the country: the rule, the papers, the count of the year
+    /// Manage cross-border transfers: rules, filings and yearly totals
     Export(export::ExportArgs),
-    /// Test variants for association with a disease, over the encrypted counts of several hospitals
+    /// Run a genomic association study on homomorphically encrypted counts
     Genomics(genomics::GenomicsArgs),
-    /// Order destructions and attest them
+    /// Order and attest the destruction of data
     Destruction(destruction::DestructionArgs),
-    /// Report incidents; the ledger says who is liable
+    /// Report incidents and show who is liable
     Incident(incident::IncidentArgs),
-    /// Respond to a stolen key, a breached member, a leaked release or a faulty contract, and draft
-    /// the notices
+    /// Contain a leak, breach or stolen key, and draft the notices
     #[command(after_help = "Examples:\
                             \n  medveil emergency stolen-key researcher.key --since 2d --account \
                             administrator.key\
                             \n  medveil emergency breached-member hospital-3 --account \
                             administrator.key\
                             \n  medveil emergency leaked-release \
-                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --by \
-                            recipient --dir hospital-1 --account administrator.key\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --by recipient --dir hospital-1 --account administrator.key\
                             \n  medveil emergency faulty-contract hospital-1/diabetes-2026 \
                             --dry-run --account administrator.key\n\n\
-                            This is no drill: replaced keys, a closed account and a destruction \
-                            cannot be undone. Run it again to see what still waits; it repeats \
-                            nothing.")]
+                            This is not a drill: replaced keys, a closed account and a \
+                            destruction cannot be undone. Run it again to see the pending steps; \
+                            completed ones are not repeated.")]
     Emergency(Box<emergency::EmergencyArgs>),
-    /// Exercise an emergency: timed, scored, and the score signed on the ledger
+    /// Run a timed, scored emergency drill
     Drill(drill::DrillArgs),
-    /// List, show and close what a node's early warning has found
+    /// List, show and close misuse alerts
     Alert(alert::AlertArgs),
-    /// Propose measures, vote, ask for seats
+    /// Propose and vote on changes to the consortium
     Governance(governance::GovernanceArgs),
-    /// Note what was done to data, read trails, write evidence files
+    /// Read the audit log, audit releases and export evidence
     Audit(audit::AuditArgs),
 }
 

@@ -1,4 +1,4 @@
-//! The Chinese help of questions.
+//! The Chinese help of statistical queries.
 
 use super::Texts;
 

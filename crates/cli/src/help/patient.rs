@@ -116,7 +116,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("dir", "成员文件夹"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
             ("file", "含 `patient` 列的表格，最多 10,000 名患者"),
-            ("wallet", "钱包页面的地址，用于二维码"),
+            ("wallet", "“我的数据”页面的地址，用于二维码"),
             ("lasting", "登记码的有效期，最长 90d"),
             ("out", "要打印的 HTML 文件，每名患者一页"),
         ],
@@ -194,7 +194,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("consent", "授权标识"),
         ],
     ),
-    ("patient", &[("about", "建立患者标识，绑定钱包，指定监护人")]),
+    ("patient", &[("about", "建立患者标识，绑定密钥，指定监护人")]),
     (
         "patient invite",
         &[
@@ -203,7 +203,7 @@ pub(super) const TEXTS: &[Texts] = &[
                 "after",
                 "示例：\
                  \n  medveil patient invite --code-out code.txt --account administrator.key\n\n\
-                 登记码只在此显示一次，不会出现在账本上。持有者即可绑定钱包：只可交给患者本人。\n\
+                 登记码只在此显示一次，不会出现在账本上。持有者即可绑定密钥：只可交给患者本人。\n\
                  标识不透露患者是谁；由医院记录其归属。",
             ),
             ("lasting", "登记码的有效期，最长 90d"),
@@ -232,7 +232,7 @@ pub(super) const TEXTS: &[Texts] = &[
     (
         "patient enrol",
         &[
-            ("about", "凭登记码把钱包绑定到标识（患者）"),
+            ("about", "凭登记码把密钥绑定到标识（患者）"),
             (
                 "after",
                 "示例：\n  medveil patient enrol --code code.txt --out wallet.key\
@@ -240,7 +240,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  新密钥生成后保存在 wallet.key 中，此后由它签署授权。登记码随即失效。",
             ),
             ("code", "写有登记码的文件；- 表示标准输入"),
-            ("out", "钱包密钥文件"),
+            ("out", "患者的密钥文件"),
             ("suite", "签名算法"),
             ("suite=ed25519", "Ed25519"),
             ("suite=sm2", "国密 SM2（含 SM3）"),
@@ -249,7 +249,7 @@ pub(super) const TEXTS: &[Texts] = &[
     (
         "patient reenrol",
         &[
-            ("about", "为遗失钱包的患者更换钱包（先由医院申请，再由监护人或 72 小时后由医院完成）"),
+            ("about", "为遗失密钥的患者更换密钥（先由医院申请，再由监护人或 72 小时后由医院完成）"),
             (
                 "after",
                 "示例：\n  medveil account new --out new-wallet.key     （患者执行，显示公钥）\
@@ -260,7 +260,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  监护人申请相同更换则立即完成。",
             ),
             ("patient", "患者标识"),
-            ("wallet", "新钱包的公钥，写作 ed25519:HEX、sm2:HEX 或 webauthn:HEX"),
+            ("wallet", "新密钥的公钥，写作 ed25519:HEX、sm2:HEX 或 webauthn:HEX"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
         ],
     ),
@@ -282,7 +282,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  \n  medveil patient guardians \
                  9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --account \
                  wallet.key\n\n\
-                 监护人须为本院其他已绑定钱包的患者，最多四位；不给出时，无人可代为操作。",
+                 监护人须为本院其他已绑定密钥的患者，最多四位；不给出时，无人可代为操作。",
             ),
             ("guardian", "监护人的标识"),
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
@@ -299,7 +299,7 @@ pub(super) const TEXTS: &[Texts] = &[
     (
         "patient show",
         &[
-            ("about", "查看患者标识：所属医院、是否已绑定钱包、监护人"),
+            ("about", "查看患者标识：所属医院、是否已绑定密钥、监护人"),
             (
                 "after",
                 "示例：\

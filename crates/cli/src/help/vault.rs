@@ -1,4 +1,4 @@
-//! The Chinese help of custody.
+//! The Chinese help of `medveil vault`.
 
 use super::Texts;
 

@@ -81,7 +81,7 @@ pub(super) const TEXTS: &[Texts] = &[
                  \n  medveil vitals watch \
                  9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --gateway \
                  https://vitals.hospital-1.example --account doctor.key\n\n\
-                 输出的地址须在五分钟内打开，且只能使用一次。患者可在钱包中看到每一次查看。",
+                 输出的地址须在五分钟内打开，且只能使用一次。患者可在“我的数据”中看到每一次查看。",
             ),
             ("request", "已获批准、针对一名患者且含 `vital-signs` 类别的申请"),
             ("gateway", "患者所在医院的网关"),

@@ -1,4 +1,4 @@
-//! Explains wrong usage in Chinese.
+//! Usage errors in Chinese.
 
 use std::error::Error;
 use std::num::ParseIntError;

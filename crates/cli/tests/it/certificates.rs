@@ -96,7 +96,7 @@ fn a_chain_that_wants_certificates_takes_what_certified_keys_sign_and_nothing_el
     // No vote has admitted the authority yet.
     refused(
         &network.register(&certificate, "doctor.key"),
-        "no authority that the members have admitted",
+        "not an admitted authority",
     );
     let named = ["--issuer", "ca.crt", "--account", "doctor.key"];
     let register = ["account", "certificate", "register", &certificate];
@@ -254,7 +254,7 @@ fn what_an_authority_is_asked_for_is_looked_at() {
             "d.csr",
         ])
     };
-    assert!(request("edwards.key").stderr.contains("certificates are for SM2 keys"));
+    assert!(request("edwards.key").stderr.contains("certificates need an SM2 key"));
     assert!(request("ca.key").stderr.contains("kind `authority`"));
     assert_eq!(request("doctor.key").code, Some(0));
     let sign = |request: &str, authority: &str, key: &str| {

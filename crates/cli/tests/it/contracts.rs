@@ -458,7 +458,7 @@ fn a_withdrawal_ends_what_was_granted_about_the_patient(consortium: &Consortium)
     consortium.refused(3, &submit, "decision.no_consent", &[&patient]);
     let again = consortium.run_with(0, "wallet-7.key", &withdraw);
     assert!(again.code == Some(1) && again.stderr.contains("consent.withdrawn"), "{}", again.all());
-    // The patient's trail contains all events, also the refusals.
+    // The patient's audit log contains all events, also the refusals.
     let trail = consortium.ok(0, &["audit", "trail", &format!("patient/{patient}")]);
     let kinds: Vec<&str> = trail["events"]
         .as_array()

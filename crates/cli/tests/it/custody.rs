@@ -203,7 +203,7 @@ fn an_object_survives_loss_and_lies_and_ends_with_its_destruction() {
         (health.code == Some(0)).then_some(())
     });
 
-    // Sealed anew, it is the same under another key, and no member keeps what the old key opens.
+    // Sealed again, it is the same under another key, and no member keeps what the old key opens.
     let all = || (0..MEMBERS).flat_map(|index| segments(&network, index)).map(|(.., path)| path);
     let old: Vec<_> = all().collect();
     assert_eq!(done(vault(&network, &["reseal", "second"]))["version"], 2);

@@ -131,7 +131,7 @@ fn a_database_that_is_named_wrongly_is_told_without_its_password() {
     home.write("q.sql", "DELETE FROM visits");
     for (arguments, told) in [
         (&["odbc:DSN=his;PWD=hunter2", "--table", "visits"][..], "`PWD` holds a secret"),
-        (&["odbc:DSN=his"], "say what to read of the database"),
+        (&["odbc:DSN=his"], "specify what to read from the database"),
         (&["plan.toml", "--table", "visits"], "need a database"),
         (&["odbc:DSN=his", "--query", "q.sql"], "only read-only queries are allowed"),
         (&["odbc:DSN=his", "--query", "absent.sql"], "absent.sql"),

@@ -191,7 +191,7 @@ fn the_life_of_a_dataset_on_the_ledger_is_provable_to_others() {
         let other =
             network.home.run(&["verify", "then.evidence", "--genesis", "other/genesis.toml"]);
         assert_eq!(other.code, Some(1));
-        assert!(other.stdout.contains("is of the chain"), "{}", other.all());
+        assert!(other.stdout.contains("is for chain"), "{}", other.all());
     });
 }
 
@@ -257,7 +257,7 @@ fn accounts_are_opened_and_measures_voted_on_from_the_command_line() {
     network.home.ok(&["network", "new", "--members", "members.toml", "--out", "other"]);
     let pinned = network.run(&[&note[..], &["--genesis", "other/genesis.toml"]].concat());
     assert_eq!(pinned.code, Some(1));
-    assert!(pinned.stderr.contains("the node is of the chain"), "{}", pinned.stderr);
+    assert!(pinned.stderr.contains("the node belongs to chain"), "{}", pinned.stderr);
 }
 
 #[test]

@@ -587,7 +587,7 @@ fn a_member_without_a_seat_begins_with_a_snapshot_and_follows() {
     network.agree(after);
     let said = network.home.ok(&["node", "status", "--dir", &network.dir(4), "--json"]).json();
     assert_eq!(said["validator"], false);
-    assert!(network.log(4).contains("gives this key no seat"));
+    assert!(network.log(4).contains("not a genesis validator"));
     assert!(!network.folder(4).join("data/restored.snapshot").exists());
 }
 

@@ -262,5 +262,5 @@ fn fhir_messages_are_told_within_the_threshold_and_budget_of_a_contract_until_it
     };
     assert!(shown("\"n\">8 <small>").contains("groups of at least 8"));
     network.ok(&words("contract freeze hospital-1/report"));
-    shown("No new counts are told");
+    shown("Reporting is paused");
 }

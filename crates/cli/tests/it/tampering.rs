@@ -100,7 +100,7 @@ fn a_removed_byte_order_mark_is_noticed() {
 fn a_swapped_plan_is_named() {
     let home = released();
     forge(&home, "\"epsilon\": 1.0", "\"epsilon\": 8.0");
-    refused(&home, &["the plan is not the one that the digest names"]);
+    refused(&home, &["the plan does not match its digest"]);
 }
 
 #[test]
@@ -112,8 +112,8 @@ fn a_rewritten_receipt_is_found_by_the_key_holder() {
         &home,
         &args,
         &[
-            "its authentication code does not hold",
-            "the counts of the receipt are not those of the run",
+            "its authentication code is invalid",
+            "the receipt's counts do not match the run",
         ],
     );
 }
@@ -154,7 +154,7 @@ fn other_raw_data_are_named() {
         &["FAILED  visits.csv: the raw data are those of the receipt", "the raw file"],
     );
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", "twin"];
-    refused_by(&home, &args, &["the raw data are other files than those of the receipt"]);
+    refused_by(&home, &args, &["the raw files differ from those in the receipt"]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! FHIR exports whose resources lie in several files.
+//! FHIR exports whose resources are in several files.
 
 use std::fs;
 use std::sync::atomic::AtomicBool;

@@ -38,7 +38,7 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
     let piped = args.out == Path::new("-");
     if piped && args.json {
         return Err(Failure::unusable(
-            "--json prints where `--out -` writes the table; name a file for one of them",
+            "--json and `--out -` both write to standard output; give --out a file",
         ));
     }
     // A file that is piped exists whole before its first byte leaves.
@@ -49,7 +49,7 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
     if let Some(path) = taken.filter(|_| !args.overwrite) {
         let shown = path.display();
         return Err(Failure::unusable(format!(
-            "{shown}: exists; choose another name, or say --overwrite"
+            "{shown}: exists; choose another name, or use --overwrite"
         )));
     }
     let mut table = count_at(&request(args)?, args.subject.as_deref(), age_day(), &job)?;
@@ -63,8 +63,8 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
     }
     if table.subject().is_none() {
         console.note(console.text(
-            "no column tells the patients: each record is taken for a person (--subject COLUMN \
-             names one)",
+            "no patient column was found, so each record counts as one person; name it with \
+             --subject COLUMN",
             "没有可识别患者的列：每条记录视为一人（可用 --subject COLUMN 指定）",
         ));
     }
@@ -75,8 +75,8 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
         let names = table.unnamed().join(console.text(", ", "、"));
         console.note(match console.lang() {
             Lang::En => format!(
-                "left as they are, although people may be known by them: {names}; name them with \
-                 --quasi-identifiers or --drop, or with --keep if that is meant"
+                "released unchanged, although they could identify people: {names}; list them in \
+                 --quasi-identifiers or --drop, or in --keep if this is intended"
             ),
             Lang::Zh => format!(
                 "原样保留，但他人可能据此认出患者：{names}；请用 --quasi-identifiers 或 --drop \
@@ -178,9 +178,8 @@ impl SearchOutput {
         if table.is_large() && args.deadline.is_none() {
             let nodes = table.problem.lattice_size();
             return Err(Failure::unusable(format!(
-                "the hierarchies span {nodes} combinations of levels, too many to search to the \
-                 end; say --deadline SECONDS for the best that is found by then, or use \
-                 hierarchies with fewer levels"
+                "{nodes} combinations of hierarchy levels are too many for an exhaustive search; \
+                 use --deadline SECONDS, or hierarchies with fewer levels"
             )));
         }
         let problem = &mut table.problem;

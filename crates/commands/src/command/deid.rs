@@ -165,7 +165,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     if plan.reckons_ages() {
         console.note(format_args!(
             "{} {}",
-            console.text("ages are reckoned at", "年龄计算基准日："),
+            console.text("ages are calculated as of", "年龄计算基准日："),
             study.day().to_iso(),
         ));
     }
@@ -173,7 +173,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     console.note(format_args!(
         "{} {}",
         console.text(
-            "exact figures, for the steward alone and not to be handed over:",
+            "confidential report with exact figures, for the steward only:",
             "精确指标（仅供数据管理员，不得随发布交付）："
         ),
         steward.display()
@@ -348,8 +348,7 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
             console.note(format_args!(
                 "  {}: {:.1} % / {:.1} %",
                 console.text(
-                    "found by a recipient who knows what the plan says, for certain / by best \
-                     guess",
+                    "identified by a linkage attack, with certainty / by best guess",
                     "掌握方案所述信息的接收方可找到的人：确定/最佳猜测"
                 ),
                 found.certain * 100.0,
@@ -416,7 +415,8 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     if let Some(file) = released.receipt.files.iter().find(names_person) {
         console.note(match console.lang() {
             Lang::En => format!(
-                "{}: names somebody, it seems, and is kept: rename the file or sheet and run again",
+                "{}: the name seems to identify a person, and is kept; rename the file or sheet \
+                 and run again",
                 file.path
             ),
             Lang::Zh => {

@@ -18,8 +18,8 @@ pub fn run(args: &DeskArgs, console: &Console) -> Result<(), Failure> {
         // Without an output nobody could read the address, but a browser may still open.
         let _ = console.print(address);
         console.note(console.text(
-            "Open this address in a browser; it lets in whoever has it. Ctrl-C ends the program \
-             and removes its copies of files.",
+            "Open this address in a browser, and keep it private. Ctrl-C stops the program and \
+             deletes its copies of your files.",
             "请在浏览器中打开此地址；持有该地址者即可进入。按 Ctrl-C 结束程序并删除其文件副本。",
         ));
         if args.open {

@@ -39,7 +39,7 @@ impl Explanation {
         if others.iter().copied().any(lies_in) {
             return refuse(message!(
                 "output.overlap",
-                "the explanation stays with you: choose a place outside the inputs and --out",
+                "the explanation is confidential: choose a path outside the inputs and --out",
                 "说明文件仅供本院留存：请选择输入与 --out 之外的位置"
             ));
         }

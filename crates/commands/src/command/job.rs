@@ -1,4 +1,4 @@
-//! `medveil job`: questions that go to the data.
+//! `medveil job`: statistical queries.
 
 use std::path::PathBuf;
 
@@ -20,29 +20,29 @@ use crate::failure::Failure;
 /// The commands of `medveil job`.
 #[derive(Subcommand, Debug)]
 pub enum JobCommand {
-    /// List questions to begin with, or print one
+    /// List the query templates, or print one
     #[command(after_help = "Example:\n  medveil job templates table > question.toml")]
     Templates {
         /// The template to print
         name: Option<String>,
     },
-    /// Say in words what a question asks
+    /// Validate a query and describe it in words
     #[command(after_help = "Example:\n  medveil job check question.toml")]
     Check {
-        /// The question, in TOML or JSON
+        /// The query, in TOML or JSON
         question: PathBuf,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Try a question over several hospitals on this machine: each DATA is one hospital
+    /// Simulate a federated query on this machine; each DATA is one hospital
     #[command(after_help = "Example:\
                             \n  medveil job joint question.toml north/ south/ east/ --told \
                             university --key trial.key --out answer\n\n\
                             The hospitals exchange masked sums, as in a consortium. Each has its \
                             own record in the folder of --told.")]
     Joint(Box<RunJobArgs>),
-    /// Answer a question from data at hand, checked for disclosure
+    /// Run a query on local data, with disclosure control
     #[command(after_help = "Example:\
                             \n  medveil job run question.toml hospital/ --told university --key \
                             hospital.key --out answer\n\n\
@@ -200,7 +200,7 @@ fn summary(
     ));
     if args.told.is_none() {
         console.note(console.text(
-            "earlier answers were not compared: name a folder for this recipient with --told",
+            "earlier answers were not compared: name a folder for this recipient with --history",
             "未与此前的答复对照：请用 --told 为该接收方指定一个记录文件夹",
         ));
     }

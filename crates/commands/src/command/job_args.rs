@@ -1,4 +1,4 @@
-//! The arguments of `medveil job run` and `medveil job joint`, and what follows from them.
+//! The arguments of `medveil job run` and `medveil job joint`.
 
 use std::path::PathBuf;
 
@@ -16,7 +16,7 @@ use crate::failure::Failure;
 /// `medveil job run` and `medveil job joint`.
 #[derive(Args, Debug)]
 pub struct RunJobArgs {
-    /// The question, in TOML or JSON
+    /// The query, in TOML or JSON
     pub question: PathBuf,
     /// Files or folders with its tables
     #[arg(required = true, value_name = "DATA")]
@@ -27,27 +27,26 @@ pub struct RunJobArgs {
     /// The disclosure rules: cell-key (noise; needs --key), cms, essnet, datashield or opensafely
     #[arg(long, default_value = "cms", value_parser = parse_rules)]
     pub rules: Rules,
-    /// The highest risk, such as 0.05: a figure needs 1 divided by it patients [default: that of
+    /// The maximum risk, such as 0.05; each figure needs at least 1/RISK patients [default: from
     /// the rules]
     #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
     pub max_risk: Option<u32>,
-    /// Circumstances that ask for more patients: commercial, abroad, sensitive, has-records
+    /// Circumstances that raise the minimum cell size: commercial, abroad, sensitive, has-records
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
     pub case: Vec<Circumstance>,
-    /// The folder with what this recipient has been told: two answers must not tell about one
-    /// person
+    /// The folder with the recipient's query history, used to prevent differencing attacks
     #[arg(long, value_name = "DIR", requires = "key")]
     pub told: Option<PathBuf>,
     /// The key file of the data's owner
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// The epsilon that this recipient may spend in all on answers with noise
+    /// The recipient's total epsilon for differentially private answers
     #[arg(long, value_name = "EPSILON", default_value = "10", value_parser = parse_budget)]
     pub budget: f64,
     /// After your review, release the answer despite these doubts, such as earlier or leverage
     #[arg(long, value_name = "DOUBTS", value_delimiter = ',', value_parser = parse_doubt)]
     pub release: Vec<Doubt>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object

@@ -1,4 +1,4 @@
-//! Tells the user which files of a folder a command has left out.
+//! Reports the files that a command skipped.
 
 use std::collections::BTreeMap;
 

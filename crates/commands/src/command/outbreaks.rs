@@ -25,7 +25,7 @@ pub struct OutbreaksArgs {
     /// Files or folders with counts; those of several hospitals are added up
     #[arg(required = true, value_name = "INPUT")]
     pub inputs: Vec<PathBuf>,
-    /// A table of outbreaks that are known (from, to, district, syndrome): says how each method did
+    /// A table of known outbreaks (from, to, district, syndrome), to evaluate each method
     #[arg(long, value_name = "FILE")]
     pub known: Option<PathBuf>,
     /// A folder for the page and all signals [default: only print the latest]
@@ -46,10 +46,11 @@ pub struct OutbreaksArgs {
     /// The column with counts [default: recognised; without one, each record is a case]
     #[arg(long, value_name = "COLUMN")]
     pub count: Option<String>,
-    /// How many of the last weeks Farrington's methods judge [default: 12, or all with --known]
+    /// The number of recent weeks that the Farrington methods assess [default: 12, or all with
+    /// --known]
     #[arg(long, value_name = "N")]
     pub weeks: Option<usize>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object

@@ -82,7 +82,7 @@ fn check(file: &Path, json: bool, console: &Console) -> Result<(), Failure> {
     }
     if let Some(place) = plan.stale(age_day()) {
         let said = console.text(
-            "`as-of` lies in an earlier year, so `deid` refuses this plan",
+            "`as-of` is in an earlier year, so `deid` refuses this plan",
             "`as-of` 早于今年，因此 `deid` 会拒绝此方案",
         );
         console.note(format_args!("{place}: {said}"));

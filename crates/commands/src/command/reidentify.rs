@@ -32,12 +32,12 @@ pub fn run(args: &ReidentifyArgs, console: &Console) -> Result<(), Failure> {
         (None, Some(receipt)) => (receipt.study.clone(), receipt.suite),
         (None, None) => {
             return Err(Failure::unusable(
-                "no receipt.json lies beside INPUT: name the study with --study",
+                "there is no receipt.json next to INPUT: name the study with --study",
             ));
         }
     };
     if args.out.exists() && !args.overwrite {
-        return Err(fail(&args.out, &"exists; choose another name, or say --overwrite"));
+        return Err(fail(&args.out, &"exists; choose another name, or use --overwrite"));
     }
     let input = dataset::open_text(&args.input).map_err(Failure::unusable)?;
     let folder = args.out.parent().filter(|f| !f.as_os_str().is_empty()).unwrap_or(Path::new("."));

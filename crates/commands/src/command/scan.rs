@@ -53,7 +53,7 @@ pub fn run(args: &ScanArgs, console: &Console) -> Result<(), Failure> {
                 console.note(format_args!("{}", hierarchy.describe(folder, console)));
             }
             console.note(console.text(
-                "hierarchies hold values of the data: keep them as you keep the data, and read \
+                "hierarchies contain data values: protect them like the raw data, and review \
                  them before use",
                 "泛化层次文件含有数据中的值：请与数据同等保管，使用前请审阅",
             ));

@@ -39,35 +39,36 @@ pub struct SyndromesArgs {
     /// The folder for the counts and the page
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
-    /// Counts of earlier years (date, district, syndrome, cases), with which the page compares
+    /// Baseline counts from earlier years (date, district, syndrome, cases)
     #[arg(long, value_name = "FILE")]
     pub past: Vec<PathBuf>,
     /// The borders of districts, in GeoJSON: the page gets a map for each syndrome
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// A contract for public health: groups have at least its smallest cohort, noise stays within
-    /// its budget, and nothing new is told while it does not hold
+    /// A public-health contract that sets the minimum group size and privacy budget; reporting
+    /// pauses while it is not in force
     #[arg(long, value_name = "OWNER/LABEL")]
     pub contract: Option<IdOrLabel>,
     /// The node that is asked about the contract.
     #[command(flatten)]
     pub node: NodeArgs,
-    /// The fewest patients that are told together
+    /// The minimum number of patients in a reported group
     #[arg(
         long, value_name = "N", default_value_t = 5,
         value_parser = clap::value_parser!(u64).range(2..=1000)
     )]
     pub fewest: u64,
-    /// Tell counts with noise in place of groups: the privacy loss of one patient's day
+    /// Report differentially private counts instead of groups, with this epsilon per patient and
+    /// day
     #[arg(long, value_name = "E", requires = "districts", conflicts_with = "fewest")]
     pub epsilon: Option<f64>,
-    /// With noise: the districts that are told, by name or code; all others count as unknown
+    /// With --epsilon: the districts to report, by name or code; all others count as unknown
     #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "epsilon")]
     pub districts: Vec<String>,
-    /// With noise: the hours that are told together; longer periods give days with less noise
+    /// With --epsilon: the reporting period in hours; longer periods give less noisy daily totals
     #[arg(long, value_name = "N", default_value_t = 1, requires = "epsilon")]
     pub hours: u8,
-    /// The minutes without a message after which a sender has stopped
+    /// Minutes without a message before a sender is reported as stopped
     #[arg(
         long, value_name = "MINUTES", default_value_t = 30,
         value_parser = clap::value_parser!(i64).range(1..=10_080)
@@ -187,7 +188,7 @@ async fn take(
     body: Bytes,
 ) -> Response {
     let Ok(bundle) = serde_json::from_slice::<Value>(&body) else {
-        return outcome(StatusCode::BAD_REQUEST, "the body is no JSON");
+        return outcome(StatusCode::BAD_REQUEST, "the body is not JSON");
     };
     if bundle["resourceType"] != "Bundle" {
         return outcome(StatusCode::BAD_REQUEST, "a message is a Bundle");

@@ -1,4 +1,4 @@
-//! The contract under which `medveil syndromes` tells its counts.
+//! The contract under which `medveil syndromes` reports its counts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,8 +23,8 @@ use crate::node_failure::IntoFailure as _;
 const LOOK: Duration = Duration::from_secs(2);
 
 /// Reads the contract, and keeps `paused` set whenever it does not hold or the node cannot tell.
-/// Returns the fewest patients that are told together: the contract's, or more. `epsilon` is that
-/// of the noise, in millionths, if counts are told with noise.
+/// Returns the minimum number of patients that are told together: the contract's, or more.
+/// `epsilon` is that of the noise, in millionths, if counts are told with noise.
 pub(super) fn follow(
     contract: IdOrLabel,
     node: &NodeArgs,
@@ -51,9 +51,9 @@ pub(super) fn follow(
             match (paused.swap(fault.is_some(), Ordering::Relaxed), fault) {
                 (false, Some(fault)) => console.note(format_args!(
                     "{}: {fault}",
-                    console.text("no new counts are told", "暂停公布新的计数")
+                    console.text("reporting is paused", "暂停公布新的计数")
                 )),
-                (true, None) => console.note(console.text("counts are told again", "恢复公布计数")),
+                (true, None) => console.note(console.text("reporting has resumed", "恢复公布计数")),
                 _ => {}
             }
         }
@@ -91,7 +91,7 @@ fn fault(terms: &Terms, fewest: u64, epsilon: Option<u64>, now_ms: u64) -> Optio
     // A stream counts everybody: it does not know the handles of patients.
     let (en, zh) = if !is_for_health || !matches!(terms.consent, ConsentMode::Waiver { .. }) {
         (
-            "the contract is none for health surveillance without consent",
+            "the contract does not allow health surveillance without consent",
             "该合同不是免于同意的健康监测合同",
         )
     } else if !(terms.term.from_ms..terms.term.until_ms).contains(&now_ms) {

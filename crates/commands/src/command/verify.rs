@@ -114,7 +114,7 @@ fn verdict(result: &Verification) -> Result<(), Failure> {
         )),
         _ => Err(Failure::refusal(message!(
             "verify.failed",
-            "the receipt does not hold for this release",
+            "the receipt is not valid for this release",
             "回执与此发布包不符"
         ))),
     }

@@ -189,7 +189,7 @@ fn splicing_equals_the_slow_reference_on_every_resource() {
     }
 }
 
-/// The processor time of this thread in seconds (Linux), or the time since 1970 elsewhere.
+/// The CPU time of this thread in seconds (Linux), or the time since 1970 elsewhere.
 fn cpu_seconds() -> f64 {
     let statistics = fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     let nanoseconds = statistics.split(' ').next().and_then(|field| field.parse::<f64>().ok());

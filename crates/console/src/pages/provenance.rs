@@ -34,7 +34,7 @@ struct Thing {
 /// The columns, from the data to their use.
 const COLUMNS: usize = 5;
 
-/// The greatest number of boxes in a column. The newest ones are shown.
+/// The maximum number of boxes in a column. The newest ones are shown.
 const ROWS: usize = 10;
 
 /// Width and height of a box, and the distances between boxes.
@@ -42,7 +42,7 @@ const BOX: (usize, usize) = (184, 46);
 const GAP: (usize, usize) = (38, 14);
 const TOP: usize = 34;
 
-/// The greatest number of things of a kind in the table. So the page takes as long on a ledger of a
+/// The maximum number of things of a kind in the table. So the page takes as long on a ledger of a
 /// million transactions as on a small one.
 const LISTED: usize = 25;
 

@@ -90,7 +90,7 @@ const KINDS: [&str; 12] = [
     "consents",
 ];
 
-/// The most members, datasets and contracts that are found by a name, of each.
+/// The maximum number of members, datasets and contracts that are found by a name, of each.
 const MOST: usize = 50;
 
 async fn search(visit: Visit) -> Result<Response, Fault> {

@@ -66,15 +66,14 @@ pub enum AuditError {
     },
     /// The file does not contain the owner's answer.
     #[error(
-        "these are not the openings that the owner answered with: their digest is not the one on \
-         the ledger"
+        "the disclosed rows do not match the digest on the ledger"
     )]
     NotTheAnswer,
     /// The secret belongs to another challenge.
-    #[error("the secret is not that of the key which the challenge names")]
+    #[error("the secret does not match the challenge's key")]
     OtherSecret,
     /// The release was made under other rules, and this version does not reproduce it.
-    #[error("the release was made under the rules of `{engine}`: that version judges it")]
+    #[error("the release was made by `{engine}`; audit it with that version")]
     OtherRules {
         /// The engine that made it, as the ledger says.
         engine: Slug,

@@ -274,7 +274,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             let answer = SumRequest::open(study, &sealed, &reader).unwrap_or_default();
             if tally.add(member(holder), &answer).is_err() {
-                tracing::warn!(job = %part.id, member = %holder, "a false answer is left out");
+                tracing::warn!(job = %part.id, member = %holder, "ignored an invalid response");
                 lied.push(holder);
             }
         }

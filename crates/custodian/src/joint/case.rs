@@ -1,4 +1,4 @@
-//! The strength of an answer for its case (JOB-3), with the reasons in words.
+//! The minimum cell size for a job's circumstances (JOB-3), with explanations.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,8 @@ use medveil_deid::report::Words;
 use medveil_jobs::{Rules, Strength};
 use medveil_ledger::answer_rules::{Circumstance, fewest_patients};
 
-/// The steps from a preset to the fewest patients that a risk and some circumstances ask for.
+/// The steps from a preset to the minimum number of patients that a risk and some circumstances ask
+/// for.
 pub fn strength(preset: Rules, max_risk_ppm: u32, case: &BTreeSet<Circumstance>) -> Strength {
     let (risk, mut so_far) = (f64::from(max_risk_ppm) / 1e6, BTreeSet::new());
     let why = Words {

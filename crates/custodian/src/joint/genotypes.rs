@@ -23,7 +23,7 @@ use crate::records::MAX_RECORD;
 use crate::settings::{DatasetSettings, GenotypeSettings};
 use crate::vault::Vault;
 
-/// The endings of the files in a folder of genotypes.
+/// The extensions of the files in a folder of genotypes.
 const ENDINGS: [&str; 3] = [".vcf", ".vcf.gz", ".vcf.bgz"];
 
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {

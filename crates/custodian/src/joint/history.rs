@@ -1,4 +1,4 @@
-//! What each recipient has asked and been told. It outlives the jobs.
+//! Each recipient's query history, which outlives the jobs.
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};

@@ -62,7 +62,7 @@ impl Part {
     /// The word for an error on the ledger. The log has the whole sentence, which has no value of
     /// the data.
     pub(super) fn fault(&self, error: &QuestionError) -> JobFault {
-        tracing::warn!(job = %self.id, %error, "a question gets no answer");
+        tracing::warn!(job = %self.id, %error, "a query was not answered");
         match error {
             QuestionError::NoTable { .. } | QuestionError::SeveralTables { .. } => {
                 JobFault::NoTable
@@ -159,7 +159,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         // The ledger takes a paid epsilon for noise. Exact sums must not go on without a hospital.
         if question.privacy.is_none() && part.job.joined.len() > part.job.hospitals.len() {
-            tracing::warn!(job = %part.id, "a job has paid for noise that its question lacks");
+            tracing::warn!(job = %part.id, "a job was charged for differential privacy, but its query has none");
             return Err(Stop::Leave(JobFault::Question));
         }
         let rules = part.strength(preset).ok_or(Stop::Leave(JobFault::Question))?.rules();

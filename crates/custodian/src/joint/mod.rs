@@ -1,5 +1,4 @@
-//! A hospital's part in the jobs of the consortium: questions that several hospitals answer
-//! together, without a record leaving any of them.
+//! A hospital's side of federated queries. No record leaves the hospital.
 //!
 //! The ledger's record of a job says whose step is next. So a custodian keeps no progress of its
 //! own, and a restart at any moment repeats a step at most.

@@ -1,4 +1,4 @@
-//! The answer of a job as the requester gets it: sealed, and tied to the ledger by digests.
+//! A job's answer, encrypted for the requester and bound to the ledger by digests.
 
 use medveil_ledger::state::job::Answered;
 use medveil_ledger::{Digest, RequestId};

@@ -263,7 +263,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             Ok(sealed) if message_digest(&sealed) == message => Ok(sealed),
             Ok(_) => Err(Stop::Needs(sender)),
             Err(error) => {
-                tracing::debug!(job = %part.id, %sender, %error, "a message has not come");
+                tracing::debug!(job = %part.id, %sender, %error, "a message has not arrived");
                 Err(Stop::Needs(sender))
             }
         }

@@ -1,5 +1,4 @@
-//! Messages of jobs, which only their readers can open. The ledger has their digests, so it tells
-//! who sent them.
+//! Encrypts job messages for their readers. Their digests on the ledger authenticate the senders.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20::ChaCha20Rng;

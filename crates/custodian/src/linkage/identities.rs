@@ -1,4 +1,4 @@
-//! Finds in a source who its patients are. An auditor finds the same in single records.
+//! Extracts patient identities from a source, or from single records for an auditor.
 
 use std::collections::{BTreeMap, BTreeSet};
 

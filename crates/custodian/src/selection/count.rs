@@ -1,7 +1,7 @@
 //! Feasibility counts: about how many consenting patients meet a selection.
 //!
 //! A count is a request whose selection has `count-only`. So the ledger checks the applicant
-//! against the contract, and keeps a record. The owner answers on the trail, without a vote.
+//! against the contract, and keeps a record. The owner answers on the audit log, without a vote.
 //!
 //! Each count has fresh Laplace noise, and counts are rationed. Noise keyed by the set of patients
 //! would not do: free criteria could test whether one person changes the set.
@@ -56,7 +56,7 @@ pub enum Feasibility {
     Refused(Obstacle, Option<String>),
 }
 
-/// The content of a trail entry.
+/// The content of an audit log entry.
 #[derive(BorshSerialize, BorshDeserialize)]
 enum Note {
     About(u64),
@@ -82,7 +82,7 @@ impl Feasibility {
         let mut name = None;
         for at in 1..=last.version {
             let entry = version::<TrailEntry>(ledger, &object, at)?.map(|entry| entry.value);
-            // Any member can write to a trail.
+            // Any member can write to an audit log.
             let Some(entry) = entry.filter(|entry| Some(entry.organisation) == owner) else {
                 continue;
             };
@@ -160,7 +160,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The trail entries that answer a request, unless they were posted before a crash.
+    /// The audit log entries that answer a request, unless they were posted before a crash.
     fn count_entries(
         &self,
         id: RequestId,

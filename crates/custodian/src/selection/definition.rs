@@ -62,7 +62,7 @@ pub(super) struct Period {
 pub(super) struct Part {
     /// By default, all.
     pub(super) columns: Option<Vec<String>>,
-    /// The column that must lie in the period.
+    /// The column that must are in the period.
     pub(super) date: Option<String>,
     #[serde(default, rename = "where")]
     pub(super) filters: BTreeMap<String, Vec<String>>,

@@ -394,7 +394,7 @@ fn a_contract_that_asks_for_noise_gets_it_and_the_budget_pays() {
     );
     let (variants, check) = it.answer();
     let (noisy, exact) = (&variants[0]["association"]["alleles"], pooled(&[1, 2, 3], &[]));
-    // The noise is drawn anew in each run, with a standard deviation of 4.9. Within its bound it
+    // The noise is drawn again in each run, with a standard deviation of 4.9. Within its bound it
     // must not hide the variant: a count is shown from 33 alleles on, which are 17 patients.
     assert_eq!(check["rules"]["fewest"], 17);
     assert!((0..4).all(|at| exact[at].as_u64().unwrap() >= 33 + 40));

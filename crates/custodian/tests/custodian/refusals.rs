@@ -12,7 +12,7 @@ use medveil_ledger::*;
 use crate::scene::{ask_about, consultation, permit, set};
 use crate::world::*;
 
-/// The reason why a request is refused. Nothing is left of it, and the reason is on its trail.
+/// The reason why a request is refused. Nothing is left of it, and the reason is on its audit log.
 pub fn refused(world: &World, request: RequestId) -> String {
     let turn = world.keeper().turn().unwrap();
     let all = turn.ended.iter().chain(&turn.waiting);

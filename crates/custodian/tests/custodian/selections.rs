@@ -104,7 +104,7 @@ fn submit(world: &World, text: &str) -> RequestId {
     request
 }
 
-/// The numbers of the released patients, or the reason on the trail.
+/// The numbers of the released patients, or the reason on the audit log.
 fn outcome(world: &World, request: RequestId) -> Result<BTreeSet<u8>, &'static str> {
     world.keeper().turn().unwrap();
     if let Some(posted) = world.posted(request) {

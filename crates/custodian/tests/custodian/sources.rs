@@ -72,7 +72,7 @@ fn a_source_that_was_changed_after_it_was_registered_is_not_released_until_someb
     );
     assert!(world.posted(request).is_none());
     assert_eq!(registered(&world).version, 1);
-    // The reason is on the trail of the request, but only once.
+    // The reason is on the audit log of the request, but only once.
     world.keeper().turn().unwrap();
     assert_eq!(world.applied("audit.notarise"), 1);
     // The steward checks the source, and registers its present state.

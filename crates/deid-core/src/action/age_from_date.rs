@@ -43,7 +43,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the day at which the age is reckoned, if not that of the run",
+                en: "the reference date for ages; by default the date of the run",
                 zh: "计算年龄的日期（默认为运行之日）",
             },
         },
@@ -52,7 +52,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(1, 150),
             default: Some("90"),
             doc: Text {
-                en: "ages from it on become one class, `90+`",
+                en: "this age and above become one class, such as `90+`",
                 zh: "达到此年龄者归为一类 `90+`",
             },
         },

@@ -1,4 +1,4 @@
-//! `clean-text`: what identifies people in a text is replaced, and the rest of it stays.
+//! `clean-text`: replaces identifiers in free text.
 //!
 //! [`medveil_notes`] finds it: what the same record says of its patient, what has the form of an
 //! identifier, and names, addresses and organisations by a model. Dates move by the patient's own
@@ -66,7 +66,7 @@ pub(super) const METHOD: Method = Method {
     name: "clean-text",
     title: Some(Text { en: "Clean the text", zh: "清理文本" }),
     summary: Text {
-        en: "replaces what identifies people in free text, and keeps the rest",
+        en: "replaces identifiers in free text",
         zh: "替换自由文本中可识别个人的内容，保留其余文字",
     },
     parameters: &[
@@ -75,8 +75,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["tags", "surrogates"]),
             default: Some("\"tags\""),
             doc: Text {
-                en: "what is written instead: `[person-name]`, or other names, numbers and dates \
-                    that read like the original",
+                en: "the replacement: a label such as `[person-name]`, or realistic surrogates",
                 zh: "替换为标签（如 `[姓名]`），或读来如原文的其他姓名、号码与日期",
             },
         },
@@ -85,8 +84,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(0, 100),
             default: Some("10"),
             doc: Text {
-                en: "how readily doubtful words are taken out: more finds more, and removes more \
-                    that is harmless",
+                en: "how aggressively to remove uncertain words: higher values raise recall and \
+                     lower precision",
                 zh: "对存疑词语的谨慎程度：越高则查出越多，误删也越多",
             },
         },
@@ -122,8 +121,7 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "a heuristic: it finds most of what identifies people, not all; read a sample before a \
-            release",
+        en: "a heuristic that can miss identifiers; review a sample before a release",
         zh: "启发式方法：能找出大部分而非全部识别信息，发布前请抽样复核",
     },
     citation: "45 CFR 164.514(b)(2)(i); ISO/IEC 20889:2018, 9.2 (suppression)",

@@ -1,5 +1,4 @@
-//! Texts that stand in a value in base64, as attachments of FHIR and encapsulated data of HL7 v2
-//! have them.
+//! Base64-encoded documents in FHIR attachments and HL7 v2 encapsulated data.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;

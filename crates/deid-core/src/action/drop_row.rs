@@ -28,8 +28,8 @@ pub(super) const METHOD: Method = Method {
         shape: Shape::Any,
         default: Some("[]"),
         doc: Text {
-            en: "drop only records with one of these values, in capital or small letters; empty: \
-                with any value",
+            en: "drop only records with one of these values, ignoring case; if empty, with any \
+                 value",
             zh: "仅删除取这些值的记录，不分大小写；空表示任意值",
         },
     }],

@@ -37,8 +37,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(1e-12, 0.1),
             default: None,
             doc: Text {
-                en: "probability with which the promise of epsilon may fail; well below 1 / \
-                    records",
+                en: "the probability that the epsilon guarantee fails; well below 1 / records",
                 zh: "epsilon 保证可能失效的概率；应远小于 1/记录数",
             },
         },

@@ -89,7 +89,7 @@ pub(super) const METHOD: Method = Method {
     name: "generalize",
     title: Some(Text { en: "Make coarser", zh: "概括" }),
     summary: Text {
-        en: "replaces a value by the class that it lies in",
+        en: "replaces a value by its class",
         zh: "以所属类别代替具体值",
     },
     parameters: &[
@@ -139,8 +139,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(-1e9, 1e9),
             default: None,
             doc: Text {
-                en: "numbers from it on become one class, such as `90+`; for dates, an age in \
-                    years at `as-of`",
+                en: "this number and above become one class, such as `90+`; for dates, an age in \
+                     years at `as-of`",
                 zh: "达到此值者归为一类，如 `90+`；对日期则指 `as-of` 时的年龄",
             },
         },
@@ -149,8 +149,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the day at which ages are reckoned, if not that of the run; a later day pools \
-                    more",
+                en: "the reference date for ages; by default the date of the run. A later date \
+                     pools more",
                 zh: "计算年龄的基准日（默认为运行之日）；越晚则归并越多",
             },
         },
@@ -159,7 +159,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Any,
             default: Some("{}"),
             doc: Text {
-                en: "a table of its own: value = class", zh: "自定义对照表：值 = 类别"
+                en: "a custom mapping: value = class", zh: "自定义对照表：值 = 类别"
             },
         },
         Parameter {
@@ -173,8 +173,7 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "values of one class cannot be told apart; how many records share it is measured, not \
-            promised",
+        en: "values in a class are indistinguishable; class sizes are measured, not guaranteed",
         zh: "同类各值不可区分；每类记录数以评估为准，不作保证",
     },
     citation: "ISO/IEC 20889:2018, 9.3 (generalization); 45 CFR 164.514(b)(2)(i)(B), (C); GB/T \

@@ -31,7 +31,7 @@ pub(super) const METHOD: Method = Method {
         name: "length",
         shape: Shape::Integer(16, 64),
         default: Some("64"),
-        doc: Text { en: "hexadecimal digits that are written", zh: "写出的十六进制位数" },
+        doc: Text { en: "the number of hexadecimal digits", zh: "写出的十六进制位数" },
     }],
     guarantee: Text {
         en: "as `pseudonymize`: without the key only equality shows. Digests without a key are not \

@@ -28,7 +28,7 @@ pub(super) const METHOD: Method = Method {
     name: "mask",
     title: Some(Text { en: "Cover letters", zh: "遮盖字符" }),
     summary: Text {
-        en: "covers all but the first and last letters",
+        en: "masks all but the first and last characters",
         zh: "除首尾若干字符外全部遮盖",
     },
     parameters: &[
@@ -36,24 +36,24 @@ pub(super) const METHOD: Method = Method {
             name: "keep-first",
             shape: Shape::Integer(0, 16),
             default: Some("1"),
-            doc: Text { en: "letters that stay in front", zh: "保留前几个字符" },
+            doc: Text { en: "leading characters to keep", zh: "保留前几个字符" },
         },
         Parameter {
             name: "keep-last",
             shape: Shape::Integer(0, 16),
             default: Some("0"),
-            doc: Text { en: "letters that stay at the end", zh: "保留后几个字符" },
+            doc: Text { en: "trailing characters to keep", zh: "保留后几个字符" },
         },
         Parameter {
             name: "fill",
             shape: Shape::Text,
             default: Some("\"*\""),
-            doc: Text { en: "the letter that covers", zh: "遮盖用字符" },
+            doc: Text { en: "the masking character", zh: "遮盖用字符" },
         },
     ],
     guarantee: Text {
-        en: "at least half of the letters are covered; what stays, and the length, are released: \
-            masked values often remain identifying",
+        en: "at least half of the characters are masked; the rest and the length are released, \
+             so masked values often remain identifying",
         zh: "至少一半字符被遮盖；保留的字符与长度会公开，遮盖后的值仍可能识别个人",
     },
     citation: "ISO/IEC 20889:2018, 9.2 (masking); GB/T 37964-2019, A.3.1",
@@ -80,7 +80,7 @@ impl Action for Mask {
 
 impl Transform for Mask {
     fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        // Surrounding blanks don't count. Otherwise, they would be covered instead of real
+        // Surrounding spaces don't count. Otherwise, they would be covered instead of real
         // characters.
         let value = cell.value.text();
         let letters = value.chars().count();

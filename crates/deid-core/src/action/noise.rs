@@ -1,4 +1,4 @@
-//! What the actions that add noise to numbers have in common.
+//! Shared code of the actions that add noise to numbers.
 
 use chacha20::ChaCha20Rng;
 use medveil_privacy::GridError;
@@ -12,7 +12,7 @@ pub(super) const EPSILON: Parameter = Parameter {
     shape: Shape::Number(1e-6, 1e6),
     default: None,
     doc: Text {
-        en: "the privacy that one released value costs", zh: "每个发布值消耗的隐私预算"
+        en: "the privacy loss per released value", zh: "每个发布值消耗的隐私预算"
     },
 };
 
@@ -21,7 +21,7 @@ pub(super) const LOWER: Parameter = Parameter {
     shape: Shape::Number(-1e9, 1e9),
     default: None,
     doc: Text {
-        en: "the smallest value that is meant; less is raised to it",
+        en: "the lower bound; smaller values are clamped",
         zh: "下界；更小的值取为下界",
     },
 };
@@ -31,7 +31,7 @@ pub(super) const UPPER: Parameter = Parameter {
     shape: Shape::Number(-1e9, 1e9),
     default: None,
     doc: Text {
-        en: "the largest value that is meant; more is lowered to it",
+        en: "the upper bound; larger values are clamped",
         zh: "上界；更大的值取为上界",
     },
 };

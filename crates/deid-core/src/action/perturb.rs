@@ -75,8 +75,7 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "the value is known to within the span; no differential privacy: use `laplace` where a \
-            promise is needed",
+        en: "the value is known to within the span; use `laplace` for differential privacy",
         zh: "只知该值在跨度之内；不是差分隐私，需要保证时用 `laplace`",
     },
     citation: "Microsoft, Tools for Health Data Anonymization (FHIR), method perturb; ISO/IEC \

@@ -149,7 +149,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Integer(8, 48),
             default: Some("16"),
             doc: Text {
-                en: "letters of an irreversible pseudonym", zh: "不可逆假名的字符数"
+                en: "the length of an irreversible pseudonym", zh: "不可逆假名的字符数"
             },
         },
         Parameter {
@@ -173,8 +173,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["keyed", "random"]),
             default: Some("\"keyed\""),
             doc: Text {
-                en: "keyed: computed from the value under the key; random: drawn, and kept in a \
-                    table beside the key file, for who reads 45 CFR 164.514(c)(1) strictly",
+                en: "keyed: derived from the value and the key; random: stored in a table next \
+                     to the key file, for a strict reading of 45 CFR 164.514(c)(1)",
                 zh: "keyed：由密钥对值计算；random：随机抽取并存入密钥文件旁的对照表，\
                     适用于严格解读 45 CFR 164.514(c)(1) 者",
             },

@@ -65,14 +65,13 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Choice(&["redact", "keep"]),
             default: Some("\"redact\""),
             doc: Text {
-                en: "what becomes of a value that fits no case",
+                en: "the treatment of a value that matches no case",
                 zh: "不符合任何条件的值如何处理",
             },
         },
     ],
     guarantee: Text {
-        en: "of a value only the case that it falls in is released, as far as the results do not \
-            quote it",
+        en: "only the value's case is released, unless the result quotes the value",
         zh: "只要结果表达式不引用原值，则只泄露该值落入哪一情形",
     },
     citation: "ISO/IEC 20889:2018, 9.4 (generalization); FHIRPath Normative Release (ANSI/HL7 NMN \

@@ -86,7 +86,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Any,
             default: Some("[]"),
             doc: Text {
-                en: "for `zip`: beginnings of postcodes whose digits all become 0",
+                en: "for `zip`: the prefixes that become zeros",
                 zh: "用于 `zip`：以此开头的邮政编码全部数字改为 0",
             },
         },
@@ -95,14 +95,14 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "for `date`: the day at which the age is reckoned, if not that of the run",
+                en: "for `date`: the reference date for ages; by default the date of the run",
                 zh: "用于 `date`：计算年龄的基准日（默认为运行之日）",
             },
         },
     ],
     guarantee: Text {
-        en: "nothing of the value is released but that there was one, if a text takes its place, \
-            and what `partial` keeps",
+        en: "only what `partial` keeps is released; a replacement text reveals that there was a \
+             value",
         zh: "除“曾有一个值”（若以固定文字代替）及 `partial` 所保留部分外不泄露任何内容",
     },
     citation: "ISO/IEC 20889:2018, 9.2 (suppression); GB/T 37964-2019, A.3 (suppression \

@@ -29,7 +29,7 @@ pub(super) const METHOD: Method = Method {
     name: "square-wave",
     title: None,
     summary: Text {
-        en: "replaces a number by one near it, and now and then by any of the range",
+        en: "replaces a number by a nearby one, or occasionally by any in the range",
         zh: "以邻近的数值代替，偶尔代之以范围内任一数值",
     },
     parameters: &[

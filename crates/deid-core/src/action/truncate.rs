@@ -26,7 +26,7 @@ pub struct Truncate {
 pub(super) const METHOD: Method = Method {
     name: "truncate",
     title: None,
-    summary: Text { en: "keeps the first letters of a value", zh: "只保留前若干字符" },
+    summary: Text { en: "keeps the first characters of a value", zh: "只保留前若干字符" },
     parameters: &[
         Parameter {
             name: "length",
@@ -46,7 +46,7 @@ pub(super) const METHOD: Method = Method {
         },
     ],
     guarantee: Text {
-        en: "values with one beginning cannot be told apart",
+        en: "values with the same prefix are indistinguishable",
         zh: "开头相同的值不可区分",
     },
     citation: "ISO/IEC 20889:2018, 9.3 (generalization)",

@@ -1,4 +1,4 @@
-//! Tells the threads that feed an assessor which classes it still follows.
+//! Shares the set of tracked classes with the threads that feed an assessor.
 //!
 //! Above the cap, a class is followed while its fingerprint is below a threshold. Thresholds only
 //! fall (see [`Tally`](super::tally::Tally)). A thread that knows a threshold leaves out only

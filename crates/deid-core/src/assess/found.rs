@@ -1,5 +1,4 @@
-//! Measures how many persons a recipient would find in a release if he knows one record of each.
-//! The attack is carried out on a sample while the table passes.
+//! Simulates a linkage attack on a sample, by a recipient who knows one record of each target.
 //!
 //! The recipient knows whom he looks for, and the values of some columns in one record of that
 //! person. The plan is no secret. So he can compute the released form of each value that depends

@@ -1,4 +1,4 @@
-//! Patients who stand out when tables or releases are joined, in the worst case.
+//! Worst-case uniqueness of patients across joined tables or releases.
 //!
 //! In one table, a patient hides among the records that agree with his own. Someone who holds
 //! several tables with the same pseudonyms can join them. Then the patient must hide in all of them

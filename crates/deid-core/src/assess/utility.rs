@@ -1,5 +1,4 @@
-//! Measures how useful a released table still is: each column, and the correlation of numeric
-//! columns.
+//! Utility metrics of a released table: per column, and correlations of numeric columns.
 //!
 //! Every figure is relative (a share, a ratio, a distance in standard deviations), so no figure is
 //! a value of the data. The figures are computed from a uniform sample of records. For a small

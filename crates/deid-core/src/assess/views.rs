@@ -1,5 +1,4 @@
-//! Patients who stand out when tables or releases are joined, by the knowledge that the plan
-//! assumes.
+//! Uniqueness of patients across joined tables or releases, under the plan's attacker model.
 //!
 //! A *view* of a patient is the data that somebody knows about him in the release: one of his
 //! released records in each table. If the plan says that a recipient may know every visit, the view

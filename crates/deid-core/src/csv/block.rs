@@ -1,4 +1,4 @@
-//! Splits a block of CSV into its fields.
+//! Splits a CSV block into fields.
 
 use std::borrow::Cow;
 use std::cell::RefCell;

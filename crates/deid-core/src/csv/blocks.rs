@@ -1,4 +1,4 @@
-//! Cuts a stream of CSV into blocks at the ends of records.
+//! Splits a CSV stream into blocks at record boundaries.
 
 use std::io::{self, Read};
 

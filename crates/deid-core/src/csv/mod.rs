@@ -1,4 +1,4 @@
-//! The syntax of CSV: encodings, dialects, records and fields.
+//! CSV syntax: encodings, dialects, records and fields.
 //!
 //! Hierarchy files and lists of known people are CSV, too. `medveil-table` builds on this module to
 //! de-identify CSV tables.

@@ -12,7 +12,7 @@ use crate::csv::blocks::{QUOTE, closing_quote};
 
 /// A row. It has no `Debug`, because it is patient data.
 pub struct Row {
-    /// The texts of its cells, without quotes and surrounding blanks.
+    /// The texts of its cells, without quotes and surrounding spaces.
     #[doc(hidden)]
     pub cells: Vec<String>,
     /// Its place in the text, with the line end.
@@ -116,7 +116,7 @@ pub(crate) fn without_blank_lines(text: &[u8], delimiter: u8) -> Cow<'_, [u8]> {
     }
 }
 
-/// The text of a field, without quotes and surrounding blanks.
+/// The text of a field, without quotes and surrounding spaces.
 pub fn cell(field: &[u8], encoding: Encoding) -> String {
     let text = match encoding {
         Encoding::Gb18030 => GB18030.decode_without_bom_handling(field).0,

@@ -1,4 +1,4 @@
-//! Writes a field of CSV.
+//! Writes a CSV field.
 
 use encoding_rs::GB18030;
 

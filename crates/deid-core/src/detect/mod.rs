@@ -1,5 +1,5 @@
-//! Detection finds the identifiers in data, with their places and the evidence: everything of
-//! [`medveil_detect`], and [`draft_plan`], which turns findings into a plan to edit.
+//! Identifier detection: re-exports [`medveil_detect`], and adds [`draft_plan`], which turns
+//! findings into a plan.
 
 mod draft;
 

@@ -67,7 +67,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(f64::MIN, f64::MAX),
             default: Some("90"),
             doc: Text {
-                en: "ages from it on become one class, from the first level",
+                en: "this age and above become one class, from the first level",
                 zh: "达到此年龄者自第一级起归为一类",
             },
         },

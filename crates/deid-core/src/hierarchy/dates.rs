@@ -109,8 +109,8 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: None,
             doc: Text {
-                en: "the day at which ages are reckoned, if not that of the run; a later day pools \
-                    more",
+                en: "the reference date for ages; by default the date of the run. A later date \
+                     pools more",
                 zh: "计算年龄的基准日（默认为运行之日）；越晚则归并越多",
             },
         },

@@ -1,4 +1,4 @@
-//! The hierarchy `file`: a hierarchy that somebody wrote.
+//! The hierarchy `file`: a user-supplied hierarchy.
 //!
 //! A plan names the file relative to its own folder. The name cannot lead out of that folder,
 //! because plans come from other people. With `sha256`, the plan states the exact content of the

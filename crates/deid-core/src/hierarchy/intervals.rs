@@ -77,7 +77,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(f64::MIN, f64::MAX),
             default: None,
             doc: Text {
-                en: "the smallest number that is meant; less is refused, or `other`",
+                en: "the lower bound; smaller values are refused, or become `other`",
                 zh: "下界；更小的值被拒绝，或归入 `other`",
             },
         },
@@ -86,7 +86,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(f64::MIN, f64::MAX),
             default: None,
             doc: Text {
-                en: "the largest number that is meant; more is refused, or `other`",
+                en: "the upper bound; larger values are refused, or become `other`",
                 zh: "上界；更大的值被拒绝，或归入 `other`",
             },
         },
@@ -96,7 +96,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Number(f64::MIN, f64::MAX),
             default: None,
             doc: Text {
-                en: "numbers from it on become one class, such as `90+`, from the first level",
+                en: "this number and above become one class, such as `90+`, from the first level",
                 zh: "达到此值者自第一级起归为一类，如 `90+`",
             },
         },

@@ -64,7 +64,7 @@ pub(super) const METHOD: Method = Method {
             shape: Shape::Text,
             default: Some("\"*\""),
             doc: Text {
-                en: "the character that stands for one that is taken off",
+                en: "the character that replaces removed ones",
                 zh: "代替被隐去字符的符号",
             },
         },

@@ -1,4 +1,4 @@
-//! What one record says about its patient.
+//! The patient identifiers in one record.
 
 use std::num::NonZeroU64;
 

@@ -1,4 +1,4 @@
-//! A tree whose leaves are made on several machines.
+//! A Merkle tree built across several machines.
 //!
 //! Each machine covers its stretch of leaves with the fewest aligned subtrees that are no higher
 //! than the checkpoints of the whole tree. Their roots are all that the whole tree needs.

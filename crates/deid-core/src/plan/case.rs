@@ -1,4 +1,4 @@
-//! Plans whose strength follows the case (R29).
+//! Adapts a plan's strength to the circumstances of a request.
 //!
 //! A plan with `strength = "case"` states the least protection. Under a contract, each release gets
 //! larger classes than that, as far as the contract's risk threshold and the circumstances of the

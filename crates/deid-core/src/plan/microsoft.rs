@@ -183,7 +183,7 @@ impl Configuration {
             let help = suggest(name, KNOWN.into_iter())
                 .map(|help| format!(" ({help})"))
                 .unwrap_or_default();
-            notes.push(format!("`{name}` is no setting of that tool and is passed over{help}"));
+            notes.push(format!("`{name}` is not a setting of that tool, and is ignored{help}"));
         }
         let rules = rules
             .array("`fhirPathRules`")?
@@ -269,7 +269,7 @@ impl Parameters {
                         }
                     }
                 }
-                _ => notes.push(format!("parameter `{name}` is passed over")),
+                _ => notes.push(format!("parameter `{name}` is ignored")),
             }
         }
         if !keys.is_empty() {
@@ -367,7 +367,7 @@ impl ImportedRule {
             object.names().filter(|name| !known.iter().any(|k| k.eq_ignore_ascii_case(name)))
         {
             notes.push(format!(
-                "rule {number}: `{name}` is no setting of {method} and is passed over"
+                "rule {number}: `{name}` is not a setting of {method}, and is ignored"
             ));
         }
         let removes = matches!(method, "redact" | "remove");
@@ -395,8 +395,8 @@ fn explain(rules: &[ImportedRule], parameters: &Parameters, notes: &mut Vec<Stri
         );
         if parameters.fixed_days.is_some() {
             notes.push(
-                "dateShiftFixedOffsetInDays is passed over: a shift that the plan tells protects \
-                 nothing"
+                "dateShiftFixedOffsetInDays is ignored: an offset that the plan discloses gives \
+                 no protection"
                     .to_owned(),
             );
         }
@@ -421,8 +421,8 @@ fn explain(rules: &[ImportedRule], parameters: &Parameters, notes: &mut Vec<Stri
     }
     if uses(rules, "redact") && parameters.partial.contains(&"date") {
         notes.push(
-            "enablePartialDatesForRedact: ages are reckoned at the day `as-of` of the action, not \
-             at today's date, so that a run can be repeated"
+            "enablePartialDatesForRedact: ages are calculated at the action's `as-of` date \
+             instead of today, so that a run is reproducible"
                 .to_owned(),
         );
     }
@@ -592,7 +592,7 @@ mod tests {
             assert_eq!(of(all), all);
         }
         assert_eq!(of("Patient.name | Person.name"), "Patient.name");
-        assert!(notes.len() == 1 && notes[0].contains("`Person.name` is passed over"));
+        assert!(notes.len() == 1 && notes[0].contains("`Person.name` is ignored"));
         let both = "Patient.name | Person.name";
         assert_eq!(of_one_type(both, true, 1, &mut notes), both, "what is to go goes");
     }
@@ -679,7 +679,7 @@ mod tests {
         let text = r#"{"fhirPathRules": [], "x\n[[rule]]\nmatch = { column = \"*\" }\naction = \"keep\"": 1}"#;
         let imported = import(text).unwrap();
         assert!(imported.plan.rules.is_empty());
-        assert!(imported.notes.iter().any(|note| note.contains("passed over")));
+        assert!(imported.notes.iter().any(|note| note.contains("is ignored")));
         let path = r#"{"fhirPathRules": [{"path": "Patient.where(a='\"\"\"\n[[rule]]\\')", "method": "keep"}]}"#;
         let plan = import(path).unwrap().plan;
         assert_eq!(

@@ -1,4 +1,4 @@
-//! What `clean-text` takes from the rest of its plan.
+//! The plan settings that `clean-text` inherits.
 
 use super::{Plan, builtin};
 use crate::action::Change;

@@ -68,7 +68,7 @@ fn patients(class: &BTreeSet<(u64, u32)>) -> usize {
     class.iter().map(|(patient, _)| patient).collect::<BTreeSet<_>>().len()
 }
 
-/// The fewest records that any combination of levels suppresses.
+/// The minimum number of records that any combination of levels suppresses.
 fn least_suppressed(records: &[Record], k: usize) -> usize {
     let label = |attribute: usize, level: usize, code: u32| {
         HIERARCHIES[attribute][code as usize].split(' ').nth(level).unwrap()

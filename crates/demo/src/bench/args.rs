@@ -28,7 +28,7 @@ pub struct BenchArgs {
     /// generated notes]
     #[arg(long, value_name = "FILE")]
     pub corpus: Option<PathBuf>,
-    /// With `text`: the readiness to remove doubtful words, from 0 to 100
+    /// With `text`: how aggressively to remove uncertain words, from 0 to 100
     #[arg(
         long, value_name = "N", default_value_t = medveil_notes::Cleaner::CAUTION,
         value_parser = clap::value_parser!(u8).range(0..=100)

@@ -1,6 +1,6 @@
 //! `medveil bench jobs`: cohort counts, a regression, and a round of learning at five hospitals.
 //!
-//! Everything runs on one thread, so the seconds are processor seconds on an idle machine.
+//! Everything runs on one thread, so the seconds are CPU seconds on an idle machine.
 
 use std::collections::BTreeMap;
 use std::fs::File;

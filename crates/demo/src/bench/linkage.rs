@@ -49,7 +49,7 @@ pub fn run(args: &LinkageBenchArgs, console: &Console) -> Result<(), Failure> {
         let ask = |member| answers.get(&member).cloned().ok_or_else(String::new);
         blinded.finish(&panel.ask(&key, blinded.batch(), &ask)).map_err(Failure::unusable)?;
     }
-    // The system counts processor time in hundredths of a second.
+    // The system counts CPU time in hundredths of a second.
     let rate = |seconds: f64| (f64::from(args.patients) / seconds.max(0.01)).round();
     let (member, hospital) = (rate(at_members / 5.0), rate(now() - begun - at_members));
     let named = |lied: bool| -> Vec<u8> {
@@ -69,8 +69,8 @@ pub fn run(args: &LinkageBenchArgs, console: &Console) -> Result<(), Failure> {
     }
     console.print(match console.lang() {
         Lang::En => format!(
-            "patients a processor second: {member} at a member, {hospital} at the hospital\n\
-             of 7 members, found down: {down:?}; named as lying: {lied:?}"
+            "patients a CPU second: {member} at a member, {hospital} at the hospital\nof 7 \
+             members, found down: {down:?}; named as lying: {lied:?}"
         ),
         Lang::Zh => format!(
             "每处理器秒的患者数：成员 {member}，医院 {hospital}\n\

@@ -1,6 +1,6 @@
 //! `medveil bench`: measures the figures of docs/benchmarks.md on the user's own machine.
 //!
-//! The measured command runs in its own process, which reports its processor time and memory. The
+//! The measured command runs in its own process, which reports its CPU time and memory. The
 //! generation of the data is not measured.
 
 pub mod args;

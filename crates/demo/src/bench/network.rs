@@ -31,24 +31,25 @@ pub enum BenchNetwork {
     Settlement(settlement::SettlementBenchArgs),
     /// Objects in the stores of seven members, the committee's key, and its release by seven node
     /// processes
-    #[command(after_help = "Examples:\n  medveil bench vault\
+    #[command(after_help = "Examples:\
+                            \n  medveil bench vault\
                             \n  medveil bench vault --only stores --size 3GB\
                             \n  medveil bench vault --only network --requests 100\n\n\
-                            Stores are folders on disk, read and written with the code that nodes \
-                            use; the part `stores` runs on one thread. Ceremonies while a member \
-                            is down wait for heights of an idle chain: some minutes.")]
+                            Stores are folders on disk, read and written with the code that \
+                            nodes use; the part `stores` runs on one thread. Key generation \
+                            takes some minutes while a member is down.")]
     Vault(vault::VaultArgs),
-    /// The work of a member and a hospital for a study's pseudonyms, with one of seven members down
-    /// and one lying
+    /// Threshold pseudonyms for record linkage, with one of seven members down and one malicious
     #[command(after_help = "Example:\n  medveil bench linkage\n\n\
                             All is done in one process, without network and ledger.")]
     Linkage(linkage::LinkageBenchArgs),
     /// From a request to the first decrypted byte of its release, on seven node processes
-    #[command(after_help = "Examples:\n  medveil bench release\
+    #[command(after_help = "Examples:\
+                            \n  medveil bench release\
                             \n  medveil bench release --patients 50000\n\n\
                             The owner's custodian makes the release, custody keeps it, the \
-                            requester takes it out with a quorum's partial keys; the share of each \
-                            step is told.")]
+                            requester takes it out with a quorum's partial keys; each step is \
+                            timed.")]
     Release(release::ReleaseBenchArgs),
     /// The size of the proof of a fact, and the time to make and to verify it
     #[command(after_help = "Examples:\n  medveil bench proof\

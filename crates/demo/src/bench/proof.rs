@@ -13,7 +13,7 @@ use serde_json::json;
 /// `medveil bench proof`.
 #[derive(Args, Debug)]
 pub struct ProofBenchArgs {
-    /// The number of proofs; the median is told
+    /// The number of proofs; the median is reported
     #[arg(
         long, value_name = "N", default_value_t = 51,
         value_parser = clap::value_parser!(u32).range(1..=10_000)
@@ -25,7 +25,7 @@ pub struct ProofBenchArgs {
         value_parser = clap::value_parser!(u32).range(0..=10_000)
     )]
     pub revocations: u32,
-    /// Measure the largest question that the ledger takes, instead of diabetes with HbA1c
+    /// Measure the largest statement that the ledger accepts, instead of diabetes with HbA1c
     #[arg(long)]
     pub largest: bool,
     /// Print one JSON object
@@ -66,7 +66,7 @@ pub fn run(args: &ProofBenchArgs, console: &Console) -> Result<(), Failure> {
         let (proof, middle) = (proof.map_err(Failure::unusable)?, Instant::now());
         if !claim.verify(&proof) {
             return Err(Failure::Refused(
-                console.text("a proof does not hold", "证明不成立").into(),
+                console.text("a proof was rejected", "证明不成立").into(),
             ));
         }
         verified.push(middle.elapsed());
@@ -89,6 +89,6 @@ pub fn run(args: &ProofBenchArgs, console: &Console) -> Result<(), Failure> {
             "a proof of {bytes} bytes: made and checked by the wallet in {make_ms:.1} ms, verified \
              in {verify_ms:.1} ms"
         ),
-        format!("证明 {bytes} 字节：钱包生成并自检 {make_ms:.1} 毫秒，核验 {verify_ms:.1} 毫秒"),
+        format!("证明 {bytes} 字节：患者端生成并自检 {make_ms:.1} 毫秒，核验 {verify_ms:.1} 毫秒"),
     ))
 }

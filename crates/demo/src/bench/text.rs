@@ -1,4 +1,4 @@
-//! `medveil bench text`: how much of what identifies people is found in labelled notes.
+//! `medveil bench text`: identifier recall on labelled notes.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -109,11 +109,11 @@ pub fn run(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
         let said = console.text("words of medicine removed", "误删的医学术语");
         console.print(format!("{said}: {cut}/{all} ({share:.2} %)"))?;
     }
-    let unit = console.text("characters a processor second", "字符/处理器秒");
+    let unit = console.text("characters a CPU second", "字符/处理器秒");
     rate.map_or(Ok(()), |rate| console.print(format!("{rate:.0} {unit}")))
 }
 
-/// The characters that are looked through in a processor second, where the system tells that time.
+/// The characters that are looked through in a CPU second, where the system tells that time.
 /// Notes are taken in turn, for two seconds.
 fn rate(cleaner: &Cleaner<'_>, examples: &[Example]) -> Option<f64> {
     let (start, mut characters) = (cpu_seconds()?, 0);

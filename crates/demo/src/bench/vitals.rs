@@ -76,7 +76,7 @@ const DOCTOR: usize = 1;
 const DEVICES: u64 = 8;
 
 /// The time limit for a message, and for the doctor to get the last reading.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A patient who has permitted the doctor's granted request.
 struct Scene {
@@ -184,7 +184,7 @@ fn watched(
             let hundredths = 6_000 + 100 * (sent % 30) as i64;
             let reading = Reading { sign: &SIGNS[0], hundredths, time_ms: due_ms as i64 };
             let (body, header) = (reading.observation().to_string(), ("authorization", &*bearer));
-            let taken = client.send("POST", "/fhir/Observation", header, body.as_bytes(), PATIENCE);
+            let taken = client.send("POST", "/fhir/Observation", header, body.as_bytes(), TIMEOUT);
             taken.map_err(|error| error.failure(console))?;
             sent += 1;
         }
@@ -200,11 +200,11 @@ fn watched(
                 std::thread::sleep(Duration::from_millis(10));
             }
         };
-        wait(&|| caught_up.load(SeqCst), until_ms + PATIENCE.as_millis() as u64);
+        wait(&|| caught_up.load(SeqCst), until_ms + TIMEOUT.as_millis() as u64);
         // The devices go on sending until the viewing has ended.
         let withdrawn = scene.patient.act(ConsentWithdraw { consent: scene.consent }, console);
         let withdrawn_ms = now_ms();
-        wait(&|| false, withdrawn_ms + PATIENCE.as_millis() as u64);
+        wait(&|| false, withdrawn_ms + TIMEOUT.as_millis() as u64);
         stop.store(true, SeqCst);
         let panicked = "no thread of the benchmark panics";
         let sent = devices.into_iter().map(|device| device.join().expect(panicked));

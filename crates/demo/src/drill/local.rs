@@ -104,7 +104,7 @@ fn judge_containment(
     Ok(true)
 }
 
-/// The owner tells its patients, and waits for its custodian to seal anew what a thief could open.
+/// The owner tells its patients, and waits for its custodian to seal again what a thief could open.
 /// Returns whether that was done in time.
 fn protect(
     play: &Play<'_>,

@@ -1,5 +1,5 @@
 //! A marked drill on a real consortium. It reads what a real response reads, and signs only notes
-//! in the trail of an object that exists for this drill alone.
+//! in the audit log of an object that exists for this drill alone.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -56,8 +56,8 @@ pub(super) fn play(play: &mut Play<'_>, object: &str, args: &RunArgs) -> Result<
     play.finish(&responder.frontend.signing.signer, &case, &genesis)
 }
 
-/// Waits until enough other organisations have put a note into the drill's trail, or the time is
-/// up.
+/// Waits until enough other organisations have put a note into the drill's audit log, or the time
+/// is up.
 fn answers(play: &Play<'_>, client: &Client, case: &Case) -> Result<bool, Failure> {
     let (console, object, needed) = (play.console, case.drill_object(), play.drill.answers);
     let command = format!(

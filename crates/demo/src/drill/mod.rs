@@ -38,7 +38,7 @@ pub struct DrillArgs {
 /// The commands of `medveil drill`.
 #[derive(Subcommand, Debug)]
 pub enum DrillCommand {
-    /// Play a drill on a consortium of its own on this machine, or as a marked drill on a real one
+    /// Run a drill on a temporary local consortium, or as a marked drill on a real one
     #[command(after_help = "Examples:\n  medveil drill run stolen-key\
                             \n  medveil drill run ours.toml --on hospital-3 --account \
                             administrator.key\n\n\
@@ -46,7 +46,7 @@ pub enum DrillCommand {
                             transactions are notes in the drill's own trail. Exit code 1 below 100 \
                             points.")]
     Run(Box<RunArgs>),
-    /// Print the file of a ready-made drill
+    /// Print a built-in drill
     #[command(after_help = "Example:\n  medveil drill show breached-member > ours.toml")]
     Show {
         /// stolen-key, breached-member, leaked-release or faulty-contract
@@ -58,11 +58,11 @@ pub enum DrillCommand {
 /// `medveil drill run`.
 #[derive(Args, Debug)]
 pub struct RunArgs {
-    /// A drill's file, or a ready-made drill: stolen-key, breached-member, leaked-release or
+    /// A drill file, or a built-in drill: stolen-key, breached-member, leaked-release or
     /// faulty-contract
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// Play on the real consortium, with this account, member, release or contract
+    /// Run on the real consortium, with this account, member, release or contract
     #[arg(long, value_name = "OBJECT")]
     pub on: Option<String>,
     /// With --on: the folder of your member's node, to count the patients that its custodian can
@@ -72,10 +72,10 @@ pub struct RunArgs {
     /// A new folder for notices, report and score [default: DRILL-KIND-TIME]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// The node that is asked, and the account that signs.
+    /// The node and the signing account.
     #[command(flatten)]
     pub node: NodeArgs,
-    /// Sign for the chain of this genesis only, whatever the node says
+    /// Sign only for the chain with this genesis
     #[arg(long, value_name = "FILE", requires = "on")]
     pub genesis: Option<PathBuf>,
     /// Print one JSON object

@@ -43,7 +43,7 @@ pub(super) const REGULATOR: usize = 4;
 const EPOCH_LENGTH: u64 = 30;
 
 /// The time limit for each step of the preparation, also on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The running consortium. Dropping it stops the nodes.
 pub(super) struct Stage<'a> {
@@ -106,7 +106,7 @@ impl<'a> Stage<'a> {
         cluster.start_all().map_err(Failure::unusable)?;
         let interrupted = interruptible();
         cluster
-            .wait_ready(PATIENCE, |_| !interrupted.load(Ordering::SeqCst))
+            .wait_ready(TIMEOUT, |_| !interrupted.load(Ordering::SeqCst))
             .map_err(Failure::unusable)?;
         Ok(Stage { cluster, genesis, console })
     }
@@ -197,7 +197,7 @@ impl<'a> Stage<'a> {
         let (client, start) = (self.cluster.members[member].client()?, Instant::now());
         while !client.get_as::<T>(&format!("/api/v1/{path}")).is_ok_and(|found| wanted(&found)) {
             self.check()?;
-            if start.elapsed() > PATIENCE {
+            if start.elapsed() > TIMEOUT {
                 let late = self.console.text("did not come in time", "未按时出现");
                 return Err(Failure::Refused(format!("{path}: {late}")));
             }

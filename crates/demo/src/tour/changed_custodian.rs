@@ -91,7 +91,7 @@ impl Ledger for ChangedLedger<'_> {
             .signer
             .ask(action, self.console)
             .map_err(|failure| LedgerError(failure.to_string()))?;
-        let unreadable = || LedgerError("the node's answer cannot be read".to_owned());
+        let unreadable = || LedgerError("invalid response from the node".to_owned());
         let (transaction, height) = (answer.id, answer.height().ok_or_else(unreadable)?);
         let outcome = match answer.refused().map(|refused| refused.name.as_str()) {
             None => Outcome::Applied,

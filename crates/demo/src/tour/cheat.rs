@@ -46,7 +46,7 @@ const FOLDER: &str = "data/changed-custodian";
 /// The stage that looks bad, and the one that replaces it.
 const EDIT: (&str, &str) = (",IV,", ",I,");
 
-/// The most patients in the registry.
+/// The maximum number of patients in the registry.
 const PATIENTS: usize = 300;
 
 /// The number of rows that are drawn.

@@ -65,7 +65,7 @@ pub(super) fn verified(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         ),
     ));
     said.push(tour.say(
-        "one bit of each changed: none holds any more".into(),
+        "with one bit changed, each fails verification".into(),
         "每个文件改动一位后，均不再成立".into(),
     ));
     let first = folder.join(&files[0]);

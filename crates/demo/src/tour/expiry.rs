@@ -1,4 +1,4 @@
-//! A grant ends by itself. After that, nobody can use its release.
+//! A grant expires, which blocks access to its release.
 
 use std::time::Duration;
 

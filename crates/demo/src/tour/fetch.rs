@@ -1,5 +1,4 @@
-//! Takes the data out of custody with the partial keys of a quorum, for the organisation that has
-//! the grant.
+//! The recipient decrypts its release with a quorum's partial keys.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;

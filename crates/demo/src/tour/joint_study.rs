@@ -1,4 +1,4 @@
-//! A joint study: five hospitals answer a question together, and no record leaves any of them.
+//! A federated query over five hospitals.
 
 use std::time::{Duration, Instant};
 

@@ -133,7 +133,7 @@ const STAGES: &[Stage] = &[
     ("A research institute is admitted by vote", "经表决接纳研究机构", institute::admitted),
     ("Five hospitals register their data", "五家医院登记数据", dataset::registered),
     ("A contract, countersigned by every owner", "合同发布并由各数据方会签", contract::published),
-    ("Patients bind wallets and consent", "患者绑定钱包并授权", patients::consented),
+    ("Patients bind wallets and consent", "患者绑定密钥并授权", patients::consented),
     ("A request is granted by the committee", "委员会批准申请", request::granted),
     (
         "Five custodians de-identify and release by themselves",
@@ -153,7 +153,7 @@ const STAGES: &[Stage] = &[
         encrypted_count::counted,
     ),
     (
-        "Five hospitals answer a question together, and hand out no record",
+        "A federated query over five hospitals, which share no record",
         "五家医院联合作答，不交出任何记录",
         joint_study::answered_together,
     ),
@@ -165,7 +165,7 @@ const STAGES: &[Stage] = &[
         settlement::paid,
     ),
     ("A sandbox, and data that may not leave", "监管沙盒与数据出境", sandbox::supervised),
-    ("A proof: one fact, without the record", "零知识证明：只证事实，不示病历", proof::proven),
+    ("A zero-knowledge proof of one fact", "零知识证明：只证事实，不示病历", proof::proven),
     ("Out of scope is refused by name", "超出范围即被拒绝", refusals::out_of_scope),
     ("Expired access is refused", "过期访问被拒绝", expiry::over),
     (
@@ -255,7 +255,7 @@ pub fn run(
 
 fn does_not_hold(number: usize, title: &str, failure: &Failure, console: &Console) -> Failure {
     Failure::Refused(match console.lang() {
-        Lang::En => format!("step {number}, `{title}`, does not hold: {failure}"),
+        Lang::En => format!("step {number}, `{title}`, failed: {failure}"),
         Lang::Zh => format!("第 {number} 步“{title}”不成立：{failure}"),
     })
 }

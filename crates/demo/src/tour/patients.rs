@@ -181,7 +181,7 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     tour.must(
         found.value.enrolment == Enrolment::Enrolled,
         "another node has no wallet of the patient",
-        "另一节点上患者未绑定钱包",
+        "另一节点上患者未绑定密钥",
     )?;
     tour.proofs.push(format!("patient/{handle}"));
     Ok(Step {
@@ -191,7 +191,7 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
                     "{all} patients of five hospitals bound wallets with their codes; each handle \
                      is unlinkable to any other"
                 ),
-                format!("五家医院的 {all} 名患者凭登记码绑定钱包；各标识之间无法关联"),
+                format!("五家医院的 {all} 名患者凭登记码绑定密钥；各标识之间无法关联"),
             ),
             tour.say(
                 format!(

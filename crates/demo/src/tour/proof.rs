@@ -69,7 +69,7 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
                      {question}, and the ledger cannot tell of whom"
                 ),
                 format!(
-                    "{name} 为一名患者的钱包签署了 {count} 条记录；`{INSTITUTE}` 询问 {question}，\
+                    "{name} 为一名患者签署了 {count} 条记录；`{INSTITUTE}` 询问 {question}，\
                      账本无从得知所指何人"
                 ),
             ),
@@ -80,7 +80,7 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
                     report.display()
                 ),
                 format!(
-                    "钱包以 {bytes} 字节的证明作答“是”，其中不含编码、数值或账户：{}",
+                    "患者以 {bytes} 字节的证明作答“是”，其中不含编码、数值或账户：{}",
                     report.display()
                 ),
             ),

@@ -1,5 +1,4 @@
-//! A use abroad is tried in a sandbox. Without enrolment, and then without the papers that the law
-//! asks for, nothing is granted.
+//! A cross-border transfer in a sandbox, which needs enrolment and the legal filings.
 
 use medveil_commands::failure::Failure;
 use medveil_ledger::action::{

@@ -47,7 +47,7 @@ impl Walk<'_, '_> {
             && following
                 .iter()
                 .map(|(element, _)| element.tag)
-                // If a creator stands twice, readers would differ on whose block it is.
+                // If a creator occurs twice, readers would differ on whose block it is.
                 .take_while(|tag| tag.0 == group && *tag != creator.tag)
                 .any(|tag| {
                     tag.1 >> 8 == slot

@@ -1,4 +1,4 @@
-//! Sequences: their items, their lengths, and what stands for a removed one.
+//! Sequences: items, lengths, and placeholders for removed sequences.
 
 use dicom_core::Tag;
 

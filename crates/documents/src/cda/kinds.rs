@@ -1,4 +1,4 @@
-//! What an element holds, by its name, its context and its codes.
+//! Classifies a CDA element by its name, context and codes.
 
 use medveil_detect::header_kind;
 use medveil_identifiers::kind::{Class, Kind};

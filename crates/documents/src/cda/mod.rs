@@ -1,6 +1,6 @@
 //! HL7 CDA Release 2, including C-CDA and China's WS/T 500.
 //!
-//! A document is written anew from the elements and attributes that these standards define. The
+//! A document is written again from the elements and attributes that these standards define. The
 //! caller decides about each [`Field`]. A removed value becomes `nullFlavor="MSK"`, so a document
 //! that was valid against the CDA schema stays valid.
 //!

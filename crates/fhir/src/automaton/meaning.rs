@@ -1,4 +1,4 @@
-//! The meaning of an element apart from any rule: whom it names, and the form of its value.
+//! The semantics of an element, independent of rules: its subject and its value type.
 
 use medveil_deid_core::kind::Kind;
 

@@ -1,4 +1,4 @@
-//! Recognises addresses, scores how likely a text is one, and makes Chinese addresses less exact.
+//! Recognises and scores addresses, and generalises Chinese ones.
 //!
 //! A Chinese address goes from wide to narrow: division (GB/T 2260), township, village or
 //! community, road, number, building, unit, room. [`generalize`] cuts it after a level, and writes

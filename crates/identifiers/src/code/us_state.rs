@@ -1,4 +1,4 @@
-//! States of the USA, the widest places within the country (USPS Publication 28, appendix B).
+//! US states (USPS Publication 28, appendix B).
 //!
 //! The Safe Harbor rule of HIPAA allows the state to stay, 45 CFR 164.514(b)(2)(i)(B).
 

@@ -38,7 +38,7 @@ use crate::rules::Rules;
 use crate::variables::Variables;
 
 fn invalid_request() -> JobError {
-    JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+    JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
 }
 
 /// The progress of fitting a query's model.

@@ -137,7 +137,7 @@ impl Newton {
         let (before, free) = (-2.0 * at.value, records.saturating_sub(step.len() as u64));
         let rest = (before - dot(&step, &at.slope)).max(0.0);
         if rest < 1e-4 * before && self.steps == 1 {
-            // The difference has lost digits, so the residuals are added up anew.
+            // The difference has lost digits, so the residuals are added up again.
             return Ok(None);
         }
         let solved = Solved { inverse, dispersion: rest / free as f64 };

@@ -137,7 +137,7 @@ impl Query {
             let mut uses = fields.iter().filter(|field| field.column == name).peekable();
             let compatible = [None, Some(ColumnType::Text), Some(format.column_type)];
             let problem = if uses.peek().is_none() {
-                term("is not used by the question", "未被查询使用")
+                term("is not used by the query", "未被查询使用")
             } else if format.column_type == ColumnType::Key {
                 term("can be a key only in an analysis set", "只有在分析集中才能作为键")
             } else if !uses.all(|field| compatible.contains(&field.needs)) {
@@ -159,7 +159,7 @@ impl Query {
         let invalid = |problem: String| Err(JobError::question("analysis-set", problem));
         if question.from != set.name {
             return invalid(String::from(phrase!(
-                "the question must have from = \"{}\"",
+                "the query must have from = \"{}\"",
                 "查询须设置 from = \"{}\"",
                 set.name
             )));

@@ -1,4 +1,4 @@
-//! From a hospital's files to the table that a question is asked about.
+//! Builds a query's input table from a hospital's files.
 //!
 //! | module | job |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! Counts of what cannot be used. Hospitals add them up before any value is summed.
+//! Counts of unusable values, which hospitals aggregate before any statistic.
 //!
 //! The researcher chooses the sets that are counted, so no exact count is published or decides an
 //! error. Each gets [cell-key noise](crate::cell_key), under every preset.

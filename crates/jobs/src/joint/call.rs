@@ -1,4 +1,4 @@
-//! A call: what the hospitals shall add up in a round.
+//! The combiner's request for one round of aggregation.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_errors::term;

@@ -1,5 +1,4 @@
-//! The combiner's side: it adds the replies of a round, and asks for the first thing that it still
-//! lacks.
+//! The combiner: aggregates each round's replies, and requests the next statistic.
 
 mod parts;
 

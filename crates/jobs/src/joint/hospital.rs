@@ -1,5 +1,4 @@
-//! A hospital's side: it answers each call with masked sums, and refuses every call that the
-//! question does not have.
+//! A hospital's side: replies with masked sums, and rejects requests outside the query.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -38,7 +37,7 @@ use crate::variables::Variables;
 const DELTA: u64 = 100_000_000;
 
 fn foreign_call() -> JobError {
-    JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+    JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
 }
 
 /// A hospital in a job.

@@ -11,7 +11,7 @@ use crate::census::Census;
 use crate::error::JobError;
 use crate::question::{Baseline, Kind, Question};
 
-/// The most patients, each of whom the combiner holds in memory.
+/// The maximum number of patients, each of whom the combiner holds in memory.
 const MOST_PATIENTS: u64 = 20_000_000;
 
 /// Lives that are alike: their time, event and group, and how many they are.
@@ -48,7 +48,7 @@ pub(super) fn fill(bag: Bag, lives: &[Lifetime]) -> Result<Vec<i128>, JobError> 
         *counts.entry([&time[..], &[u8::from(*event)], &group].concat()).or_default() += 1;
     }
     bag.fill(&counts).ok_or_else(|| {
-        JobError::Protocol(term("the call does not belong to the question", "该请求不属于此查询"))
+        JobError::Protocol(term("the call does not belong to the query", "该请求不属于此查询"))
     })
 }
 

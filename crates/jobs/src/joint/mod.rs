@@ -1,4 +1,4 @@
-//! A question over several hospitals. They send masked sums, and nobody sees those of one.
+//! Federated queries by secure aggregation, which hides each hospital's own sums.
 //!
 //! ```text
 //!             call: what to add up                      the same bytes for all
@@ -62,7 +62,7 @@ use crate::noise::Privacy;
 use crate::question::{Kind, Question};
 use crate::rules::Rules;
 
-/// The most hospitals of a job.
+/// The maximum number of hospitals of a job.
 pub const MOST_HOSPITALS: usize = medveil_masks::MOST_PARTIES;
 
 /// The most rounds of a job.
@@ -79,7 +79,7 @@ pub struct Terms {
     pub question: Question,
     /// The rules of disclosure.
     pub rules: Rules,
-    /// The fewest hospitals that must stay. Of two, each can work out the other's sums.
+    /// The minimum number of hospitals that must stay. Of two, each can work out the other's sums.
     pub least: usize,
     /// The epsilon that the recipient may spend in all, by each hospital's record of it. `None` if
     /// the budget is kept elsewhere.

@@ -1,4 +1,4 @@
-//! Finds quantiles over several hospitals, by narrowing down their places on the grid.
+//! Federated quantiles, by an iterative search over a grid.
 //!
 //! The number of patients below a place is a sum over hospitals. Each round cuts the range of every
 //! quantile into 36 parts, so three rounds leave one place: that of the pooled records. Only

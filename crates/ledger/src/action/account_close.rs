@@ -18,7 +18,7 @@ use crate::state::key::Key;
 use crate::state::patient::{Patient, PatientRefusal};
 use crate::transaction::Body;
 
-/// Closes an account for ever. It may belong to a colleague who leaves, to another administrator,
+/// Closes an account forever. It may belong to a colleague who leaves, to another administrator,
 /// or to the calling patient.
 ///
 /// # Rules

@@ -39,7 +39,7 @@ refusals! {
     pub enum AccountRefusal in "account" {
         /// ACC-1: the account exists.
         Exists { account: AccountId } = "exists",
-            "there is an account `{account}` already", "账户已存在";
+            "the account `{account}` already exists", "账户已存在";
         /// ACC-1: there is no such account.
         Unknown { account: AccountId } = "unknown",
             "there is no account `{account}`", "账户不存在";
@@ -48,7 +48,7 @@ refusals! {
             "the account `{account}` has been closed since height {since}", "账户已关闭";
         /// ACC-6: who may make accounts of a capacity.
         CannotCreate { capacity: Capacity, caller: Capacity, role: Role } = "cannot_create",
-            "an account of capacity `{caller}` of a `{role}` makes no `{capacity}` accounts",
+            "a `{caller}` account of a `{role}` cannot create `{capacity}` accounts",
             "无权创建此类账户";
         /// ACC-7: the account is not one that the caller may change.
         NotYours { account: AccountId, capacity: Capacity } = "not_yours",

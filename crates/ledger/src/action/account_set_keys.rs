@@ -28,7 +28,7 @@ use crate::transaction::Body;
 /// > ACC-7: keys that are lost are replaced by an administrator of the account's organisation;
 /// > those of administrators and patients only by a vote.
 /// >
-/// > PAT-3: a key is used for one patient's handle, once and for ever.
+/// > PAT-3: a key is used for one patient's handle, once and forever.
 ///
 /// See `docs/spec/governance.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! `audit.notarise`: adds a note about an object, which nobody can remove, move or leave out.
+//! `audit.notarise`: appends a tamper-evident entry to an object's audit log.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -31,7 +31,8 @@ use crate::state::trail::{Reason, Step, TrailEntry};
 use crate::state::{Record, State};
 use crate::transaction::Body;
 
-/// Appends an entry to the trail of an object: the step, its reason, and the digest of the details.
+/// Appends an entry to the audit log of an object: the step, its reason, and the digest of the
+/// details.
 ///
 /// # Rules
 /// > AUD-1: the actor is the account that signs, the organisation that answers for it is the
@@ -40,7 +41,8 @@ use crate::transaction::Body;
 /// > AUD-2: step and reason are words of a vocabulary, details are a digest: no text, so that
 /// > nothing of a patient gets onto the ledger.
 /// >
-/// > AUD-3: entries about an object are numbered without gaps and never change, so that a trail is
+/// > AUD-3: entries about an object are numbered without gaps and never change, so that an audit
+/// log is
 /// > provably complete.
 /// >
 /// > AUD-4: a thing of a kind that the ledger keeps must exist; other things are named by a digest,
@@ -66,9 +68,9 @@ refusals! {
         /// AUD-4: there is no such thing.
         UnknownObject { object: ObjectRef } = "unknown_object",
             "there is no `{object}`", "对象不存在";
-        /// AUD-4: things of this kind have no trail.
+        /// AUD-4: things of this kind have no audit log.
         Kind { object: ObjectRef } = "kind",
-            "things of the kind of `{object}` have no trail", "此类对象没有审计记录";
+            "objects like `{object}` have no audit log", "此类对象没有审计记录";
     }
 }
 

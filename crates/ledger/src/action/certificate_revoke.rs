@@ -15,7 +15,7 @@ use crate::state::certificate::{Certificate, CertificateRefusal};
 use crate::state::key::Key;
 use crate::transaction::Body;
 
-/// Revokes a certificate of the caller's organisation for ever. It belongs to the caller's own
+/// Revokes a certificate of the caller's organisation forever. It belongs to the caller's own
 /// account, or, if an administrator calls, to a colleague's.
 ///
 /// # Rules

@@ -28,7 +28,7 @@ use crate::vocabulary::Provisions;
 /// > CON-2: each sentence has a term that ends in the future, within ten years.
 /// >
 /// > CON-3: a denial takes effect in the block that carries it: open requests about the patient are
-/// > decided anew, releases of cohorts that it can touch are not used any more.
+/// > decided again, releases of cohorts that it can touch are not used any more.
 ///
 /// See `docs/spec/consents.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

@@ -23,7 +23,7 @@ use crate::transaction::Body;
 /// > PAT-4: the patient withdraws it, or a guardian for them.
 /// >
 /// > CON-3: a withdrawal takes effect in the block that carries it: open requests about the patient
-/// > are decided anew, releases of cohorts that can stand on the consent are not used any more.
+/// > are decided again, releases of cohorts that can stand on the consent are not used any more.
 /// >
 /// > CON-4: a consent is withdrawn once.
 ///

@@ -1,4 +1,4 @@
-//! `contract.classify`: says which diseases a study is about.
+//! `contract.classify`: tags a contract with disease classes.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -19,7 +19,7 @@ use crate::transaction::Body;
 ///
 /// # Rules
 /// > CTR-6: the publisher or an owner of a dataset freezes; whoever froze lifts it; the publisher
-/// > closes, for ever. Nothing is granted, released or accessed under a contract that is not open.
+/// > closes, forever. Nothing is granted, released or accessed under a contract that is not open.
 ///
 /// See `docs/spec/contracts.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

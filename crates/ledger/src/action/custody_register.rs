@@ -1,4 +1,4 @@
-//! `custody.register`: registers an object in custody, or its next version.
+//! `custody.register`: registers a stored object or its next version.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `custody.retire`: ends the versions of an object whose keys others may have.
+//! `custody.retire`: retires object versions with compromised keys.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

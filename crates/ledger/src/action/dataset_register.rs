@@ -45,10 +45,10 @@ refusals! {
     pub enum DatasetRefusal in "dataset" {
         /// DATA-2: not the next version.
         Version { expected: u64, got: u64 } = "version",
-            "version {got}, the next is {expected}", "版本号不连续";
+            "expected version {expected}, got {got}", "版本号不连续";
         /// DATA-3: the same fingerprint again.
         Unchanged { version: u64 } = "unchanged",
-            "the fingerprint is that of version {version}", "指纹与上一版本相同";
+            "the fingerprint is unchanged since version {version}", "指纹与上一版本相同";
         /// DATA-3: no records.
         Empty {} = "empty",
             "a dataset without records", "数据集没有记录";

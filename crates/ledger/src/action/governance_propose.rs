@@ -1,4 +1,4 @@
-//! `governance.propose`: proposes a measure for a vote.
+//! `governance.propose`: puts a governance action to the vote.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `incident.notify`: a hospital tells its patients of an incident.
+//! `incident.notify`: a hospital notifies its patients of an incident.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `job.drop`: a job goes on without a hospital.
+//! `job.drop`: removes a hospital from a job.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `job.submit`: asks a question that hospitals answer together.
+//! `job.submit`: submits a federated query.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +33,7 @@ use crate::vocabulary::DataClass;
 /// > JOB-2: it names one dataset of each hospital, none of the recipient, and as many hospitals as
 /// > the rules ask for: one, or at least three.
 /// >
-/// > JOB-3: the fewest patients behind a figure follow from the contract's risk and the
+/// > JOB-3: the minimum number of patients behind a figure follow from the contract's risk and the
 /// > circumstances.
 ///
 /// See `docs/spec/jobs.md`.

@@ -22,7 +22,7 @@ use crate::transaction::Body;
 /// # Rules
 /// > PAT-2: a code is taken once, before its time is up; what its key signed binds the wallet.
 /// >
-/// > PAT-3: a key is used for one handle, once and for ever.
+/// > PAT-3: a key is used for one handle, once and forever.
 ///
 /// See `docs/spec/consents.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

@@ -26,7 +26,7 @@ use crate::transaction::Body;
 /// >
 /// > PAT-2: the code is taken once, until a time at most 90 days ahead.
 /// >
-/// > PAT-3: a key is used for one handle, once and for ever.
+/// > PAT-3: a key is used for one handle, once and forever.
 /// >
 /// > PAT-6: guardians are other enrolled patients of the hospital, at most four.
 ///

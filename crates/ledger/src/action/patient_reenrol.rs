@@ -1,4 +1,4 @@
-//! `patient.reenrol`: binds another wallet for a patient who has lost the old one.
+//! `patient.reenrol`: replaces a patient's lost key.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -23,7 +23,7 @@ use crate::transaction::Body;
 /// # Rules
 /// > PAT-1: a handle belongs to the hospital that made it.
 /// >
-/// > PAT-3: a key is used for one handle, once and for ever.
+/// > PAT-3: a key is used for one handle, once and forever.
 /// >
 /// > PAT-5: a key is replaced 72 hours after the hospital asked for it unless the old key objects,
 /// > or when a guardian agrees; where no wallet is bound yet, at once.

@@ -1,4 +1,4 @@
-//! `proof.offer`: asks for the proof of a fact about one patient.
+//! `proof.offer`: requests a zero-knowledge proof about one patient.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

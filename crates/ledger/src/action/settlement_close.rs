@@ -1,4 +1,4 @@
-//! `settlement.close`: closes a period, and fixes who is paid what.
+//! `settlement.close`: closes a billing period and fixes its payments.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

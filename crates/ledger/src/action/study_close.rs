@@ -1,4 +1,4 @@
-//! `study.close`: ends a study for ever.
+//! `study.close`: closes a study permanently.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -19,7 +19,7 @@ use crate::transaction::Body;
 /// pseudonyms.
 ///
 /// # Rules
-/// > STU-6: the sponsor or any hospital of the granted terms closes a study, for ever.
+/// > STU-6: the sponsor or any hospital of the granted terms closes a study, forever.
 ///
 /// See `docs/spec/jobs.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! `study.evaluate`: a hospital asks for a batch to be evaluated.
+//! `study.evaluate`: a hospital requests the OPRF evaluation of a batch.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! `study.post`: a message in the ceremony of a study's key.
+//! `study.post`: a message of a study's distributed key generation.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_quorum::ceremony::MessageError;

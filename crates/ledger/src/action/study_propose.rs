@@ -24,7 +24,7 @@ use crate::transaction::Body;
 /// > STU-1: terms name 2 to 64 hospitals with their quotas; later terms name all hospitals of the
 /// > granted ones.
 /// >
-/// > STU-7: the sponsor of an association is none of its hospitals.
+/// > STU-7: the sponsor of an association is not one of its hospitals.
 ///
 /// See `docs/spec/jobs.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

@@ -1,4 +1,4 @@
-//! `study.reshare`: begins another ceremony of a study.
+//! `study.reshare`: starts a resharing of a study's key.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

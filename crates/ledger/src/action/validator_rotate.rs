@@ -20,7 +20,7 @@ use crate::transaction::Body;
 /// # Rules
 /// > VAL-1: a seat begins with the epoch after the block that decided it.
 /// >
-/// > VAL-3: a validator's key belongs to one organisation for ever.
+/// > VAL-3: a validator's key belongs to one organisation forever.
 /// >
 /// > VAL-4: the key signs for the seat.
 /// >

@@ -69,13 +69,13 @@ impl BorshDeserialize for Genesis {
         match encoding::next_byte(reader)? {
             None => return Ok(genesis),
             Some(TAIL) => {}
-            Some(_) => return Err(invalid("what follows the members is not known")),
+            Some(_) => return Err(invalid("unknown genesis extension")),
         }
         let later = Vec::<u64>::deserialize_reader(reader)?;
         genesis.parameters = genesis.parameters.with_later(&later)?;
         genesis.issuers = Vec::deserialize_reader(reader)?;
         if later.is_empty() && genesis.issuers.is_empty() {
-            return Err(invalid("nothing follows the members, and says so"));
+            return Err(invalid("empty genesis extension"));
         }
         Ok(genesis)
     }

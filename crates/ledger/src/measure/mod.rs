@@ -203,9 +203,9 @@ vocabulary! {
 refusals! {
     /// The reasons why a measure on an organisation is refused.
     pub enum OrganisationRefusal in "organisation" {
-        /// ORG-1: the name is taken, for ever.
+        /// ORG-1: the name is taken, forever.
         Exists { organisation: OrganisationId, status: Status } = "exists",
-            "there is an organisation `{organisation}` already, and it is {status}",
+            "the organisation `{organisation}` already exists and is {status}",
             "机构标识已被使用";
         /// ORG-2: there is no such organisation.
         Unknown { organisation: OrganisationId } = "unknown",

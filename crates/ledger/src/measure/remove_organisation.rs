@@ -1,4 +1,4 @@
-//! `remove-organisation`: removes a member for ever.
+//! `remove-organisation`: removes a member permanently.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

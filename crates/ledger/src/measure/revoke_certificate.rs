@@ -9,7 +9,7 @@ use crate::call::{Call, Halt};
 use crate::id::{CertificateId, ChainId, Digest, ObjectRef};
 use crate::refusal::fact;
 
-/// Revokes a certificate of any organisation for ever, because its authority has revoked it or the
+/// Revokes a certificate of any organisation forever, because its authority has revoked it or the
 /// members do not trust it.
 ///
 /// # Rules

@@ -19,7 +19,7 @@ use crate::state::validators::SeatClaim;
 /// # Rules
 /// > VAL-1: a seat begins with the epoch after the block that decided it.
 /// >
-/// > VAL-3: a validator's key belongs to one organisation for ever.
+/// > VAL-3: a validator's key belongs to one organisation forever.
 /// >
 /// > VAL-4: the key signs for the seat.
 ///

@@ -163,7 +163,7 @@ fn bounded<R: Read>(reader: &mut R, limit: usize) -> IoResult<Vec<u8>> {
         return Err(invalid(format!("{length} bytes where at most {limit} are allowed")));
     }
     let mut bytes = vec![0; length];
-    reader.read_exact(&mut bytes).map_err(|_| invalid("the input breaks off"))?;
+    reader.read_exact(&mut bytes).map_err(|_| invalid("the input is truncated"))?;
     Ok(bytes)
 }
 
@@ -175,7 +175,7 @@ refusals! {
     pub enum SignatureRefusal in "signature" {
         /// TX-4: the equation of the suite does not hold, or the key is no point.
         Invalid { suite: Suite } = "invalid",
-            "the {suite} signature does not belong to this transaction and key",
+            "the {suite} signature is invalid for this transaction and key",
             "签名与交易或公钥不符";
         /// TX-6: `clientDataJSON` cannot be read.
         ClientData { expected: &'static str } = "client_data",
@@ -189,15 +189,14 @@ refusals! {
             "通行密钥的挑战值不是交易摘要";
         /// TX-6: the origin can be none of the relying party's.
         Origin { allowed: u64 } = "origin",
-            "the passkey's origin is none of the {allowed} that the genesis allows, and none that \
-             members could",
+            "the passkey's origin is not among the {allowed} in the genesis, and cannot be added",
             "通行密钥的来源不在允许之列";
         /// TX-6: the assertion was made inside a frame of another origin.
         CrossOrigin {} = "cross_origin",
             "the passkey was used from a page of another origin", "通行密钥被跨来源使用";
         /// TX-6: the authenticator data are for another relying party.
         RelyingParty { expected: String } = "relying_party",
-            "the passkey is not one of `{expected}`", "通行密钥不属于本依赖方";
+            "the passkey is not registered for `{expected}`", "通行密钥不属于本依赖方";
         /// TX-6: the authenticator data are shorter than their header.
         AuthenticatorData { bytes: u64, expected: u64 } = "authenticator_data",
             "the authenticator data have {bytes} bytes, at least {expected} are expected",

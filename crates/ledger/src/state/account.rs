@@ -61,12 +61,12 @@ refusals! {
             "none of the keys is a master key", "缺少主密钥";
         /// ACC-2: a key is no point of its curve.
         Invalid { key: PublicKey } = "invalid",
-            "`{key}` is no valid public key", "公钥无效";
+            "`{key}` is not a valid public key", "公钥无效";
     }
 }
 
 impl KeySet {
-    /// The most keys.
+    /// The maximum number of keys.
     pub const MAX: usize = 8;
 
     /// Makes a set of these keys.

@@ -1,4 +1,4 @@
-//! The book of a contract: what recipients have paid and used, and what the open period has earned.
+//! A contract's accounts: recipients' deposits and usage, and the open period's revenue.
 //!
 //! The book only mirrors money that lies at a bank. Nothing in it can be handed to somebody else.
 //! Book and pools change with every use, so they have no versions: events and settlements are their
@@ -143,13 +143,13 @@ refusals! {
             "the transfer `{reference}` was recorded at height {height}", "该笔转账已登记";
         /// PAY-2: a transfer of nothing.
         Zero {} = "zero",
-            "a transfer is of one fen or more", "转账金额须至少为一分";
+            "a transfer must be at least one fen", "转账金额须至少为一分";
         /// PAY-4: the balance and the credit do not cover it.
         Funds { payer: OrganisationId, fen: u64, available: u64 } = "funds",
             "{fen} fen are needed, `{payer}` has {available}", "余额与信用额度不足";
         /// PAY-5: an amount or a sum is beyond the limit.
         Overflow { fen: u64, before: u64, limit: u64 } = "overflow",
-            "{fen} fen beside {before}, at most {limit} are allowed together", "金额超出上限";
+            "{fen} fen plus {before} exceeds the limit of {limit}", "金额超出上限";
     }
 }
 

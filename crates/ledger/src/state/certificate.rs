@@ -68,7 +68,7 @@ refusals! {
     pub enum CertificateRefusal in "certificate" {
         /// CERT-2: it is not what the profile says.
         Malformed { part: &'static str } = "malformed",
-            "the certificate is no X.509 of version 3 in canonical DER: its {part} cannot be read",
+            "not an X.509 v3 certificate in canonical DER: invalid {part}",
             "证书不是规范的 X.509 第 3 版 DER 编码";
         /// CERT-2: it is signed by another algorithm.
         Algorithm { found: String, needed: &'static str } = "algorithm",
@@ -76,34 +76,34 @@ refusals! {
             "证书签名算法不是 SM2-SM3";
         /// CERT-2: its key is of another curve.
         Curve { found: String, needed: &'static str } = "curve",
-            "the certificate's key is of {found}, SM2's curve ({needed}) is needed",
+            "the certificate's key uses {found}, expected the SM2 curve ({needed})",
             "证书公钥不在 SM2 曲线上";
         /// CERT-2: a critical extension that is not understood.
         Extension { oid: String } = "extension",
-            "the certificate has the critical extension {oid}, which is not understood",
+            "the certificate has the unsupported critical extension {oid}",
             "证书含有无法理解的关键扩展";
         /// CERT-3: it is an authority's.
         IsAuthority {} = "is_authority",
-            "the certificate is that of an authority, not of an organisation's signing key",
+            "expected an end-entity certificate, got a CA certificate",
             "该证书属于签发机构，不是机构签名证书";
         /// CERT-3: its key is not for what it is used for.
         Usage { needed: &'static str } = "usage",
             "the certificate's key usage lacks {needed}", "证书密钥用途不符";
         /// CERT-4: who signs it is no authority.
         NotAuthority { fingerprint: Digest } = "not_authority",
-            "the certificate `{fingerprint}` is not that of an authority", "该证书不是签发机构证书";
+            "`{fingerprint}` is not a CA certificate", "该证书不是签发机构证书";
         /// CERT-4: more authorities than the issuer allows below it.
         PathLength { allowed: u64, found: u64 } = "path_length",
-            "{found} authorities come below the issuer, it allows {allowed}", "证书路径过长";
+            "the path length {found} exceeds the issuer's limit of {allowed}", "证书路径过长";
         /// CERT-4: who should have signed it has another name.
         IssuerName { fingerprint: Digest } = "issuer_name",
             "the certificate `{fingerprint}` names another issuer", "证书的签发者名称不符";
-        /// CERT-4: the signature does not hold.
+        /// CERT-4: the signature is invalid.
         Signature { fingerprint: Digest } = "signature",
-            "the signature of `{fingerprint}` is not one of its issuer", "证书签名不成立";
-        /// CERT-5: the key is none of the account's.
+            "the issuer's signature on `{fingerprint}` is invalid", "证书签名不成立";
+        /// CERT-5: the key does not belong to the account.
         Key { account: AccountId, key: PublicKey } = "key",
-            "`{key}` is no key of the account `{account}`", "证书公钥不属于该账户";
+            "`{key}` is not a key of the account `{account}`", "证书公钥不属于该账户";
         /// CERT-5: the subject's organisation has another name.
         Organisation { found: String, needed: String } = "organisation",
             "the certificate is for the organisation `{found}`, the account's is `{needed}`",
@@ -113,10 +113,10 @@ refusals! {
             "`{fingerprint}` is the certificate of this key already", "该证书已登记";
         /// CERT-6: it begins later.
         NotYet { not_before_ms: u64, now_ms: u64 } = "not_yet",
-            "the certificate is valid from {not_before_ms} ms, it is {now_ms} ms", "证书尚未生效";
+            "the certificate is valid from {not_before_ms} ms (now {now_ms} ms)", "证书尚未生效";
         /// CERT-6: it has ended.
         Expired { not_after_ms: u64, now_ms: u64 } = "expired",
-            "the certificate was valid until {not_after_ms} ms, it is {now_ms} ms", "证书已过期";
+            "the certificate was valid until {not_after_ms} ms (now {now_ms} ms)", "证书已过期";
         /// CERT-8: it was revoked.
         Revoked { fingerprint: Digest, since: u64 } = "revoked",
             "the certificate `{fingerprint}` has been revoked since height {since}", "证书已被吊销";
@@ -132,7 +132,7 @@ refusals! {
             "the caller may not revoke `{certificate}` of `{organisation}`", "无权吊销该证书";
         /// CERT-9: the members want one, and the key has none.
         Required { key: PublicKey } = "required",
-            "`{key}` has no certificate, and the members want one", "该密钥没有所要求的证书";
+            "`{key}` needs a certificate", "该密钥没有所要求的证书";
     }
 }
 
@@ -223,7 +223,7 @@ impl State<'_> {
         }
     }
 
-    /// Revokes a certificate for ever.
+    /// Revokes a certificate forever.
     pub(crate) fn revoke(
         &mut self,
         id: &CertificateId,
@@ -239,7 +239,7 @@ impl State<'_> {
         );
     }
 
-    /// Marks a certificate as replaced for ever. After the later certificate is revoked, the holder
+    /// Marks a certificate as replaced forever. After the later certificate is revoked, the holder
     /// of the key must not return to this one.
     pub(crate) fn supersede(&mut self, before: &Certificate) {
         if before.revoked.is_none() {

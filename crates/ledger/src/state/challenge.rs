@@ -67,7 +67,7 @@ impl Record for Challenge {
     type Id = ChallengeId;
 }
 
-/// The most rows that a challenge can open.
+/// The maximum number of rows that a challenge can open.
 pub const MAX_ROWS: u32 = 10_000;
 /// The number of heights within which a challenge must be answered.
 pub const ANSWER_HEIGHTS: u64 = 10_000;
@@ -94,7 +94,7 @@ refusals! {
             "{rows} rows, 1 to {max} are allowed", "质询行数不当";
         /// CHA-1: nothing can be sealed to the key.
         Reader {} = "reader",
-            "nothing is secret under the auditor's key: it is a point of low order",
+            "the auditor's key is a low-order point",
             "质询密钥无法用于封装";
         /// CHA-1: not the latest version.
         Version { version: u64, latest: u64 } = "version",
@@ -104,19 +104,19 @@ refusals! {
             "there is no challenge `{challenge}`", "质询不存在";
         /// CHA-2: another organisation owes the answer.
         NotYours { organisation: OrganisationId } = "not_yours",
-            "this is for `{organisation}`", "应由其他机构处理";
+            "only `{organisation}` may do this", "应由其他机构处理";
         /// CHA-2: it is answered.
         Answered { challenge: ChallengeId } = "answered",
             "the challenge `{challenge}` is answered", "质询已答复";
         /// CHA-2: the answer comes too late.
         Late { due: u64, height: u64 } = "late",
-            "the answer was due at height {due}, this is {height}", "答复已逾期";
+            "the answer was due at height {due} (now {height})", "答复已逾期";
         /// CHA-3: there is a verdict.
         Decided { challenge: ChallengeId, verdict: Verdict } = "decided",
             "the verdict on the challenge `{challenge}` is `{verdict}`", "质询已有结论";
         /// CHA-3: an answer is owed.
         Unanswered { due: u64, height: u64 } = "unanswered",
-            "the answer is due at height {due}, this is {height}", "尚待答复";
+            "the answer is due at height {due} (now {height})", "尚待答复";
     }
 }
 

@@ -46,7 +46,7 @@ refusals! {
     pub enum ConsentRefusal in "consent" {
         /// CON-1: not the next number.
         Number { expected: u32, got: u32 } = "number",
-            "consent number {got}, the next is {expected}", "授权编号不连续";
+            "expected consent number {expected}, got {got}", "授权编号不连续";
         /// CON-1: too many are in force.
         TooMany { count: u64, max: u64 } = "too_many",
             "{count} consents are in force, at most {max} are allowed", "生效授权过多";

@@ -80,39 +80,39 @@ refusals! {
             "there is no contract `{contract}`", "合同不存在";
         /// CTR-1: the contract is not the caller's.
         NotYours { contract: ContractId } = "not_yours",
-            "the contract `{contract}` is not one of the caller's organisation", "合同不属于本机构";
+            "the contract `{contract}` belongs to another organisation", "合同不属于本机构";
         /// CTR-1: not the next revision.
         Revision { expected: u64, got: u64 } = "revision",
-            "revision {got}, the next is {expected}", "合同版次不连续";
+            "expected revision {expected}, got {got}", "合同版次不连续";
         /// CTR-1: the same terms again.
         Unchanged { revision: u64 } = "unchanged",
-            "the terms are those of revision {revision}", "合同条款没有变化";
+            "the terms are unchanged since revision {revision}", "合同条款没有变化";
         /// CTR-2: there is no such dataset.
         UnknownDataset { dataset: DatasetId } = "unknown_dataset",
             "there is no dataset `{dataset}`", "数据集不存在";
         /// CTR-2: none of the datasets is the publisher's.
         NoDataset {} = "no_dataset",
-            "none of the datasets is one of the publisher's", "合同不含本机构的数据集";
+            "the publisher owns none of the datasets", "合同不含本机构的数据集";
         /// CTR-2: there is no such organisation.
         UnknownOrganisation { organisation: OrganisationId } = "unknown_organisation",
             "there is no organisation `{organisation}`", "合同所涉机构不存在";
         /// CTR-3: nothing to sign.
         NothingToSign { contract: ContractId } = "nothing_to_sign",
-            "the contract `{contract}` does not wait for the caller's organisation",
+            "the contract `{contract}` does not need the caller's signature",
             "无需本机构会签";
         /// CTR-4: data too sensitive for how they are released.
         Level { dataset: DatasetId, level: u64, release: ReleaseModel } = "level",
-            "the dataset `{dataset}` of level {level} is not for a release that is `{release}`",
+            "the level {level} dataset `{dataset}` does not allow a `{release}` release",
             "数据敏感级别不允许该发布方式";
         /// CTR-6: it stands so already.
         Standing { standing: Standing, since: u64 } = "standing",
             "the contract has been `{standing}` since height {since}", "合同状态没有变化";
-        /// CTR-6: it is closed for ever.
+        /// CTR-6: it is closed forever.
         Closed { since: u64 } = "closed",
             "the contract has been closed since height {since}", "合同已终止";
         /// CTR-6: another organisation froze it.
         FrozenBy { organisation: OrganisationId, since: u64 } = "frozen_by",
-            "`{organisation}` has frozen the contract since height {since}, and lifts it",
+            "only `{organisation}`, which froze the contract at height {since}, can unfreeze it",
             "合同由其他机构冻结";
         /// CTR-8: the contract is about one patient at a time.
         TellsDisease {} = "tells_disease",

@@ -80,10 +80,10 @@ refusals! {
     pub enum CredentialRefusal in "credential" {
         /// PRF-1: the bytes are not points of the curve's subgroups.
         Malformed {} = "malformed",
-            "the bytes are no key or revocation", "密钥或吊销数据的格式不正确";
+            "invalid key or revocation", "密钥或吊销数据的格式不正确";
         /// PRF-1: the version is not the next one.
         Version { next: u64, got: u64 } = "version",
-            "version {got} of the key is not the next, which is {next}", "凭证密钥的版本号不连续";
+            "expected key version {next}, got {got}", "凭证密钥的版本号不连续";
         /// PRF-2: the hospital has published no key.
         NoKey { hospital: OrganisationId } = "no_key",
             "`{hospital}` has published no key for credentials", "该医院尚未发布凭证密钥";

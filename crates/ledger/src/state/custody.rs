@@ -1,5 +1,4 @@
-//! Custody: objects that members store together, requests for their keys, partial keys, and the
-//! committee's messages.
+//! Encrypted distributed storage: objects, key requests, partial keys and key-generation messages.
 //!
 //! The ledger stores the facts on which the members must agree. Only custody (crate `vault`)
 //! interprets wrapped keys, partials and messages. The ledger does not verify points of the curve.
@@ -158,7 +157,7 @@ refusals! {
             "version {got}, expected {expected}", "托管对象版本号不符";
         /// CUS-1: the object is another organisation's.
         NotYours { object: CustodyId, organisation: OrganisationId } = "not_yours",
-            "the object `{object}` is one of `{organisation}`", "托管对象属于其他机构";
+            "the object `{object}` belongs to `{organisation}`", "托管对象属于其他机构";
         /// CUS-2: nobody is asked for a partial, or too many are.
         Keys { count: u64, max: u64 } = "keys",
             "{count} one-time keys, 1 to {max} are allowed", "一次性密钥数量不当";
@@ -173,7 +172,7 @@ refusals! {
             "`{organisation}` was not asked for a partial key", "未向该机构申请密钥分片";
         /// CUS-3: the time for it is over.
         Over { until_ms: u64, now_ms: u64 } = "over",
-            "partial keys are given until {until_ms}, it is {now_ms}", "密钥释放期已过";
+            "partial keys are given until {until_ms} (now {now_ms})", "密钥释放期已过";
         /// CUS-3: it was posted already.
         Posted { organisation: OrganisationId } = "posted",
             "`{organisation}` has posted its partial key", "该机构已提交密钥分片";
@@ -191,11 +190,11 @@ refusals! {
             "the partial key of `{organisation}` was reported already", "该密钥分片已被举报";
         /// CUS-4: the secret is not that of the one-time key.
         Secret { organisation: OrganisationId } = "secret",
-            "the secret is not that of the one-time key for `{organisation}`",
+            "the secret does not match the one-time key for `{organisation}`",
             "一次性私钥与公钥不符";
         /// CUS-5: there is no such round.
         Round { round: u64, max: u64 } = "round",
-            "round {round}, at most {max} are held", "轮次超出范围";
+            "round {round} exceeds the limit of {max}", "轮次超出范围";
         /// CUS-5: too many messages.
         Messages { count: u64, max: u64 } = "messages",
             "{count} messages in this round, at most {max} are allowed", "本轮消息过多";

@@ -51,10 +51,10 @@ refusals! {
     pub enum DestructionRefusal in "destruction" {
         /// DES-1: things of this kind are not destroyed.
         Kind { object: ObjectRef } = "kind",
-            "`{object}` is of a kind that is not destroyed", "此类对象不可销毁";
+            "objects like `{object}` cannot be destroyed", "此类对象不可销毁";
         /// DES-1: who may order it.
         NotYours { object: ObjectRef } = "not_yours",
-            "the owner of `{object}` or a regulator orders its destruction", "无权下令销毁";
+            "only the owner of `{object}` or a regulator may order its destruction", "无权下令销毁";
         /// DES-1: the cause does not hold.
         Cause { cause: DestructionCause } = "cause",
             "`{cause}` does not hold", "销毁事由不成立";

@@ -155,7 +155,7 @@ impl Record for Outflow {
 }
 
 impl Outflow {
-    /// The count at a time. It begins anew on 1 January.
+    /// The count at a time. It starts over on 1 January.
     pub fn at(self, now_ms: u64) -> Self {
         let year = year_in_beijing(now_ms);
         if self.year == year { self } else { Outflow { year, ordinary: 0, sensitive: 0 } }
@@ -210,19 +210,18 @@ refusals! {
             "境外机构的申请须声明数据出境";
         /// EXP-3: the papers are not valid now, or for too long.
         Validity { until_ms: u64, now_ms: u64, max_ms: u64 } = "validity",
-            "papers until {until_ms} at {now_ms}: they must end later, and within {max_ms} \
-             milliseconds",
+            "a filing until {until_ms} must end within {max_ms} ms after {now_ms}",
             "出境材料有效期不当";
         /// EXP-4: there are no papers.
         NoPapers { exporter: OrganisationId, recipient: OrganisationId } = "no_papers",
-            "`{exporter}` has filed no papers for `{recipient}`", "数据方尚未提交出境材料";
+            "`{exporter}` has no filing for `{recipient}`", "数据方尚未提交出境材料";
         /// EXP-4: no regulator has confirmed the papers, or one has revoked them.
         Unconfirmed { exporter: OrganisationId, review: Review } = "unconfirmed",
-            "the papers of `{exporter}` are `{review}`, not `confirmed`",
+            "the filing of `{exporter}` is `{review}`, not `confirmed`",
             "出境材料未获确认或已撤销";
         /// EXP-4: the papers are not valid any more.
         Expired { exporter: OrganisationId, until_ms: u64 } = "expired",
-            "the papers of `{exporter}` were valid until {until_ms}", "出境材料已过期";
+            "the filing of `{exporter}` expired at {until_ms}", "出境材料已过期";
         /// EXP-5: with these persons, the law asks for more than the papers.
         Route {
             exporter: OrganisationId, filed: Route, needed: Route, ordinary: u64, sensitive: u64

@@ -37,7 +37,7 @@ refusals! {
             "there is no `{object}`", "对象不存在";
         /// GOV-10: a thing of this kind is not frozen.
         Kind { object: ObjectRef } = "kind",
-            "`{object}` is of a kind that is not frozen", "此类对象不可冻结";
+            "objects like `{object}` cannot be frozen", "此类对象不可冻结";
     }
 }
 

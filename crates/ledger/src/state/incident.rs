@@ -58,12 +58,12 @@ refusals! {
     pub enum IncidentRefusal in "incident" {
         /// INC-1: cause and object do not go together.
         Kind { cause: IncidentCause, object: ObjectRef } = "kind",
-            "`{cause}` is not about `{object}`", "事件原因与对象不符";
+            "`{cause}` does not apply to `{object}`", "事件原因与对象不符";
         /// INC-1: there is no such thing.
         UnknownObject { object: ObjectRef } = "unknown_object",
             "there is no `{object}`", "对象不存在";
         /// INC-2: the ledger shows otherwise.
         Unfounded { cause: IncidentCause, object: ObjectRef } = "unfounded",
-            "the ledger does not bear out `{cause}` of `{object}`", "账本记录不支持该指控";
+            "the ledger has no evidence of `{cause}` for `{object}`", "账本记录不支持该指控";
     }
 }

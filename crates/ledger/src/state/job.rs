@@ -1,4 +1,4 @@
-//! Jobs: questions that hospitals answer together, in rounds.
+//! Jobs: federated queries and their rounds.
 //!
 //! A job is a [request](super::request) with two more records under the same id. The ledger orders
 //! its steps and holds the digests of its messages. The messages go from node to node, sealed.
@@ -64,11 +64,11 @@ pub struct Job {
     pub reader: Digest,
     /// The rules of the contract. Only its plan says whether `cell-key` replaces the preset.
     pub rules: AnswerRules,
-    /// The fewest patients behind a figure, unless the preset asks for more.
+    /// The minimum number of patients behind a figure, unless the preset asks for more.
     pub fewest: u32,
     /// The circumstances that raised this number.
     pub circumstances: BTreeSet<Circumstance>,
-    /// The fewest hospitals with which the job goes on.
+    /// The minimum number of hospitals with which the job goes on.
     pub least: u8,
     /// The hospitals that take part, with their datasets.
     pub hospitals: BTreeMap<OrganisationId, DatasetId>,
@@ -193,7 +193,7 @@ refusals! {
             "the contract has no rules for answers", "该合同不是联合计算合同";
         /// JOB-1: the question is too long, or is not the one whose digest the request has.
         Question { bytes: u64, max: u64 } = "question",
-            "a question of {bytes} bytes: at most {max} are allowed, and its digest is the query",
+            "the query has {bytes} bytes: it may have at most {max}, and must match its digest",
             "问题过长或与摘要不符";
         /// JOB-1: the contract asks for noise.
         Noise {} = "noise",
@@ -205,7 +205,7 @@ refusals! {
             "统计基因型的申请须包含 `genomics` 类别";
         /// JOB-2: too few hospitals.
         Hospitals { found: u64, least: u64 } = "hospitals",
-            "datasets of {found} hospitals, at least {least} are asked for", "参与医院不足";
+            "datasets of {found} hospitals, at least {least} are required", "参与医院不足";
         /// JOB-2: two datasets of one hospital, or one of the recipient.
         Datasets { organisation: OrganisationId } = "datasets",
             "`{organisation}` is the recipient or has several of the datasets",
@@ -226,7 +226,7 @@ refusals! {
             "任务当前不等待此步骤";
         /// JOB-7: the time limit has not passed.
         Early { due_ms: u64, now_ms: u64 } = "early",
-            "the step is due at {due_ms}, it is {now_ms}", "尚未超过时限";
+            "the step is due at {due_ms} (now {now_ms})", "尚未超过时限";
         /// JOB-9: the job has ended.
         Over {} = "over",
             "the job has ended", "联合计算任务已结束";

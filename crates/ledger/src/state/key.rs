@@ -17,7 +17,7 @@
 //!   ([`Versioned::in_force_at`](super::Versioned::in_force_at)).
 //! - *There is no X*: the head, by exclusion. *There was no X at H*: the head, by exclusion, or
 //!   version 1 (under its key, or as the head) with a height above H.
-//! - *The trail of X is complete up to n*: entries 1 to n - 1 by inclusion, n as the head.
+//! - *The audit log of X is complete up to n*: entries 1 to n - 1 by inclusion, n as the head.
 
 use std::borrow::Borrow;
 use std::fmt;

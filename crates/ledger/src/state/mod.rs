@@ -6,7 +6,7 @@
 //! so this is safe.
 //!
 //! Facts that must be provable later are stored as a [`Record`]. Each change appends a version, and
-//! the old ones are kept for ever. [`key`] explains the proofs.
+//! the old ones are kept forever. [`key`] explains the proofs.
 
 pub mod access;
 pub mod account;

@@ -1,4 +1,4 @@
-//! Offers: questions about one patient, which a proof answers without the record.
+//! Offers: requests for a zero-knowledge proof about one patient.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_facts::{Claim, IssuerKey, MAX_CONDITIONS, POINT_BYTES, Question};
@@ -98,7 +98,7 @@ refusals! {
     pub enum ProofRefusal in "proof" {
         /// PRF-3: the question cannot be read, or the subject is no point.
         Malformed {} = "malformed",
-            "the question or its subject cannot be read", "问题或其对象的格式不正确";
+            "invalid statement or subject", "问题或其对象的格式不正确";
         /// PRF-3: the end is past, or more than 30 days away.
         Term { until_ms: u64, now_ms: u64 } = "term",
             "the offer would end at {until_ms}, which is not within 30 days after {now_ms}",
@@ -108,13 +108,13 @@ refusals! {
             "there is no offer {offer}", "证明请求不存在";
         /// PRF-4: another organisation made the offer.
         NotYours { asker: OrganisationId } = "not_yours",
-            "only `{asker}` may hand in a proof for this offer", "只有提问机构可以提交此证明";
+            "only `{asker}` may submit a proof for this offer", "只有提问机构可以提交此证明";
         /// PRF-4: the offer has its proof.
         Answered { since: u64 } = "answered",
             "the offer was answered at height {since}", "该证明请求已得到证明";
         /// PRF-4: the offer has ended.
         Expired { until_ms: u64, now_ms: u64 } = "expired",
-            "the offer ended at {until_ms}, it is {now_ms}", "证明请求已过期";
+            "the offer ended at {until_ms} (now {now_ms})", "证明请求已过期";
         /// PRF-4: the hospital has revoked credentials or replaced its key since the proof was
         /// made.
         Outdated { latest: u64, got: u64 } = "outdated",
@@ -122,7 +122,7 @@ refusals! {
             "证明生成之后，医院吊销过凭证或更换过密钥";
         /// PRF-6: the block has checked all the proofs that it may.
         Busy {} = "busy",
-            "this block checks no more proofs; hand it in again",
+            "this block's proof limit is reached; submit it again",
             "本区块核验的证明已达上限，请重新提交";
     }
 }

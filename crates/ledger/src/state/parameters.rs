@@ -60,7 +60,7 @@ macro_rules! parameters {
                 match self { $(Parameter::$variant => $doc),* }
             }
 
-            /// The least and the greatest value.
+            /// The minimum and maximum value.
             pub const fn bounds(self) -> (u64, u64) {
                 match self { $(Parameter::$variant => ($min, $max)),* }
             }
@@ -83,24 +83,24 @@ macro_rules! parameters {
 parameters! {
     max_transaction_bytes, MaxTransactionBytes = 0,
         "max-transaction-bytes", 16 * 1024, 1024, MAX_TRANSACTION_BYTES as u64,
-        "Bytes that a transaction may have.";
+        "The maximum size of a transaction, in bytes.";
     max_block_bytes, MaxBlockBytes = 1, "max-block-bytes", 2 * 1024 * 1024,
     2 * MAX_TRANSACTION_BYTES as u64, 3584 * 1024,
-        "Bytes that a block may have: transactions, receipts and events.";
+        "The maximum size of a block in bytes, with transactions, receipts and events.";
     max_block_transactions, MaxBlockTransactions = 2, "max-block-transactions", 4096, 1, 10_000,
-        "Transactions that a block may have.";
+        "The maximum number of transactions in a block.";
     expiry_window, ExpiryWindow = 3, "expiry-window", 1000, 1, 1_000_000,
-        "How many heights ahead a transaction may expire.";
+        "The maximum lifetime of a transaction, in blocks.";
     proposal_lifetime, ProposalLifetime = 4, "proposal-lifetime", 100_000, 1, 10_000_000,
-        "For how many heights a proposal can be voted on.";
+        "The voting period of a proposal, in blocks.";
     min_validators, MinValidators = 5, "min-validators", 4, 1, 128,
-        "Validators below which no seat is taken away.";
+        "The minimum number of validators.";
     idle_interval_ms, IdleIntervalMs = 6, "idle-interval-ms", 1000, 100, 600_000,
-        "Milliseconds between blocks when there is nothing to do.";
+        "The interval between empty blocks, in milliseconds.";
     min_interval_ms, MinIntervalMs = 7, "min-interval-ms", 250, 0, 10_000,
-        "Milliseconds between blocks at least.";
+        "The minimum interval between blocks, in milliseconds.";
     require_certificates, RequireCertificates = 8, "require-certificates", 0, 0, 1,
-        "Whether what an organisation's SM2 key signs needs a certificate of it: 1 yes, 0 no.";
+        "Whether organisations' SM2 keys need a certificate: 1 yes, 0 no.";
     rsa_passkeys, RsaPasskeys = 9, "rsa-passkeys", 0, 0, 1,
         "Whether passkeys may sign with RSA, as Windows Hello does: 1 yes, 0 no.";
     rules, Rules = 10, "rules", 1, 1, NEWEST_RULES,
@@ -195,7 +195,7 @@ refusals! {
             "`{parameter}` = {value} is not between {min} and {max}", "参数超出范围";
         /// PAR-1: pacing upside down.
         Intervals { min_interval_ms: u64, idle_interval_ms: u64 } = "intervals",
-            "the idle interval of {idle_interval_ms} ms is below the least interval of \
+            "the idle interval of {idle_interval_ms} ms is below the minimum of \
              {min_interval_ms} ms",
             "空闲间隔小于最小间隔";
         /// PAR-3: nothing is asked for.

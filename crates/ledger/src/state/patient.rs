@@ -91,29 +91,27 @@ refusals! {
             "the patient `{patient}` was enrolled by `{organisation}`", "该患者由其他医院登记";
         /// PAT-2: no wallet is bound yet.
         NotEnrolled { patient: AccountId } = "not_enrolled",
-            "the patient `{patient}` has no wallet yet", "患者尚未绑定钱包";
+            "the patient `{patient}` is not enrolled yet", "患者尚未绑定密钥";
         /// PAT-2: a wallet is bound already.
         Enrolled { patient: AccountId } = "enrolled",
-            "the patient `{patient}` has a wallet already", "患者已绑定钱包";
+            "the patient `{patient}` is already enrolled", "患者已绑定密钥";
         /// PAT-2: the enrolment code is no longer taken.
         CodeExpired { until_ms: u64, now_ms: u64 } = "code_expired",
-            "the enrolment code could be used until {until_ms}, it is {now_ms}", "登记码已过期";
+            "the enrolment code could be used until {until_ms} (now {now_ms})", "登记码已过期";
         /// PAT-2: the time until which the code is taken.
         CodeTerm { until_ms: u64, now_ms: u64, max_ms: u64 } = "code_term",
-            "a code until {until_ms} at {now_ms}: it must end later, and within {max_ms} \
-             milliseconds",
+            "a code until {until_ms} must expire within {max_ms} ms after {now_ms}",
             "登记码有效期不当";
         /// PAT-3: the key is or was a patient's.
         KeyTaken {} = "key_taken",
-            "the key is or was used for a patient's handle: a wallet takes another for each \
-             hospital",
+            "the key was already used for a patient; use a new key for each hospital",
             "密钥已用于其他患者标识";
         /// PAT-4: neither the patient nor a guardian.
         NotYours { patient: AccountId } = "not_yours",
             "only the patient `{patient}` or a guardian may do this", "仅患者本人或监护人可操作";
         /// PAT-5: there is still time to object.
         RecoveryWaits { ready_ms: u64, now_ms: u64 } = "recovery_waits",
-            "the key can be replaced from {ready_ms} on, it is {now_ms}", "更换密钥仍在异议期内";
+            "the key can be replaced from {ready_ms} on (now {now_ms})", "更换密钥仍在异议期内";
         /// PAT-5: no such replacement is under way.
         NoRecovery { patient: AccountId } = "no_recovery",
             "no such replacement of the key of `{patient}` is under way", "没有进行中的密钥更换";
@@ -133,7 +131,7 @@ impl State<'_> {
         Ok(self.latest(patient)?.ok_or(PatientRefusal::Unknown { patient: *patient })?)
     }
 
-    /// Assigns a key to a handle for ever. Two handles with one key would reveal that they belong
+    /// Assigns a key to a handle forever. Two handles with one key would reveal that they belong
     /// to one person (PAT-3).
     pub(crate) fn take_wallet_key(&mut self, key: &PublicKey) -> Result<(), Halt> {
         let digest = Digest::of("medveil/wallet-key/1", &[&[key.suite() as u8], key.bytes()]);

@@ -85,10 +85,10 @@ refusals! {
             "the dataset `{dataset}` is not in the request", "数据集不在申请范围内";
         /// REL-1: the dataset is not the caller's.
         NotOwner { dataset: DatasetId, organisation: OrganisationId } = "not_owner",
-            "the dataset `{dataset}` is one of `{organisation}`", "数据集属于其他机构";
+            "the dataset `{dataset}` belongs to `{organisation}`", "数据集属于其他机构";
         /// REL-1: not the next version.
         Version { expected: u64, got: u64 } = "version",
-            "version {got}, the next is {expected}", "发布版本号不连续";
+            "expected version {expected}, got {got}", "发布版本号不连续";
         /// REL-2: the source has changed since.
         DatasetVersion { read: u64, latest: u64 } = "dataset_version",
             "version {read} of the dataset was read, the latest is {latest}", "数据集版本不是最新";
@@ -107,7 +107,7 @@ refusals! {
             "{spent} millionths of epsilon, {granted} were granted", "隐私预算超出授权";
         /// REL-3: too few patients to hide in.
         CohortSmall { patients: u64, least: u64 } = "cohort_small",
-            "{patients} patients, at least {least} are asked for", "人群规模小于下限";
+            "{patients} patients, at least {least} are required", "人群规模小于下限";
         /// REL-3: more patients than consents.
         CohortLarge { patients: u64, permits: u64 } = "cohort_large",
             "{patients} patients, and consents of at most {permits} can permit it",
@@ -119,12 +119,13 @@ refusals! {
             "人群选取高度不当";
         /// REL-4: consents have changed since patients were picked.
         Stale { cohort_at: u64, changed_at: u64 } = "stale",
-            "patients as of height {cohort_at}, consents have changed at {changed_at}",
+            "the release is outdated: its patients were selected at height {cohort_at}, and \
+             consents changed at {changed_at}",
             "人群选取后授权已变化";
         /// REL-5: the difference to an earlier release would show a few patients.
         Differencing { difference: u64, least: u64 } = "differencing",
-            "{difference} patients differ from an earlier release to the recipient, 0 or at least \
-             {least} are asked for",
+            "{difference} patients differ from an earlier release to the recipient, 0 or at \
+             least {least} are required",
             "与先前发布的差异可暴露少数患者";
         /// REL-6: the sandbox is full.
         Sandbox { records: u64, limit: u64 } = "sandbox",

@@ -77,7 +77,7 @@ pub struct Obligations {
     pub release: ReleaseModel,
     /// The highest risk, in parts per million.
     pub max_risk_ppm: u32,
-    /// The fewest patients.
+    /// The minimum number of patients.
     pub min_cohort: u32,
     /// Privacy loss, in millionths of epsilon.
     pub epsilon: u64,
@@ -206,7 +206,7 @@ refusals! {
             "`{organisation}` has voted on the request", "该机构已审批";
         /// REQ-5: the grant is over.
         Over { until_ms: u64, now_ms: u64 } = "over",
-            "the grant lasted until {until_ms}, it is {now_ms}", "授权已到期";
+            "the grant lasted until {until_ms} (now {now_ms})", "授权已到期";
     }
 }
 

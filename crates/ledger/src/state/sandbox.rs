@@ -1,4 +1,4 @@
-//! Sandboxes that a regulator runs: who is enrolled, what each has done, and how it ended.
+//! Regulatory sandboxes: participants, activity and outcome.
 
 use std::collections::BTreeMap;
 
@@ -89,7 +89,7 @@ refusals! {
     pub enum SandboxRefusal in "sandbox" {
         /// BOX-1: the contract has no bounds of a sandbox.
         Unbounded { contract: ContractId } = "unbounded",
-            "the contract `{contract}` has no bounds of a sandbox", "合同未约定沙盒限制";
+            "the contract `{contract}` has no sandbox limits", "合同未约定沙盒限制";
         /// BOX-1: a regulator runs it already.
         Opened { regulator: OrganisationId } = "opened",
             "`{regulator}` has opened the sandbox already", "沙盒已由监管机构开启";
@@ -108,10 +108,10 @@ refusals! {
             "`{organisation}` is enrolled in the sandbox already", "该机构已加入沙盒";
         /// BOX-2: every place is taken.
         Full { limit: u32 } = "full",
-            "the {limit} places of the sandbox are taken", "沙盒名额已满";
+            "the sandbox is full ({limit} participants)", "沙盒名额已满";
         /// BOX-4: other bounds, before it was passed.
         Bounds { regulator: OrganisationId } = "bounds",
-            "the bounds of the sandbox stay until `{regulator}` has found that it passed",
+            "the sandbox limits apply until `{regulator}` has passed it",
             "沙盒通过前不得更改其限制";
         /// BOX-5: it has ended.
         Ended { finding: Finding, at: u64 } = "ended",

@@ -1,4 +1,4 @@
-//! Settlements: closed periods, and who is paid what for them.
+//! Settlements: closed billing periods and their payments.
 
 use std::collections::BTreeMap;
 
@@ -70,7 +70,7 @@ refusals! {
             "the period {period} is settled already, the open one is {open}", "该结算期已结算";
         /// PAY-7: the period has not lasted long enough, or has not begun.
         Early { period: u64, ready_ms: u64, now_ms: u64 } = "early",
-            "the period {period} cannot be closed before {ready_ms}, it is {now_ms}",
+            "the period {period} cannot be closed before {ready_ms} (now {now_ms})",
             "结算期尚未届满";
         /// PAY-7: the period has no use.
         Empty { period: u64 } = "empty",

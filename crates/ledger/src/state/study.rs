@@ -1,4 +1,4 @@
-//! Studies: a key that the members hold together, and the quotas by which hospitals may use it.
+//! Studies: threshold keys and the hospitals' quotas.
 //!
 //! Each study has a key of its own. Members cannot see what they evaluate, so under a common key
 //! the quota of one study would look people up in every other.
@@ -17,9 +17,10 @@ use crate::id::{ChainId, Digest, ObjectKind, ObjectRef, OrganisationId, Slug};
 use crate::refusal::refusals;
 use crate::vocabulary::StudyId;
 
-/// The most hospitals of a study.
+/// The maximum number of hospitals of a study.
 pub const MAX_HOSPITALS: usize = 64;
-/// The most hospitals of an association study. Their summands are one request to a member.
+/// The maximum number of hospitals of an association study. Their summands are one request to a
+/// member.
 pub const MAX_CONTRIBUTORS: usize = 16;
 /// The most studies that are open at once.
 pub const MAX_OPEN: usize = 256;
@@ -91,7 +92,7 @@ pub struct Contribution {
 }
 
 impl Contribution {
-    /// The most people of a contribution. Decrypting a sum takes longer with its size.
+    /// The maximum number of people of a contribution. Decrypting a sum takes longer with its size.
     pub const MAX_PEOPLE: u64 = 100_000;
 }
 
@@ -282,7 +283,7 @@ refusals! {
             "revision {got}, expected {expected}", "研究条款的版本号不符";
         /// STU-2: nothing is awaited of the organisation.
         NotAwaited { organisation: OrganisationId } = "not_awaited",
-            "nothing is awaited of `{organisation}`", "此时无需该机构作出答复";
+            "no action by `{organisation}` is pending", "此时无需该机构作出答复";
         /// STU-2: too many studies are open.
         TooMany { max: u64 } = "too_many",
             "{max} studies are open; one must be closed first", "未关闭的研究过多";
@@ -294,18 +295,18 @@ refusals! {
             "`{organisation}` has no seat", "该机构没有席位";
         /// STU-3: there are more seats than a ceremony can have.
         Seats { count: u64, max: u64 } = "seats",
-            "{count} seats, a ceremony is held among at most {max}", "席位过多，无法生成密钥";
+            "{count} participants exceed the limit of {max} for key generation", "席位过多，无法生成密钥";
         /// STU-3: this is not the ceremony that runs, or that may begin.
         Ceremony { number: u64, last: u64 } = "ceremony",
-            "ceremony {number} neither runs nor may begin; the last is {last}",
+            "key generation {number} is not running and cannot start; the last is {last}",
             "该次密钥生成未在进行，也不能开始";
         /// STU-4: the message is not one of the phase, or a proof in it does not hold.
         Message { organisation: OrganisationId } = "message",
-            "the message of `{organisation}` is not one of this phase, or its proof does not hold",
+            "the message of `{organisation}` is for another phase, or has an invalid proof",
             "密钥生成消息无效";
         /// STU-4: the phase still waits for its members.
         Early { until_ms: u64, now_ms: u64 } = "early",
-            "the phase waits until {until_ms}, it is {now_ms}", "本阶段尚未到期";
+            "the phase waits until {until_ms} (now {now_ms})", "本阶段尚未到期";
         /// STU-5: the members have not made the key yet.
         NoKey {} = "no_key",
             "the members have not made the study's key yet", "成员尚未生成该研究的密钥";
@@ -320,10 +321,10 @@ refusals! {
             "the batch `{batch}` was asked for already", "该批次已申请过";
         /// STU-5: the study's time is over.
         Over { until_ms: u64, now_ms: u64 } = "over",
-            "the study ends at {until_ms}, it is {now_ms}", "研究期限已过";
+            "the study ends at {until_ms} (now {now_ms})", "研究期限已过";
         /// STU-6: the organisation is neither the sponsor nor a hospital of the study.
         NotYours { organisation: OrganisationId } = "not_yours",
-            "`{organisation}` has no such part in the study", "该机构在此研究中无此权限";
+            "`{organisation}` does not have this role in the study", "该机构在此研究中无此权限";
         /// STU-6: the study is closed.
         Closed { since: u64 } = "closed",
             "the study was closed at height {since}", "研究已关闭";

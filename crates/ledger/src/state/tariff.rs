@@ -1,4 +1,4 @@
-//! Tariffs: how the price of a contract is paid.
+//! Tariffs: the billing terms of contracts.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
@@ -58,8 +58,7 @@ refusals! {
             "计费标准已确定，仅可更改信用额度";
         /// PAY-1: a discount needs somebody who asks for premiums.
         Discount { contract: ContractId } = "discount",
-            "a discount on a premium, and no purpose of the contract `{contract}` is one of \
-             insurance",
+            "a premium discount needs an insurance purpose in the contract `{contract}`",
             "保费折扣仅适用于保险用途的合同";
     }
 }

@@ -1,4 +1,4 @@
-//! Trails, which are the numbered notes about an object.
+//! Audit logs: the numbered entries about an object.
 //!
 //! The entries about an object are the versions of one record. So nobody can leave one out, and it
 //! can be proven that none follows the last.

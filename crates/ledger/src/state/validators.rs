@@ -1,4 +1,4 @@
-//! Validators, whose nodes agree on blocks.
+//! The validator set.
 //!
 //! The [`Roster`] contains the seats after all votes so far. The [`ValidatorSet`] of an epoch is
 //! the roster at the end of the previous epoch.
@@ -202,7 +202,7 @@ pub struct Validator {
     pub address: Address,
 }
 
-/// The organisation that a validator's key belongs to for ever (VAL-3).
+/// The organisation that a validator's key belongs to forever (VAL-3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct KeyHolder {
     /// The organisation.
@@ -219,7 +219,7 @@ refusals! {
     pub enum SeatRefusal in "validator" {
         /// VAL-4: the key is no point.
         InvalidKey { key: ValidatorKey } = "invalid_key",
-            "`{key}` is no valid Ed25519 key", "验证者公钥无效";
+            "`{key}` is not a valid Ed25519 key", "验证者公钥无效";
         /// VAL-4: the key did not sign for this organisation on this chain.
         NoPossession { key: ValidatorKey, organisation: OrganisationId } = "no_possession",
             "the key `{key}` has not signed for a seat of `{organisation}`", "未证明持有验证者私钥";

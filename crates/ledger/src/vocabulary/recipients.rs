@@ -1,4 +1,4 @@
-//! Recipients, who may use data.
+//! The recipients that a consent or contract can name.
 
 use std::collections::BTreeSet;
 

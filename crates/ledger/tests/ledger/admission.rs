@@ -80,7 +80,7 @@ fn values_compared_are_told() {
     let fault = fault(&chain, Body { nonce: 5, ..chain.body(&key(1), note()) });
     assert_eq!(fault, Inadmissible::NonceAhead { account, next: 0, got: 5 });
     assert!(fault.may_pass_later());
-    assert_eq!(fault.to_string(), format!("nonce 5 of `{account}` is not the next, which is 0"));
+    assert_eq!(fault.to_string(), format!("expected nonce 0 for `{account}`, got 5"));
     assert_eq!(fault.facts()[1], refusal::fact("next", 0u64));
 }
 

@@ -1,4 +1,4 @@
-//! Tests of AUD: trails.
+//! Tests of AUD: audit logs.
 
 use medveil_ledger::action::{AuditNotarise, GovernancePropose};
 use medveil_ledger::measure::UnseatValidator;

@@ -182,7 +182,7 @@ fn a_certificate_is_kept_with_what_it_says_and_provable() {
     world.applied(register(next.clone()));
     let kept = world.chain.latest::<Certificate>(&world.id()).unwrap();
     assert_eq!((kept.version, kept.value.fingerprint), (2, fingerprint(&next)));
-    // Both have a trail.
+    // Both have an audit log.
     for object in [ObjectRef::certificate(world.id()), ObjectRef::issuer(issuer_id(1))] {
         world.applied(AuditNotarise { object, ..note() });
     }

@@ -343,7 +343,7 @@ fn every_action_reads_as_people_write_it() {
     assert!(serde_json::from_str::<Action>(more).unwrap_err().to_string().contains("weight"));
 }
 
-/// The genesis of these tests as people write it. It must begin the same chain for ever.
+/// The genesis of these tests as people write it. It must begin the same chain forever.
 #[test]
 fn a_genesis_file_begins_the_same_chain_for_ever() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/vectors/genesis.toml");

@@ -290,7 +290,7 @@ impl Agent {
                 Ok(Ok(transaction)) => transaction,
                 // The token may be back soon, so the call continues to wait.
                 Ok(Err(refusal)) => {
-                    tracing::error!(%refusal, "the account's key does not sign; it is tried again");
+                    tracing::error!(%refusal, "signing with the account's key failed; retrying");
                     tokio::time::sleep(pause).await;
                     pause = (2 * pause).min(MAX_PAUSE);
                     continue;

@@ -72,7 +72,7 @@ impl Agent {
                 if let Err(refusal) = moved.and_then(|()| sync_folder(&place)) {
                     tracing::error!(
                         %refusal,
-                        "the account's key is not moved to its place; it is used all the same"
+                        "failed to move the account's new key file; using it anyway"
                     );
                 }
                 return Some(key);

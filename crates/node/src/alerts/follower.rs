@@ -37,7 +37,7 @@ pub(super) fn start(
 async fn run(engine: &Engine, shared: &Shared, mut stop: watch::Receiver<bool>) {
     while engine.is_running() && !*stop.borrow() {
         if let Err(error) = follow(engine, shared, &mut stop).await {
-            tracing::error!(%error, "early warning is taken up again");
+            tracing::error!(%error, "restarting the alert service");
         }
         tokio::select! {
             () = tokio::time::sleep(RETRY_INTERVAL) => {}
@@ -57,7 +57,7 @@ async fn follow(
         [] => Watch::new(shared.rules.clone()),
         bytes => Watch::load(shared.rules.clone(), bytes).unwrap_or_else(|error| {
             // Everybody's usual activity is learnt again. Alerts and decisions are kept.
-            tracing::warn!(%error, "early warning begins anew");
+            tracing::warn!(%error, "resetting the alert state");
             Watch::new(shared.rules.clone())
         }),
     };
@@ -86,7 +86,7 @@ async fn follow(
         if let Some(first) = first_available(engine, height + 1).await
             && first > height + 1
         {
-            tracing::warn!(from = first, "earlier blocks are not kept: early warning goes on here");
+            tracing::warn!(from = first, "earlier blocks are missing: alerts resume at this height");
             height = first - 1;
         }
         tokio::select! {

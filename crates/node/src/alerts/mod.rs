@@ -1,5 +1,5 @@
-//! Early warning on a node: it watches the ledger's events, keeps what it finds, and posts it to
-//! the operator's webhook.
+//! The alert service: watches ledger events, stores alerts and posts them to the operator's
+//! webhook.
 //!
 //! ```text
 //!  engine.blocks(height + 1) --> follower (a thread) --> Watch --> Store --> API, pages, metrics

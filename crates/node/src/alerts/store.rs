@@ -12,7 +12,7 @@ use crate::index::Page;
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The file belongs to another chain.
-    #[error("the alerts are of the chain {0}")]
+    #[error("the alerts belong to chain {0}")]
     OtherChain(ChainId),
     /// A later version wrote the file.
     #[error("the alerts have format {0}, this version knows up to {VERSION}")]

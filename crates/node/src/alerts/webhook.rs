@@ -41,7 +41,7 @@ pub(super) fn start(
             let pause = match post_next(&agent, &webhook, chain, &shared) {
                 Ok(pause) => pause,
                 Err(error) => {
-                    tracing::error!(%error, "alerts are posted later");
+                    tracing::error!(%error, "alert delivery will be retried");
                     Some(PAUSE)
                 }
             };
@@ -77,7 +77,7 @@ fn post_next(
         Ok(answer) if answer.status().is_success() => None,
         Ok(answer) => Some(format!("it answers {}", answer.status().as_u16())),
         // Messages of other errors may contain the address.
-        Err(ureq::Error::Timeout(_)) => Some("it does not answer in time".to_owned()),
+        Err(ureq::Error::Timeout(_)) => Some("the request timed out".to_owned()),
         Err(ureq::Error::Io(error)) => Some(error.kind().to_string()),
         Err(_) => Some("it cannot be reached".to_owned()),
     };
@@ -87,11 +87,11 @@ fn post_next(
     let id = row.alert.id;
     match attempts {
         Some(attempts) => {
-            tracing::warn!(%id, attempts, %fault, "the webhook did not take an alert");
+            tracing::warn!(%id, attempts, %fault, "the webhook did not accept an alert");
             Ok(Some(pause(attempts)))
         }
         None => {
-            tracing::error!(%id, %fault, "the webhook never took an alert, which is given up");
+            tracing::error!(%id, %fault, "gave up delivering an alert to the webhook");
             Ok(Some(Duration::ZERO))
         }
     }

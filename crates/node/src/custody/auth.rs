@@ -1,4 +1,4 @@
-//! Signs HTTP requests and answers with keys of accounts on the ledger.
+//! Signs HTTP requests and responses with account keys.
 //!
 //! A request to another member's node, or to the own node about shards, has this header:
 //!
@@ -43,10 +43,10 @@ use crate::{Node, read::ReadError};
 /// The header of an answer.
 pub const ANSWER_HEADER: &str = "medveil-answer";
 
-/// The greatest difference between a request's time and the receiver's clock, in milliseconds.
+/// The maximum difference between a request's time and the receiver's clock, in milliseconds.
 const WINDOW_MS: u64 = 60_000;
 
-/// The greatest number of requests that are remembered.
+/// The maximum number of requests that are remembered.
 const REMEMBERED: usize = 200_000;
 
 /// The header of a request.
@@ -88,7 +88,7 @@ pub enum AuthError {
         header: &'static str,
     },
     /// Its time differs too much from the receiver's clock.
-    #[error("signed at {time_ms}, it is {now_ms}: more than a minute apart")]
+    #[error("signed at {time_ms} (now {now_ms}): more than a minute apart")]
     Time {
         /// The request's time.
         time_ms: u64,
@@ -96,21 +96,21 @@ pub enum AuthError {
         now_ms: u64,
     },
     /// The request was already made, or too many requests are remembered.
-    #[error("the request was made before")]
+    #[error("the request is a replay")]
     Replayed,
     /// The account is not on the ledger, or may not act.
     #[error(
-        "the account {account} is not there, closed or frozen, or its organisation is not active"
+        "the account {account} is unknown, closed or frozen, or its organisation is inactive"
     )]
     Account { account: AccountId },
     /// The key does not belong to the account.
-    #[error("the key is none of the account's")]
+    #[error("the key does not belong to the account")]
     Key,
     /// The signature is invalid.
-    #[error("the signature does not belong to this message")]
+    #[error("the signature is invalid for this message")]
     Signature,
     /// The account belongs to another organisation, or its capacity does not permit this request.
-    #[error("{account} may not ask for this")]
+    #[error("{account} is not authorised for this request")]
     NotAllowed { account: AccountId },
     /// The state cannot be read.
     #[error(transparent)]

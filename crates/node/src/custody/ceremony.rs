@@ -1,4 +1,4 @@
-//! Takes part in ceremonies.
+//! Takes part in distributed key generation and resharing.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -63,7 +63,7 @@ pub(super) async fn run(custody: Custody) {
         {
             return;
         }
-        tracing::warn!(%fault, "the part in key ceremonies is taken up again");
+        tracing::warn!(%fault, "restarting the key generation service");
         tokio::select! {
             () = tokio::time::sleep(RETRY_INTERVAL) => {}
             () = custody.agent().closed() => return,
@@ -258,7 +258,7 @@ impl CeremonyMember {
             }
             Err(error) => {
                 tracing::error!(
-                    session = roster.session, %error, "no share came out of the key ceremony"
+                    session = roster.session, %error, "key generation produced no share"
                 );
                 Ok(None)
             }

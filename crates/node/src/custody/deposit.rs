@@ -1,4 +1,4 @@
-//! Puts an object into custody.
+//! Encrypts an object and distributes its shards.
 //!
 //! ```text
 //!  1  seal and cut the file once, to make the manifest
@@ -286,7 +286,7 @@ impl ShardSink for ShardUpload<'_> {
                 let segment = (segment, bytes.to_vec());
                 thread
                     .send(segment)
-                    .map_err(|_| io::Error::other("a thread that gives shards ended"))
+                    .map_err(|_| io::Error::other("a shard upload thread exited"))
             }
             None => Ok(()),
         }

@@ -1,4 +1,4 @@
-//! Errors of owners and readers when they put objects into custody or fetch them.
+//! Errors of storing and fetching objects.
 
 use std::path::{Path, PathBuf};
 
@@ -40,7 +40,7 @@ pub enum CustodyError {
     #[error("{} exists; choose another name", .0.display())]
     Exists(PathBuf),
     /// The state file of an earlier attempt does not fit.
-    #[error("{}: {what}; remove it to begin anew", path.display())]
+    #[error("{}: {what}; remove it to start over", path.display())]
     State {
         /// The file.
         path: PathBuf,
@@ -49,12 +49,12 @@ pub enum CustodyError {
     },
     /// The file has changed since the first attempt.
     #[error(
-        "{} has changed since it was begun to be put into custody; remove {} to begin anew",
+        "{} has changed since the upload started; remove {} to start over",
         .0.display(), .1.display()
     )]
     Changed(PathBuf, PathBuf),
     /// Too few members accept their shards.
-    #[error("{taken} of {total} members take their shards, {needed} are needed: {problems}")]
+    #[error("{taken} of {total} members accepted their shards, {needed} are needed: {problems}")]
     TooFewHolders {
         /// The number of accepted shards.
         taken: usize,
@@ -67,8 +67,8 @@ pub enum CustodyError {
     },
     /// Too few members posted a good partial in time.
     #[error(
-        "{good} good partial keys within {seconds} s, {needed} are needed; the request stays: the \
-         same command goes on with it"
+        "{good} good partial keys within {seconds} s, {needed} are needed; run the same command \
+         to resume"
     )]
     TooFewPartials {
         /// The number of good partials.

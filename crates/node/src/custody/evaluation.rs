@@ -35,7 +35,7 @@ pub enum EvaluationError {
     #[error(transparent)]
     Study(#[from] StudyRefusal),
     /// This member has no share of that ceremony.
-    #[error("this member has no share of ceremony {0}")]
+    #[error("this member has no share from key generation {0}")]
     NoShare(u64),
     /// The member that was asked gave no answer.
     #[error(transparent)]

@@ -1,4 +1,4 @@
-//! Fetches an object from custody.
+//! Downloads and decrypts an object.
 //!
 //! ```text
 //!  1  make one-time keys, one for each member, and request the key on the ledger
@@ -159,7 +159,7 @@ fn resume_or_begin(fetch: &Fetch) -> Result<Progress, CustodyError> {
     };
     match found {
         Some(found) if (found.object, found.version) != (fetch.object.0, fetch.version) => {
-            let what = "is of another object or version".to_owned();
+            let what = "belongs to another object or version".to_owned();
             Err(CustodyError::State { path: fetch.state.clone(), what })
         }
         Some(found) if fresh(&found) => Ok(found),

@@ -1,4 +1,4 @@
-//! The condition of an object in custody.
+//! The redundancy of a stored object.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What this member's custodian keeps for the people who check the answers of jobs.
+//! Held answers that await this member's reviewers.
 
 use std::io;
 use std::path::Path;

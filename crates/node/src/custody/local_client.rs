@@ -1,4 +1,4 @@
-//! The client with which a node's own services put objects into custody and read them.
+//! The storage client of a node's own services.
 
 use std::{collections::BTreeMap, ops::Range};
 

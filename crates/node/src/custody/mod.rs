@@ -1,5 +1,4 @@
-//! A member's part in custody. All members together hold the objects, and each node carries out its
-//! part of the ledger's decisions.
+//! Custody: a member's part in encrypted distributed storage.
 //!
 //! ```text
 //!  final events  --> ceremony   makes and reshares the committee's key --> committee.post

@@ -27,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 /// The time limit for a connection.
 const CONNECT: Duration = Duration::from_secs(3);
 
-/// The greatest size of an answer: a segment or a manifest.
+/// The maximum size of an answer: a segment or a manifest.
 pub(super) const MAX_ANSWER: u64 = 16 << 20;
 
 /// The reason why another member gave no good answer.
@@ -55,7 +55,7 @@ pub enum PeerError {
         what: String,
     },
     /// The answer is not signed by this organisation.
-    #[error("the answer of {organisation} is not its own: {fault}")]
+    #[error("the response of {organisation} is not authentic: {fault}")]
     NotItsAnswer {
         /// The organisation that was asked.
         organisation: OrganisationId,

@@ -63,7 +63,7 @@ enum ReleaseServiceError {
     Store(#[from] StoreError),
     #[error(transparent)]
     Shard(#[from] ShardError),
-    #[error("an event names what is no id: {0}")]
+    #[error("an event has an invalid id: {0}")]
     Name(#[from] NameError),
 }
 
@@ -79,7 +79,7 @@ pub(super) async fn run(custody: Custody) {
         };
         match ended {
             Ok(()) | Err(ReleaseServiceError::Act(ActError::Stopped)) => return,
-            Err(fault) => tracing::error!(%fault, "decisions about custody are taken up again"),
+            Err(fault) => tracing::error!(%fault, "restarting the key release service"),
         }
         tokio::select! {
             () = tokio::time::sleep(RETRY_INTERVAL) => {}
@@ -212,7 +212,7 @@ async fn release(custody: &Custody, request: LedgerDigest) -> Result<(), Release
     let sealed =
         SealedPartial::seal(&partial, &SealKey(key.0), &identity, &Digest(request.0), &mut rng()?);
     let Ok(sealed) = sealed else {
-        tracing::warn!(%request, "nothing can be sealed to the one-time key of this request");
+        tracing::warn!(%request, "the request's one-time key is invalid");
         return Ok(());
     };
     let Ok(sealed) = OpaqueBytes::new(sealed.encode()) else { return Ok(()) };

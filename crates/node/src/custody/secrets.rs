@@ -1,5 +1,5 @@
-//! A member's secrets for custody: its key, its share of the committee's key, and the seeds of
-//! unfinished ceremonies.
+//! A member's storage secrets: its key, its threshold share, and the seeds of unfinished key
+//! generations.
 //!
 //! ```text
 //! keys/custody/
@@ -129,7 +129,7 @@ impl Secrets {
             Some(seed) => Zeroizing::new(
                 seed.as_slice()
                     .try_into()
-                    .map_err(|_| Refusal::file(&path, "is no seed of 32 bytes"))?,
+                    .map_err(|_| Refusal::file(&path, "is not a 32-byte seed"))?,
             ),
             None => {
                 let seed = random::<32>()?;
@@ -175,7 +175,7 @@ impl Secrets {
                 bytes
                     .as_slice()
                     .try_into()
-                    .map_err(|_| Refusal::file(&path, "is no secret of 32 bytes"))?,
+                    .map_err(|_| Refusal::file(&path, "is not a 32-byte secret"))?,
             ),
             None if make => {
                 let secret = random::<32>()?;
@@ -320,7 +320,7 @@ fn lock_all(folder: &Path, passphrase: &Passphrase) -> Result<(), Refusal> {
 }
 
 fn key_of(path: &Path, seed: &[u8]) -> Result<MemberKey, Refusal> {
-    let seed = seed.try_into().map_err(|_| Refusal::file(path, "is no key of 32 bytes"))?;
+    let seed = seed.try_into().map_err(|_| Refusal::file(path, "is not a 32-byte key"))?;
     Ok(MemberKey::from_seed(seed))
 }
 

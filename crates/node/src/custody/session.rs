@@ -1,4 +1,4 @@
-//! Computes ceremonies from the messages on the ledger.
+//! Replays distributed key generation from the messages on the ledger.
 //!
 //! `committee.post` only orders the messages of members, and this module interprets them. The
 //! result depends only on the messages in the order of the chain and on the seats at their heights.
@@ -37,7 +37,7 @@ use medveil_vault::{
 
 use super::Roster;
 
-/// The greatest number of heights for announcements.
+/// The maximum number of heights for announcements.
 pub const ANNOUNCE: u64 = 60;
 
 /// The number of heights for which a ceremony waits for missing announcements. By then, so many
@@ -49,16 +49,16 @@ pub const WAIT: u64 = 16;
 /// idle chain.
 pub const WAIT_MS: u64 = 15_000;
 
-/// The greatest number of heights for each other phase.
+/// The maximum number of heights for each other phase.
 pub const PHASE: u64 = 40;
 
 /// The least number of heights between two sessions.
 pub const GAP: u64 = 20;
 
-/// The greatest size of a post.
+/// The maximum size of a post.
 const POST: usize = 12_288;
 
-/// The greatest size of a message.
+/// The maximum size of a message.
 const MAX_MESSAGE: usize = 32 * POST;
 
 /// The rounds of a session.
@@ -237,7 +237,7 @@ impl Sessions {
                     self.finished = Some(ceremony);
                 }
                 Err(error) => {
-                    tracing::warn!(session = session.number, %error, "a key ceremony has failed")
+                    tracing::warn!(session = session.number, %error, "key generation failed")
                 }
             }
             return;
@@ -269,7 +269,7 @@ impl Sessions {
                 }
             }
             Err(error) => {
-                tracing::warn!(session = session.number, %error, "a key ceremony has failed");
+                tracing::warn!(session = session.number, %error, "key generation failed");
                 self.ended = Some(height);
             }
         }
@@ -315,7 +315,7 @@ impl Session {
                         session = self.number,
                         ?organisation,
                         ?guilt,
-                        "a member was caught in a key ceremony"
+                        "a member misbehaved in key generation"
                     );
                 }
                 return;
@@ -324,7 +324,7 @@ impl Session {
         };
         let (session, organisation, round) = (self.number, post.organisation, post.round);
         tracing::warn!(
-            session, %organisation, round, fault, "a message of a key ceremony does not count"
+            session, %organisation, round, fault, "ignored an invalid key generation message"
         );
     }
 

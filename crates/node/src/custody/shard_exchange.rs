@@ -126,10 +126,10 @@ impl Shards<'_> {
                     Ok(Err(error)) => {
                         tracing::warn!(
                             %member, object = %subject.object, %error,
-                            "a member gives another manifest"
+                            "a member returned a different manifest"
                         );
                     }
-                    Err(error) => tracing::debug!(%member, %error, "a member gives no manifest"),
+                    Err(error) => tracing::debug!(%member, %error, "a member returned no manifest"),
                 }
             }
             None
@@ -139,7 +139,7 @@ impl Shards<'_> {
         // The reader does not need the copy in the store. If it cannot be stored, upkeep will write
         // it again.
         if let Err(error) = custody.0.store.put_manifest(&manifest).await {
-            tracing::warn!(object = %subject.object, %error, "a manifest cannot be kept");
+            tracing::warn!(object = %subject.object, %error, "failed to store a manifest");
         }
         Ok(custody.remember(manifest))
     }

@@ -36,7 +36,7 @@ use crate::{
     read::ReadError,
 };
 
-/// The greatest size of a segment file, which must fit into one request.
+/// The maximum size of a segment file, which must fit into one request.
 pub(super) const MAX_SEGMENT: usize = 8 << 20;
 
 /// The time for which an object may be stored here before it is on the ledger, in milliseconds.
@@ -55,7 +55,7 @@ pub enum ShardError {
         what: &'static str,
     },
     /// Only the owner of an object may store it here.
-    #[error("the object is not one that {organisation} calls so")]
+    #[error("the object id does not match this label of {organisation}")]
     NotYours {
         /// The organisation that made the request.
         organisation: OrganisationId,
@@ -83,7 +83,7 @@ pub enum ShardError {
     #[error("shard {shard} is not held here")]
     NotHeld { shard: u8 },
     /// The member has stored too many bytes here that are not on the ledger.
-    #[error("{bytes} bytes of the member wait for the ledger, at most {limit} may")]
+    #[error("the member has {bytes} bytes of unregistered uploads, and the limit is {limit}")]
     TooMuch {
         /// The number of bytes, including this object.
         bytes: u64,

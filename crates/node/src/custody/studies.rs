@@ -1,4 +1,4 @@
-//! Takes part in the ceremonies of studies, and erases the shares that are no longer needed.
+//! Takes part in the distributed generation of study keys, and erases obsolete shares.
 //!
 //! The ledger holds the state of each ceremony. So this service keeps nothing but one secret for
 //! each: after a crash it reads what is awaited of its member, and goes on.
@@ -67,7 +67,7 @@ pub(super) async fn run(custody: Custody) {
             Ok(()) => {}
             Err(_) if agent.is_closing() => return,
             Err(StudyError::Read(fault)) if fault.is_too_early() => {}
-            Err(fault) => tracing::warn!(%fault, "the studies cannot be looked after"),
+            Err(fault) => tracing::warn!(%fault, "failed to process studies"),
         }
         let next = async {
             tokio::time::sleep(PAUSE).await;
@@ -212,7 +212,7 @@ impl Holder {
             Ok(_) => {}
             // Another member was quicker.
             Err(ActError::Refused { name, .. }) => {
-                tracing::info!(%study, refusal = name, "a step in a study's ceremony was refused");
+                tracing::info!(%study, refusal = name, "a step in a study's key generation was refused");
             }
             Err(fault) => return Err(fault.into()),
         }

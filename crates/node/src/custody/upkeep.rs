@@ -71,10 +71,10 @@ pub(super) async fn run(custody: Custody, mut queue: mpsc::UnboundedReceiver<Sub
             }
             () = tokio::time::sleep_until(next) => {
                 if let Err(error) = check_all(&custody, deep, &mut retries).await {
-                    tracing::warn!(%error, "objects in custody cannot be looked through");
+                    tracing::warn!(%error, "failed to scan stored objects");
                 }
                 if let Err(error) = custody.sweep().await {
-                    tracing::warn!(%error, "what waits for the ledger cannot be looked through");
+                    tracing::warn!(%error, "failed to sweep pending uploads");
                 }
                 next = Instant::now() + every;
                 deep = true;
@@ -255,15 +255,15 @@ impl Custody {
         for (member, fault) in &checked.wrong {
             tracing::warn!(
                 object = %subject.object, version = subject.version, %member, fault,
-                "a member gives wrong pieces"
+                "a member returned corrupt pieces"
             );
         }
         lock(&self.0.checked).insert((subject.object, subject.version), checked.clone());
         Ok(checked)
     }
 
-    /// Notes on the trail of an object that this member's shard was damaged or lost, so that early
-    /// warning sees it.
+    /// Notes on the audit log of an object that this member's shard was damaged or lost, so that
+    /// early warning sees it.
     async fn note_loss(self, subject: Subject) {
         // The shard may have been shredded while it was checked.
         if !self.ledger_facts(&subject).await.is_ok_and(|known| !known.destroyed) {
@@ -277,7 +277,7 @@ impl Custody {
         let note = medveil_alerts::lost_shard(CustodyId(subject.object.0));
         if let Err(error) = self.agent().act(note).await {
             tracing::warn!(
-                object = %subject.object, %error, "the loss of a shard is not on the ledger"
+                object = %subject.object, %error, "failed to record the loss of a shard on the ledger"
             );
         }
     }

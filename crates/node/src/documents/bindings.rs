@@ -9,7 +9,7 @@
 //! | cohort criteria | the request's `query` | the parties and regulators |
 //!
 //! The parties are the applicant, the owners of the requested datasets, and the committee. Any
-//! member can add notes to a trail; all other notes are ignored.
+//! member can add notes to an audit log; all other notes are ignored.
 
 use std::collections::BTreeSet;
 

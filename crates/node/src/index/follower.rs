@@ -14,10 +14,10 @@ pub(crate) struct Follower {
     thread: std::sync::Mutex<Option<thread::JoinHandle<()>>>,
 }
 
-/// The greatest number of transactions that are written at once, unless a single block has more.
+/// The maximum number of transactions that are written at once, unless a single block has more.
 const BATCH: usize = 4096;
 
-/// The greatest number of blocks that are written at once.
+/// The maximum number of blocks that are written at once.
 const BLOCKS: usize = 256;
 
 /// The pause before another attempt if the disk was full, and the number of attempts between two
@@ -87,7 +87,7 @@ async fn follow(
         {
             tracing::warn!(from = first, "earlier blocks are not kept: the index begins here");
             if let Err(error) = writer.skip_to(first) {
-                tracing::error!(%error, "the index goes no further");
+                tracing::error!(%error, "indexing has stopped");
                 writer.halt(error.to_string());
                 return;
             }
@@ -112,11 +112,11 @@ async fn write(
         let is_passing = writer.recover(&error);
         writer.halt(error.to_string());
         if !is_passing {
-            tracing::error!(%error, "the index goes no further");
+            tracing::error!(%error, "indexing has stopped");
             return false;
         }
         if attempt.is_multiple_of(LOG_EVERY) {
-            tracing::error!(%error, "the index cannot be written; it is tried again");
+            tracing::error!(%error, "failed to write the index; retrying");
         }
         tokio::select! {
             _ = tokio::time::sleep(RETRY_INTERVAL) => {}

@@ -2,7 +2,7 @@
 //! in its facts.
 //!
 //! For example, `request.submitted` belongs to a request. But it also mentions the contract, the
-//! datasets and the patient, so it appears in the trail of each of them.
+//! datasets and the patient, so it appears in the audit log of each of them.
 
 use medveil_ledger::action::{
     ContractPublish, ContractPublishWithPolicy, JobSubmit, RequestSubmit,

@@ -137,7 +137,7 @@ struct Readers {
     made: usize,
 }
 
-/// The greatest number of read-only connections.
+/// The maximum number of read-only connections.
 const READERS: usize = 4;
 
 /// The number of blocks of events by which a subscriber may be behind.

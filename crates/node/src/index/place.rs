@@ -1,4 +1,4 @@
-//! Places of entries in the chain.
+//! Positions of entries in the chain.
 
 use std::fmt;
 use std::str::FromStr;

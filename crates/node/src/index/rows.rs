@@ -81,7 +81,7 @@ pub struct Times {
 pub struct Page<T> {
     /// Only entries before this one.
     pub before: Option<T>,
-    /// The greatest number of entries.
+    /// The maximum number of entries.
     pub limit: u32,
 }
 

@@ -1,4 +1,4 @@
-//! Finds the places at which a digest occurs.
+//! Finds the positions at which a digest occurs.
 //!
 //! Digests come in random order. A B-tree of them would be changed in many places with every block,
 //! and this gets slower as the chain grows. So the latest digests are kept in memory. When there

@@ -93,7 +93,7 @@ pub(crate) fn open(
         Ok(Some(connection)) => return Ok(connection),
         Ok(None) => {}
         Err(IndexError::Database(error)) if is_unreadable(&error) => {
-            tracing::warn!("the index cannot be read and is made anew from the chain");
+            tracing::warn!("the index is unreadable; rebuilding it from the chain");
         }
         Err(error) => return Err(error),
     }
@@ -152,7 +152,7 @@ fn open_as_is(path: &Path, expected: ChainId) -> Result<Option<Connection>, Inde
         Some(found) if found != expected => Err(IndexError::OtherChain { found, expected }),
         Some(_) if version == VERSION => Ok(Some(connection)),
         _ => {
-            tracing::info!(version, expected = VERSION, "the index is made anew from the chain");
+            tracing::info!(version, expected = VERSION, "rebuilding the index from the chain");
             Ok(None)
         }
     }

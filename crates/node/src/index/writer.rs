@@ -33,7 +33,7 @@ pub(crate) struct Writer {
     pub(super) run: usize,
 }
 
-/// The greatest number of remembered objects, which take about 8 MB.
+/// The maximum number of remembered objects, which take about 8 MB.
 const OBJECTS: usize = 1 << 16;
 
 impl Writer {
@@ -455,7 +455,7 @@ pub(super) fn find_object(
 }
 
 /// Converts a height, a time or a count for the database. Numbers from 2^63 on do not occur, and
-/// are stored as the greatest possible one.
+/// are stored as the maximum possible one.
 pub(super) fn integer(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }

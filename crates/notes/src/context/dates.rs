@@ -1,4 +1,4 @@
-//! Dates, told from scores, fractions and ranges by the words around them.
+//! Distinguishes dates from scores, fractions and ranges by their context.
 
 use medveil_identifiers::kind::Kind;
 

@@ -109,7 +109,7 @@ impl<'a> Context<'a> {
         self.is_capitalised(at) && !self.word(at).contains(char::is_lowercase)
     }
 
-    /// The blanks before a token.
+    /// The spaces before a token.
     fn gap(&self, at: At) -> &'a str {
         let pair = self.token(at - 1).zip(self.token(at));
         pair.map_or("\n", |(before, token)| &self.text[before.end..token.start])
@@ -121,7 +121,7 @@ impl<'a> Context<'a> {
             .is_some_and(|(before, token)| before.end == token.start)
     }
 
-    /// The text before a token, without the blanks at its end.
+    /// The text before a token, without the spaces at its end.
     fn before(&self, at: At) -> &'a str {
         self.token(at - 1).map_or("", |token| &self.text[..token.end])
     }

@@ -1,4 +1,4 @@
-//! From the probabilities of pieces to names, places and organisations.
+//! Decodes token probabilities into names, places and organisations.
 
 use std::ops::Range;
 

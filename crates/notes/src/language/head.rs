@@ -98,7 +98,7 @@ impl Head {
         Pass { narrow, judged, shares }
     }
 
-    /// Reads a file that [`train`](super::train::train) gave; `None` if it is none of this version.
+    /// Reads a file that [`train`](super::train::train) gave; `None` if it is not of this version.
     pub fn read(bytes: &[u8]) -> Option<Head> {
         let mut rest = bytes.strip_prefix(MAGIC)?;
         let [first, second, third] = SHAPES.map(|(inputs, outputs)| {

@@ -1,4 +1,4 @@
-//! The language model: Chinese names, places and organisations by what a sentence means.
+//! Named-entity recognition with a language model.
 //!
 //! The [small model](crate::model) knows words. It cannot tell a footballer from a club, or a
 //! given name from a flower. Google's `bert-base-chinese` can, at a thousandth of the speed. It is

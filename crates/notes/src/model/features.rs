@@ -1,4 +1,4 @@
-//! The features of a token: its letters, its neighbours, and the word lists that contain it.
+//! Token features: characters, neighbours and word-list membership.
 
 use std::cell::Cell;
 

@@ -1,5 +1,4 @@
-//! The sequence model: names, addresses, places, organisations, dates and numbers by the words
-//! around them.
+//! The sequence tagger for names, addresses, places, organisations, dates and numbers.
 //!
 //! A linear chain over tokens: each token has a few dozen features (its letters, its neighbours,
 //! what the lists say), each feature has a weight for each label, each pair of labels has one too,
@@ -201,7 +200,7 @@ const VETTED: i16 = 48;
 const LONGEST: usize = 2_048;
 
 /// The best sequence of labels (Viterbi). Scores are kept relative to the best one, so that they
-/// fit into 16 bits and all labels are reckoned at once. The way back is found again at the end.
+/// fit into 16 bits and all labels are calculated at once. The way back is found again at the end.
 fn best(scores: &[Scores], weights: &Model, caution: i16) -> Vec<usize> {
     let mut so_far = [i16::MIN; 16];
     so_far[0] = 0;

@@ -1,4 +1,4 @@
-//! Weights of features and of pairs of labels, and how they are kept in a file.
+//! Feature and transition weights, and their file format.
 //!
 //! A file begins with `MVN1` or `MVN2`, by the version of its features and rules.
 //!

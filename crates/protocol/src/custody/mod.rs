@@ -1,4 +1,4 @@
-//! Custody of encrypted objects, as owners and readers see it.
+//! Encrypted distributed storage, as owners and readers see it.
 
 mod client;
 mod committee;

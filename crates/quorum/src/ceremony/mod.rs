@@ -96,7 +96,7 @@ pub enum MessageError {
     #[error("nothing is awaited of the member")]
     NotAwaited,
     /// The bytes are no message of this phase, or a proof in them does not hold.
-    #[error("the message is not one of this phase, or its proof does not hold")]
+    #[error("the message is for another phase, or has an invalid proof")]
     Invalid,
 }
 

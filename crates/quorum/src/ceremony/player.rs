@@ -1,4 +1,4 @@
-//! A member's own side of a ceremony.
+//! A member's side of distributed key generation.
 
 use std::collections::BTreeMap;
 use std::fmt;

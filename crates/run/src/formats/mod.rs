@@ -1,4 +1,4 @@
-//! The list of formats. Commands, the custodian and the auditor ask a [`Format`] and name none.
+//! The format registry. Commands, the custodian and the auditor use only the [`Format`] interface.
 //!
 //! | module | subject |
 //! |---|---|

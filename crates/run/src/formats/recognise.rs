@@ -51,7 +51,7 @@ impl Unknown<'_> {
         ends_in(self.name, wanted)
     }
 
-    /// The first bytes, without a byte-order mark and blanks before them.
+    /// The first bytes, without a byte-order mark and spaces before them.
     pub(super) fn text(&self) -> &[u8] {
         self.head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(self.head).trim_ascii_start()
     }

@@ -352,7 +352,7 @@ pub(super) fn is_note(file: &Unknown<'_>) -> bool {
 }
 
 /// Whether the first bytes of a file are sentences, and no table. A list of words or numbers has
-/// lines without blanks.
+/// lines without spaces.
 fn is_prose(head: &[u8]) -> bool {
     let lines = first_lines(head);
     let is_list = lines.len() > 1

@@ -12,7 +12,7 @@ use crate::packing::{ANY, RATIO};
 use crate::source::invalid;
 use crate::spool::Pool;
 
-/// The most files and folders in an archive.
+/// The maximum number of files and folders in an archive.
 const MAX_MEMBERS: usize = 200_000;
 /// The most that an archive may unpack to, in GiB.
 const MAX_GIB: u64 = 256;

@@ -1,4 +1,4 @@
-//! Tells the viewer and the cover pages of a DICOM CD from data.
+//! Distinguishes a DICOM CD's viewer and cover pages from data.
 
 use std::collections::BTreeSet;
 

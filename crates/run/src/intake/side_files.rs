@@ -1,4 +1,4 @@
-//! Tells data from the files that systems and export tools put beside it.
+//! Distinguishes data from the sidecar files of systems and export tools.
 
 use std::path::Path;
 

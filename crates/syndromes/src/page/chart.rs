@@ -106,7 +106,7 @@ fn path(
     path
 }
 
-/// A count; with one decimal if it is none.
+/// A count; with one decimal if it is not an integer.
 pub(super) fn figure(count: f64) -> String {
     if count.fract() == 0.0 { format!("{count:.0}") } else { format!("{count:.1}") }
 }

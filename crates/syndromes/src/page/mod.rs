@@ -1,4 +1,4 @@
-//! The page of an office: trends, districts, signals, and how the methods did in the past.
+//! The surveillance dashboard: trends, districts, signals and method performance.
 //!
 //! It is one file in English and Chinese that loads nothing from elsewhere. Every text of the data
 //! is escaped and stands in a `bdi` element.
@@ -27,7 +27,7 @@ const SCRIPT: &str = include_str!("page.js");
 pub struct Live {
     /// When the page was made, by the hospital's clock.
     pub at: String,
-    /// The fewest patients that are told together.
+    /// The minimum number of patients that are told together.
     pub fewest: u64,
     /// The noise, if counts are told with noise and not in groups.
     pub noise: Option<Noise>,
@@ -52,8 +52,8 @@ pub fn page(watch: &Watch, live: Option<&Live>, map: Option<&Map>, first: Langua
                 p .note { (sections::noise(noise)) }
             }
             @if live.is_some_and(|live| live.held) { p .wrong { (say(
-                "No new counts are told: the contract does not hold, or the hospital's node cannot \
-                 tell.",
+                "Reporting is paused: the contract is not in force, or the hospital's node is \
+                 unavailable.",
                 "暂停公布新的计数：合同当前无效，或医院节点无法确认。",
             )) } }
         }

@@ -63,9 +63,9 @@ pub(super) fn noise(noise: &Noise) -> Markup {
     let deviation = noise.deviation_of_day();
     say(
         &format!(
-            "Counts are told every {hours} h, with noise (epsilon {epsilon} for a patient's day). \
-             The noise in a day's count has a standard deviation of {deviation:.1}, so cases are \
-             shown where there were none."
+            "Counts are reported every {hours} h, with noise (epsilon {epsilon} per patient and \
+             day). The noise in a day's count has a standard deviation of {deviation:.1}, so \
+             cases can appear where there were none."
         ),
         &format!(
             "计数每 {hours} 小时公布一次，含噪声（每名患者每天 epsilon 为 {epsilon}）。\
@@ -205,8 +205,8 @@ pub(super) fn series(watch: &Watch, found: &[Found<'_>]) -> Markup {
     html! { @if !order.is_empty() {
         h2 { (say("Trends", "趋势")) }
         p .note { (say(
-            "Bars are cases. The line is the highest count that is no signal: by EARS C2 for days, \
-             by Farrington-Noufaily for weeks.",
+            "Bars are cases. The line is the alarm threshold: EARS C2 for days, \
+             Farrington-Noufaily for weeks.",
             "柱为病例数。折线为不构成信号的最高计数：按日用 EARS C2，按周用 Farrington-Noufaily。",
         )) }
         div .charts { @for (at, (_, _, series)) in order.iter().take(CHARTS).enumerate() {
@@ -306,9 +306,10 @@ pub(super) fn methods(live: Option<&Live>) -> Markup {
     html! {
         h2 { (say("How to read this", "说明")) }
         @if let Some(live) = live.filter(|live| live.noise.is_none()) { p { (say(
-            &format!("Patients are told in groups of at least {}, each patient once a day for a \
-                      syndrome. A group is told in the hour in which it became large enough, so \
-                      small districts seem to have few cases, and then several at once.",
+            &format!("Patients are reported in groups of at least {}, each once per day and \
+                      syndrome. A group is reported in the hour in which it becomes large \
+                      enough, so small districts seem to have few cases, and then several at \
+                      once.",
                      live.fewest),
             &format!("患者至少满 {} 人才一并计入，每名患者每种症候群每天只计一次。\
                       人数凑足时计入当时的小时，因此小地区可能长时间无病例，随后一次出现数例。",

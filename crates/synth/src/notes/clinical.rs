@@ -62,7 +62,7 @@ impl Lists {
         Lists { english, chinese }
     }
 
-    /// A word under one of some headings, which are separated by blanks.
+    /// A word under one of some headings, which are separated by spaces.
     fn lower(&self, headings: &'static str, dice: &mut Dice) -> &'static str {
         let words = &self.english[word(headings, dice)];
         dice.pick(words)

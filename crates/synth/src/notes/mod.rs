@@ -1,5 +1,4 @@
-//! Notes of several departments, in Chinese and English, with what identifies somebody labelled in
-//! them.
+//! Clinical notes in Chinese and English, with labelled identifiers.
 //!
 //! A note is a template whose gaps a scene fills: `chinese` with a patient of the hospital,
 //! `english` with somebody made up. The notes of `medveil synth` come from other templates, names,
@@ -151,7 +150,7 @@ fn capital(word: &str) -> String {
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
-/// One of the words of a list that are apart by blanks.
+/// One of the words of a list that are apart by spaces.
 fn word(list: &'static str, dice: &mut Dice) -> &'static str {
     let count = list.split_ascii_whitespace().count() as u32;
     let at = dice.below(count.max(1)) as usize;

@@ -1,5 +1,4 @@
-//! Names to learn from that no list has: Chinese ones, those of other peoples, and how Chinese
-//! texts write foreign ones.
+//! Out-of-vocabulary training names: Han, minority and transliterated foreign names.
 
 use medveil_identifiers::name::{GIVEN_CHARACTERS, chinese_surname};
 

@@ -1,4 +1,4 @@
-//! Tells column names from values where the rows below them cannot.
+//! Distinguishes column names from values when the following rows do not decide.
 
 use std::collections::HashSet;
 use std::sync::LazyLock;

@@ -134,7 +134,7 @@ pub(super) fn look(input: impl Read, terms: &Terms<'_>, job: &Job<'_>) -> Result
 /// must throw it away.
 #[expect(
     clippy::too_many_arguments,
-    reason = "each is a thing of its own, and all callers have them apart"
+    reason = "the arguments are unrelated"
 )]
 pub fn deidentify(
     input: impl Read + Send,

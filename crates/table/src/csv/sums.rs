@@ -470,7 +470,7 @@ fn is_eastern(word: &str) -> bool {
     word.starts_with(|c: char| !c.is_lowercase() && !c.is_uppercase())
 }
 
-/// A field without quotes and surrounding blanks.
+/// A field without quotes and surrounding spaces.
 #[inline]
 pub(super) fn inner(field: &[u8]) -> &[u8] {
     let is_bare = |byte: Option<&u8>| byte.is_some_and(|byte| *byte > b' ' && *byte != QUOTE);

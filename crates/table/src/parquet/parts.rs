@@ -1,4 +1,4 @@
-//! Reads a table that was released as several files of Parquet.
+//! Reads a table that was released as several Parquet files.
 //!
 //! The files in order are one table. It has the root of a single file with the same records.
 

@@ -1,4 +1,4 @@
-//! A record of Parquet as bytes, from which the leaves of receipts are made.
+//! The canonical encoding of a Parquet record, for the Merkle leaves of receipts.
 //!
 //! ```text
 //! record = cell*          in the order of the columns

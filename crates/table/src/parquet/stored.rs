@@ -27,7 +27,7 @@ pub(super) struct StoredFile {
     /// The columns with 96-bit timestamps, and the metadata for reading them in seconds.
     int96: Vec<usize>,
     in_seconds: Option<ArrowReaderMetadata>,
-    /// The records, if they lie in memory and the file has only their columns.
+    /// The records, if they are in memory and the file has only their columns.
     lender: Option<Arc<dyn Lender>>,
     /// The size of the records without compression.
     pub(super) encoded: u64,

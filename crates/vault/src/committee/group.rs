@@ -18,7 +18,7 @@ use crate::digest::tagged_hash;
 use crate::encoding::invalid;
 use crate::{Digest, Member};
 
-/// The greatest number of members of a committee.
+/// The maximum number of members of a committee.
 pub const MAX_MEMBERS: u32 = 64;
 
 /// The outcome of a ceremony: the committee's key, its members, and the public keys that check
@@ -113,7 +113,7 @@ impl BorshDeserialize for Committee {
         if output.public().total().get() != members
             || output.public().required() != output.quorum::<N3f1>()
         {
-            return Err(invalid("no committee: its key does not fit its members"));
+            return Err(invalid("invalid committee: its key does not match its members"));
         }
         Ok(Committee(output))
     }

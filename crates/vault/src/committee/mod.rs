@@ -1,4 +1,4 @@
-//! The custody committee, whose members can open a data key only as a quorum.
+//! The custody committee: threshold decryption of data keys.
 //!
 //! ```text
 //!  ceremony   members make a key together by transactions on the ledger;

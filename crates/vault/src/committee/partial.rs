@@ -27,7 +27,7 @@ pub struct Partial {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub enum PartialError {
     /// It is not from a member of the committee.
-    #[error("not of a member of the committee")]
+    #[error("not from a committee member")]
     NotAMember,
     /// It is not a point of the group.
     #[error("not a point of the group")]
@@ -81,7 +81,7 @@ pub enum RecoverError {
     },
     /// The partials open the identity, but the wrapped key belongs to another identity or
     /// committee.
-    #[error("the wrapped key is not of this identity and committee")]
+    #[error("the wrapped key is for another identity or committee")]
     NotThisKey,
 }
 

@@ -32,7 +32,7 @@ pub enum RequestKeysError {
     #[error("two members have the same key")]
     Repeated,
     /// The key would keep nothing secret.
-    #[error("the key for {member} keeps no secret")]
+    #[error("the key for {member} is a low-order point")]
     BadKey {
         /// The member whose key is bad.
         member: Member,
@@ -155,7 +155,7 @@ pub enum SealedPartialError {
     #[error("does not open with the requester's key")]
     DoesNotOpen,
     /// The sealed bytes are not a partial of the member.
-    #[error("is no partial of the member")]
+    #[error("is not a valid partial key of the member")]
     Malformed,
     /// The partial is wrong.
     #[error("{0}")]

@@ -38,7 +38,7 @@ impl SealKey {
 
 /// The key would keep nothing secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a key of X25519 that keeps a secret")]
+#[error("invalid or low-order X25519 key")]
 pub struct BadSealKey;
 
 /// The private half of a [`SealKey`]. Erased when dropped.

@@ -21,7 +21,7 @@ pub struct WrappedKey([u8; 112]);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WrapError {
     /// The committee's key would keep nothing secret.
-    #[error("the committee's key keeps no secret")]
+    #[error("the committee's key is invalid")]
     BadKey,
     /// The bytes do not encode a wrapped key.
     #[error("not a wrapped key")]

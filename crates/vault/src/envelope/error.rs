@@ -1,4 +1,4 @@
-//! The faults of sealed bytes.
+//! Decryption errors.
 
 use std::io;
 
@@ -17,7 +17,7 @@ pub enum OpenError {
         chunk: u64,
     },
     /// An earlier chunk is repeated.
-    #[error("chunk {found} comes again in the place of chunk {chunk}")]
+    #[error("chunk {found} is repeated at position {chunk}")]
     Repeated {
         /// The position at which it was found.
         chunk: u64,
@@ -25,7 +25,7 @@ pub enum OpenError {
         found: u64,
     },
     /// A later chunk comes too early, since chunks were exchanged or left out.
-    #[error("chunk {found} is in the place of chunk {chunk}")]
+    #[error("chunk {found} is at position {chunk}")]
     OutOfOrder {
         /// The position at which it was found.
         chunk: u64,
@@ -33,13 +33,13 @@ pub enum OpenError {
         found: u64,
     },
     /// The header is not one of any valid chunk.
-    #[error("chunk {chunk} has an impossible header")]
+    #[error("chunk {chunk} has an invalid header")]
     BadHeader { chunk: u64 },
     /// The header, text or tag was altered.
     #[error("chunk {chunk} has been altered")]
     Altered { chunk: u64 },
     /// The bytes end before the last chunk is complete.
-    #[error("the object breaks off in chunk {chunk}")]
+    #[error("the object is truncated in chunk {chunk}")]
     Truncated {
         /// The first incomplete chunk.
         chunk: u64,

@@ -1,4 +1,4 @@
-//! Encrypts one version of an object under its own key, in chunks that cannot change places.
+//! Envelope encryption of one object version, in chunks that cannot be reordered.
 //!
 //! ```text
 //!  plaintext   | chunk 0: 1 MiB          | chunk 1: 1 MiB          | .. | last: 0 to 1 MiB |

@@ -94,12 +94,12 @@ fn a_truncated_object_is_refused_where_it_breaks_off() {
 fn reordered_repeated_and_left_out_chunks_are_refused_in_their_place() {
     let sealed = seal(&text(3 * CHUNK_BYTES + 10));
     for (order, expected) in [
-        (&[1, 0, 2, 3][..], "chunk 1 is in the place of chunk 0"),
-        (&[0, 2, 1, 3], "chunk 2 is in the place of chunk 1"),
-        (&[0, 0, 1, 2, 3], "chunk 0 comes again in the place of chunk 1"),
-        (&[0, 1, 3], "chunk 3 is in the place of chunk 2"),
+        (&[1, 0, 2, 3][..], "chunk 1 is at position 0"),
+        (&[0, 2, 1, 3], "chunk 2 is at position 1"),
+        (&[0, 0, 1, 2, 3], "chunk 0 is repeated at position 1"),
+        (&[0, 1, 3], "chunk 3 is at position 2"),
         (&[0, 1, 2, 3, 3], "bytes follow the last chunk, 3"),
-        (&[0, 1, 2], "the object breaks off in chunk 3"),
+        (&[0, 1, 2], "the object is truncated in chunk 3"),
     ] {
         assert_eq!(
             sealed.open(&sealed.of_chunks(order)).unwrap_err().to_string(),

@@ -16,7 +16,7 @@ use rand_core::CryptoRng;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-/// The greatest length of a locked secret: one chunk of age's payload.
+/// The maximum length of a locked secret: one chunk of age's payload.
 pub const MAX_SECRET_BYTES: usize = 64 << 10;
 
 /// A passphrase. It is erased when dropped and hidden from `Debug`.

@@ -25,7 +25,7 @@ pub enum SecretFileError {
     },
     /// Other users can read or write the file.
     #[error(
-        "`{}` has mode {mode:03o}: others than its owner can get at it (chmod 600)", path.display()
+        "`{}` has mode {mode:03o}: other users can access it (chmod 600)", path.display()
     )]
     Exposed {
         /// The file.
@@ -48,7 +48,7 @@ pub enum SecretFileError {
         error: PassphraseError,
     },
     /// The file is longer than any secret.
-    #[error("`{}` has more bytes than a secret", path.display())]
+    #[error("`{}` is too large for a secret", path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,

@@ -1,4 +1,4 @@
-//! The faults of shards, and the errors of reading them.
+//! Shard corruption and read errors.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The number and size of shards, and the place of each byte.
+//! The shard layout: count, size and byte offsets.
 
 use std::ops::Range;
 
@@ -7,13 +7,13 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use crate::encoding::invalid;
 use crate::envelope::SEALED_CHUNK_BYTES;
 
-/// The greatest number of shards of an object.
+/// The maximum number of shards of an object.
 pub const MAX_PIECES: u8 = 64;
-/// The greatest size of a stripe.
+/// The maximum size of a stripe.
 const MAX_STRIPE_BYTES: u32 = 16 << 20;
-/// The greatest number of stripes in a segment.
+/// The maximum number of stripes in a segment.
 const MAX_SEGMENT_STRIPES: u16 = 1024;
-/// The greatest size of one shard's segment. A reader may have to hold `k` of them.
+/// The maximum size of one shard's segment. A reader may have to hold `k` of them.
 const MAX_SEGMENT_BYTES: u64 = 64 << 20;
 /// The size of the blocks on which Reed-Solomon works.
 const PIECE_ALIGNMENT: u64 = 64;

@@ -59,8 +59,8 @@ fn last(objects: &[ObjectMeta]) -> Option<Path> {
 }
 
 fn endless(place: &str) -> StoreError {
-    let what = "the store lists a thousand objects and neither says how to go on nor begins after \
-                a name: what is beyond cannot be seen";
+    let what = "the store returned 1,000 objects and supports no pagination, so the rest cannot \
+                be listed";
     StoreError::Failed { path: place.to_owned(), source: what.into() }
 }
 
@@ -215,7 +215,7 @@ mod tests {
             assert_eq!(whole(&store, &"many".into(), "many").await.unwrap().len(), 999);
             let store = paged(1100, Manner::Stubborn).await;
             let error = whole(&store, &"many".into(), "many").await.unwrap_err().to_string();
-            assert!(error.contains("cannot be seen"), "{error}");
+            assert!(error.contains("cannot be listed"), "{error}");
         });
     }
 

@@ -1,4 +1,4 @@
-//! Tells how many more losses an object can bear.
+//! Computes how many more shards an object can lose.
 
 use std::collections::{BTreeMap, BTreeSet};
 

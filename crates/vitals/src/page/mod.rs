@@ -35,9 +35,9 @@ pub(crate) fn page() -> String {
                     noscript { p { "This page needs JavaScript. 本页需要 JavaScript。" } }
                     div #data hidden { (data()) }
                     p .note { (say(
-                        "The patient sees this viewing in their wallet, and can end it at any \
+                        "The patient sees this viewing under My data, and can end it at any \
                          time. This page raises no alarms, and does not replace a monitor.",
-                        "患者可在钱包中看到本次查看，并可随时终止。本页不发出警报，\
+                        "患者可在“我的数据”中看到本次查看，并可随时终止。本页不发出警报，\
                          不能代替监护仪。",
                     )) }
                 }
@@ -59,7 +59,7 @@ fn data() -> Markup {
         }
         div .charts { @for sign in &SIGNS { (chart(sign)) } }
         section #troubles hidden {
-            h2 { (say("Troubles of the devices", "设备异常")) }
+            h2 { (say("Device problems", "设备异常")) }
             ul {}
         }
     }

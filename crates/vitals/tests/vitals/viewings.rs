@@ -37,7 +37,7 @@ fn the_doctor_sees_one_patient_without_identifiers_until_the_withdrawal() {
 fn whatever_would_refuse_an_access_ends_a_viewing() {
     type Happening = fn(&Ward);
     let endings: [(Happening, &str); 3] = [
-        (|ward| _ = ward.chain.now_ms.fetch_add(4 * 3_600_000, SeqCst), "granted is over"),
+        (|ward| _ = ward.chain.now_ms.fetch_add(4 * 3_600_000, SeqCst), "has expired"),
         (
             |ward| {
                 let contract = ward.chain.contract();

@@ -21,7 +21,7 @@ use tokio::runtime::Runtime;
 use crate::chain::{BEGIN_MS, Chain, DOCTOR, PATIENT};
 
 /// The time limit for whatever is waited for.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 pub struct Ward {
     pub chain: Arc<Chain>,
@@ -52,7 +52,7 @@ impl Vault for Text {
 pub fn wait_until(holds: impl Fn() -> bool) {
     let start = Instant::now();
     while !holds() {
-        assert!(start.elapsed() < PATIENCE, "it did not happen");
+        assert!(start.elapsed() < TIMEOUT, "it did not happen");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -120,7 +120,7 @@ impl Ward {
 
     pub fn post(&self, path: &str, token: &str, body: &str) -> (u16, Lines) {
         let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let agent: ureq::Agent = config.timeout_global(Some(PATIENCE)).build().into();
+        let agent: ureq::Agent = config.timeout_global(Some(TIMEOUT)).build().into();
         let request = agent.post(format!("{}{path}", self.running.as_ref().unwrap().2));
         let answer = request.header("authorization", format!("Bearer {token}")).send(body).unwrap();
         let status = answer.status().as_u16();

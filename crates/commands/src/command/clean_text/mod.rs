@@ -129,7 +129,7 @@ fn print(summary: &Summary, args: &CleanTextArgs, console: &Console) -> Result<(
     console.note(format_args!(
         "{} {}",
         console.text(
-            "what identifies people is found by heuristics; read a sample before you hand it on:",
+            "identifiers are detected by heuristics; review a sample before sharing:",
             "识别信息由启发式方法找出，交付前请抽样复核："
         ),
         args.out.display()

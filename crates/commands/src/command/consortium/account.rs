@@ -33,13 +33,12 @@ pub struct AccountArgs {
 /// The commands of `medveil account`.
 #[derive(Subcommand, Debug)]
 pub enum AccountCommand {
-    /// Make a key for an account; with --capacity an administrator also opens the account on the
-    /// ledger
-    #[command(after_help = "Examples:\n  medveil account new --out doctor.key\
-                            \n  medveil account new --out doctor.key --suite sm2 --capacity staff \
-                            --account administrator.key\n\n\
-                            The account's id is that of its first key. Who has the key acts in the \
-                            account's name: keep it.")]
+    /// Generate an account key; with --capacity, an administrator also opens the account
+    #[command(after_help = "Examples:\
+                            \n  medveil account new --out doctor.key\
+                            \n  medveil account new --out doctor.key --suite sm2 --capacity \
+                            staff --account administrator.key\n\n\
+                            The account's id is derived from its first key. Keep the key secret.")]
     New(NewArgs),
     /// Open an account for a colleague's public key, or change its name and login
     #[command(after_help = "Example:\
@@ -53,7 +52,7 @@ pub enum AccountCommand {
     /// Close the account of a colleague or another administrator permanently
     #[command(after_help = "Example:\n  medveil account close Anna --account administrator.key")]
     Close(staff::CloseArgs),
-    /// Replace a key of an account by a new one: the key that signs, or the keys of a colleague
+    /// Rotate your own key or a colleague's keys
     #[command(after_help = "Examples:\
                             \n  medveil account rotate --account doctor.key --out doctor-2026.key\
                             \n  medveil account rotate --account hospital-1/keys/custodian.key \
@@ -61,20 +60,20 @@ pub enum AccountCommand {
                             \n  medveil account rotate --of \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --account administrator.key --out doctor-2026.key\n\n\
-                            The account stays the same; the key before is refused from the next \
-                            transaction on. A node whose custodian's key is replaced takes over \
-                            keys/custodian.next.key by itself, without a stop.")]
+                            The account stays the same; the old key stops working at once. If a \
+                            custodian's key is replaced, its node switches to \
+                            keys/custodian.next.key without a restart.")]
     Rotate(RotateArgs),
-    /// Certificates of organisations' SM2 keys: request, register, show, revoke
+    /// Request, register, show and revoke SM2 certificates
     Certificate(Box<CertificateArgs>),
-    /// Show an account: its organisation, its capacity, its keys
+    /// Show an account's organisation, role and keys
     #[command(after_help = "Example:\
                             \n  medveil account show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The account's id
         id: AccountId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -92,14 +91,13 @@ pub struct NewArgs {
     /// Also write the public key to this file, for an administrator's `account add`
     #[arg(long, value_name = "FILE", conflicts_with = "capacity")]
     pub public_out: Option<PathBuf>,
-    /// The kind of its signatures
+    /// The signature algorithm
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// The place of the account in the organisation: administrator, staff, custodian or patient;
-    /// opens it on the ledger
+    /// Open the account on the ledger with this role: administrator, staff, custodian or patient
     #[arg(long, value_name = "CAPACITY", value_parser = vocabulary(Capacity::ALL, Capacity::name))]
     pub capacity: Option<Capacity>,
-    /// The place of the key.
+    /// The key's location.
     #[command(flatten)]
     pub token: TokenArgs,
     /// The account that signs.
@@ -116,13 +114,13 @@ pub struct RotateArgs {
     /// The new key file
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// The account, if it is not that of the key that signs; all its keys are replaced
+    /// Replace all keys of this account [default: the signing account's key]
     #[arg(long, value_name = "HEX")]
     pub of: Option<AccountId>,
-    /// The kind of signatures of the new key
+    /// The signature algorithm of the new key
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// The place of the new key.
+    /// The new key's location.
     #[command(flatten)]
     pub token: TokenArgs,
     /// The account that signs.
@@ -136,7 +134,8 @@ pub struct RotateArgs {
 /// A key that is made in a token.
 #[derive(Args, Debug)]
 pub struct TokenArgs {
-    /// Make the key in a token behind this PKCS#11 library; the key file then says where it is
+    /// Generate the key in a hardware token through this PKCS#11 library; the key file then refers
+    /// to it
     #[arg(long, value_name = "FILE", requires_all = ["token", "token_key"])]
     pub token_library: Option<PathBuf>,
     /// The token's label
@@ -145,7 +144,7 @@ pub struct TokenArgs {
     /// The key's label in the token
     #[arg(long, value_name = "LABEL", requires = "token_library")]
     pub token_key: Option<String>,
-    /// A file with the token's PIN, from the key file's folder [default: MEDVEIL_TOKEN_PIN]
+    /// A file with the token's PIN, relative to the key file [default: MEDVEIL_TOKEN_PIN]
     #[arg(long, value_name = "FILE", requires = "token_library")]
     pub pin_file: Option<PathBuf>,
 }
@@ -182,7 +181,7 @@ impl TokenArgs {
         if suite != Suite::Ed25519 {
             return Err(Failure::unusable(
                 console
-                    .text("keys in tokens are of suite ed25519", "令牌中的密钥须为 ed25519 算法"),
+                    .text("hardware tokens support only ed25519 keys", "令牌中的密钥须为 ed25519 算法"),
             ));
         }
         // A key in a token cannot be deleted again. So the path of its file is checked first.
@@ -301,7 +300,7 @@ fn rotate(args: &RotateArgs, console: &Console) -> Result<(), Failure> {
         None => keys.remove(&signer.public_key()).ok_or_else(|| {
             Failure::Refused(
                 console
-                    .text("the key that signs is none of the account's", "签署所用密钥不属于该账户")
+                    .text("the signing key does not belong to the account", "签署所用密钥不属于该账户")
                     .to_owned(),
             )
         })?,
@@ -315,7 +314,7 @@ fn rotate(args: &RotateArgs, console: &Console) -> Result<(), Failure> {
             let _ = std::fs::remove_file(&args.out);
         } else {
             console.note(match console.lang() {
-                Lang::En => format!("{} stays: the ledger may have it", args.out.display()),
+                Lang::En => format!("{} was kept, because the ledger may have registered the key", args.out.display()),
                 Lang::Zh => format!("保留 {}：账本可能已采用该密钥", args.out.display()),
             });
         }

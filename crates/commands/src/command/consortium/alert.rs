@@ -1,4 +1,4 @@
-//! `medveil alert`: what a node's early warning has found.
+//! `medveil alert`: misuse alerts.
 
 use clap::{Args, Subcommand};
 use medveil_ledger::Digest;
@@ -29,19 +29,19 @@ pub enum AlertCommand {
     /// List alerts, the newest first
     #[command(after_help = "Example:\n  medveil alert list --status open")]
     List {
-        /// Only those that are open, acknowledged, dismissed or frozen
+        /// Filter by status: open, acknowledged, dismissed or frozen
         #[arg(
             long, value_name = "STATUS",
             value_parser = vocabulary(&AlertStatus::ALL, AlertStatus::name)
         )]
         status: Option<AlertStatus>,
-        /// The highest number of entries
+        /// The maximum number of entries
         #[arg(
             long, value_name = "N", default_value_t = 50,
             value_parser = clap::value_parser!(u64).range(1..=500)
         )]
         limit: u64,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -53,12 +53,12 @@ pub enum AlertCommand {
                             \n  medveil alert show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show(OneArgs),
-    /// Say that somebody looks into an alert
+    /// Mark an alert as under investigation
     #[command(after_help = "Example:\
                             \n  medveil alert acknowledge \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Acknowledge(OneArgs),
-    /// Close an alert in which nothing was wrong
+    /// Dismiss an alert as a false alarm
     #[command(after_help = "Example:\
                             \n  medveil alert close \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
@@ -68,7 +68,7 @@ pub enum AlertCommand {
         /// The alert.
         #[command(flatten)]
         one: OneArgs,
-        /// Why nothing was wrong. It stays on the node: write nothing about a patient
+        /// The reason, which is stored on the node; do not include patient data
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
@@ -79,7 +79,7 @@ pub enum AlertCommand {
 pub struct OneArgs {
     /// The alert's id
     pub alert: Digest,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object

@@ -27,8 +27,7 @@ pub struct DetailsArgs {
     /// SHA-256 of the details
     #[arg(long, value_name = "HEX", group = "details_source")]
     pub details: Option<medveil_ledger::Digest>,
-    /// A file of details, whose SHA-256 is taken; add something random if its content can be
-    /// guessed
+    /// A file to hash for the details; add random text if its content could be guessed
     #[arg(long, value_name = "FILE", group = "details_source")]
     pub details_of: Option<PathBuf>,
 }
@@ -46,13 +45,13 @@ impl DetailsArgs {
 /// The part of a list that is printed.
 #[derive(Args, Debug, Clone)]
 pub struct ListArgs {
-    /// Only those of this organisation
+    /// Filter by organisation
     #[arg(long, value_name = "NAME")]
     pub organisation: Option<medveil_ledger::OrganisationId>,
-    /// The highest number of entries
+    /// The maximum number of entries
     #[arg(long, value_name = "N", default_value_t = 50)]
     pub limit: usize,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object

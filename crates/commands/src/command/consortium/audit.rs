@@ -28,7 +28,7 @@ pub struct AuditArgs {
 /// The commands of `medveil audit`.
 #[derive(Subcommand, Debug)]
 pub enum AuditCommand {
-    /// Append an entry to the trail of an object
+    /// Append an entry to an object's audit log
     #[command(after_help = "Example:\
                             \n  medveil audit notarise \
                             dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
@@ -40,63 +40,63 @@ pub enum AuditCommand {
                             emergency, person-request, legal, audit, maintenance.\n\
                             The ledger gets the digest of the details, never the details.")]
     Notarise(NotariseArgs),
-    /// Show everything that happened to an object, and to what belongs to it, in its order
+    /// Show the audit log of an object and its related objects
     #[command(after_help = "Examples:\
                             \n  medveil audit trail \
-                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
-                            8\n  medveil audit trail \
-                            patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
-                            8\n\nOf a dataset: its versions, contracts, requests, decisions, \
-                            releases, accesses, challenges, incidents. Of a contract, request or \
-                            release: the same from there on. Of an account (a person): what it \
-                            did. Of a patient:\n\
-                            consents, and requests about this patient. Of an organisation: what it \
-                            answers for. --notes shows the entries of `medveil audit notarise` \
-                            alone, whose completeness is provable.")]
+                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\
+                            \n  medveil audit trail \
+                            patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n\n\
+                            A dataset's log has its versions, contracts, requests, decisions, \
+                            releases, accesses, challenges and incidents; that of a contract, \
+                            request or release starts there. An account's log has its actions, a \
+                            patient's their consents and requests about them, and an \
+                            organisation's everything it is responsible for. --notes shows the \
+                            entries of `medveil audit notarise` alone, whose completeness is \
+                            provable.")]
     Trail(super::trail::TrailArgs),
-    /// Draw rows of a release, which its owner then has to open to you alone
+    /// Audit a release: draw random rows that its owner must disclose to you
     #[command(after_help = "Example:\
                             \n  medveil audit challenge \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --rows 300 --account administrator.key\n\n\
-                            For regulators and organisations of the contract's committee. The rows \
-                            follow from the transaction, so that the owner cannot foresee them. \
-                            What is opened is sealed to a one-time key, whose secret\n\
-                            lies in a file until the verdict: `medveil audit check CHALLENGE` goes \
-                            on.")]
+                            For regulators and organisations of the contract's committee. The \
+                            sample is derived from the transaction, so the owner cannot predict \
+                            it. The rows are encrypted with a one-time key, which is kept in a \
+                            file until the verdict. Continue with `medveil audit check \
+                            CHALLENGE`.")]
     Challenge(super::audit_challenge::ChallengeArgs),
-    /// Run the contract's plan again on the rows that were opened, compare, and post the verdict
+    /// Re-run the contract's plan on the disclosed rows, and post the verdict
     #[command(after_help = "Examples:\
                             \n  medveil audit check \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
-                            --owner-node http://hospital-1.example:8080 --account administrator.key\
+                            --owner-node http://hospital-1.example:8080 --account \
+                            administrator.key\
                             \n  medveil audit check \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --openings opened.sealed --dry-run --account administrator.key\n\n\
                             Verdicts: passed, dropped-rows, invented-rows, altered-value, \
                             unmasked-field, foreign-noise, other-plan, no-consent, no-answer. A \
-                            release that does not pass is used no more, and an incident is opened \
-                            for which its owner is liable. Exit code 1 when it does not pass. The \
-                            report names rows and columns, never values; its digest is on the \
-                            ledger.")]
+                            release that fails is blocked, and an incident is opened for which \
+                            its owner is liable. Exit code 1 when it does not pass. The report \
+                            names rows and columns, never values; its digest is on the ledger.")]
     Check(super::audit_check::CheckArgs),
-    /// Write an evidence file, which anybody checks with the genesis alone
+    /// Write an evidence file that can be verified offline against the genesis
     #[command(after_help = "Examples:\
                             \n  medveil audit export \
-                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
-                            8 --at 1200 --out dataset.evidence --genesis genesis.toml\
+                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --at 1200 --out dataset.evidence --genesis genesis.toml\
                             \n  medveil audit export trail/organisation/hospital-1 --out \
                             trail.evidence\
                             \n  medveil audit export event/1200/3 --out event.evidence\n\n\
                             OBJECT is one of account/HEX, organisation/NAME, patient/HEX, \
                             consent/HEX, dataset/HEX, contract/HEX, request/HEX, release/HEX, \
-                            access/HEX, challenge/HEX, incident/HEX,\n\
-                            budget/KIND/ID, destruction/KIND/ID, custody/HEX, key-request/HEX, \
-                            partial/HEX, certificate/HEX, issuer/HEX, proposal/N, parameters, \
-                            validators, validators/EPOCH, trail/KIND/ID, transaction/HEX, \
-                            event/HEIGHT/INDEX.\n\
-                            What does not exist is proven not to. `medveil verify FILE --genesis \
-                            genesis.toml` says what a file proves.")]
+                            access/HEX, challenge/HEX, incident/HEX,\nbudget/KIND/ID, \
+                            destruction/KIND/ID, custody/HEX, key-request/HEX, partial/HEX, \
+                            certificate/HEX, issuer/HEX, proposal/N, parameters, validators, \
+                            validators/EPOCH, trail/KIND/ID, transaction/HEX, \
+                            event/HEIGHT/INDEX.\nA missing object gets a proof of absence. \
+                            `medveil verify FILE --genesis genesis.toml` says what a file \
+                            proves.")]
     Export(ExportArgs),
 }
 
@@ -105,10 +105,10 @@ pub enum AuditCommand {
 pub struct NotariseArgs {
     /// The subject of the note: KIND/ID, or external/HEX for something that is not on the ledger
     pub object: ObjectRef,
-    /// The step that was done
+    /// The processing step
     #[arg(long, value_parser = vocabulary(Step::ALL, Step::name))]
     pub step: Step,
-    /// The reason for it
+    /// The reason for the step
     #[arg(long, value_parser = vocabulary(Reason::ALL, Reason::name))]
     pub reason: Reason,
     /// The details of the note.
@@ -131,19 +131,19 @@ pub struct ExportArgs {
     /// The evidence file
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// As it was after the block of this height
+    /// Prove the state at this block height
     #[arg(long, value_name = "HEIGHT", conflicts_with = "version")]
     pub at: Option<u64>,
-    /// This version, and until when it was in force
+    /// Prove this version and its period of validity
     #[arg(long, value_name = "N")]
     pub version: Option<u64>,
     /// Check the file against this genesis before it is written
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -301,13 +301,13 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         matches!(args.object, Target::Transaction(_) | Target::Event { .. } | Target::Epoch(_));
     if is_entry && (args.at.is_some() || args.version.is_some()) {
         return Err(Failure::unusable(console.text(
-            "--at and --version are for what changes: not for transactions, events and epochs",
+            "--at and --version do not apply to transactions, events or epochs",
             "--at 和 --version 只用于会变化的对象，不用于交易、事件和纪元",
         )));
     }
     if args.out.exists() && !args.overwrite {
         let message =
-            format!("{}: exists; choose another name, or say --overwrite", args.out.display());
+            format!("{}: exists; choose another name, or use --overwrite", args.out.display());
         return Err(Failure::unusable(message));
     }
     let genesis = args.genesis.as_deref().map(evidence::genesis).transpose()?;
@@ -319,7 +319,7 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         Some(genesis) => {
             let refused = |why: String| {
                 Failure::Refused(match console.lang() {
-                    Lang::En => format!("the node's evidence does not hold: {why}"),
+                    Lang::En => format!("the node's evidence is invalid: {why}"),
                     Lang::Zh => format!("节点给出的证据不成立：{why}"),
                 })
             };
@@ -329,7 +329,7 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
             let elapsed = start.elapsed();
             let Some(answer) = reading.answer(&question) else {
                 let why = console
-                    .text("it proves something else than was asked for", "它证明的不是所问的内容");
+                    .text("the evidence does not match the request", "它证明的不是所问的内容");
                 return Err(refused(why.to_owned()));
             };
             let absent = matches!(answer, Answer::Absent) || matches!(answer, Answer::Trail([]));

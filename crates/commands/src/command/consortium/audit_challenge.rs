@@ -24,14 +24,14 @@ use crate::signer::{Receipt, Signer, done};
 pub struct ChallengeArgs {
     /// The release's id
     pub release: ReleaseId,
-    /// The number of rows of the source to open, and of records of the release; 300 find 1 % of
-    /// wrong ones with a probability of 95 %
+    /// The number of source rows and released records to sample; 300 detect a 1 % error rate with
+    /// 95 % probability
     #[arg(
         long, value_name = "N", default_value_t = 300,
         value_parser = clap::value_parser!(u32).range(1..=10_000)
     )]
     pub rows: u32,
-    /// The file for the one-time secret, for you alone until the verdict [default:
+    /// The file for the one-time secret; keep it private until the verdict [default:
     /// challenge-ID.secret]
     #[arg(long, value_name = "FILE")]
     pub secret: Option<PathBuf>,

@@ -31,19 +31,19 @@ pub struct CheckArgs {
     /// The one-time secret of the challenge [default: challenge-ID.secret]
     #[arg(long, value_name = "FILE")]
     pub secret: Option<PathBuf>,
-    /// The owner's node, which hands over what was opened [default: the node that is asked]
+    /// The owner's node, which supplies the disclosed rows [default: --node]
     #[arg(long, value_name = "URL")]
     pub owner_node: Option<String>,
-    /// The opened records, in a file instead
+    /// Read the disclosed rows from this file instead
     #[arg(long, value_name = "FILE", conflicts_with = "owner_node")]
     pub openings: Option<PathBuf>,
-    /// Seconds to wait for the owner's answer
+    /// Seconds to wait for the owner's response
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub patience: u64,
     /// The report [default: challenge-ID.json]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
-    /// Only look: no verdict is posted, and the secret stays
+    /// Check without posting a verdict or deleting the secret
     #[arg(long)]
     pub dry_run: bool,
     /// The account that signs.

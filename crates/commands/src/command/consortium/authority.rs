@@ -27,23 +27,22 @@ pub struct AuthorityArgs {
 /// The commands of `medveil network authority`.
 #[derive(Subcommand, Debug)]
 pub enum AuthorityCommand {
-    /// Make a certification authority of one's own: an SM2 key and a certificate that it signs
-    /// itself
+    /// Create a certificate authority: an SM2 key and a self-signed certificate
     #[command(after_help = "Example:\
-                            \n  medveil network authority new --name \"Harbour Health\" --key-out \
-                            authority.key --out authority.crt\n\n\
-                            For trials. In production a national authority issues certificates: it \
-                            looks at papers, and keeps its key in a device that is certified for \
-                            it. The members admit either by `medveil governance propose \
-                            admit-issuer authority.crt`, or in the list of `medveil network new` \
-                            (issuers = [\"PEM\"]).")]
+                            \n  medveil network authority new --name \"Harbour Health\" \
+                            --key-out authority.key --out authority.crt\n\n\
+                            For trials. In production a national authority issues certificates: \
+                            it checks documents, and keeps its key in certified hardware. The \
+                            members admit either by `medveil governance propose admit-issuer \
+                            authority.crt`, or in the list of `medveil network new` (issuers = \
+                            [\"PEM\"]).")]
     New(NewArgs),
-    /// Issue the certificate that a request asks for
+    /// Issue a certificate for a signing request
     #[command(after_help = "Example:\
                             \n  medveil network authority sign administrator.csr --authority \
                             authority.crt --key authority.key --out administrator.crt\n\n\
-                            Look who asks before you sign: the certificate says that the key is \
-                            that organisation's. In production a national authority does this.")]
+                            Verify the requester before you sign: the certificate binds the key \
+                            to that organisation. In production a national authority does this.")]
     Sign(IssueArgs),
 }
 
@@ -59,7 +58,7 @@ pub struct NewArgs {
     /// The certificate
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// The number of days for which it is valid
+    /// The validity period in days
     #[arg(
         long, value_name = "N", default_value_t = 3650,
         value_parser = clap::value_parser!(u64).range(1..=36_500)
@@ -84,13 +83,13 @@ pub struct IssueArgs {
     /// The certificate
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// The number of days for which it is valid
+    /// The validity period in days
     #[arg(
         long, value_name = "N", default_value_t = 365,
         value_parser = clap::value_parser!(u64).range(1..=36_500)
     )]
     pub days: u64,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object

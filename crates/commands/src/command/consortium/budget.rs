@@ -26,23 +26,23 @@ pub struct BudgetArgs {
 /// The commands of `medveil budget`.
 #[derive(Subcommand, Debug)]
 pub enum BudgetCommand {
-    /// Set the ceiling of a dataset's budget, over all contracts and recipients
+    /// Set a dataset's total privacy budget, over all contracts and recipients
     #[command(after_help = "Example:\
                             \n  medveil budget set hospital-1/visits --epsilon 20 --account \
                             administrator.key\n\n\
-                            What is spent stays spent: a ceiling below it lets nothing more \
-                            through.")]
+                            Spent budget is not returned: a limit below it blocks further \
+                            requests.")]
     Set {
         /// The dataset: OWNER/LABEL or its id
         dataset: IdOrLabel,
-        /// The ceiling
+        /// The total epsilon
         #[arg(long, value_name = "EPSILON", value_parser = parse_epsilon)]
         epsilon: u64,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// List budgets of contracts, datasets and recipients that something was taken of
+    /// List the budgets in use by contracts, datasets and recipients
     #[command(after_help = "Example:\n  medveil budget list")]
     List(ListArgs),
     /// Show a budget
@@ -50,7 +50,7 @@ pub enum BudgetCommand {
     Show {
         /// Its holder: contract/HEX, dataset/HEX or organisation/NAME
         object: ObjectRef,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object

@@ -35,14 +35,12 @@ pub struct CertificateArgs {
 /// The commands of `medveil account certificate`.
 #[derive(Subcommand, Debug)]
 pub enum CertificateCommand {
-    /// Make a request for a certificate of an SM2 key (PKCS#10), to be taken to a certification
-    /// authority
+    /// Create a certificate signing request (PKCS#10) for an SM2 key
     #[command(after_help = "Example:\
-                            \n  medveil account certificate request --key administrator.key --name \
-                            第一医院 --out administrator.csr\n\n\
-                            The name must be the organisation's on the ledger, letter by letter: \
-                            the ledger takes no certificate of another name. `openssl req -in \
-                            administrator.csr -noout -text` shows what is asked for.")]
+                            \n  medveil account certificate request --key administrator.key \
+                            --name 第一医院 --out administrator.csr\n\n\
+                            The name must exactly match the organisation's name on the ledger. \
+                            `openssl req -in administrator.csr -noout -text` shows the request.")]
     Request(RequestArgs),
     /// Register the certificate that the authority has issued
     #[command(after_help = "Examples:\
@@ -53,10 +51,9 @@ pub enum CertificateCommand {
                             administrator.key\n\n\
                             Files are PEM or DER. The authority, or the one that has signed it, \
                             must be admitted: by the genesis, or by `medveil governance propose \
-                            admit-issuer`. A certificate that is registered takes the place of the \
-                            one before.")]
+                            admit-issuer`. A new certificate replaces the previous one.")]
     Register(RegisterArgs),
-    /// Show the certificate of a key: who issued it, until when, whether it was revoked
+    /// Show a certificate's issuer, expiry and revocation status
     #[command(after_help = "Examples:\n  medveil account certificate show --key administrator.key\
                             \n  medveil account certificate show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -66,15 +63,13 @@ pub enum CertificateCommand {
         after_help = "Example:\n  medveil account certificate list --organisation hospital-1"
     )]
     List(ListArgs),
-    /// Revoke a certificate for ever: that of the account that signs, or as an administrator a
-    /// colleague's
+    /// Permanently revoke your certificate or, as an administrator, a colleague's
     #[command(after_help = "Example:\
                             \n  medveil account certificate revoke \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --cause compromise --account administrator.key\n\n\
-                            Have the authority revoke it, too. The ledger reads no lists of \
-                            authorities: what one revokes, the organisation or the members must \
-                            revoke here.")]
+                            Have the authority revoke it, too. The ledger reads no revocation \
+                            lists, so each revocation must be repeated here.")]
     Revoke(RevokeArgs),
 }
 
@@ -84,16 +79,16 @@ pub struct RequestArgs {
     /// The account's SM2 key file
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
-    /// The organisation's name for people, as it stands on the ledger
+    /// The organisation's display name on the ledger
     #[arg(long, value_name = "NAME")]
     pub name: String,
-    /// The common name, which says whose key of the organisation it is
+    /// The common name of the key's holder
     #[arg(long, value_name = "TEXT", default_value = "medveil")]
     pub common_name: String,
     /// The request
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -106,11 +101,10 @@ pub struct RequestArgs {
 pub struct RegisterArgs {
     /// The certificate
     pub certificate: PathBuf,
-    /// The certificate of the authority that has signed it, if that is not the one that is admitted
+    /// The intermediate certificate, if the admitted authority did not sign directly
     #[arg(long, value_name = "FILE")]
     pub intermediate: Option<PathBuf>,
-    /// The authority that is admitted: its certificate, or its SHA-256 fingerprint [default: the
-    /// one of that name]
+    /// The admitted authority's certificate or SHA-256 fingerprint [default: found by name]
     #[arg(long, value_name = "FILE|HEX")]
     pub issuer: Option<String>,
     /// The arguments of every transaction.
@@ -124,10 +118,10 @@ pub struct RegisterArgs {
 pub struct ShowArgs {
     /// The certificate's id
     pub id: Option<CertificateId>,
-    /// The key file whose certificate is asked for
+    /// Look up the certificate of this key file
     #[arg(long, value_name = "FILE")]
     pub key: Option<PathBuf>,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -248,9 +242,8 @@ fn admitted(client: &Client, top: &X509, console: &Console) -> Result<IssuerId, 
         (None, _) => Err(Failure::Refused(
             console
                 .text(
-                    "no authority that the members have admitted has the name of the certificate's \
-                     issuer; say --intermediate, or have it admitted (`medveil governance propose \
-                     admit-issuer`)",
+                    "the certificate's issuer is not an admitted authority; use --intermediate, \
+                     or propose it with `medveil governance propose admit-issuer`",
                     "联盟接纳的签发机构中没有与该证书签发者同名的；\
                      请用 --intermediate 给出中间证书，或先提议接纳（`medveil governance propose \
                      admit-issuer`）",
@@ -258,8 +251,7 @@ fn admitted(client: &Client, top: &X509, console: &Console) -> Result<IssuerId, 
                 .to_owned(),
         )),
         (Some(_), Some(_)) => Err(Failure::unusable(console.text(
-            "several authorities have the name of the certificate's issuer: say which with \
-             --issuer",
+            "several admitted authorities match the issuer's name; choose one with --issuer",
             "有多个签发机构与该证书签发者同名：请用 --issuer 指定",
         ))),
     }
@@ -319,7 +311,7 @@ pub(super) fn sm2_key(path: &Path, kind: Kind, console: &Console) -> Result<Sign
 
 fn not_sm2(path: &Path, console: &Console) -> Failure {
     Failure::unusable(match console.lang() {
-        Lang::En => format!("{}: certificates are for SM2 keys, this is another", path.display()),
+        Lang::En => format!("{}: certificates need an SM2 key", path.display()),
         Lang::Zh => format!("{}：证书只用于 SM2 密钥，此密钥不是", path.display()),
     })
 }

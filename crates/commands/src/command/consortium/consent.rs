@@ -38,7 +38,7 @@ pub struct ConsentArgs {
 /// The commands of `medveil consent`.
 #[derive(Subcommand, Debug)]
 pub enum ConsentCommand {
-    /// Give a consent: permit uses, deny uses
+    /// Give a consent that permits or denies uses
     #[command(after_help = "Examples:\
                             \n  medveil consent grant --permit disease-research --recipient \
                             research --for 730d --account wallet.key\
@@ -46,13 +46,12 @@ pub enum ConsentCommand {
                             genetic-research,ancestry-research --account wallet.key\
                             \n  medveil consent grant --provisions sentences.toml --account \
                             wallet.key\n\n\
-                            What no sentence permits is not permitted; a denial wins over every \
-                            permission, also of other consents. To permit a purpose is to permit \
-                            what is within it\n\
-                            (docs/spec/vocabulary.md). A consent can be narrowed and withdrawn at \
-                            any time, with effect in the same block.")]
+                            A use needs a provision that permits it, and a denial overrides the \
+                            permissions of all consents. A purpose includes its narrower \
+                            purposes (docs/spec/vocabulary.md). A consent can be narrowed and \
+                            withdrawn at any time, with effect in the same block.")]
     Grant(Box<GrantArgs>),
-    /// Permit less than a consent did; to permit more, give another
+    /// Narrow a consent; to permit more, give another
     #[command(after_help = "Example:\
                             \n  medveil consent narrow \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
@@ -61,13 +60,13 @@ pub enum ConsentCommand {
                             Without --class, --for and --recipient they stay as they are in the \
                             consent's first permission.")]
     Narrow(Box<NarrowArgs>),
-    /// Take a consent back, at any time and without a reason
+    /// Withdraw a consent; no reason is needed
     #[command(after_help = "Example:\
                             \n  medveil consent withdraw \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --account wallet.key\n\n\
-                            It takes effect in the block that carries it: requests are decided \
-                            anew, what can stand on the consent is not accessed any more.")]
+                            It takes effect in the same block: requests are re-evaluated, and \
+                            releases that may rely on the consent are blocked.")]
     Withdraw {
         /// The consent's id
         consent: ConsentId,
@@ -91,16 +90,16 @@ pub enum ConsentCommand {
     /// Verify an extract of recorded decisions, offline
     #[command(after_help = "Example:\n  medveil consent verify proof.json --genesis genesis.toml")]
     Verify(Box<verify::VerifyArgs>),
-    /// List consents: of one patient, all of them; or the newest of all
+    /// List a patient's consents, or the latest consents of all patients
     #[command(after_help = "Examples:\
                             \n  medveil consent list --patient \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\
                             \n  medveil consent list --organisation hospital-1")]
     List {
-        /// Of this patient, by the handle
+        /// The patient's handle
         #[arg(long, value_name = "HANDLE", conflicts_with = "organisation")]
         patient: Option<AccountId>,
-        /// The part of the list.
+        /// Paging and filters.
         #[command(flatten)]
         list: ListArgs,
     },
@@ -111,7 +110,7 @@ pub enum ConsentCommand {
     Show {
         /// The consent's id
         consent: ConsentId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -123,13 +122,13 @@ pub enum ConsentCommand {
 /// Sentences of a consent.
 #[derive(Args, Debug)]
 pub struct SentenceArgs {
-    /// Purposes that are permitted
+    /// The permitted purposes
     #[arg(
         long, value_name = "PURPOSE", value_delimiter = ',',
         value_parser = vocabulary(Purpose::ALL, Purpose::name)
     )]
     pub permit: Vec<Purpose>,
-    /// Purposes that are denied, whatever else is permitted
+    /// The denied purposes; a denial overrides any permission
     #[arg(
         long, value_name = "PURPOSE", value_delimiter = ',',
         value_parser = vocabulary(Purpose::ALL, Purpose::name)
@@ -148,16 +147,16 @@ pub struct SentenceArgs {
     /// included in what is denied]
     #[arg(long, value_name = "WHICH", value_parser = vocabulary(Commerce::ALL, Commerce::name))]
     pub commerce: Option<Commerce>,
-    /// One study alone, as SPONSOR/LABEL: the ledger gets a tag, not its name
+    /// Limit it to one study, as SPONSOR/LABEL; the ledger stores only a tag
     #[arg(long, value_name = "STUDY", requires = "salt")]
     pub study: Option<IdOrLabel>,
     /// The salt of the tag, which patient and hospital share
     #[arg(long, value_name = "HEX", requires = "study")]
     pub salt: Option<Digest>,
-    /// For how long from now on, such as 730d; at most ten years [default: 365d]
+    /// The validity period, such as 730d; at most ten years [default: 365d]
     #[arg(long = "for", value_name = "SPAN", value_parser = parse_span)]
     pub lasting: Option<u64>,
-    /// A TOML or JSON file of sentences instead: `[[provision]]` with all their parts
+    /// Read the provisions from a TOML or JSON file with `[[provision]]` entries instead
     #[arg(
         long, value_name = "FILE",
         conflicts_with_all = [
@@ -221,7 +220,7 @@ impl SentenceArgs {
         }
         if self.permit.is_empty() && self.deny.is_empty() {
             return Err(Failure::unusable(
-                "a consent permits or denies something: say --permit, --deny or --provisions",
+                "a consent needs --permit, --deny or --provisions",
             ));
         }
         let anything = Provision {
@@ -356,7 +355,7 @@ fn grant(args: &GrantArgs, console: &Console) -> Result<(), Failure> {
     let record =
         get::<Record<Patient>>(signer.client(), &format!("/api/v1/patients/{patient}"), console)?;
     let number = record.value.consents.checked_add(1).ok_or_else(|| {
-        Failure::unusable(console.text("the node's answer cannot be read", "节点的回答无法解读"))
+        Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
     })?;
     let answer = signer.act(ConsentGrant { patient, number, provisions, form }, console)?;
     let consent = ConsentId::derive(signer.chain(), patient, number);

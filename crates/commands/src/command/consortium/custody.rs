@@ -1,4 +1,4 @@
-//! Helpers for commands that use custody: their client, names of objects, errors and notes.
+//! Helpers for commands that use encrypted storage.
 
 use medveil_client::ClientError;
 use medveil_ledger::{CustodyId, Slug};

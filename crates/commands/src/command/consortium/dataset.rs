@@ -56,10 +56,10 @@ pub enum DatasetCommand {
     /// Search the datasets of all members
     #[command(after_help = "Example:\n  medveil dataset search diabetes medication --year 2020")]
     Search(catalogue::SearchArgs),
-    /// List datasets, those first that were registered last
+    /// List datasets, the newest first
     #[command(after_help = "Example:\n  medveil dataset list --organisation hospital-1")]
     List(ListArgs),
-    /// Show a dataset: its owner, its latest version, or another
+    /// Show a dataset's owner and version
     #[command(
         after_help = "Examples:\n  medveil dataset show visits-2025 --organisation hospital-1\
                       \n  medveil dataset show \
@@ -88,21 +88,20 @@ pub struct RegisterArgs {
     /// Files or folders
     #[arg(required = true)]
     pub inputs: Vec<PathBuf>,
-    /// The owner's name for it: a-z, 0-9 and hyphens. It is public: say what kind of data it is,
-    /// never whose
+    /// The dataset's public label: a-z, 0-9 and hyphens. It must not identify a patient
     #[arg(long)]
     pub label: Slug,
-    /// The key file under which records become leaves, so that nobody can guess them
+    /// The key file that salts the fingerprint, so that records cannot be guessed from it
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
     /// Its sensitivity, 1 to 5 (GB/T 39725-2020) [default: 4 with direct identifiers, 3
     /// without]
     #[arg(long, value_name = "1..5", value_parser = parse_level)]
     pub level: Option<Level>,
-    /// The hash functions of leaves and tree
+    /// The hash suite of the Merkle tree
     #[arg(long, value_enum, default_value = "international")]
     pub hashes: HashesArg,
-    /// Compute the fingerprint and print it, without asking a node
+    /// Print the fingerprint without contacting a node
     #[arg(long)]
     pub dry_run: bool,
     /// Write the schema whose digest goes on the ledger
@@ -136,13 +135,13 @@ pub struct ShowArgs {
     /// The owner, if DATASET is a label
     #[arg(long, value_name = "NAME")]
     pub organisation: Option<OrganisationId>,
-    /// Another version than the latest
+    /// Show this version [default: the latest]
     #[arg(long, value_name = "N", conflicts_with = "at")]
     pub version: Option<u64>,
     /// The version that was in force at this height
     #[arg(long, value_name = "HEIGHT")]
     pub at: Option<u64>,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object

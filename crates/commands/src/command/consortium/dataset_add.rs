@@ -45,7 +45,7 @@ pub struct AddArgs {
     /// Its sensitivity, 1 to 5 [default: 4 with direct identifiers, 3 without]
     #[arg(long, value_name = "1..5", value_parser = parse_level)]
     level: Option<Level>,
-    /// The hash functions of leaves and tree
+    /// The hash suite of the Merkle tree
     #[arg(long, value_enum, default_value = "international")]
     hashes: HashesArg,
     #[command(flatten)]

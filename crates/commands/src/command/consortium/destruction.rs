@@ -26,17 +26,16 @@ pub struct DestructionArgs {
 /// The commands of `medveil destruction`.
 #[derive(Subcommand, Debug)]
 pub enum DestructionCommand {
-    /// Order the destruction of a release or of an object in custody
+    /// Order the destruction of a release or a stored object
     #[command(after_help = "Example:\
                             \n  medveil destruction order \
-                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
-                            8 --why owner --account administrator.key\n\n\
-                            The owner orders it (owner) or a regulator (authority). That the term \
-                            is over (term-ended), consents have changed (withdrawal) or a \
-                            challenge failed (failed-challenge), anyone states and the ledger \
-                            checks.")]
+                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --why owner --account administrator.key\n\n\
+                            The cause `owner` is for the owner, and `authority` for a regulator. \
+                            Anyone may use term-ended, withdrawal or failed-challenge, which the \
+                            ledger verifies.")]
     Order {
-        /// The release or the object in custody: release/HEX or custody/HEX
+        /// The release or stored object: release/HEX or custody/HEX
         object: ObjectRef,
         /// The cause: term-ended, withdrawal, owner, authority or failed-challenge
         #[arg(
@@ -48,7 +47,7 @@ pub enum DestructionCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Attest that the organisation has destroyed what it held; it answers for the statement
+    /// Attest that your organisation has destroyed its copies; it is liable for this statement
     #[command(after_help = "Example:\
                             \n  medveil destruction attest \
                             release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
@@ -56,7 +55,7 @@ pub enum DestructionCommand {
                             Destroy first, attest afterwards: a copy that turns up later is a \
                             breach of its own.")]
     Attest {
-        /// The release or the object in custody: release/HEX or custody/HEX
+        /// The release or stored object: release/HEX or custody/HEX
         object: ObjectRef,
         /// The account that signs.
         #[command(flatten)]
@@ -71,9 +70,9 @@ pub enum DestructionCommand {
                             release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
                             8")]
     Show {
-        /// The release or the object in custody: release/HEX or custody/HEX
+        /// The release or stored object: release/HEX or custody/HEX
         object: ObjectRef,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object

@@ -48,7 +48,7 @@ pub fn verify(
 ) -> Result<(), Failure> {
     let Some(genesis_file) = genesis_file else {
         let message = console.text(
-            "an evidence file is checked against the genesis of its chain: say --genesis FILE",
+            "an evidence file is checked against the genesis of its chain: use --genesis FILE",
             "核验证据文件需要其所属链的创世文件：请用 --genesis 指定",
         );
         return Err(Failure::unusable(message));
@@ -78,7 +78,7 @@ pub fn verify(
         Ok(_) => Ok(()),
         Err(_) => Err(Failure::Refused(
             console
-                .text("the evidence does not hold on this chain", "该证据在此链上不成立")
+                .text("the evidence is not valid on this chain", "该证据在此链上不成立")
                 .to_owned(),
         )),
     }

@@ -33,13 +33,13 @@ pub struct ExportArgs {
 /// The commands of `medveil export`.
 #[derive(Subcommand, Debug)]
 pub enum ExportCommand {
-    /// Put the rule of export in force, as a regulator, or add to it
+    /// Enact or amend the cross-border transfer rule (regulator)
     #[command(after_help = "Example:\
                             \n  medveil export rule --abroad university-1 --critical hospital-2 \
                             --account administrator.key\n\n\
                             Thresholds may be lower than the law's, never higher.")]
     Rule {
-        /// Members abroad: each of their requests is for a use abroad
+        /// Members located abroad; all their requests count as cross-border transfers
         #[arg(long, value_name = "NAME", value_delimiter = ',')]
         abroad: Vec<OrganisationId>,
         /// Operators of critical information infrastructure
@@ -48,49 +48,50 @@ pub enum ExportCommand {
         /// Datasets of important data, as OWNER/LABEL or by id
         #[arg(long, value_name = "DATASET", value_delimiter = ',')]
         important: Vec<IdOrLabel>,
-        /// Take those that are named off the lists instead
+        /// Remove the named entries from the lists instead
         #[arg(long)]
         remove: bool,
-        /// Persons from whom on a contract or certification is needed [at first: 100000]
+        /// The number of people at which a standard contract or certification is required
+        /// [initially: 100000]
         #[arg(long, value_name = "N")]
         contract_from: Option<u64>,
-        /// Persons from whom on an assessment is needed [at first: 1000000]
+        /// The number of people at which a security assessment is required [initially: 1000000]
         #[arg(long, value_name = "N")]
         assessment_from: Option<u64>,
-        /// The same for persons with sensitive information [at first: 10000]
+        /// The same threshold for sensitive personal information [initially: 10000]
         #[arg(long, value_name = "N")]
         sensitive_from: Option<u64>,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// File the papers with which your data may go to a recipient abroad
+    /// File the documents that permit a transfer to a recipient abroad
     #[command(after_help = "Example:\
                             \n  medveil export file university-1 --route standard-contract \
                             --paper-of contract.pdf --impact-of impact.pdf --until 2027-12-31 \
                             --account administrator.key\n\n\
-                            They replace earlier papers for the recipient, and count once a \
-                            regulator has confirmed them.")]
+                            The filing replaces any earlier one for the recipient, and takes \
+                            effect when a regulator confirms it.")]
     File {
         /// The recipient abroad
         recipient: OrganisationId,
         /// exempt, standard-contract, certification or security-assessment
         #[arg(long, value_name = "ROUTE", value_parser = vocabulary(Route::ALL, Route::name))]
         route: Route,
-        /// The paper of the route; its SHA-256 goes on the ledger
+        /// The document for the chosen route; its SHA-256 goes on the ledger
         #[arg(long, value_name = "FILE")]
         paper_of: PathBuf,
         /// The impact assessment; its SHA-256 goes on the ledger
         #[arg(long, value_name = "FILE")]
         impact_of: PathBuf,
-        /// The last day of their validity, in Beijing
+        /// The last valid day, in Beijing time
         #[arg(long, value_name = "DATE", value_parser = parse_last_day)]
         until: u64,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Confirm, as a regulator, the papers that you have read
+    /// Confirm a filing after reading its documents (regulator)
     #[command(after_help = "Example:\
                             \n  medveil export confirm hospital-1 university-1 --paper-of \
                             contract.pdf --impact-of impact.pdf --account administrator.key")]
@@ -99,7 +100,7 @@ pub enum ExportCommand {
         exporter: OrganisationId,
         /// The recipient abroad
         recipient: OrganisationId,
-        /// Your copy of the paper; it must be the one that was filed
+        /// Your copy of the document, which must match the filing
         #[arg(long, value_name = "FILE")]
         paper_of: PathBuf,
         /// Your copy of the impact assessment
@@ -109,7 +110,7 @@ pub enum ExportCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Revoke papers, as a regulator: the next access is refused
+    /// Revoke a filing, which blocks further access (regulator)
     #[command(after_help = "Example:\
                             \n  medveil export revoke hospital-1 university-1 --account \
                             administrator.key")]
@@ -122,15 +123,15 @@ pub enum ExportCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// List the papers that were filed
+    /// List filings
     #[command(after_help = "Example:\n  medveil export list")]
     List(ListArgs),
-    /// Show an owner's count of this year beside the rule
+    /// Show an owner's total for this year and the thresholds
     #[command(after_help = "Example:\n  medveil export show hospital-1")]
     Show {
         /// The owner of the data
         exporter: OrganisationId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -175,7 +176,7 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 critical: changed("critical", &before.critical, critical, *remove)?,
                 important: changed("important", &before.important, &important, *remove)?,
             };
-            let said = console.text("the rule of export is in force", "数据出境规则已生效");
+            let said = console.text("the cross-border transfer rule is in force", "数据出境规则已生效");
             signer.tell(ExportSetRule { version, regime }, said, common.json, console)
         }
         ExportCommand::File { recipient, route, paper_of, impact_of, until, common } => {
@@ -188,7 +189,7 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 until_ms: *until,
             };
             let said =
-                console.text("the papers wait for a regulator", "材料已提交，待监管机构确认");
+                console.text("the filing awaits a regulator's review", "材料已提交，待监管机构确认");
             Signer::new(&common.sign, console)?.tell(action, said, common.json, console)
         }
         ExportCommand::Confirm { exporter, recipient, paper_of, impact_of, common } => {
@@ -228,7 +229,7 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
             }
             let Some(rule) = rule else {
                 return console.print(console.text(
-                    "no rule of export is in force: nobody is counted",
+                    "no cross-border transfer rule is in force, so transfers are not counted",
                     "尚未设定数据出境规则：不累计人数",
                 ));
             };
@@ -268,8 +269,8 @@ fn review(
                 .text("these files are not the ones that were filed", "这些文件与提交的材料不符");
             return Err(Failure::Refused(said.to_owned()));
         }
-        Some(_) => console.text("the papers are confirmed", "材料已确认"),
-        None => console.text("the papers are revoked", "材料已撤销"),
+        Some(_) => console.text("the filing is confirmed", "材料已确认"),
+        None => console.text("the filing is revoked", "材料已撤销"),
     };
     let (version, confirm) = (found.version, read.is_some());
     signer.tell(ExportReview { exporter, recipient, version, confirm }, said, common.json, console)

@@ -92,13 +92,13 @@ pub struct ContributeArgs {
     /// The status of controls [default: control]
     #[arg(long, value_name = "VALUE")]
     pub control: Option<String>,
-    /// The meaning of a variant that no VCF has [default: a mistake]
+    /// How to treat a variant that is in no VCF [default: an error]
     #[arg(long, value_enum)]
     pub absent: Option<AbsentArg>,
     /// The file of encrypted counts, for the sponsor
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The account that signs.
@@ -112,9 +112,9 @@ pub struct ContributeArgs {
 /// The meaning of a variant that no VCF has.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 pub enum AbsentArg {
-    /// Everybody has the reference
+    /// All samples are homozygous for the reference allele
     Reference,
-    /// It was not typed; the sponsor and the members see that
+    /// The variant was not genotyped; the sponsor and the members can see this
     Missing,
 }
 
@@ -132,7 +132,7 @@ pub struct FinaliseArgs {
     /// A folder for the results and the report
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The account that signs.
@@ -316,7 +316,7 @@ fn checked(
     let parts =
         bytes.strip_prefix(MARK).and_then(|rest| <(OrganisationId, Counters)>::decode(rest).ok());
     let (organisation, counters) = parts.ok_or_else(|| {
-        let what = console.text("this is no file of encrypted counts", "这不是加密计数文件");
+        let what = console.text("not a file of encrypted counts", "这不是加密计数文件");
         Failure::unusable(format!("{}: {what}", path.display()))
     })?;
     let on_ledger = study.contributions.get(&organisation).filter(|it| it.file == sha256(&bytes));
@@ -330,7 +330,7 @@ fn checked(
     );
     let checked = checked.filter(|it| batch_digest(&it.summand().encode()) == on_ledger.summand);
     let false_counts = match console.lang() {
-        Lang::En => format!("the proofs of {organisation} do not hold; it must contribute again"),
+        Lang::En => format!("the proofs of {organisation} are invalid; it must contribute again"),
         Lang::Zh => format!("{organisation} 的证明不成立；该院须重新提交"),
     };
     Ok((organisation, checked.ok_or_else(|| about(path, &false_counts))?))

@@ -33,7 +33,7 @@ pub struct GovernanceArgs {
 /// The commands of `medveil governance`.
 #[derive(Subcommand, Debug)]
 pub enum GovernanceCommand {
-    /// Put a measure to the vote; the proposer's organisation votes for it with that
+    /// Propose a governance action; this counts as your organisation's vote
     #[command(after_help = "Examples:\
                             \n  medveil governance propose suspend-organisation hospital-3 --cause \
                             breach --details-of report.pdf --account administrator.key\
@@ -55,15 +55,14 @@ pub enum GovernanceCommand {
     Show {
         /// The proposal's number
         number: u64,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Ask for a seat for a node, by a claim that its key signs: for `propose seat-validator` and
-    /// `admit-organisation`
+    /// Create a signed validator claim, for `propose seat-validator` and `admit-organisation`
     #[command(after_help = "Example:\
                             \n  medveil governance claim --organisation hospital-6 --node-key \
                             keys/node.key --address node.hospital-6.example:7001 --genesis \
@@ -71,7 +70,7 @@ pub enum GovernanceCommand {
                             The node's key stays where it is; the claim is handed to a member that \
                             proposes the seat.")]
     Claim(ClaimArgs),
-    /// Give the organisation's validator another key or address, from the next epoch on
+    /// Change your validator's key or address from the next epoch
     #[command(after_help = "Example:\
                             \n  medveil governance rotate-validator --claim claim.json --account \
                             administrator.key\n\n\
@@ -93,7 +92,7 @@ pub enum GovernanceCommand {
 /// `medveil governance propose`.
 #[derive(Args, Debug)]
 pub struct ProposeArgs {
-    /// The measure.
+    /// The governance action.
     #[command(subcommand)]
     pub measure: MeasureCommand,
 }
@@ -118,7 +117,7 @@ pub struct VoteArgs {
 /// `medveil governance claim`.
 #[derive(Args, Debug)]
 pub struct ClaimArgs {
-    /// The organisation that the seat is for
+    /// The validator's organisation
     #[arg(long, value_name = "NAME")]
     pub organisation: OrganisationId,
     /// The node's key file
@@ -133,7 +132,7 @@ pub struct ClaimArgs {
     /// The claim
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
 }

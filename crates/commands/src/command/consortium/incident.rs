@@ -26,19 +26,19 @@ pub struct IncidentArgs {
 /// The commands of `medveil incident`.
 #[derive(Subcommand, Debug)]
 pub enum IncidentCommand {
-    /// Report an incident: what happened, with what; the ledger says whose act it was
+    /// Report an incident; the ledger determines the responsible party
     #[command(after_help = "Example:\
                             \n  medveil incident report \
-                            access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a0\
-                            8 --what recipient-breach --details-of evidence.pdf --account \
+                            access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --what recipient-breach --details-of evidence.pdf --account \
                             administrator.key\n\n\
-                            What: contract-fault (about a contract), release-fault (a release), \
-                            recipient-breach (an access), key-fault (an object in custody, an \
-                            account), operator-act (an account),\n\
-                            not-destroyed (a release). The liable organisation and its act follow \
-                            from the ledger and cannot be claimed.")]
+                            Causes: contract-fault (about a contract), release-fault (a \
+                            release), recipient-breach (an access), key-fault (an object in \
+                            custody, an account), operator-act (an account),\nnot-destroyed (a \
+                            release). The liable organisation and its act follow from the ledger \
+                            and cannot be claimed.")]
     Report {
-        /// With what: KIND/ID
+        /// The affected object: KIND/ID
         object: ObjectRef,
         /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault,
         /// operator-act or not-destroyed
@@ -57,21 +57,21 @@ pub enum IncidentCommand {
     /// List incidents, the newest first
     #[command(after_help = "Example:\n  medveil incident list")]
     List(ListArgs),
-    /// Show an incident: what happened, who is liable, since which act
+    /// Show an incident, the liable party and the action that caused it
     #[command(after_help = "Example:\
                             \n  medveil incident show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The incident's id
         incident: IncidentId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Write the report of an incident: facts, time line, who signed what, with the evidence inside
+    /// Write an incident report with a timeline, signers and embedded evidence
     #[command(after_help = "Example:\
                             \n  medveil incident export \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \

@@ -42,7 +42,7 @@ pub struct LinkageArgs {
 /// The commands of `medveil linkage`.
 #[derive(Subcommand, Debug)]
 pub enum LinkageCommand {
-    /// Get the study's pseudonyms of your patients from the members, who see none of them
+    /// Compute your patients' study pseudonyms with the members, who learn no identity
     #[command(after_help = "Example:\
                             \n  medveil linkage make hospital-1/diabetes patients.csv --plan \
                             plan.toml --key hospital.key --out links.csv --account \
@@ -52,7 +52,7 @@ pub enum LinkageCommand {
                             The plan treats the patient's number with `pseudonymize = { linkage = \
                             \"consortium\" }`. The same table again takes nothing from the quota.")]
     Make(Box<MakeArgs>),
-    /// Join the links of a study's hospitals to persons, and tell the match rates
+    /// Match the hospitals' link files, and report the match rates
     #[command(after_help = "Example:\n  medveil linkage match links/ --out persons.csv")]
     Match(MatchArgs),
 }
@@ -70,10 +70,10 @@ pub struct MakeArgs {
     /// The hospital's key file; the codes are added to the table beside it
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
-    /// The file of links, for whoever joins the releases
+    /// The link file, for the party that joins the releases
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// The column with the hospital's own numbers of patients [default: recognised]
+    /// The column with the hospital's patient ids [default: recognised]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
     /// The column with resident identity numbers [default: recognised]
@@ -85,10 +85,10 @@ pub struct MakeArgs {
     /// The column with birth dates [default: recognised]
     #[arg(long, value_name = "COLUMN")]
     pub born: Option<String>,
-    /// Only say which columns are read and how many evaluations are needed
+    /// Only show the columns used and the number of evaluations needed
     #[arg(long)]
     pub dry_run: bool,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The account that signs.
@@ -102,13 +102,13 @@ pub struct MakeArgs {
 /// `medveil linkage match`.
 #[derive(Args, Debug)]
 pub struct MatchArgs {
-    /// The hospitals' files of links, or a folder with them
+    /// The hospitals' link files, or a folder of them
     #[arg(required = true, value_name = "INPUT")]
     pub inputs: Vec<PathBuf>,
-    /// A file for the person of each pseudonym [default: only tell the rates]
+    /// Write the mapping from pseudonyms to people [default: only report the rates]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -333,7 +333,7 @@ pub(super) fn check_free(path: &Path, overwrite: bool, console: &Console) -> Res
         return Ok(());
     }
     let advice = console.text(
-        "exists; choose another name, or say --overwrite",
+        "exists; choose another name, or use --overwrite",
         "已存在；请另选名称，或加 --overwrite",
     );
     Err(Failure::unusable(format!("{}: {advice}", path.display())))

@@ -28,7 +28,7 @@ use crate::node_failure::refused;
 /// Measures on the command line.
 #[derive(Subcommand, Debug)]
 pub enum MeasureCommand {
-    /// Propose the measure that a JSON or TOML file says, such as {"type": "unfreeze", "object":
+    /// Propose the action in a JSON or TOML file, such as {"type": "unfreeze", "object":
     /// "dataset/HEX"}
     File {
         /// The file
@@ -49,23 +49,23 @@ pub enum MeasureCommand {
     AdmitOrganisation {
         /// The name on the ledger
         organisation: OrganisationId,
-        /// The name for people
+        /// The display name
         #[arg(long, value_parser = parse_name)]
         name: OrganisationName,
         /// Its role: hospital, regulator, research, public-health, insurer or operator
         #[arg(long, value_parser = vocabulary(Role::ALL, Role::name))]
         role: Role,
-        /// First keys of its administrators, as ed25519:HEX, sm2:HEX or webauthn:HEX
+        /// Its administrators' initial keys, as ed25519:HEX, sm2:HEX or webauthn:HEX
         #[arg(long, required = true, num_args = 1.., value_name = "KEY")]
         administrator: Vec<PublicKey>,
-        /// The claim of its node, if it is to vote on blocks (`medveil governance claim`)
+        /// Its validator claim, if it runs a validator (`medveil governance claim`)
         #[arg(long, value_name = "FILE")]
         claim: Option<PathBuf>,
         /// The arguments of every proposal.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Suspend an organisation: it takes no part until it is reinstated
+    /// Suspend an organisation until it is reinstated
     SuspendOrganisation {
         /// The organisation
         organisation: OrganisationId,
@@ -76,18 +76,18 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Reinstate an organisation that is suspended
+    /// Reinstate a suspended organisation
     ReinstateOrganisation {
         /// The organisation
         organisation: OrganisationId,
-        /// The claim of its node, if it is to vote on blocks again
+        /// Its validator claim, to restore its validator
         #[arg(long, value_name = "FILE")]
         claim: Option<PathBuf>,
         /// The arguments of every proposal.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Remove an organisation for ever
+    /// Remove an organisation permanently
     RemoveOrganisation {
         /// The organisation
         organisation: OrganisationId,
@@ -98,18 +98,18 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Give an organisation a validator, or another in place of the one it has
+    /// Add or replace an organisation's validator
     SeatValidator {
         /// The organisation
         organisation: OrganisationId,
-        /// The claim of its node (`medveil governance claim`)
+        /// Its validator claim (`medveil governance claim`)
         #[arg(long, value_name = "FILE")]
         claim: PathBuf,
         /// The arguments of every proposal.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Take an organisation's validator away
+    /// Remove an organisation's validator
     UnseatValidator {
         /// The organisation
         organisation: OrganisationId,
@@ -140,7 +140,7 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// End a freeze
+    /// Lift a freeze
     Unfreeze {
         /// The object: KIND/ID
         object: ObjectRef,
@@ -148,14 +148,14 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Replace the keys of an account, whose keys are lost or stolen
+    /// Replace an account's lost or stolen keys
     ResetAccount {
         /// The account's id
         subject: AccountId,
-        /// Its master keys from then on
+        /// The new master keys
         #[arg(long, required = true, num_args = 1.., value_name = "KEY")]
         master: Vec<PublicKey>,
-        /// Its keys for everyday use from then on
+        /// The new everyday keys
         #[arg(long, num_args = 1.., value_name = "KEY")]
         everyday: Vec<PublicKey>,
         /// The grounds.
@@ -165,7 +165,7 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Admit a certification authority, whose certificates of SM2 keys count from then on
+    /// Trust a certificate authority for SM2 keys
     AdmitIssuer {
         /// Its certificate, PEM or DER
         certificate: PathBuf,
@@ -173,7 +173,7 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Remove a certification authority: its certificates count as none
+    /// Stop trusting a certificate authority, which invalidates its certificates
     RemoveIssuer {
         /// The SHA-256 fingerprint of its certificate
         issuer: IssuerId,
@@ -184,11 +184,11 @@ pub enum MeasureCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Revoke the certificate of a key, whosever it is
+    /// Revoke any member's certificate
     RevokeCertificate {
         /// The certificate's id
         certificate: CertificateId,
-        /// Its SHA-256 fingerprint: another one may take its place while members vote
+        /// Its SHA-256 fingerprint, in case it is replaced during the vote
         #[arg(long, value_name = "HEX")]
         fingerprint: Digest,
         /// The grounds.

@@ -23,7 +23,7 @@ pub struct NetworkArgs {
 /// The commands of `medveil network`.
 #[derive(Subcommand, Debug)]
 pub enum NetworkCommand {
-    /// Make the genesis of a consortium from its members' cards, or with a folder for each member
+    /// Create a genesis from the members' cards, or generate a folder for each member
     #[command(after_help = "Example:
   medveil network new --members members.toml --out consortium
 
@@ -48,8 +48,7 @@ halves as node-key and custodian-key = \"ed25519:HEX\" and administrator-key = \
 parameters, epoch-length and time-ms may be said as in a genesis; issuers = [\"PEM\"] admits \
 certification authorities for SM2 keys.")]
     New(NewArgs),
-    /// Be the consortium's own certification authority, for trials: make one, sign requests for
-    /// certificates
+    /// Run a test certificate authority
     Authority(Box<AuthorityArgs>),
 }
 
@@ -89,7 +88,7 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
             "members on several machines need `[relying-party]` in the list: the domain (`id`) and \
              URLs (`origins`) of the patients' wallet. Passkeys work nowhere else, and the genesis \
              never changes",
-            "成员分布在多台主机上时，名单中必须有 `[relying-party]`，即患者钱包的域名（`id`）\
+            "成员分布在多台主机上时，名单中必须有 `[relying-party]`，即“我的数据”页面的域名（`id`）\
              和网址（`origins`）。通行密钥只能在该域名下使用，且创世文件无法更改",
         )));
     }

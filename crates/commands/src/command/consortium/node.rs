@@ -52,29 +52,30 @@ pub enum NodeCommand {
                             A later member also names an existing member's node with --node, and \
                             signs with the folder's keys/administrator.key.")]
     Join(Box<node_join::JoinArgs>),
-    /// Run a member's node until it is told to stop
+    /// Run a member's node
     #[command(after_help = "Example:\n  medveil node run --dir consortium/hospital-1\n\n\
                             Ctrl-C or SIGTERM stops it when everything is on disk; a second one at \
                             once.")]
     Run(RunNodeArgs),
-    /// Say how a node is: its chain, its height, whom it hears
-    #[command(after_help = "Examples:\n  medveil node status\
+    /// Show a node's chain, block height and connected peers
+    #[command(after_help = "Examples:\
+                            \n  medveil node status\
                             \n  medveil node status --dir consortium/hospital-1\n\n\
-                            Exit code 1 when the node cannot be relied on at the moment.")]
+                            Exit code 1 if the node is not ready.")]
     Status(StatusArgs),
-    /// Write the state of a running node to a file, from which another begins
+    /// Write a state snapshot of a running node, to bootstrap another
     #[command(after_help = "Example:\
                             \n  medveil node snapshot --dir consortium/hospital-1 --out \
                             monday.snapshot\n\n\
-                            The file holds what is on the ledger, no keys. Whoever begins with it \
-                            checks all of it against the genesis.")]
+                            The file contains ledger data and no keys. A node that restores it \
+                            verifies it against the genesis.")]
     Snapshot(SnapshotArgs),
     /// Save a node's keys, settings, plans, private data and chain, while it runs
     #[command(after_help = "Example:\
                             \n  medveil node backup --dir hospital-1 --out monday.backup\n\n\
                             The backup holds keys and patient data, and is not encrypted.")]
     Backup(BackupArgs),
-    /// Recreate a node from a backup, or let one without data begin with a snapshot
+    /// Restore a node from a backup, or bootstrap an empty node from a snapshot
     #[command(after_help = "Example:\
                             \n  medveil node restore --from monday.snapshot --dir \
                             consortium/hospital-1\
@@ -83,7 +84,7 @@ pub enum NodeCommand {
                             never votes twice. If keys/node.starts is lost too, give it a new key \
                             (`governance rotate-validator`).")]
     Restore(RestoreArgs),
-    /// Make a node's key, and print its public half for the list of members
+    /// Generate a node key, and print its public key
     #[command(after_help = "Example:\n  medveil node key --out keys/node.key")]
     Key(KeyArgs),
 }
@@ -94,11 +95,10 @@ pub struct RunNodeArgs {
     /// The member's folder
     #[arg(long, value_name = "DIR")]
     pub dir: PathBuf,
-    /// Answer HTTP here and not where node.toml says
+    /// The HTTP listen address; overrides node.toml
     #[arg(long, value_name = "ADDRESS")]
     pub http: Option<SocketAddr>,
-    /// Stop when standard input ends: for a process that starts nodes and must not leave them
-    /// behind
+    /// Stop when standard input closes, so that the node exits with its parent process
     #[arg(long)]
     pub stop_with_parent: bool,
 }
@@ -106,10 +106,10 @@ pub struct RunNodeArgs {
 /// `medveil node status`.
 #[derive(Args, Debug)]
 pub struct StatusArgs {
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
-    /// Ask the node that runs on this folder, over its own socket
+    /// Connect to the node in this folder through its local socket
     #[arg(long, value_name = "DIR", conflicts_with = "node")]
     pub dir: Option<PathBuf>,
     /// Print one JSON object
@@ -264,8 +264,8 @@ async fn serve(
     if !opened.has_seat() {
         warn!(
             target: LOG,
-            "the genesis gives this key no seat: the node follows without a vote where [followers] \
-             of other members let it in, until the ledger gives it a seat"
+            "this key is not a genesis validator: until it becomes one, the node syncs from \
+             members that list it under [followers]"
         );
     }
     let started = operator_access(&opened.folder, listener.local_addr().unwrap_or(settings.http))
@@ -314,10 +314,10 @@ async fn serve(
     });
     let ended = tokio::select! {
         name = signals.next() => {
-            info!(target: LOG, signal = name, "the node is told to stop"); Ok(())
+            info!(target: LOG, signal = name, "shutdown requested"); Ok(())
         }
         () = parent_gone(stop_with_parent) => {
-            info!(target: LOG, "the process that started the node is gone or lets go of it"); Ok(())
+            info!(target: LOG, "the parent process exited or closed standard input"); Ok(())
         }
         () = halted(&node) => Err(why_halted(&opened.folder, console)),
         served = &mut api => {
@@ -325,9 +325,9 @@ async fn serve(
                 |error| error.to_string(),
                 |served| served.err().map(|error| error.to_string()).unwrap_or_default()
             );
-            error!(target: LOG, error, "HTTP is not answered any more");
+            error!(target: LOG, error, "the HTTP server stopped");
             let said = console.text(
-                "HTTP is not answered any more; the log says why", "HTTP 服务已停止，原因见日志"
+                "the HTTP server stopped; see the log", "HTTP 服务已停止，原因见日志"
             );
             Err(Failure::Refused(said.to_owned()))
         }
@@ -380,7 +380,7 @@ fn why_halted(folder: &Folder, console: &Console) -> Failure {
         Ok(()) => {
             error!(target: LOG, "the engine has stopped");
             let said =
-                console.text("the node has stopped; its log says why", "节点已停止，原因见日志");
+                console.text("the node has stopped; see its log", "节点已停止，原因见日志");
             Failure::Refused(said.to_owned())
         }
     }
@@ -487,7 +487,7 @@ fn status(args: &StatusArgs, console: &Console) -> Result<(), Failure> {
 /// Prints the status of a node.
 fn print(report: &Value, console: &Console) -> Result<(), Failure> {
     let report: Report = serde_json::from_value(report.clone())
-        .map_err(|error| Failure::unusable(format!("the node's answer cannot be read: {error}")))?;
+        .map_err(|error| Failure::unusable(format!("invalid response from the node: {error}")))?;
     let line = |name: (&str, &str), value: String| {
         console.print(format_args!("{:<14}{value}", console.text(name.0, name.1)))
     };
@@ -557,7 +557,7 @@ fn unexpected(response: Response, console: &Console) -> Failure {
             Lang::Zh => format!("{}（{}）", reason.chinese, reason.name),
         }),
         _ => Failure::unusable(
-            console.text("the node's answer cannot be read", "节点的回答无法解读"),
+            console.text("invalid response from the node", "节点的回答无法解读"),
         ),
     }
 }
@@ -608,7 +608,7 @@ fn key(args: &KeyArgs, console: &Console) -> Result<(), Failure> {
         "{} {}",
         args.out.display(),
         console.text(
-            "written. Keep it: whoever has it votes in the member's name",
+            "written. Keep it secret: anyone who has it can vote as the member",
             "已写入。请妥善保管：持有者可以该成员的名义投票",
         )
     ));

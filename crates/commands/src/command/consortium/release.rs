@@ -1,4 +1,4 @@
-//! `medveil release`: lists releases and takes them out of custody.
+//! `medveil release`: lists and downloads releases.
 
 use std::path::{Path, PathBuf};
 
@@ -45,20 +45,20 @@ pub enum ReleaseCommand {
         /// The release's id
         #[arg(value_parser = super::references::release_id)]
         release: ReleaseId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Ask to use a release: decided anew, and recorded
+    /// Request access to a release; each access is checked and logged
     #[command(after_help = "Example:\
                             \n  medveil release access \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --account researcher.key\n\n\
-                            For a release that is handed over another way than by custody; every \
-                            use is an access of its own.")]
+                            For a release that is delivered outside the consortium's storage. \
+                            Each use needs a new access.")]
     Access {
         /// The release's id
         #[arg(value_parser = super::references::release_id)]
@@ -67,14 +67,13 @@ pub enum ReleaseCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Take a release that is kept in custody: ask for it, open it with the members' partial keys,
-    /// unpack it
+    /// Download, decrypt and unpack a release
     #[command(after_help = "Example:\
                             \n  medveil release fetch \
-                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
-                            release --account researcher.key\n\n\
-                            The access is decided anew and recorded. After an interruption the \
-                            same command goes on.")]
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --out release --account researcher.key\n\n\
+                            Each access is checked and logged. Repeat the command to resume \
+                            after an interruption.")]
     Fetch {
         /// The release's id, or the contract (OWNER/LABEL) of your only granted request
         #[arg(value_parser = IdOrContract::parse_release)]
@@ -86,11 +85,12 @@ pub enum ReleaseCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Give releases to other programs on this machine, as FHIR Bulk Data
-    #[command(after_help = "Example:\n  medveil release serve --account researcher.key\n\n\
+    /// Serve releases to local programs as FHIR Bulk Data
+    #[command(after_help = "Example:\
+                            \n  medveil release serve --account researcher.key\n\n\
                             For releases with FHIR resources. The address that is printed has a \
-                            secret: give it to the program that reads. Every export is an access \
-                            of its own, decided anew and recorded.")]
+                            secret: give it to the program that reads. Each export is checked \
+                            and logged as an access.")]
     Serve(ServeArgs),
 }
 

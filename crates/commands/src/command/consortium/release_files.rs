@@ -1,4 +1,4 @@
-//! Takes the files of a release out of custody.
+//! Downloads and decrypts a release's files.
 
 use std::path::Path;
 

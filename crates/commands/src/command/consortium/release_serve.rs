@@ -1,7 +1,7 @@
 //! `medveil release serve`: gives releases to other programs on this machine as FHIR Bulk Data
 //! ([Bulk Data Access IG 3.0.0](https://hl7.org/fhir/uv/bulkdata/STU3/export.html)).
 //!
-//! A release lies in custody, sealed and in shards. No node can open it, only the account to which
+//! A release is in custody, sealed and in shards. No node can open it, only the account to which
 //! it was granted. So this server runs where the key of the account is.
 
 use std::path::{Path, PathBuf};
@@ -26,8 +26,7 @@ pub struct ServeArgs {
     /// The port on this machine
     #[arg(long, value_name = "PORT", default_value_t = 8085)]
     pub port: u16,
-    /// The folder in which the files lie until they are deleted [default: the system's for
-    /// temporary files]
+    /// The folder for temporary files [default: the system's]
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// The account to which the releases were granted.

@@ -33,17 +33,16 @@ pub struct RequestArgs {
 /// The commands of `medveil request`.
 #[derive(Subcommand, Debug)]
 pub enum RequestCommand {
-    /// Ask for data under a contract; it is decided in the block that carries it, or when the
-    /// committee has approved
+    /// Apply for data under a contract; decided at once, or after the committee's vote
     #[command(after_help = "Examples:\
                             \n  medveil request submit hospital-1/diabetes-2026 --ethics-of \
                             approval.pdf --epsilon 1 --account researcher.key\
                             \n  medveil request submit hospital-1/consultation --patient \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --account doctor.key\n\n\
-                            What is not said is what the contract allows: all its datasets, \
-                            purposes and classes. A refusal is told with its reason and the values \
-                            compared, and is on the ledger.")]
+                            By default, the request covers all of the contract's datasets, \
+                            purposes and classes. A refusal shows its reason, and is recorded on \
+                            the ledger.")]
     Submit(Box<SubmitArgs>),
     /// Estimate how many consenting patients meet a selection, before you apply
     #[command(after_help = "Example:\n  medveil request count hospital-1/research --select \
@@ -52,7 +51,7 @@ pub enum RequestCommand {
     /// List requests, the newest first
     #[command(after_help = "Example:\n  medveil request list --organisation research-1")]
     List(ListArgs),
-    /// Show a request: what is asked for, who voted, what was decided
+    /// Show a request, its votes and the decision
     #[command(after_help = "Example:\
                             \n  medveil request show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -60,7 +59,7 @@ pub enum RequestCommand {
         /// The request's id
         #[arg(value_parser = super::references::request_id)]
         request: RequestId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -81,13 +80,12 @@ pub enum RequestCommand {
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --approve --account administrator.key")]
     Vote(VoteArgs),
-    /// Take a request back
+    /// Cancel a request
     #[command(after_help = "Example:\
                             \n  medveil request cancel \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --account researcher.key\n\n\
-                            What a grant took of the budgets is given back only if nothing was \
-                            released.")]
+                            The privacy budget is refunded only if nothing was released.")]
     Cancel {
         /// The request's id
         #[arg(value_parser = super::references::request_id)]
@@ -110,7 +108,7 @@ pub struct SubmitArgs {
     /// What the committee reads.
     #[command(flatten)]
     pub application: ApplicationArgs,
-    /// One patient, by the handle, under a contract that is view only
+    /// The patient's handle, for a view-only contract
     #[arg(long, value_name = "HANDLE")]
     pub patient: Option<AccountId>,
     /// The salt that patient and hospital share, for a consent to one study alone
@@ -123,7 +121,7 @@ pub struct SubmitArgs {
     /// it does not limit the release
     #[arg(long, value_name = "FILE")]
     pub query_of: Option<PathBuf>,
-    /// The privacy loss that is asked for
+    /// The requested epsilon
     #[arg(long, value_name = "EPSILON", default_value = "0", value_parser = parse_epsilon)]
     pub epsilon: u64,
     /// The account that signs.
@@ -137,7 +135,7 @@ pub struct UseArgs {
     /// The datasets, as OWNER/LABEL or by id [default: the contract's]
     #[arg(long, value_name = "DATASET", num_args = 1..)]
     pub dataset: Vec<IdOrLabel>,
-    /// For what [default: the contract's purposes]
+    /// The purposes [default: the contract's]
     #[arg(
         long, value_name = "PURPOSE", value_delimiter = ',',
         value_parser = vocabulary(Purpose::ALL, Purpose::name)
@@ -149,11 +147,10 @@ pub struct UseArgs {
         value_parser = vocabulary(DataClass::ALL, DataClass::name)
     )]
     pub class: Vec<DataClass>,
-    /// It is for a commercial use
+    /// Declare a commercial use
     #[arg(long)]
     pub commercial: bool,
-    /// Conditions that you undertake to keep [default: those of the contract that nobody else can
-    /// keep]
+    /// The conditions that you accept [default: the contract's conditions on the recipient]
     #[arg(
         long, value_name = "CONDITION", value_delimiter = ',',
         value_parser = vocabulary(Condition::ALL, Condition::name)
@@ -174,7 +171,7 @@ pub struct VoteArgs {
     /// The request's id, or with --applicant its contract as OWNER/LABEL
     #[arg(value_parser = IdOrContract::parse_request)]
     pub request: IdOrContract<RequestId>,
-    /// The organisation whose only pending request under the contract is meant
+    /// Vote on this organisation's only pending request under the contract
     #[arg(long, value_name = "NAME")]
     pub applicant: Option<OrganisationId>,
     /// Vote for it

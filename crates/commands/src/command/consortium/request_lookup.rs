@@ -1,4 +1,4 @@
-//! Finds a request or release by its contract, so that nobody has to copy an id.
+//! Finds a request or release by its contract instead of its id.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! The file of a one-time secret, to whose key something will be sealed.
+//! The file of a one-time decryption key.
 
 use std::path::Path;
 

@@ -41,7 +41,7 @@ pub struct CountArgs {
     timeout: u64,
     #[command(flatten)]
     node: NodeArgs,
-    /// Sign for the chain of this genesis only, whatever the node says
+    /// Sign only for the chain with this genesis
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
     /// Print one JSON object

@@ -1,4 +1,4 @@
-//! `medveil study`: a key that the members hold together, and the hospitals' quotas.
+//! `medveil study`: threshold study keys and the hospitals' quotas.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -33,7 +33,7 @@ pub struct StudyArgs {
 /// The commands of `medveil study`.
 #[derive(Subcommand, Debug)]
 pub enum StudyCommand {
-    /// Propose a study of your organisation, or other terms of it
+    /// Propose or revise a study
     #[command(after_help = "Example:\
                             \n  medveil study propose diabetes --quota hospital-1=40000 --quota \
                             hospital-2=90000 --account administrator.key\n\n\
@@ -43,13 +43,13 @@ pub enum StudyCommand {
     Propose {
         /// The study's label: a-z, 0-9 and hyphens; it is public
         label: Slug,
-        /// A hospital with the most evaluations that it may ask for in all; repeat it for each
+        /// A hospital and its maximum number of evaluations; repeat for each hospital
         #[arg(long, required = true, value_name = "HOSPITAL=N", value_parser = parse_quota)]
         quota: Vec<(OrganisationId, u64)>,
         /// For a genomic association: the variants, as in a VCF. A quota is then a number of people
         #[arg(long, value_name = "FILE")]
         variants: Option<PathBuf>,
-        /// For how long from now the key may be used
+        /// The validity period of the study's key
         #[arg(long, value_name = "SPAN", default_value = "365d", value_parser = parse_span)]
         term: u64,
         /// The account that signs.
@@ -70,7 +70,7 @@ pub enum StudyCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Give the members new shares of the same key, so that stolen ones become useless
+    /// Refresh the members' key shares, which invalidates stolen shares
     #[command(after_help = "Example:\
                             \n  medveil study reshare hospital-1/diabetes --account \
                             administrator.key")]
@@ -81,7 +81,7 @@ pub enum StudyCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Close a study for ever: the members erase its key
+    /// Close a study permanently; the members erase its key
     #[command(after_help = "Example:\
                             \n  medveil study close hospital-1/diabetes --account \
                             administrator.key")]
@@ -92,22 +92,22 @@ pub enum StudyCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// List the studies that are granted and not closed
+    /// List active studies
     #[command(after_help = "Example:\n  medveil study list")]
     List {
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Show a study's quotas, what is used of them, and who holds its key
+    /// Show a study's quotas, usage and key holders
     #[command(after_help = "Example:\n  medveil study show hospital-1/diabetes")]
     Show {
         /// The study: SPONSOR/LABEL or its id
         study: IdOrLabel,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -227,11 +227,11 @@ fn key(study: &Study, console: &Console) -> String {
     }];
     let Some(ceremony) = &study.ceremony else { return parts.concat() };
     if ceremony.phase == "failed" {
-        parts.push(console.text("the last ceremony has failed", "最近一次密钥分发失败").to_owned());
+        parts.push(console.text("the last key generation failed", "最近一次密钥分发失败").to_owned());
     }
     for (members, en, zh) in [
-        (&ceremony.awaited, "a ceremony waits for", "密钥分发正等待"),
-        (&ceremony.guilty, "bad pieces came from", "错误份额来自"),
+        (&ceremony.awaited, "key generation is waiting for", "密钥分发正等待"),
+        (&ceremony.guilty, "invalid shares came from", "错误份额来自"),
     ] {
         let members = output::join(members, ", ");
         if !members.is_empty() {

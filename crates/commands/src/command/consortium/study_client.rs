@@ -1,4 +1,4 @@
-//! Uses a study's key: asks each member through one node, and checks every answer here.
+//! Evaluates a study's threshold key through one node, and verifies each member's response.
 
 use std::time::{Duration, Instant};
 
@@ -46,11 +46,11 @@ fn proven_record(signer: &Signer, id: Digest, console: &Console) -> Result<Study
     let file = client.get_evidence(&path).map_err(|error| error.failure(console))?;
     let study = match genesis.chain_id() == signer.chain() {
         true => study_in(&file, &genesis, id),
-        false => Err("its genesis is that of another chain".into()),
+        false => Err("its genesis belongs to another chain".into()),
     };
     let study = study.map_err(|why| {
         Failure::Refused(match console.lang() {
-            Lang::En => format!("the node's evidence of the study does not hold: {why}"),
+            Lang::En => format!("the node's evidence for the study is invalid: {why}"),
             Lang::Zh => format!("节点给出的研究证据不成立：{why}"),
         })
     })?;
@@ -66,7 +66,7 @@ fn study_in(file: &[u8], genesis: &Genesis, id: Digest) -> Result<Option<Study>,
         Claim::State { key, proof } if key.as_slice() == wanted.as_ref() => Some(proof),
         _ => None,
     });
-    match proof.ok_or("it proves something else than was asked for")? {
+    match proof.ok_or("the evidence does not match the request")? {
         StateProof::Absent { .. } => Ok(None),
         StateProof::Present { value, .. } => {
             Ok(Some(Versioned::<Study>::decode(value).map_err(|error| error.to_string())?.value))
@@ -113,7 +113,7 @@ impl<'a> StudyClient<'a> {
             }
             if !std::mem::replace(&mut has_told, true) {
                 self.console
-                    .note(self.console.text("the members make the key ...", "成员正在生成密钥……"));
+                    .note(self.console.text("the members are generating the key ...", "成员正在生成密钥……"));
             }
             std::thread::sleep(Duration::from_millis(250));
         }
@@ -162,7 +162,7 @@ impl<'a> StudyClient<'a> {
             let member = name(member);
             console.note(match (fault, console.lang()) {
                 (Fault::Lied, Lang::En) => {
-                    format!("{member} gave a false answer, which is left out")
+                    format!("{member} sent an invalid response, which was ignored")
                 }
                 (Fault::Lied, Lang::Zh) => format!("{member} 的应答是错误的，已弃用"),
                 (Fault::Silent(why), Lang::En) => format!("{member} gave no answer: {why}"),
@@ -175,8 +175,8 @@ impl<'a> StudyClient<'a> {
         let needed = key.threshold;
         Err(Failure::Refused(match console.lang() {
             Lang::En => format!(
-                "fewer than {needed} members have answered; run the same command again later, \
-                 which takes nothing twice from a quota"
+                "fewer than {needed} members responded; run the command again later (the quota \
+                 is charged only once)"
             ),
             Lang::Zh => {
                 format!("应答的成员不足 {needed} 个；请稍后重新执行同一命令，不会重复扣除配额")

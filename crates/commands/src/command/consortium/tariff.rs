@@ -1,4 +1,4 @@
-//! `medveil tariff`: how the price of a contract is paid, and what recipients have paid in.
+//! `medveil tariff`: billing terms and deposits.
 
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{PaymentRecord, TariffSet};
@@ -29,7 +29,7 @@ pub struct TariffArgs {
 /// The commands of `medveil tariff`.
 #[derive(Subcommand, Debug)]
 pub enum TariffCommand {
-    /// Have the ledger charge the uses of a contract that has a price
+    /// Enable billing for a contract that has a price
     #[command(after_help = "Example:\
                             \n  medveil tariff set hospital-1/licence --clearer operator-1 \
                             --access 0.50 --account administrator.key\n\n\
@@ -40,10 +40,10 @@ pub enum TariffCommand {
         /// The organisation whose bank account receives and pays the money
         #[arg(long, value_name = "NAME")]
         clearer: OrganisationId,
-        /// The price of each access, beside that of the grant
+        /// The price per access, in addition to the price of the grant
         #[arg(long, default_value = "0", value_name = "YUAN", value_parser = parse_yuan)]
         access: u64,
-        /// How much each recipient may owe
+        /// Each recipient's credit limit
         #[arg(long, default_value = "0", value_name = "YUAN", value_parser = parse_yuan)]
         credit: u64,
         /// The reward of patients: payment or premium-discount
@@ -52,28 +52,28 @@ pub enum TariffCommand {
             value_parser = vocabulary(Reward::ALL, Reward::name)
         )]
         reward: Reward,
-        /// The shortest period
+        /// The minimum billing period
         #[arg(long, value_name = "SPAN", default_value = "28d", value_parser = parse_span)]
         period: u64,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Change how much each recipient may owe
+    /// Change the recipients' credit limit
     #[command(after_help = "Example:\
                             \n  medveil tariff credit hospital-1/licence 20000 --account \
                             administrator.key")]
     Credit {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// The credit
+        /// The credit limit
         #[arg(value_name = "YUAN", value_parser = parse_yuan)]
         credit: u64,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Record, as the clearer, what a recipient has paid in or got back
+    /// Record a recipient's deposit or refund (clearing member)
     #[command(after_help = "Example:\
                             \n  medveil tariff receive hospital-1/licence 10050.00 --payer \
                             insurer-1 --reference 20260301-0417 --account administrator.key")]
@@ -83,13 +83,13 @@ pub enum TariffCommand {
         /// The amount
         #[arg(value_name = "YUAN", value_parser = parse_yuan)]
         amount: u64,
-        /// The recipient whose balance it is
+        /// The recipient that paid
         #[arg(long, value_name = "NAME")]
         payer: OrganisationId,
-        /// The bank's reference; its SHA-256 goes on the ledger, and counts once
+        /// The bank's payment reference, which must be unique; its SHA-256 goes on the ledger
         #[arg(long, value_name = "TEXT")]
         reference: String,
-        /// The money went back to the recipient
+        /// Record a refund instead of a deposit
         #[arg(long)]
         back: bool,
         /// The account that signs.
@@ -104,7 +104,7 @@ pub enum TariffCommand {
     Show {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object

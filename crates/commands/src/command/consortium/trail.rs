@@ -1,7 +1,7 @@
-//! `medveil audit trail`: lists all events about an object, in order.
+//! `medveil audit trail`: an object's audit log.
 //!
-//! The events of an object itself are not its whole trail. A dataset is requested, released,
-//! accessed and challenged under other ids. The trail follows these downwards (from dataset to
+//! The events of an object itself are not its whole audit log. A dataset is requested, released,
+//! accessed and challenged under other ids. The audit log follows these downwards (from dataset to
 //! request, release and access) but never upwards, so that it stays about the object.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,13 +24,13 @@ pub struct TrailArgs {
     /// The object: KIND/ID; patient/HANDLE is the account of a patient
     #[arg(value_parser = parse_object)]
     pub object: ObjectRef,
-    /// Only what was noted about it by hand (`medveil audit notarise`)
+    /// Show only manual entries (`medveil audit notarise`)
     #[arg(long)]
     pub notes: bool,
-    /// The highest number of events; the newest are kept
+    /// The maximum number of events; the newest are shown
     #[arg(long, value_name = "N", default_value_t = 1000)]
     pub limit: usize,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -47,7 +47,7 @@ fn parse_object(text: &str) -> Result<ObjectRef, String> {
         .map_err(|_| "expected KIND/ID, such as dataset/HEX".to_owned())
 }
 
-/// Whether the trail of an object of kind `from` includes objects of kind `to`.
+/// Whether the audit log of an object of kind `from` includes objects of kind `to`.
 fn goes_on(from: ObjectKind, to: ObjectKind) -> bool {
     use ObjectKind::*;
     matches!(
@@ -162,7 +162,7 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
         Err(Failure::Refused(_)) => Vec::new(),
         Err(failure) => return Err(failure),
     };
-    // The node returns the newest first, but a trail begins with the oldest.
+    // The node returns the newest first, but an audit log begins with the oldest.
     notes.reverse();
     if args.notes {
         return print_notes(args, &notes, console);
@@ -174,12 +174,12 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
         );
     }
     if events.is_empty() {
-        return console.print(console.text("nothing happened to it", "没有关于它的记录"));
+        return console.print(console.text("no events were found", "没有关于它的记录"));
     }
     if cut {
         console.note(
             console.text(
-                "older events are left out: say --limit N",
+                "older events are left out: use --limit N",
                 "更早的事件未列出：请用 --limit N",
             ),
         );
@@ -233,7 +233,7 @@ fn print_notes(args: &TrailArgs, items: &[TrailItem], console: &Console) -> Resu
         return console.json(&json!({ "object": args.object, "entries": items }));
     }
     if items.is_empty() {
-        return console.print(console.text("nothing was noted about it", "没有关于它的记录"));
+        return console.print(console.text("the object has no audit entries", "没有关于它的记录"));
     }
     let columns = ["entry", "time", "step", "reason", "organisation", "account", "details"];
     output::table(

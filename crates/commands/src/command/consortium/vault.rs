@@ -32,46 +32,49 @@ pub struct VaultArgs {
 /// The commands of `medveil vault`.
 #[derive(Subcommand, Debug)]
 pub enum VaultCommand {
-    /// Put a file, or the next version of it, into custody of all members
+    /// Encrypt a file, or a new version of it, and distribute its shards to the members
     #[command(after_help = "Example:\
                             \n  medveil vault put release.tar --label diabetes-2026 --account \
                             administrator.key\n\n\
-                            The file is sealed and cut here; members get pieces of sealed bytes, \
-                            the ledger gets the manifest's digest and the wrapped key. After an \
-                            interruption the same command goes on.")]
+                            The file is encrypted and sharded locally. Members get the shards, \
+                            and the ledger gets the manifest's digest and the wrapped key. \
+                            Repeat the command to resume after an interruption.")]
     Put(PutArgs),
-    /// Take an own object out of custody
+    /// Download and decrypt one of your objects
     #[command(after_help = "Examples:\
                             \n  medveil vault get diabetes-2026 --out release.tar --account \
                             administrator.key\
                             \n  medveil vault get \
-                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --out \
-                            release.tar\n\n\
-                            The request is on the ledger for everybody to see. After an \
-                            interruption the same command goes on. A release of another \
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --out release.tar\n\n\
+                            The request is on the ledger for everybody to see. Repeat the \
+                            command to resume after an interruption. A release of another \
                             organisation is read with `medveil release fetch`.")]
     Get(GetArgs),
-    /// Say how many more losses an object can bear
+    /// Show how many more shards an object can lose
     #[command(after_help = "Example:\
-                            \n  medveil vault health diabetes-2026 --account administrator.key\n\n\
-                            Exit code 1 when a shard is not whole.")]
+                            \n  medveil vault health diabetes-2026 --account \
+                            administrator.key\n\n\
+                            Exit code 1 if a shard is missing or corrupt.")]
     Health(ObjectArgs),
-    /// Have all members read their shards of an object again, and rebuild what is lost or wrong
+    /// Check all shards of an object, and rebuild missing or corrupt ones
     #[command(
         after_help = "Example:\n  medveil vault repair diabetes-2026 --account administrator.key"
     )]
     Repair(ObjectArgs),
-    /// Seal an own object under a new data key, and have members destroy its earlier versions
+    /// Re-encrypt one of your objects with a new data key, and destroy its earlier versions
     #[command(after_help = "Example:\
-                            \n  medveil vault reseal diabetes-2026 --account administrator.key\n\n\
-                            Meanwhile the object lies readable in a private folder below the \
-                            current one. A release is made again by its custodian.")]
+                            \n  medveil vault reseal diabetes-2026 --account \
+                            administrator.key\n\n\
+                            Meanwhile the object is stored unencrypted in a private folder below \
+                            the current one. A release is made again by its custodian.")]
     Reseal(ResealArgs),
-    /// Order the destruction of an own object, and wait for the members to attest it
+    /// Order the destruction of one of your objects, and wait for the attestations
     #[command(
-        after_help = "Example:\n  medveil vault shred diabetes-2026 --account administrator.key\n\n\
-                      It cannot be undone. What cannot be recalled either: keys that were released \
-                      before, and what was read with them."
+        after_help = "Example:\
+                      \n  medveil vault shred diabetes-2026 --account administrator.key\n\n\
+                      It cannot be undone. It does not recall keys that were already released, \
+                      or data read with them."
     )]
     Shred(ShredArgs),
 }
@@ -131,7 +134,7 @@ pub struct ObjectArgs {
     /// The object's label or id
     #[arg(value_name = "LABEL_OR_ID")]
     pub object: String,
-    /// Another version than the latest
+    /// Show this version [default: the latest]
     #[arg(long, value_name = "N")]
     pub version: Option<u64>,
     /// The account that signs.
@@ -176,7 +179,7 @@ fn put(args: &PutArgs, console: &Console) -> Result<(), Failure> {
     let state = args.file.with_file_name(format!(".{name}.{}.medveil-put", args.label));
     if args.file.as_path() == Path::new("-") || args.file.is_dir() {
         return Err(Failure::unusable(console.text(
-            "one file is put into custody at a time: it is read twice; pack a folder first",
+            "expected one regular file, since it is read twice; archive a folder first",
             "每次托管一个文件（需读取两遍）；文件夹请先打包",
         )));
     }

@@ -93,7 +93,7 @@ pub async fn pruning(cluster: &Cluster) -> Vec<usize> {
 async fn evidence(cluster: &Cluster, member: usize, keys: &[Key], top: u64) {
     let Some(engine) = cluster.engine(member) else { return };
     let genesis = &cluster.consortium.chain_genesis;
-    // Values of all ages, including the first versions of trails.
+    // Values of all ages, including the first versions of audit logs.
     let mut asked: Vec<Vec<u8>> =
         keys.iter().step_by(keys.len() / 16 + 1).map(|key| key.as_ref().to_vec()).collect();
     asked.push(b"nothing is here".to_vec());

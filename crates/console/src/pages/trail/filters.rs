@@ -1,5 +1,5 @@
-//! The filters of the trail. They are in the address of the page, so that a link shows a colleague
-//! the same list.
+//! The filters of the audit log. They are in the address of the page, so that a link shows a
+//! colleague the same list.
 
 use chrono::{Days, Local, NaiveDate, TimeZone as _, Utc};
 use maud::{Markup, html};

@@ -38,14 +38,14 @@ pub(super) fn routes() -> Router<Console> {
         .route("/events/{height}/{index}", get(event))
 }
 
-/// A part of the trail, the newest entries first.
+/// A part of the audit log, the newest entries first.
 struct Part {
     events: Vec<Event>,
     /// Where the next part begins, if there is one.
     next: Option<String>,
 }
 
-/// The part of the trail that a cursor leads to, with about `limit` entries.
+/// The part of the audit log that a cursor leads to, with about `limit` entries.
 async fn part_of(
     visit: &Visit,
     filters: &Filters,
@@ -209,7 +209,7 @@ async fn trail(visit: Visit, uri: Uri) -> Result<Response, Fault> {
     }))
 }
 
-/// Entries of the trail, the newest first. A script adds new ones if there is a `source`.
+/// Entries of the audit log, the newest first. A script adds new ones if there is a `source`.
 pub(crate) fn entries(look: &Look, events: &[Event], source: Option<&str>) -> Markup {
     let has_others = events.iter().any(|event| !is_technical(&event.kind));
     let (folded, shown): (Vec<_>, Vec<_>) =
@@ -240,7 +240,7 @@ fn kinds(filters: &str) -> String {
     KINDS.iter().map(|kind| kind.name).filter(is_shown).collect::<Vec<_>>().join(" ")
 }
 
-/// An entry of the trail.
+/// An entry of the audit log.
 fn entry(look: &Look, event: &Event) -> Markup {
     let id = &event.id;
     html! {

@@ -1,4 +1,4 @@
-//! The trail as a file for spreadsheets.
+//! The audit log as a file for spreadsheets.
 
 use std::collections::{HashMap, HashSet};
 
@@ -17,7 +17,7 @@ use crate::{
     words,
 };
 
-/// The greatest number of entries in a file, the newest first. The page says so.
+/// The maximum number of entries in a file, the newest first. The page says so.
 pub(super) const MOST: usize = 10_000;
 
 pub(super) async fn download(visit: Visit) -> Result<Response, Fault> {

@@ -22,7 +22,7 @@ use crate::{
 /// The actions with which others ask for data.
 const ATTEMPTS: [&str; 2] = ["request.submit", "access.request"];
 
-/// The number of uses on the page. The trail has all of them.
+/// The number of uses on the page. The audit log has all of them.
 const SHOWN: usize = 20;
 
 pub(super) async fn section(

@@ -1,4 +1,4 @@
-//! Reads JSON with comments, and keeps the place of each value for errors.
+//! Parses JSON with comments, and keeps each value's span for errors.
 
 use jsonc_parser::ast::{ObjectProp, Value};
 use jsonc_parser::common::Ranged as _;

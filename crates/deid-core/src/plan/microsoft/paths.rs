@@ -11,8 +11,8 @@ pub(super) fn corrected(path: String, number: usize, notes: &mut Vec<String>) ->
         return path;
     }
     notes.push(format!(
-        "rule {number}: `{}` is no element of FHIR R4 and is read as `{}`; that tool passes the \
-         rule over",
+        "rule {number}: `{}` is not a FHIR R4 element and is read as `{}`; that tool ignores the \
+         rule",
         MISSPELT.0, MISSPELT.1
     ));
     path.replace(MISSPELT.0, MISSPELT.1)
@@ -41,14 +41,14 @@ pub(super) fn of_one_type(
             kept.push(alternative.to_owned());
         } else if is_type(&word) && removes {
             notes.push(format!(
-                "rule {number}: `{alternative}` is removed, too; that tool holds the rule for {ty} \
-                 alone"
+                "rule {number}: `{alternative}` is also removed; that tool applies the rule only \
+                 to {ty}"
             ));
             kept.push(alternative.to_owned());
         } else if is_type(&word) {
             notes.push(format!(
-                "rule {number}: `{alternative}` is passed over, as that tool does: its rule holds \
-                 for {ty} alone, with which the path begins"
+                "rule {number}: `{alternative}` is ignored, as in that tool: the rule applies \
+                 only to {ty}, where its path starts"
             ));
         } else {
             kept.push(format!("{ty}.{alternative}"));

@@ -56,8 +56,8 @@ pub struct Shape {
     pub seconds: u64,
     /// The number of transactions in one request.
     pub batch: usize,
-    /// The most transactions that may be submitted but not yet final. Beyond that, nothing is
-    /// submitted.
+    /// The maximum number of transactions that may be submitted but not yet final. Beyond that,
+    /// nothing is submitted.
     pub in_flight: u64,
 }
 
@@ -391,7 +391,7 @@ fn send(
             return sent;
         }
         // Transactions that cannot be submitted in time are dropped. Otherwise a stopped node would
-        // block the rest for ever.
+        // block the rest forever.
         if elapsed > end + Duration::from_secs(30) {
             let left = (stock.ids.len() - next + again.len()) as u64;
             note(shared, "not handed over in time", left);

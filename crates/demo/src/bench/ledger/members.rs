@@ -22,7 +22,7 @@ pub struct Network {
     pub genesis: Genesis,
     /// The number of members in the genesis. A second node of one of them follows after these.
     pub count: usize,
-    /// The processor seconds of processes that have ended, by member.
+    /// The CPU seconds of processes that have ended, by member.
     spent: Vec<f64>,
 }
 
@@ -248,7 +248,7 @@ impl Network {
         }
     }
 
-    /// The processor seconds of a member's processes: proc(5), fields 14 and 15 of stat, in ticks
+    /// The CPU seconds of a member's processes: proc(5), fields 14 and 15 of stat, in ticks
     /// of 1/100 s.
     pub fn cpu_seconds(&self, index: usize) -> f64 {
         let of = |pid: u32| {
@@ -261,7 +261,7 @@ impl Network {
         self.spent[index] + self.cluster.members[index].pid().and_then(of).unwrap_or(0.0)
     }
 
-    /// The processor seconds of all members.
+    /// The CPU seconds of all members.
     pub fn all_cpu_seconds(&self) -> f64 {
         (0..self.cluster.members.len()).map(|index| self.cpu_seconds(index)).sum()
     }

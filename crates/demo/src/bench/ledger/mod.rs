@@ -33,7 +33,7 @@ use self::members::{Network, Plan, Second};
 /// `medveil bench ledger`.
 #[derive(Args, Debug)]
 pub struct LedgerArgs {
-    /// The faults that the network gets
+    /// The load or fault scenario
     #[arg(long, value_enum, default_value = "load")]
     pub scenario: Scenario,
     /// Nodes [default: 4; 7 for idle and down]
@@ -45,10 +45,10 @@ pub struct LedgerArgs {
         value_parser = clap::value_parser!(u64).range(1..=3600)
     )]
     pub seconds: u64,
-    /// The signature of the transactions
+    /// The transactions' signature algorithm
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// Transactions that are offered, a second [default: a tenth more than is asked of the network]
+    /// The offered load in transactions per second [default: 10 % above the target rate]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=200_000))]
     pub rate: Option<u64>,
     /// Accounts that send them
@@ -57,16 +57,16 @@ pub struct LedgerArgs {
         value_parser = clap::value_parser!(u64).range(1..=100_000)
     )]
     pub accounts: u64,
-    /// Transactions of one request
+    /// Transactions per request
     #[arg(
         long, value_name = "N", default_value_t = 512,
         value_parser = clap::value_parser!(u64).range(1..=4096)
     )]
     pub batch: u64,
-    /// Transactions under way at most: beyond that the load waits [default: one second's worth]
+    /// The maximum number of transactions in flight [default: one second's worth]
     #[arg(long, value_name = "N")]
     pub in_flight: Option<u64>,
-    /// Threads of consensus of each node
+    /// Consensus threads per node
     #[arg(
         long, value_name = "N", default_value_t = 2,
         value_parser = clap::value_parser!(u64).range(1..=64)
@@ -85,7 +85,7 @@ pub struct LedgerArgs {
 pub enum Scenario {
     /// Transactions at a fixed rate; evidence files afterwards.
     Load,
-    /// One transaction at a time; memory of nodes that have nothing to do.
+    /// One transaction at a time; memory of idle nodes.
     Idle,
     /// `kill -9` of one node under load, and its return.
     Crash,

@@ -1,4 +1,4 @@
-//! Measures the usefulness of a release by three questions of a diabetes study.
+//! Measures a release's utility with three analyses of a diabetes study.
 
 use std::collections::BTreeMap;
 

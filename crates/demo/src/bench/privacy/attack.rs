@@ -1,4 +1,4 @@
-//! Lets the recipient look for a sample of persons, and scores the results.
+//! Runs and scores a linkage attack on a sample of patients.
 
 use std::collections::{BTreeMap, HashMap};
 

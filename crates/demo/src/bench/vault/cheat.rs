@@ -1,5 +1,5 @@
-//! A member that cheats in ceremonies. It uses the API of another member's node, since a node has
-//! no option to cheat.
+//! A malicious participant in distributed key generation. It uses another member's API, since a
+//! node cannot be configured to cheat.
 
 use std::collections::BTreeSet;
 

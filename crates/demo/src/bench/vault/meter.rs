@@ -1,4 +1,4 @@
-//! Measures elapsed time and processor time, and makes data for measurements.
+//! Measures elapsed and CPU time, and generates benchmark data.
 
 use std::io::{self, Read, Write};
 use std::time::Instant;
@@ -19,7 +19,7 @@ pub struct Meter {
 pub struct Spent {
     /// The elapsed time, in seconds.
     pub wall: f64,
-    /// Processor seconds, user and system.
+    /// CPU seconds, user and system.
     pub cpu: f64,
 }
 
@@ -37,7 +37,7 @@ impl Meter {
 }
 
 impl Spent {
-    /// Megabytes a processor second.
+    /// Megabytes a CPU second.
     pub fn rate(&self, bytes: u64) -> f64 {
         // The clock has a resolution of 1/100 s, so shorter times cannot be measured.
         bytes as f64 / 1e6 / self.cpu.max(0.005)

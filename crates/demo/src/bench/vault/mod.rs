@@ -1,4 +1,4 @@
-//! `medveil bench vault`: measures the cost of custody on this machine.
+//! `medveil bench vault`: the cost of encrypted distributed storage.
 //!
 //! - *stores*: seals an object into the stores of seven members on disk, and reads it again, also
 //!   with lost and lying members. Then a lost shard is rebuilt. This runs in one process on one
@@ -31,7 +31,7 @@ pub struct VaultArgs {
     /// Size of the object
     #[arg(long, value_name = "SIZE", default_value = "1GB", value_parser = parse_size)]
     pub size: usize,
-    /// Keys that are asked for
+    /// The number of key requests
     #[arg(
         long, value_name = "N", default_value_t = 20,
         value_parser = clap::value_parser!(u64).range(1..=1000)
@@ -52,7 +52,7 @@ pub enum Part {
     Stores,
     /// The steps of the committee's key, in one process; a dealer that cheats.
     Committee,
-    /// Seven node processes: release of keys, ceremonies, members down.
+    /// Seven node processes: key release, distributed key generation, members down.
     Network,
 }
 

@@ -1,4 +1,4 @@
-//! Seven node processes: ceremonies over the ledger, and the release of keys.
+//! Seven node processes: distributed key generation and threshold key release.
 //!
 //! The time of a ceremony is measured between blocks: from the one with the first announcement to
 //! the one that ends the ceremony. The owner requests keys through its own node.

@@ -21,7 +21,7 @@ use serde_json::json;
 use super::meter::{Compare, Meter, SampleBytes};
 use super::{Results, judged};
 
-/// The required speed of sealing and of opening, in megabytes per processor second.
+/// The required speed of sealing and of opening, in megabytes per CPU second.
 const CLAIM: f64 = 300.0;
 
 /// The memory limit, in bytes.

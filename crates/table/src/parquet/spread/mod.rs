@@ -1,4 +1,4 @@
-//! A table whose records lie in partitions on several machines.
+//! A table whose records are in partitions on several machines.
 //!
 //! A pass over a file gives each block to a thread, and merges the results in order. [`Spread`]
 //! does the same with [partitions](crate::Partition), by the same code. So a run has one pipeline,

@@ -1,4 +1,4 @@
-//! The messages of a ceremony.
+//! The messages of distributed key generation.
 
 use super::*;
 use crate::committee::sealed::Sealed;

@@ -1,4 +1,4 @@
-//! Ceremonies that make the committee's key, or reshare it, by public messages on the ledger.
+//! Distributed key generation and resharing, by public messages on the ledger.
 //!
 //! ```text
 //!  phase      posted by    message                                          the ledger checks
@@ -26,7 +26,7 @@
 //! give two players contradictory versions.
 //!
 //! In a first ceremony the dealers create the key. In a reshare, members of the previous committee
-//! deal their shares anew: the key stays the same, but all shares change. So members that are new
+//! deal their shares again: the key stays the same, but all shares change. So members that are new
 //! or have lost their share get one. A quorum of the previous members must deal.
 //!
 //! A member that has not joined is not a player, so its absence costs no secrecy. If a member joins
@@ -128,7 +128,7 @@ pub enum CeremonyError {
     #[error("{member} is not an Ed25519 key")]
     NotAKey { member: Member },
     /// The message belongs to another phase.
-    #[error("the ceremony is {found:?}, the message is of {expected:?}")]
+    #[error("key generation is in phase {found:?}, but the message is for {expected:?}")]
     WrongPhase {
         /// The phase of the ceremony.
         found: Phase,
@@ -136,7 +136,7 @@ pub enum CeremonyError {
         expected: Phase,
     },
     /// The member does not have this role in the ceremony.
-    #[error("{member} has no part in this")]
+    #[error("{member} is not a participant in this key generation")]
     NotAParticipant { member: Member },
     /// The member has already posted this message.
     #[error("{member} has posted this before")]
@@ -150,13 +150,13 @@ pub enum CeremonyError {
         expected: u32,
     },
     /// A one-time key would keep nothing secret.
-    #[error("the one-time key for {dealer} keeps no secret")]
+    #[error("the one-time key for {dealer} is a low-order point")]
     BadKey {
         /// The dealer for whom the key is.
         dealer: Member,
     },
     /// The commitment is not to a polynomial of the required degree.
-    #[error("the commitment is no polynomial of degree {expected}")]
+    #[error("the commitment is not a polynomial of degree {expected}")]
     Commitment {
         /// The required degree: the quorum less one.
         expected: u32,
@@ -165,7 +165,7 @@ pub enum CeremonyError {
     #[error("the dealer does not deal its own share of the previous key")]
     NotItsShare,
     /// The sealed values are not one for each player, or have a wrong size.
-    #[error("the sealed values are not one for each player")]
+    #[error("expected one encrypted share per player")]
     Values,
     /// An answer refers to a deal that does not exist.
     #[error("there is no deal of {dealer}")]
@@ -177,10 +177,10 @@ pub enum CeremonyError {
     #[error("the key disclosed about {dealer} is not the one that the player gave when it joined")]
     NotTheKey { dealer: Member },
     /// The log does not belong to this ceremony and dealer.
-    #[error("not a log of this dealer in this ceremony")]
+    #[error("invalid log for this dealer and key generation")]
     NotALog,
     /// The log contradicts the posted messages.
-    #[error("the log does not say what was posted")]
+    #[error("the log does not match the posted messages")]
     OtherLog,
     /// Too few players joined.
     #[error("{found} players, {needed} are needed")]

@@ -1,4 +1,4 @@
-//! A member's side of a ceremony.
+//! A member's side of distributed key generation.
 
 use std::fmt;
 
@@ -27,10 +27,10 @@ pub struct Seat {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SeatError {
     /// The member does not have this role in the ceremony.
-    #[error("{member} has no part in this")]
+    #[error("{member} is not a participant in this key generation")]
     NotAParticipant { member: Member },
     /// The ceremony is in another phase.
-    #[error("the ceremony is {found:?}, this is done when it is {expected:?}")]
+    #[error("key generation is in phase {found:?}, expected {expected:?}")]
     WrongPhase {
         /// The phase of the ceremony.
         found: Phase,
@@ -45,10 +45,10 @@ pub enum SeatError {
     OtherShare,
     /// The one-time keys in the ceremony were not made from this seed. The member then does not
     /// answer, since a complaint would disclose a good key or accuse an innocent dealer.
-    #[error("the keys that were posted are not of this seed")]
+    #[error("the posted keys were not derived from this seed")]
     OtherSeed,
     /// The ceremony has failed or is not finished.
-    #[error("no share comes out of the ceremony: {what}")]
+    #[error("key generation produced no share: {what}")]
     NoOutcome {
         /// The reason.
         what: String,

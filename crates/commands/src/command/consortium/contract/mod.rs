@@ -47,12 +47,13 @@ pub struct ContractArgs {
 /// The commands of `medveil contract`.
 #[derive(Subcommand, Debug)]
 pub enum ContractCommand {
-    /// Publish a data-use contract, or other terms of one
+    /// Publish or revise a data-use contract
     #[command(after_help = "Examples:\
                             \n  medveil contract publish --label diabetes-2026 --template \
-                            diabetes-study --dataset hospital-1/visits --plan diabetes-research \\\
-                            \n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon 8 \
-                            --epsilon-total 40 --account administrator.key\
+                            diabetes-study --dataset hospital-1/visits --plan diabetes-research \
+                            \\\
+                            \n      --committee hospital-1,regulator-1 --max-risk 0.2 --epsilon \
+                            8 --epsilon-total 40 --account administrator.key\
                             \n  medveil contract publish --label pooled --template \
                             multi-centre-study --study hospital-1/sepsis --dataset \
                             hospital-1/visits hospital-2/visits --plan plan.toml --dry-run > \
@@ -63,12 +64,10 @@ pub enum ContractCommand {
                             insurance-licence --dataset hospital-1/check-ups --plan \
                             diabetes-research \\\
                             \n      --ethics-of approval.pdf --policy policy.cedar --dry-run\n\n\
-                            A template gives terms to begin with, and fixes a few. --dry-run \
-                            prints all of them, to be read, changed and given back with --terms.\n\
-                            Terms that contradict each other are refused by name. Other owners of \
-                            datasets countersign before anything is granted.\n\
-                            Policies are Cedar; they forbid some of what the terms allow, never \
-                            allow more. What is wrong with them is told with line and column.")]
+                            A template sets default terms and fixes a few. --dry-run prints \
+                            them, to edit and pass to --terms.\nContradictory terms are \
+                            rejected. Other owners of datasets countersign before anything is \
+                            granted.\nCedar policies can only restrict the terms.")]
     Publish(Box<PublishArgs>),
     /// Run a contract's plan on the consenting patients, print the figures, and release nothing
     #[command(after_help = "Example:\
@@ -89,12 +88,12 @@ pub enum ContractCommand {
     /// List contracts, the newest first
     #[command(after_help = "Example:\n  medveil contract list --organisation hospital-1")]
     List(ListArgs),
-    /// Show a contract: its terms, who still has to countersign, how it stands
+    /// Show a contract's terms, status and missing signatures
     #[command(after_help = "Example:\n  medveil contract show hospital-1/diabetes-2026")]
     Show {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -109,7 +108,7 @@ pub enum ContractCommand {
     Countersign {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// The revision that is agreed to [default: the latest]
+        /// The revision to agree to [default: the latest]
         #[arg(long, value_name = "N")]
         revision: Option<u64>,
         /// The account that signs.
@@ -127,7 +126,7 @@ pub enum ContractCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Lift the freeze of a contract; only who froze it does
+    /// Unfreeze a contract that your organisation froze
     #[command(after_help = "Example:\
                             \n  medveil contract reopen hospital-1/diabetes-2026 --account \
                             administrator.key")]
@@ -138,7 +137,7 @@ pub enum ContractCommand {
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Say which classes of diseases a contract is about, so that regulators find its requests
+    /// Tag a contract with disease classes, so that regulators can find its requests
     #[command(after_help = "Example:\
                             \n  medveil contract classify hospital-1/diabetes-2026 metabolism \
                             circulation --account administrator.key\n\n\
@@ -147,14 +146,14 @@ pub enum ContractCommand {
     Classify {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// Chapters of ICD-10, such as neoplasms or mental, or rare; none takes the classes back
+        /// ICD-10 chapters, such as neoplasms or mental, or rare; omit to clear the tags
         #[arg(value_name = "DISEASE", value_parser = vocabulary(Disease::ALL, Disease::name))]
         diseases: Vec<Disease>,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Close a contract for ever; only its publisher does
+    /// Permanently close a contract that your organisation published
     #[command(after_help = "Example:\
                             \n  medveil contract close hospital-1/diabetes-2026 --account \
                             administrator.key")]
@@ -182,7 +181,7 @@ pub struct PublishArgs {
     /// Accept only consents that patients signed with their wallets; for a new contract
     #[arg(long)]
     pub signed_consent: bool,
-    /// Print the terms as TOML, say whether they hold together, and publish nothing
+    /// Validate the terms and print them as TOML, without publishing
     #[arg(long)]
     pub dry_run: bool,
     /// The account that signs.

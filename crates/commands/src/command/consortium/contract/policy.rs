@@ -1,5 +1,4 @@
-//! The policies of a contract from the command line: their text, and their faults with line and
-//! column.
+//! Reads a contract's Cedar policy, and reports errors with line and column.
 
 use medveil_ledger::Named as _;
 use medveil_ledger::policy::{Policies, PolicyError, PolicyRefusal};

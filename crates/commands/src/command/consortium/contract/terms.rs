@@ -24,18 +24,17 @@ use crate::failure::Failure;
 /// The terms of a contract.
 #[derive(Args, Debug)]
 pub struct TermsArgs {
-    /// The template that gives the terms to begin with (`medveil contract templates`)
+    /// The template to start from (`medveil contract templates`)
     #[arg(
         long, value_name = "NAME", value_parser = vocabulary(Template::ALL, Template::name),
         required_unless_present = "terms"
     )]
     pub template: Option<Template>,
-    /// A TOML or JSON file of all terms instead, as --dry-run prints them; what follows replaces
-    /// what it says
+    /// Start from a TOML or JSON file of terms, as --dry-run prints them; other options override it
     #[arg(long, value_name = "FILE", conflicts_with = "template")]
     pub terms: Option<PathBuf>,
-    /// Policies in Cedar that forbid some of what the terms allow, in a file; a file of terms may
-    /// have them as `policy`, or name their file as `policy-file`
+    /// A Cedar policy file that further restricts the terms; a terms file may use `policy` or
+    /// `policy-file` instead
     #[arg(long, value_name = "FILE")]
     pub policy: Option<PathBuf>,
     /// The datasets, as OWNER/LABEL or by id; other owners countersign
@@ -45,39 +44,39 @@ pub struct TermsArgs {
     /// digest
     #[arg(long, value_name = "PLAN", required_unless_present_any = ["terms", "answers"])]
     pub plan: Option<String>,
-    /// Columns that the study needs, by name or kind; the others give way to them
+    /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMN", value_delimiter = ',', requires = "plan")]
     pub need: Vec<String>,
     /// Also write the contract's plan to this JSON file
     #[arg(long, value_name = "FILE", requires = "plan")]
     pub plan_out: Option<PathBuf>,
-    /// Instead of a plan: release no records, only the answers of jobs, under these rules of
-    /// disclosure: cell-key (if none is named), cms, essnet, datashield or opensafely
+    /// Release only query results instead of records, under these disclosure rules: cell-key (the
+    /// default), cms, essnet, datashield or opensafely
     #[arg(
         long, value_name = "RULES", value_parser = parse_answers,
         num_args = 0..=1, default_missing_value = AnswerPlan::CELL_KEY,
         conflicts_with_all = ["plan", "release"]
     )]
     pub answers: Option<AnswersArg>,
-    /// The fewest hospitals behind an answer: 1, or at least 3 [default: 3]
+    /// The minimum number of hospitals in a result: 1, or at least 3 [default: 3]
     #[arg(long, value_name = "N", requires = "answers", value_parser = parse_hospitals)]
     pub min_hospitals: Option<u8>,
-    /// Each answer must have noise, paid from the budgets
+    /// Require differential privacy for every result, charged to the budgets
     #[arg(long, requires = "answers")]
     pub noise: bool,
-    /// The time that a hospital has for a step of a job before it is dropped [default: 10m]
+    /// The timeout for each step of a job, after which a hospital is dropped [default: 10m]
     #[arg(long, value_name = "SPAN", requires = "answers", value_parser = parse_span)]
     pub patience: Option<u64>,
-    /// The study that it is of, as SPONSOR/LABEL
+    /// The study, as SPONSOR/LABEL
     #[arg(long, value_name = "STUDY")]
     pub study: Option<IdOrLabel>,
-    /// For what
+    /// The purposes that the contract allows
     #[arg(
         long, value_name = "PURPOSE", value_delimiter = ',',
         value_parser = vocabulary(Purpose::ALL, Purpose::name)
     )]
     pub purpose: Vec<Purpose>,
-    /// On which conditions
+    /// The conditions of use
     #[arg(
         long, value_name = "CONDITION", value_delimiter = ',',
         value_parser = vocabulary(Condition::ALL, Condition::name)
@@ -95,54 +94,54 @@ pub struct TermsArgs {
     /// Allow commercial uses
     #[arg(long)]
     pub commercial: bool,
-    /// The patients whose data are used
+    /// The consent mode
     #[arg(long, value_enum, value_name = "MODE")]
     pub consent: Option<ConsentArg>,
     /// The decision of the ethics committee, or the legal basis, of a waiver; its SHA-256 goes on
     /// the ledger
     #[arg(long, value_name = "FILE")]
     pub ethics_of: Option<PathBuf>,
-    /// The fate of releases when a consent is withdrawn: refresh or destroy
+    /// What happens to releases when a consent is withdrawn: refresh or destroy
     #[arg(
         long, value_name = "WHAT", value_parser = vocabulary(OnWithdrawal::ALL, OnWithdrawal::name)
     )]
     pub on_withdrawal: Option<OnWithdrawal>,
-    /// The kind of release: public, controlled, enclave or view-only
+    /// The release model: public, controlled, enclave or view-only
     #[arg(
         long, value_name = "MODEL", value_parser = vocabulary(ReleaseModel::ALL, ReleaseModel::name)
     )]
     pub release: Option<ReleaseModel>,
-    /// The highest risk of re-identification, such as 0.09
+    /// The maximum re-identification risk, such as 0.09
     #[arg(long, value_name = "SHARE", value_parser = parse_risk)]
     pub max_risk: Option<u32>,
-    /// The fewest patients that a release is about
+    /// The minimum number of patients in a release
     #[arg(long, value_name = "N")]
     pub min_cohort: Option<u32>,
-    /// Privacy loss of a request at most
+    /// The maximum epsilon of one request
     #[arg(long, value_name = "EPSILON", value_parser = parse_epsilon)]
     pub epsilon: Option<u64>,
-    /// Privacy loss of all requests together at most
+    /// The maximum total epsilon of all requests
     #[arg(long, value_name = "EPSILON", value_parser = parse_epsilon)]
     pub epsilon_total: Option<u64>,
-    /// Privacy loss of a recipient at most, over all contracts of the consortium
+    /// The maximum total epsilon of one recipient, over all contracts
     #[arg(long, value_name = "EPSILON", value_parser = parse_epsilon)]
     pub epsilon_per_recipient: Option<u64>,
-    /// The term of the contract from now on, such as 365d
+    /// The contract's duration, such as 365d
     #[arg(long, value_name = "SPAN", value_parser = parse_span)]
     pub term: Option<u64>,
-    /// The term of a grant, such as 90d or 4h
+    /// The duration of granted access, such as 90d or 4h
     #[arg(long, value_name = "SPAN", value_parser = parse_span)]
     pub access: Option<u64>,
-    /// The time in which holders must destroy data, such as 7d
+    /// The deadline for destroying data, such as 7d
     #[arg(long, value_name = "SPAN", value_parser = parse_span)]
     pub destroy_within: Option<u64>,
     /// The organisations of the data access committee
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     pub committee: Vec<OrganisationId>,
-    /// The number of them that must approve a request [default: half of them]
+    /// The number of committee approvals that a request needs [default: half]
     #[arg(long, value_name = "N")]
     pub approvals: Option<u8>,
-    /// Requests of an account in a day at most
+    /// The maximum number of requests per account and day
     #[arg(long, value_name = "N")]
     pub requests_per_day: Option<u32>,
 }
@@ -150,11 +149,11 @@ pub struct TermsArgs {
 /// Modes of consent on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ConsentArg {
-    /// Data of those who consented.
+    /// Only patients who consented.
     Required,
-    /// Data of those who did not object.
+    /// All patients who did not object.
     OptOut,
-    /// Data of all, by a decision that --ethics-of names.
+    /// All patients, under the waiver given by --ethics-of.
     Waiver,
 }
 
@@ -182,7 +181,7 @@ fn parse_risk(text: &str) -> Result<u32, String> {
     ppm.ok_or_else(|| "expected a share from 0 to 1, such as 0.09".to_owned())
 }
 
-/// Parses the fewest hospitals of a job. Of two, each would learn the sums of the other.
+/// Parses the minimum number of hospitals of a job. Of two, each would learn the sums of the other.
 fn parse_hospitals(text: &str) -> Result<u8, String> {
     let fits = |number: &u8| *number == 1 || (FEWEST_TOGETHER..=32).contains(number);
     text.parse().ok().filter(fits).ok_or_else(|| "expected 1, or 3 to 32".to_owned())
@@ -305,8 +304,7 @@ impl TermsArgs {
             (_, Some(ethics)) => Ok(ConsentMode::Waiver { ethics }),
             (_, None) if waived && self.terms.is_some() => Ok(mode),
             (_, None) => Err(Failure::unusable(
-                "data of patients who were not asked: name the decision or the law that allows it \
-                 with --ethics-of FILE",
+                "a waiver needs its ethics decision or legal basis: use --ethics-of FILE",
             )),
         }
     }

@@ -32,7 +32,7 @@ impl Responder<'_> {
     /// custodian names the patients.
     ///
     /// # Errors
-    /// The node cannot be asked, its evidence does not hold, or a file cannot be written.
+    /// The node cannot be asked, its evidence is invalid, or a file cannot be written.
     pub fn follow_up(
         &self,
         case: &Case,

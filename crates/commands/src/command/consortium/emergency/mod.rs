@@ -1,5 +1,4 @@
-//! `medveil emergency`: does what the signer may do about an emergency, says what waits for others,
-//! finds who is affected, and drafts the notices and the report.
+//! `medveil emergency`: incident containment, impact assessment, breach notices and the report.
 //!
 //! | file | subject |
 //! |---|---|
@@ -44,25 +43,25 @@ pub struct EmergencyArgs {
     /// The account (its id, or a copy of its key file), the member, the release or the contract
     #[arg(value_name = "OBJECT")]
     pub object: String,
-    /// Of a leak: whose copy got out, `owner` or `recipient`; the ledger names that one as liable
+    /// For a leak: whose copy leaked, `owner` or `recipient`; that party is recorded as liable
     #[arg(long, value_name = "WHO", value_parser = vocabulary(Holder::ALL, Holder::name))]
     pub by: Option<Holder>,
-    /// Of a leak: keep the release as evidence, and freeze its contract instead of destroying it
+    /// For a leak: keep the release as evidence, and freeze its contract instead of destroying it
     #[arg(long)]
     pub keep: bool,
-    /// Tell your hospital's affected patients in their wallets; it cannot be taken back
+    /// Notify your hospital's affected patients on their My data page; this cannot be undone
     #[arg(long)]
     pub notify: bool,
     /// When it became known: 2026-03-10T08:00:00+08:00, or how long ago: 90m [default: now]
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub discovered: Option<u64>,
-    /// When it can have begun at the earliest [default: not known, so all of the past counts]
+    /// The earliest possible start [default: unknown, so all past activity counts]
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub since: Option<u64>,
-    /// The events in words, for the notices and the report; the ledger gets only a digest
+    /// A description for the notices and the report; the ledger stores only its digest
     #[arg(long, value_name = "TEXT")]
     pub description: Option<String>,
-    /// Where patients and authorities reach your organisation
+    /// Your contact details for patients and authorities
     #[arg(long, value_name = "TEXT")]
     pub contact: Option<String>,
     /// The laws that apply: cn, cn-critical, eu, us [default: cn]
@@ -71,19 +70,19 @@ pub struct EmergencyArgs {
         value_parser = vocabulary(Law::ALL, Law::name)
     )]
     pub law: Vec<Law>,
-    /// The folder of your member's node: its custodian knows who the affected patients are
+    /// Your node's folder, to identify the affected patients
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// The folder of the case [default: KIND-OBJECT]
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Say what would be done and who is affected; sign and write nothing
+    /// Show the planned steps and who is affected, without signing or writing anything
     #[arg(long)]
     pub dry_run: bool,
-    /// The node that is asked, and the account that signs.
+    /// The node and the signing account.
     #[command(flatten)]
     pub node: NodeArgs,
-    /// Sign for the chain of this genesis only, whatever the node says
+    /// Sign only for the chain with this genesis
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
     /// Print one JSON object
@@ -107,7 +106,7 @@ fn parse_time(text: &str) -> Result<u64, String> {
 pub fn run(args: &EmergencyArgs, console: &Console) -> Result<(), Failure> {
     if args.emergency != Emergency::LeakedRelease && (args.by.is_some() || args.keep) {
         return Err(Failure::unusable(console.text(
-            "--by and --keep are for leaked-release alone",
+            "--by and --keep apply only to leaked-release",
             "--by 和 --keep 仅用于 leaked-release",
         )));
     }
@@ -247,7 +246,7 @@ fn case(
     }
     if case.emergency == Emergency::LeakedRelease && case.leaked_by.is_none() {
         return Err(Failure::unusable(console.text(
-            "whose copy got out? Say --by owner or --by recipient",
+            "specify whose copy leaked: --by owner or --by recipient",
             "泄露的是哪一方的副本？请用 --by owner 或 --by recipient 指明",
         )));
     }
@@ -310,8 +309,8 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
     }
     if affected.incomplete {
         console.print(console.text(
-            "  More may be affected: the trail is too long, or this account may not read all of \
-             it.",
+            "  More may be affected: the audit log is too long, or this account cannot read all \
+             of it.",
             "  可能还有其他数据受影响：审计记录过长，或该账户无权全部读取。",
         ))?;
     }
@@ -321,7 +320,7 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
 fn print_duties(duties: &[Duty], console: &Console) -> Result<(), Failure> {
     let language = console.language();
     console
-        .print(console.text("\nTo be told (not legal advice)", "\n通知义务（不构成法律意见）"))?;
+        .print(console.text("\nWho must be notified (not legal advice)", "\n通知义务（不构成法律意见）"))?;
     for duty in duties {
         let [source, whom, when, condition] = [duty.source, duty.whom, duty.when, duty.condition]
             .map(|text| text.in_language(language));

@@ -21,7 +21,7 @@ use crate::node_args::NodeArgs;
 pub struct ExportArgs {
     /// The incident's id
     pub incident: IncidentId,
-    /// The report, a page of HTML
+    /// The HTML report file
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
     /// The folder of the case that `medveil emergency` wrote: adds its statement and the deadlines
@@ -30,10 +30,10 @@ pub struct ExportArgs {
     /// Check the node's evidence against this genesis [default: the node's own]
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -85,7 +85,7 @@ pub fn verify(
 ) -> Result<(), Failure> {
     let genesis = evidence::genesis(genesis.ok_or_else(|| {
         Failure::unusable(console.text(
-            "a report is checked against the genesis of its chain: say --genesis FILE",
+            "a report is checked against the genesis of its chain: use --genesis FILE",
             "核验报告需要其所属链的创世文件：请用 --genesis 指定",
         ))
     })?)?;
@@ -95,8 +95,7 @@ pub fn verify(
             let holds = console.text("holds ", "成立  ");
             console.print(format_args!("{holds}  {}", line(&checked, console)))?;
             return console.print(console.text(
-                "        every exhibit holds on this chain, and the page is the one that follows \
-                 from them",
+                "        all exhibits are valid on this chain, and the page matches them",
                 "        各项证据在此链上均成立，页面与证据得出的内容完全一致",
             ));
         }

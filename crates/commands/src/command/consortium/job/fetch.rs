@@ -38,10 +38,10 @@ pub struct FetchJobArgs {
     /// Wait this long for the job to end, such as 10m
     #[arg(long, value_name = "SPAN", value_parser = parse_span)]
     pub wait: Option<u64>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object

@@ -1,4 +1,4 @@
-//! The commands of `medveil job` that put a question to the hospitals of a consortium.
+//! The `medveil job` commands for federated queries.
 
 pub mod fetch;
 pub mod question;
@@ -28,25 +28,25 @@ use crate::node_args::NodeArgs;
 /// The commands for jobs of a consortium.
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// Put a question to the hospitals of a contract; their records stay at home
+    /// Submit a federated query to a contract's hospitals; no record leaves them
     #[command(after_help = "Example:\
                             \n  medveil job submit question.toml --contract hospital-1/joint \
                             --ethics-of approval.pdf --account researcher.key\n\n\
-                            The question stays on the ledger, where all members can read it. The \
+                            The query stays on the ledger, where all members can read it. The \
                             committee votes with `medveil request vote`, and `medveil request \
-                            cancel` takes the job back.")]
+                            cancel` cancels the job.")]
     Submit(Box<submit::SubmitJobArgs>),
     /// List the jobs of the consortium, the newest first
     #[command(after_help = "Example:\n  medveil job list --organisation research-1")]
     List(ListArgs),
-    /// Show a job: what it asks, under which rules, and how far it has come
+    /// Show a job's query, disclosure rules and progress
     #[command(after_help = "Example:\
                             \n  medveil job show 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd1\
                             5d6c15b0f00a08")]
     Show {
         /// The job's id
         job: RequestId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -200,7 +200,7 @@ fn show(client: &Client, id: RequestId, as_json: bool, console: &Console) -> Res
         ("recipient", "接收方", request.value.organisation.to_string()),
         ("request", "申请状态", status.to_owned()),
         ("preset", "披露规则", preset.to_owned()),
-        ("fewest patients by risk", "按风险所需的最少患者数", format!("{}{because}", job.fewest)),
+        ("minimum cell size by risk", "按风险所需的最少患者数", format!("{}{because}", job.fewest)),
         ("hospitals", "参与医院", names(&job.hospitals).join(", ")),
         ("combiner", "汇总方", output::text(job.combiner)),
         ("working data destroyed by", "已销毁工作数据", names(&attested).join(", ")),

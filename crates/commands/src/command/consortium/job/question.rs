@@ -1,4 +1,4 @@
-//! A written question of any kind that a consortium answers.
+//! Reads a federated query of any kind.
 
 use std::path::Path;
 

@@ -19,10 +19,10 @@ use crate::signer::{Signer, done};
 /// The commands of output checking.
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// List the held answers, and the questions that selected too few patients
+    /// List the held answers, and the queries that selected too few patients
     #[command(after_help = "Example:\n  medveil job review list --account steward.key")]
     List {
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -36,7 +36,7 @@ pub enum Command {
     Show {
         /// The job's id
         job: RequestId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -101,7 +101,7 @@ fn list(client: &Client, as_json: bool, console: &Console) -> Result<(), Failure
     }
     for SmallSelections { recipient, count, jobs, .. } in small {
         console.print(console.text(
-            &format!("questions of {recipient} that selected too few patients: {count}"),
+            &format!("queries by {recipient} that selected too few patients: {count}"),
             &format!("{recipient} 有 {count} 个问题选中的患者过少"),
         ))?;
         console.print(format_args!("  job/{}", output::join(jobs, "\n  job/")))?;

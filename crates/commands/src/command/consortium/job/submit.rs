@@ -36,7 +36,7 @@ use crate::signer::{Receipt, Signer, done};
 /// `medveil job submit`.
 #[derive(Args, Debug)]
 pub struct SubmitJobArgs {
-    /// The question, in TOML or JSON
+    /// The query, in TOML or JSON
     pub question: PathBuf,
     /// The contract: OWNER/LABEL or its id
     #[arg(long)]
@@ -44,7 +44,7 @@ pub struct SubmitJobArgs {
     /// The use.
     #[command(flatten)]
     pub used: UseArgs,
-    /// The file for the one-time secret that alone opens the answer [default: job-ID.secret]
+    /// The file for the one-time key that decrypts the answer [default: job-ID.secret]
     #[arg(long, value_name = "FILE")]
     pub secret: Option<PathBuf>,
     /// Read the answer in this node's console, without a secret file; the node can then decrypt it
@@ -210,7 +210,7 @@ pub(super) fn secret_of(folder: &Path, id: RequestId) -> PathBuf {
     folder.join(format!("job-{id}.secret"))
 }
 
-/// The question as the ledger keeps it for ever. It must not identify a person.
+/// The question as the ledger keeps it forever. It must not identify a person.
 fn public_text(query: &Query, console: &Console) -> Result<String, Failure> {
     let text = query.to_json();
     checked_text(text.clone(), &text, console)
@@ -221,7 +221,7 @@ fn checked_text(text: String, wording: &str, console: &Console) -> Result<String
     if text.len() > MAX_QUESTION {
         let bytes = text.len();
         return Err(Failure::unusable(console.text(
-            &format!("the question has {bytes} bytes, the ledger takes {MAX_QUESTION}"),
+            &format!("the query has {bytes} bytes, and the limit is {MAX_QUESTION}"),
             &format!("问题有 {bytes} 字节，账本最多接受 {MAX_QUESTION} 字节"),
         )));
     }
@@ -231,7 +231,8 @@ fn checked_text(text: String, wording: &str, console: &Console) -> Result<String
         Some(kind) => Err(Failure::Refused(
             console
                 .text(
-                    &format!("the question has a `{kind}`, and would stay on the ledger for ever"),
+                    &format!("the query contains a `{kind}`, which would stay on the ledger \
+                              permanently"),
                     &format!("问题中含有 `{kind}`，而问题将永久保存在账本上"),
                 )
                 .to_owned(),

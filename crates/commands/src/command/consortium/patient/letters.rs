@@ -46,7 +46,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub struct LettersArgs {
     /// A table with a `patient` column, of at most 10,000 patients
     file: PathBuf,
-    /// The address of the wallet page, for the QR codes
+    /// The URL of the patients' My data page, for the QR codes
     #[arg(long, value_name = "URL", conflicts_with = "no_wait")]
     wallet: String,
     /// The member's folder
@@ -55,10 +55,10 @@ pub struct LettersArgs {
     /// The HTML file to print, with a page for each patient
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     overwrite: bool,
-    /// The time in which the codes can be used, at most 90d
+    /// The validity period of the codes, at most 90d
     #[arg(long = "for", value_name = "SPAN", default_value = "30d", value_parser = parse_span)]
     lasting: u64,
     #[command(flatten)]
@@ -126,7 +126,7 @@ pub(super) fn run(args: &LettersArgs, console: &Console) -> Result<(), Failure> 
     }
     console.print(match console.lang() {
         Lang::En => format!("{out} written; letters: {count}, already enrolled: {enrolled}"),
-        Lang::Zh => format!("已写入 {out}：{count} 封邀请函；另有 {enrolled} 人已绑定钱包"),
+        Lang::Zh => format!("已写入 {out}：{count} 封邀请函；另有 {enrolled} 人已绑定密钥"),
     })
 }
 

@@ -40,14 +40,13 @@ pub struct PatientArgs {
 /// The commands of `medveil patient`.
 #[derive(Subcommand, Debug)]
 pub enum PatientCommand {
-    /// Make a handle for a patient, and the enrolment code that is handed over (hospital)
+    /// Create a patient's handle and enrolment code (hospital)
     #[command(after_help = "Example:\
                             \n  medveil patient invite --code-out code.txt --account \
                             administrator.key\n\n\
-                            The code is shown once, here, and nowhere on the ledger. Whoever has \
-                            it binds a wallet to the handle: hand it to the patient alone.\n\
-                            The handle says nothing of who the patient is; the hospital notes \
-                            whose it is.")]
+                            The code is shown once, here, and nowhere on the ledger. Anyone with \
+                            the code can enrol, so give it only to the patient.\nOnly the \
+                            hospital knows which patient a handle belongs to.")]
     Invite(InviteArgs),
     /// Invite many patients, and write their letters with QR codes (hospital)
     #[command(after_help = "Example:\n  medveil patient letters patients.csv --dir hospital-1 \
@@ -58,41 +57,41 @@ pub enum PatientCommand {
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --record P0042 --dir hospital-1")]
     Link(record::LinkArgs),
-    /// Bind a wallet to a handle with an enrolment code (patient)
-    #[command(after_help = "Examples:\n  medveil patient enrol --code code.txt --out wallet.key\
+    /// Enrol a key with an enrolment code (patient)
+    #[command(after_help = "Examples:\
+                            \n  medveil patient enrol --code code.txt --out wallet.key\
                             \n  medveil patient enrol --code - --out wallet.key < code.txt\n\n\
                             A new key is made and stays in wallet.key, which signs consents from \
-                            then on. The code is good for nothing afterwards.")]
+                            then on. The code works only once.")]
     Enrol(EnrolArgs),
-    /// Give a patient who lost the wallet another one (hospital, then a guardian or the hospital
-    /// after 72 hours)
+    /// Replace a patient's lost key (hospital, then a guardian or the hospital after 72 hours)
     #[command(after_help = "Example:\
                             \n  medveil account new --out new-wallet.key     (the patient; it \
                             prints the public key)\
                             \n  medveil patient reenrol \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --wallet ed25519:HEX --account administrator.key\n\n\
-                            Asked for by the hospital first; who still has the old key can object \
-                            for 72 hours. It is completed by asking again after that, or at once \
-                            when a guardian asks for the same.")]
+                            The hospital requests the replacement, and the old key's holder can \
+                            object for 72 hours. Repeat the command after that to complete it. A \
+                            guardian can complete it at once.")]
     Reenrol {
         /// The patient's handle
         patient: AccountId,
-        /// The public key of the new wallet, as ed25519:HEX, sm2:HEX or webauthn:HEX
+        /// The new public key, as ed25519:HEX, sm2:HEX or webauthn:HEX
         #[arg(long, value_name = "KEY")]
         wallet: PublicKey,
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Object to the replacement of one's own key (patient)
+    /// Object to the replacement of your key (patient)
     #[command(after_help = "Example:\n  medveil patient object --account wallet.key")]
     Object {
         /// The account that signs.
         #[command(flatten)]
         common: TransactionArgs,
     },
-    /// Name who may act for oneself, in place of those before (patient)
+    /// Replace your list of guardians (patient)
     #[command(after_help = "Example:\
                             \n  medveil patient guardians \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
@@ -109,14 +108,14 @@ pub enum PatientCommand {
     /// List handles, the newest first
     #[command(after_help = "Example:\n  medveil patient list --organisation hospital-1")]
     List(ListArgs),
-    /// Show a handle: its hospital, whether a wallet is bound, its guardians
+    /// Show a patient's hospital, enrolment status and guardians
     #[command(after_help = "Example:\
                             \n  medveil patient show \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     Show {
         /// The patient's handle
         patient: AccountId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -128,16 +127,16 @@ pub enum PatientCommand {
 /// `medveil patient invite`.
 #[derive(Args, Debug)]
 pub struct InviteArgs {
-    /// The time in which the code can be used, at most 90d
+    /// The validity period of the code, at most 90d
     #[arg(long = "for", value_name = "SPAN", default_value = "30d", value_parser = parse_span)]
     pub lasting: u64,
-    /// Patients who may act for this one, by their handles: a child's parents
+    /// The handles of the patient's guardians, such as a child's parents
     #[arg(long, value_name = "HANDLE", num_args = 1..)]
     pub guardian: Vec<AccountId>,
-    /// Write the code into this file, readable by its owner alone, instead of printing it
+    /// Write the code to this private file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub code_out: Option<PathBuf>,
-    /// The patient's id in the hospital's datasets: the custodian ties the handle to these records
+    /// The patient's id in the hospital's datasets, to link the handle to these records
     #[arg(long, value_name = "ID", requires = "dir", conflicts_with = "no_wait")]
     pub record: Option<String>,
     /// With --record: the member's folder
@@ -157,10 +156,10 @@ pub struct EnrolArgs {
     /// The wallet's key file
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// The kind of its signatures
+    /// The signature algorithm
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -275,7 +274,7 @@ fn invite(args: &InviteArgs, console: &Console) -> Result<(), Failure> {
             format!("patient/{patient}, to be enrolled until {}", super::evidence::time(until_ms))
         }
         Lang::Zh => {
-            format!("patient/{patient}，须于 {} 前绑定钱包", super::evidence::time(until_ms))
+            format!("patient/{patient}，须于 {} 前绑定密钥", super::evidence::time(until_ms))
         }
     };
     let mut extra = json!({ "patient": patient, "until_ms": until_ms });
@@ -334,7 +333,7 @@ fn enrol(args: &EnrolArgs, console: &Console) -> Result<(), Failure> {
     }
     let said = match console.lang() {
         Lang::En => format!("patient/{patient} has the wallet {wallet}"),
-        Lang::Zh => format!("patient/{patient} 已绑定钱包 {wallet}"),
+        Lang::Zh => format!("patient/{patient} 已绑定密钥 {wallet}"),
     };
     done(
         &answer,
@@ -362,14 +361,14 @@ fn reenrol(
     let said = match (console.lang(), ready_ms) {
         (Lang::En, None) => format!("patient/{patient} has the wallet {wallet}"),
         (Lang::En, Some(ready)) => format!(
-            "another wallet is asked for: the old key can object until {}, a guardian completes it \
-             before",
+            "key replacement requested: the old key can object until {}; a guardian can complete \
+             it sooner",
             super::evidence::time(ready)
         ),
-        (Lang::Zh, None) => format!("patient/{patient} 已更换钱包 {wallet}"),
+        (Lang::Zh, None) => format!("patient/{patient} 已更换密钥 {wallet}"),
         (Lang::Zh, Some(ready)) => {
             format!(
-                "已申请更换钱包：旧密钥可在 {} 前提出异议，监护人可提前完成更换",
+                "已申请更换密钥：旧密钥可在 {} 前提出异议，监护人可提前完成更换",
                 super::evidence::time(ready)
             )
         }

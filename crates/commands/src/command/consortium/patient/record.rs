@@ -44,7 +44,7 @@ impl Record {
             Ok(found) if found.value.enrolment == Enrolment::Enrolled => {
                 let has = console.text(
                     "this patient has a wallet; replace a lost one with `patient reenrol`",
-                    "该患者已绑定钱包；如有遗失请用 `patient reenrol` 更换",
+                    "该患者已绑定密钥；如有遗失请用 `patient reenrol` 更换",
                 );
                 Err(Failure::Refused(format!("patient/{handle}: {has}")))
             }

@@ -41,10 +41,10 @@ const ATTEMPTS: usize = 10;
 /// `medveil proof offer`.
 #[derive(Args, Debug)]
 pub struct OfferArgs {
-    /// The hospital whose records count
+    /// The hospital that issued the credentials
     #[arg(long, value_name = "NAME")]
     pub hospital: OrganisationId,
-    /// The number by which the patient's credentials name the patient; the ledger does not get it
+    /// The patient's identifier in the credentials; it is not stored on the ledger
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub patient: String,
     /// A condition, such as 'diagnosis E10-E14' or 'HbA1c >= 6.5 % since 2026-06-01'; up to four
@@ -53,13 +53,13 @@ pub struct OfferArgs {
     /// The reason for asking, which the patient is shown
     #[arg(long, value_name = "PURPOSE", value_parser = vocabulary(Purpose::ALL, Purpose::name))]
     pub purpose: Purpose,
-    /// For how long from now a proof is taken; at most 30d
+    /// How long the offer accepts a proof; at most 30d
     #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_span)]
     pub term: u64,
     /// The file for the patient
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The account that signs.
@@ -70,9 +70,9 @@ pub struct OfferArgs {
 /// `medveil proof refresh`.
 #[derive(Args, Debug)]
 pub struct RefreshArgs {
-    /// The file of the offer
+    /// The offer file
     pub offer: PathBuf,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -83,14 +83,14 @@ pub struct RefreshArgs {
 /// `medveil proof verify`.
 #[derive(Args, Debug)]
 pub struct VerifyArgs {
-    /// The file of the offer
+    /// The offer file
     pub offer: PathBuf,
-    /// The file of the proof
+    /// The proof file
     pub proof: PathBuf,
     /// A folder for the report and the evidence
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The account that signs.
@@ -101,9 +101,9 @@ pub struct VerifyArgs {
 /// `medveil proof show`.
 #[derive(Args, Debug)]
 pub struct ShowArgs {
-    /// The file of the offer
+    /// The offer file
     pub offer: PathBuf,
-    /// Ask no node, and check this evidence file instead
+    /// Verify this evidence file offline instead
     #[arg(long, value_name = "FILE", requires = "genesis")]
     pub evidence: Option<PathBuf>,
     /// Trust only what is proven from this genesis
@@ -112,10 +112,10 @@ pub struct ShowArgs {
     /// A folder for the report and the evidence
     #[arg(long, value_name = "DIR")]
     pub out: Option<PathBuf>,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -148,7 +148,7 @@ impl Ask<'_> {
         let texts = self.facts.iter().map(|fact| BoundedText::new(fact.to_string()));
         let texts = texts.collect::<Result<_, _>>().map_err(Failure::unusable)?;
         let question = BoundedList::new(texts).map_err(|_| {
-            let en = format!("--fact: a question has at most {MAX_CONDITIONS} conditions");
+            let en = format!("--fact: at most {MAX_CONDITIONS} conditions are allowed");
             Failure::Unusable(say(console, en, format!("--fact：至多 {MAX_CONDITIONS} 项条件")))
         })?;
         let (Ask { hospital, purpose, patient, .. }, salt) = (*self, Digest(*random()?));
@@ -364,8 +364,8 @@ pub(super) fn verify(args: &VerifyArgs, console: &Console) -> Result<(), Failure
         return Err(Failure::Refused(say(
             console,
             format!(
-                "the proof does not hold (proof.rejected); recorded at height {height}, \
-                 transaction {id}"
+                "the proof is invalid (proof.rejected); recorded at height {height}, transaction \
+                 {id}"
             ),
             format!("证明不成立（proof.rejected）；已记录于高度 {height}，交易 {id}"),
         )));

@@ -36,10 +36,10 @@ const TITLE: &str = "medveil credential key 1";
 /// `medveil proof publish-key`.
 #[derive(Args, Debug)]
 pub struct PublishArgs {
-    /// The file of the hospital's key for credentials; it is made if it does not exist
+    /// The hospital's credential key file; created if it does not exist
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
-    /// Replace the key that is published, and void all credentials under it
+    /// Replace the published key, which invalidates all its credentials
     #[arg(long)]
     pub replace: bool,
     /// The account that signs.
@@ -56,26 +56,25 @@ pub struct IssueArgs {
     /// The patient's number in the tables
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub patient: String,
-    /// The number by which askers name the patient, such as the identity number [default:
-    /// --patient]
+    /// The identifier that verifiers use, such as the identity number [default: --patient]
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub known_as: Option<String>,
     /// The request of the patient's wallet [default: the hospital holds the credentials itself]
     #[arg(long, value_name = "FILE")]
     pub request: Option<PathBuf>,
-    /// The file of the hospital's key for credentials
+    /// The hospital's credential key file
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
     /// The file for the credentials
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// The columns that are read.
     #[command(flatten)]
     pub columns: Columns,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -92,10 +91,10 @@ pub struct RevokeArgs {
     /// The patient's number, as it was given to `proof issue --patient`
     #[arg(long, value_name = "NUMBER", value_parser = patient_number)]
     pub patient: String,
-    /// The file of the hospital's key for credentials
+    /// The hospital's credential key file
     #[arg(long, value_name = "FILE")]
     pub key: PathBuf,
-    /// Revoke although the list beside the key does not have this patient
+    /// Revoke even if the patient is not in the list of issued credentials
     #[arg(long)]
     pub unlisted: bool,
     /// The account that signs.
@@ -308,8 +307,8 @@ pub(super) fn issue(args: &IssueArgs, console: &Console) -> Result<(), Failure> 
         console.note(say(
             console,
             format!(
-                "warning: the date of {} cannot be read; what is signed without a date matches no \
-                 `since`. Write dates as 2026-06-30, or say --date COLUMN or --date-order",
+                "warning: the date of {} cannot be read; what is signed without a date matches \
+                 no `since`. Write dates as 2026-06-30, or use --date COLUMN or --date-order",
                 counted(undated, "row", "rows")
             ),
             format!(
@@ -344,7 +343,7 @@ pub(super) fn revoke(args: &RevokeArgs, console: &Console) -> Result<(), Failure
         return Err(Failure::Refused(say(
             console,
             format!(
-                "{list} has no credentials of this patient; check the number, or say --unlisted"
+                "{list} has no credentials of this patient; check the number, or use --unlisted"
             ),
             format!("{list} 中没有该患者的凭证；请核对编号，或加 --unlisted"),
         )));
@@ -356,7 +355,7 @@ pub(super) fn revoke(args: &RevokeArgs, console: &Console) -> Result<(), Failure
 
 fn failed(error: IssueError, console: &Console) -> Failure {
     let zh = match error {
-        IssueError::Request => "钱包的申请已损坏".to_owned(),
+        IssueError::Request => "患者的申请已损坏".to_owned(),
         IssueError::Records(count) => {
             format!("共 {count} 条记录；一次可签署 1 至 {} 条", medveil_facts::MAX_RECORDS)
         }

@@ -44,26 +44,26 @@ pub enum ProofCommand {
                             \n  medveil proof issue visits.csv --measure hba1c=% --patient \
                             P0000017 --key credentials.key --out credentials.json --account \
                             administrator.key\n\n\
-                            Check who brings the request. The credentials tell the records to \
-                            anybody who reads the file.")]
+                            Check who brings the request. The credentials file contains the \
+                            records in plain text.")]
     Issue(Box<hospital::IssueArgs>),
     /// As a hospital: revoke all credentials of a patient
     #[command(after_help = "Example:\
                             \n  medveil proof revoke --patient P0000017 --key credentials.key \
                             --account administrator.key")]
     Revoke(hospital::RevokeArgs),
-    /// Ask for the proof of a fact about a patient
+    /// Request a proof of a fact about a patient
     #[command(after_help = "Example:\
                             \n  medveil proof offer --hospital hospital-1 --patient P0000017 \
                             --fact 'diagnosis E10-E14' --fact 'HbA1c >= 6.5 %' --purpose \
                             health-research --out offer.json --account researcher.key\n\n\
-                            All members can read the question, but not whom it is about. The file \
-                            tells that: give it to the patient only.")]
+                            All members can read the statement, but not the patient. The file \
+                            names the patient: give it to the patient only.")]
     Offer(asker::OfferArgs),
     /// Add the hospital's latest revocations to the file of an offer
     #[command(after_help = "Example:\n  medveil proof refresh offer.json --account researcher.key")]
     Refresh(asker::RefreshArgs),
-    /// As a patient or a hospital: answer an offer with a proof; no node is asked
+    /// As a patient or a hospital: create the proof for an offer, offline
     #[command(after_help = "Examples:\
                             \n  medveil proof make offer.json --credentials credentials.json \
                             --wallet patient.key --out proof.json\
@@ -74,10 +74,11 @@ pub enum ProofCommand {
     Make(wallet::MakeArgs),
     /// Have every node check the proof for your offer
     #[command(after_help = "Example:\
-                            \n  medveil proof verify offer.json proof.json --out result --account \
-                            researcher.key\n\nExit code 1 when the proof does not hold.")]
+                            \n  medveil proof verify offer.json proof.json --out result \
+                            --account researcher.key\n\n\
+                            Exit code 1 if the proof is invalid.")]
     Verify(asker::VerifyArgs),
-    /// Tell whether an offer is proven, and whether it is about the patient in its file
+    /// Show whether an offer is proven and matches the patient in its file
     #[command(after_help = "Examples:\
                             \n  medveil proof show offer.json --out result --account researcher.key\
                             \n  medveil proof show offer.json --evidence result/offer.evidence \

@@ -12,10 +12,10 @@ use crate::failure::Failure;
 /// The columns of tables. Those that are not named are recognised.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Columns {
-    /// The column with the hospital's own numbers of patients [default: recognised]
+    /// The column with the hospital's patient ids [default: recognised]
     #[arg(long, value_name = "COLUMN")]
     pub subject: Option<String>,
-    /// A column with codes of ICD-10; repeat it for several [default: recognised]
+    /// A column with ICD-10 codes; may be repeated [default: recognised]
     #[arg(long, value_name = "COLUMN")]
     pub code: Vec<String>,
     /// A column that names each row's test; repeat it for name and code [default: recognised]

@@ -98,10 +98,10 @@ pub(super) fn page(file: &OfferFile, offer: &Offer, height: u64, first: Language
         )) }
         h2 { (say("Method and disclosure", "方法与披露")) }
         p { (say(
-            "Every node checked a zero-knowledge proof of the hospital's BBS signatures. It holds \
-             for this asker, offer and chain only. It tells nothing but the lines above: no exact \
-             code, value or day, and no account of the patient. Members see the question, but not \
-             whom it is about.",
+            "Every node verified a zero-knowledge proof of the hospital's BBS signatures. It is \
+             valid only for this verifier, offer and chain. It reveals only the lines above: no \
+             exact code, value, date or patient account. Members see the statement, but not the \
+             patient.",
             "每个节点都核验了关于医院 BBS 签名的零知识证明。该证明只对本提问机构、\
              本证明请求和本链有效；除上述各项外，不披露具体编码、数值、日期或患者账户。\
              成员可见问题，但不知所指何人。",

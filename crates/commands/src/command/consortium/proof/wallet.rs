@@ -31,7 +31,7 @@ pub struct RequestArgs {
     /// The file for the request
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -42,7 +42,7 @@ pub struct RequestArgs {
 /// `medveil proof make`.
 #[derive(Args, Debug)]
 pub struct MakeArgs {
-    /// The file of the offer
+    /// The offer file
     pub offer: PathBuf,
     /// The patient's credentials
     #[arg(long, value_name = "FILE")]
@@ -56,7 +56,7 @@ pub struct MakeArgs {
     /// The file for the proof
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     pub overwrite: bool,
     /// Print one JSON object
@@ -100,7 +100,7 @@ pub(super) fn request(args: &RequestArgs, console: &Console) -> Result<(), Failu
     let out = out.display();
     console.print(say(
         console,
-        format!("{out}: give it to `{hospital}`; it tells nothing of your key"),
+        format!("{out}: give it to `{hospital}`; it does not reveal your key"),
         format!("{out}：请交给 `{hospital}`；它不会泄露你的密钥"),
     ))
 }
@@ -145,7 +145,7 @@ fn failed(error: ProveError, console: &Console) -> Failure {
         ProveError::Outdated => "问题文件早于凭证；请提问方更新后重发".to_owned(),
         ProveError::Revoked => "医院已吊销该凭证".to_owned(),
         ProveError::NotMet(number) => format!("没有记录满足第 {number} 项条件"),
-        ProveError::OtherWallet => "凭证是签发给其他钱包的，或文件已损坏".to_owned(),
+        ProveError::OtherWallet => "凭证是签发给其他密钥的，或文件已损坏".to_owned(),
     };
     Failure::Refused(say(console, error.to_string(), zh))
 }

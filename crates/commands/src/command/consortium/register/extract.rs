@@ -38,7 +38,7 @@ pub struct ExtractArgs {
     /// The file to write; it contains patient ids
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// Replace what exists
+    /// Replace existing output
     #[arg(long)]
     overwrite: bool,
     #[command(flatten)]

@@ -326,7 +326,7 @@ impl Finding<'_> {
             ),
             Issue::SignedConsent => (
                 "recorded, but consents in the patient's wallet still apply",
-                "已记录，但患者钱包中的授权仍然有效",
+                "已记录，但患者本人签署的授权仍然有效",
             ),
         };
         let mut text = console.text(en, zh).to_owned();

@@ -31,7 +31,7 @@ pub struct SandboxArgs {
 /// The commands of `medveil sandbox`.
 #[derive(Subcommand, Debug)]
 pub enum SandboxCommand {
-    /// Take a contract with the bounds of a sandbox under supervision
+    /// Open a sandbox for a contract that has sandbox limits
     #[command(after_help = "Example:\
                             \n  medveil sandbox open hospital-1/trial --plan-of trial.pdf \
                             --account administrator.key\n\n\
@@ -65,19 +65,19 @@ pub enum SandboxCommand {
     /// List sandboxes, the newest first
     #[command(after_help = "Example:\n  medveil sandbox list")]
     List(ListArgs),
-    /// Show a sandbox: its bounds, and what each participant has done
+    /// Show a sandbox's limits and each participant's activity
     #[command(after_help = "Example:\n  medveil sandbox show hospital-1/trial")]
     Show {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Write the report of a sandbox: use of its bounds, refusals, audits and incidents
+    /// Write a sandbox report: usage, refusals, audits and incidents
     #[command(after_help = "Example:\
                             \n  medveil sandbox report hospital-1/trial --out report.md --account \
                             administrator.key")]
@@ -87,21 +87,21 @@ pub enum SandboxCommand {
         /// The report in Markdown; it must not exist
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// End a sandbox with a finding; nothing is used in it afterwards
+    /// End a sandbox with a finding, which blocks further use in it
     #[command(after_help = "Example:\
                             \n  medveil sandbox end hospital-1/trial --finding passed --report-of \
                             report.md --account administrator.key")]
     End {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
-        /// passed (the contract may go on without its bounds) or failed
+        /// passed (the contract may continue without sandbox limits) or failed
         #[arg(long, value_name = "FINDING", value_parser = vocabulary(Finding::ALL, Finding::name))]
         finding: Finding,
         /// The report; its SHA-256 goes on the ledger

@@ -1,5 +1,4 @@
-//! A settlement as CSV. Every line has a reference that is the same in each export, so whoever pays
-//! can recognise a line that was paid before.
+//! A settlement as CSV. Each line has a stable reference, so that the payer can detect duplicates.
 
 use medveil_custodian::payroll::Payroll;
 use medveil_ledger::Digest;
@@ -52,7 +51,7 @@ impl Csv {
 
     fn push(&mut self, cells: &[&str], fen: u64) {
         for cell in cells {
-            // Spreadsheets skip blanks before a formula, and know its signs in full width too.
+            // Spreadsheets skip spaces before a formula, and know its signs in full width too.
             let is_formula =
                 cell.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
             let guard = if is_formula || cell.starts_with(['\t', '\r', '\n']) { "'" } else { "" };
@@ -83,7 +82,7 @@ pub fn bank(
         file.push(&[&reference, payee, &name_of(payee)?, purpose], fen);
     }
     if settlement.fen != file.fen {
-        return Err(Failure::unusable("the parts of the node's settlement are not its sum"));
+        return Err(Failure::unusable("the amounts in the node's settlement do not add up to its total"));
     }
     Ok(file)
 }

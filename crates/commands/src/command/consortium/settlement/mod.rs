@@ -40,12 +40,11 @@ pub struct SettlementArgs {
 /// The commands of `medveil settlement`.
 #[derive(Subcommand, Debug)]
 pub enum SettlementCommand {
-    /// Close the open period of a contract: it fixes who is paid what
+    /// Close a contract's billing period and compute the payments
     #[command(after_help = "Example:\
                             \n  medveil settlement close hospital-1/licence 1 --account \
                             administrator.key\n\n\
-                            The number makes a second attempt harmless. `medveil tariff show` \
-                            tells it.")]
+                            The period number, from `medveil tariff show`, makes a retry safe.")]
     Close {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
@@ -73,14 +72,14 @@ pub enum SettlementCommand {
         /// The file; it must not exist
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
         #[arg(long)]
         json: bool,
     },
-    /// Record, as the clearer, that the bank has paid a settlement
+    /// Record that the bank has paid a settlement (clearing member)
     #[command(after_help = "Example:\
                             \n  medveil settlement pay hospital-1/licence 1 --reference \
                             20260402-0031 --account administrator.key")]
@@ -89,7 +88,7 @@ pub enum SettlementCommand {
         contract: IdOrLabel,
         /// The number of the period
         period: u64,
-        /// The bank's reference; its SHA-256 goes on the ledger, and counts once
+        /// The bank's payment reference, which must be unique; its SHA-256 goes on the ledger
         #[arg(long, value_name = "TEXT")]
         reference: String,
         /// The account that signs.
@@ -99,14 +98,14 @@ pub enum SettlementCommand {
     /// List settlements, the newest first
     #[command(after_help = "Example:\n  medveil settlement list")]
     List(ListArgs),
-    /// Show a settlement: who is paid what
+    /// Show a settlement's payees and amounts
     #[command(after_help = "Example:\n  medveil settlement show hospital-1/licence 1")]
     Show {
         /// The contract: OWNER/LABEL or its id
         contract: IdOrLabel,
         /// The number of the period
         period: u64,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object
@@ -121,7 +120,7 @@ pub enum SettlementCommand {
     Earnings {
         /// The patient's handle
         patient: AccountId,
-        /// The node that is asked.
+        /// The node to connect to.
         #[command(flatten)]
         node: NodeArgs,
         /// Print one JSON object

@@ -1,4 +1,4 @@
-//! `medveil vitals`: vital signs from devices, live to the doctor whom the patient permitted.
+//! `medveil vitals`: live vital signs, subject to the patient's consent.
 
 mod serve;
 mod watch;
@@ -41,7 +41,7 @@ pub enum VitalsCommand {
                             The token is printed once: give it to the device. A gateway that runs \
                             knows the device at once.")]
     Pair(PairArgs),
-    /// End the pairing of a device; its token no longer counts
+    /// Unpair a device and revoke its token
     #[command(after_help = "Example:\n  medveil vitals unpair watch-17 --dir vitals")]
     Unpair {
         /// The device
@@ -50,7 +50,7 @@ pub enum VitalsCommand {
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
     },
-    /// Run the hospital's gateway: take readings, show them, and seal them into custody
+    /// Run the hospital's gateway, which receives, streams and stores readings
     #[command(after_help = "Examples:\
                             \n  medveil vitals serve --dir vitals --dataset hospital-1/visits \
                             --account administrator.key\
@@ -59,7 +59,7 @@ pub enum VitalsCommand {
                             gateway.key --mqtt mqtts://gateway@broker.example --account \
                             administrator.key")]
     Serve(serve::ServeArgs),
-    /// Show how the devices are doing, and what is in custody
+    /// Show the status of devices and stored readings
     #[command(after_help = "Example:\n  medveil vitals status --dir vitals")]
     Status {
         /// The gateway's folder
@@ -69,20 +69,20 @@ pub enum VitalsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// See a patient's vital signs live: decided anew, and recorded
+    /// Watch a patient's live vital signs; each access is checked and logged
     #[command(after_help = "Examples:\
                             \n  medveil vitals watch \
                             9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --gateway https://vitals.hospital-1.example --account doctor.key\n\n\
-                            The address that is printed opens the page once, within five minutes. \
-                            The patient sees every viewing in the wallet.")]
+                            The address that is printed opens the page once, within five \
+                            minutes. The patient sees every viewing under My data.")]
     Watch(watch::WatchArgs),
 }
 
 /// `medveil vitals pair`.
 #[derive(Args, Debug)]
 pub struct PairArgs {
-    /// A name for the device. It stands in logs, so it must not name the patient
+    /// The device's name. It appears in logs, so it must not identify the patient
     pub name: Slug,
     /// The patient's handle
     #[arg(long, value_name = "HANDLE")]
@@ -90,17 +90,16 @@ pub struct PairArgs {
     /// The gateway's folder
     #[arg(long, value_name = "DIR")]
     pub dir: PathBuf,
-    /// The usual seconds between two readings; three times as many are a gap
+    /// The usual interval between readings, in seconds; three times as long counts as a gap
     #[arg(
         long, value_name = "SECONDS", default_value_t = 60,
         value_parser = clap::value_parser!(i64).range(1..=604_800)
     )]
     pub every: i64,
-    /// Take its messages by MQTT without a signature: the broker lets only this device publish
-    /// under its topic
+    /// Accept unsigned MQTT messages, because the broker lets only this device publish to its topic
     #[arg(long)]
     pub by_broker: bool,
-    /// The node that is asked.
+    /// The node to connect to.
     #[command(flatten)]
     pub node: NodeArgs,
     /// Print one JSON object
@@ -140,7 +139,7 @@ fn pair(args: &PairArgs, console: &Console) -> Result<(), Failure> {
     )?;
     let hospital = client.status().map_err(|error| error.failure(console))?.organisation;
     if Some(found.value.organisation) != hospital {
-        let text = ("the patient is none of this node's hospital", "该患者不属于本节点所在的医院");
+        let text = ("the patient does not belong to this node's hospital", "该患者不属于本节点所在的医院");
         return Err(refused(console, text.0, text.1));
     }
     let device = Device {

@@ -35,16 +35,16 @@ pub struct ServeArgs {
     /// The gateway's folder
     #[arg(long, value_name = "DIR")]
     pub dir: PathBuf,
-    /// The hospital's dataset that the readings continue: only requests for it see them
+    /// The dataset that the readings belong to; only requests for it can see them
     #[arg(long, value_name = "OWNER/LABEL")]
     pub dataset: IdOrLabel,
-    /// The address for devices and doctors; one for other machines needs a certificate
+    /// The listen address for devices and doctors; any other than loopback needs a certificate
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8090")]
     pub listen: SocketAddr,
-    /// The gateway's certificate for TLS, in PEM
+    /// The gateway's TLS certificate, in PEM
     #[arg(long, value_name = "FILE", requires = "certificate_key")]
     pub certificate: Option<PathBuf>,
-    /// The key of the certificate, in PEM
+    /// The certificate's private key, in PEM
     #[arg(long, value_name = "FILE", requires = "certificate")]
     pub certificate_key: Option<PathBuf>,
     /// A broker at which devices publish: `mqtts://USER@HOST:PORT/TOPIC`, with the password in
@@ -54,7 +54,7 @@ pub struct ServeArgs {
     /// The plan of a contract, if it is not built in; may be repeated
     #[arg(long, value_name = "FILE")]
     pub plan: Vec<String>,
-    /// The most minutes for which readings wait for custody
+    /// The maximum time before readings are encrypted and stored, in minutes
     #[arg(
         long, value_name = "MINUTES", default_value_t = 60,
         value_parser = clap::value_parser!(u64).range(1..=1440)

@@ -1,4 +1,4 @@
-//! `medveil vitals watch`: asks the ledger for an access, and opens its viewing at the gateway.
+//! `medveil vitals watch`: requests access on the ledger, and opens the gateway's stream.
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::net::IpAddr;
@@ -48,7 +48,7 @@ pub struct WatchArgs {
 const TICKET_MS: u64 = 300_000;
 
 /// How long the hospital's release is waited for, and the next line of a viewing.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The longest line of a viewing.
 const LINE: u64 = 4096;
@@ -57,7 +57,7 @@ pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
     let gateway = Client::new(&args.gateway)?;
     if args.gateway.strip_prefix("http://").is_some_and(|place| !is_here(place)) {
         let text =
-            ("a gateway at another machine needs https://", "其他机器上的网关须使用 https://");
+            ("a remote gateway needs https://", "其他机器上的网关须使用 https://");
         return Err(Failure::unusable(console.text(text.0, text.1)));
     }
     let signer = Signer::new(&SignArgs { no_wait: false, ..args.sign.clone() }, console)?;
@@ -65,7 +65,7 @@ pub(super) fn run(args: &WatchArgs, console: &Console) -> Result<(), Failure> {
     let about = get::<Value>(&gateway, "/about", console)?;
     let dataset = about["dataset"].as_str().and_then(|dataset| dataset.parse().ok());
     let dataset = dataset.filter(|_| about["chain"] == json!(signer.chain())).ok_or_else(|| {
-        refused(console, "this is no gateway of this consortium", "这不是本联盟的网关")
+        refused(console, "this gateway does not belong to the consortium", "这不是本联盟的网关")
     })?;
     let (release, version) = release(&signer, args.request, dataset, console)?;
     let granted =
@@ -119,7 +119,7 @@ fn release(
         match signer.client().get_as::<Record<Release>>(&format!("/api/v1/releases/{release}")) {
             Ok(found) => return Ok((release, found.version)),
             Err(error) if !error.is_not_found() => return Err(error.failure(console)),
-            Err(_) if status == "granted" && start.elapsed() < PATIENCE => {
+            Err(_) if status == "granted" && start.elapsed() < TIMEOUT => {
                 std::thread::sleep(Duration::from_millis(200));
             }
             Err(_) => {
@@ -148,7 +148,7 @@ fn stream(gateway: Client, ticket: String, console: &Console) -> Result<(), Fail
             }
         }
     });
-    while let Ok(line) = lines.recv_timeout(PATIENCE) {
+    while let Ok(line) = lines.recv_timeout(TIMEOUT) {
         // Not `Console::print`: when nobody reads any more, the viewing must end.
         if std::io::Write::write_all(&mut std::io::stdout(), format!("{line}\n").as_bytes())
             .is_err()

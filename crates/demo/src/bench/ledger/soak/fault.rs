@@ -1,4 +1,4 @@
-//! Faults of one member's process. Making and ending them needs no privileges.
+//! Fault injection for one node process, without privileges.
 
 use std::time::{Duration, Instant};
 

@@ -41,7 +41,7 @@ use super::{load_average, megabytes};
 /// `medveil bench soak`.
 #[derive(Args, Debug)]
 pub struct SoakArgs {
-    /// Minutes that it takes
+    /// The duration in minutes
     #[arg(
         long, value_name = "N", default_value_t = 30,
         value_parser = clap::value_parser!(u64).range(1..=10_080)
@@ -53,17 +53,16 @@ pub struct SoakArgs {
         value_parser = clap::value_parser!(u8).range(4..=32)
     )]
     pub nodes: u8,
-    /// Transactions a second, of all people together
+    /// Total transactions per second
     #[arg(
         long, value_name = "N", default_value_t = 10,
         value_parser = clap::value_parser!(u64).range(1..=1000)
     )]
     pub rate: u64,
-    /// Decides which member meets what, when, and for how long
+    /// The seed of the fault schedule
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Begin with this program of an earlier version, and upgrade one member after the other;
-    /// nothing else happens to them
+    /// Start with this earlier executable and perform a rolling upgrade, without other faults
     #[arg(long, value_name = "PROGRAM")]
     pub earlier: Option<PathBuf>,
     /// A folder for the network, which is removed afterwards [default: the system's]
