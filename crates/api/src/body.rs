@@ -59,8 +59,9 @@ async fn collect(length: usize, body: Body, most: usize) -> Result<Bytes, Proble
     loop {
         let chunk = timeout_at(start + time_allowed(count), chunks.next()).await;
         let Some(chunk) = chunk.map_err(|_| Problem::of("request.too_slow"))? else { break };
-        let chunk =
-            chunk.map_err(|_| Problem::of("request.malformed").detail("the request body is truncated"))?;
+        let chunk = chunk.map_err(|_| {
+            Problem::of("request.malformed").detail("the request body is truncated")
+        })?;
         count += chunk.len();
         if count <= most {
             bytes.extend_from_slice(&chunk);

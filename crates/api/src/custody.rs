@@ -306,9 +306,12 @@ pub(crate) async fn respond<F: Future<Output = Result<UnsignedAnswer, Problem>>>
 pub(crate) async fn on_disk<T: Send + 'static, E: std::fmt::Display>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> Result<T, Problem> {
-    let logged = || work().map_err(|error| tracing::error!(%error, "a storage operation failed")).ok();
+    let logged =
+        || work().map_err(|error| tracing::error!(%error, "a storage operation failed")).ok();
     let done = tokio::task::spawn_blocking(logged).await.ok().flatten();
-    done.ok_or_else(|| Problem::of("node.not_ready").detail("a storage operation failed; see the node's log"))
+    done.ok_or_else(|| {
+        Problem::of("node.not_ready").detail("a storage operation failed; see the node's log")
+    })
 }
 
 /// Reads a request and checks its signature.

@@ -42,7 +42,8 @@ macro_rules! endpoints {
 
 endpoints! {
     Public GET "/healthz" "the process lives" "进程存活";
-    Public GET "/readyz" "readiness, with the reasons if the node is not ready" "节点是否跟随链及原因";
+    Public GET "/readyz" "readiness, with the reasons if the node is not ready"
+        "节点是否跟随链及原因";
     Public GET "/metrics" "figures for Prometheus" "Prometheus 指标";
     Public GET "/api/v1/status" "node status: height, validators, peers and queue" "节点状态";
     Public GET "/api/v1/genesis" "the genesis file" "创世文件";
@@ -152,7 +153,8 @@ endpoints! {
     Member GET "/api/v1/tariffs/{id}" "the tariff of a contract, with its balances and open period"
         "合同的计费标准、余额及当前结算期";
     Member GET "/api/v1/settlements" "settlements" "结算列表";
-    Member GET "/api/v1/settlements/{id}" "a settlement with its payees and amounts" "单次结算及各方应得金额";
+    Member GET "/api/v1/settlements/{id}" "a settlement with its payees and amounts"
+        "单次结算及各方应得金额";
     Own GET "/api/v1/patients/{id}/recorded"
         "decisions that the hospital recorded; for the patient and their hospital alone"
         "医院代录的决定，仅限患者本人及其医院";
@@ -178,7 +180,8 @@ endpoints! {
     Member GET "/api/v1/exports/{id}" "one owner's filing for one recipient" "单份出境材料";
     Member GET "/api/v1/members/{id}/outflow"
         "the persons whose data a member has sent abroad in the year" "成员当年累计出境人数";
-    Member GET "/api/v1/destructions" "destruction orders and their attestations" "销毁令列表及证明";
+    Member GET "/api/v1/destructions" "destruction orders and their attestations"
+        "销毁令列表及证明";
     Member GET "/api/v1/destructions/{kind}/{id}" "a destruction order" "单项销毁令";
     Member GET "/api/v1/custody" "objects in custody" "托管对象列表";
     Member GET "/api/v1/custody/{id}" "an object in custody" "单个托管对象";

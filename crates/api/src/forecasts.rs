@@ -46,7 +46,9 @@ pub(crate) async fn post(State(app): State<App>, request: Request) -> Result<Res
         (Visitor::Account(session), None) => session.account,
         (Visitor::Account(session), Some(account)) if account == session.account => account,
         (Visitor::Account(_), Some(_)) => {
-            return Err(Problem::of("access.role").detail("dry runs are limited to your own account"));
+            return Err(
+                Problem::of("access.role").detail("dry runs are limited to your own account")
+            );
         }
         (_, Some(account)) => account,
         (_, None) => {

@@ -232,9 +232,8 @@ pub(crate) async fn answer<R: Record + Serialize, X: Serialize>(
         let problem = match query {
             VersionQuery::Version(_) if found.versions > 0 => Problem::of("object.no_such_version")
                 .detail(format!("there are {} versions, counted from 1", found.versions)),
-            VersionQuery::At(height) if found.versions > 0 => {
-                Problem::of("object.not_found").detail(format!("it did not exist at height {height}"))
-            }
+            VersionQuery::At(height) if found.versions > 0 => Problem::of("object.not_found")
+                .detail(format!("it did not exist at height {height}")),
             _ => Problem::of("object.not_found"),
         };
         return Ok(proof::absent(problem, found.evidence, wanted));

@@ -146,7 +146,9 @@ pub(crate) async fn check_private(
     if let Some(Extension(reader)) = reader
         && !reader.owns(app, handle, Some(hospital), &[]).await?
     {
-        return Err(Problem::of("access.role").detail("only the patient and their hospital have access"));
+        return Err(
+            Problem::of("access.role").detail("only the patient and their hospital have access")
+        );
     }
     Ok(hospital)
 }

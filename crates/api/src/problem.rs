@@ -339,8 +339,18 @@ pub(crate) const REASONS: &[Reason] = &[
         "The account is not authorised for this request",
         "该账户无权提出此请求",
     ),
-    reason("custody.absent", StatusCode::NOT_FOUND, "The item is not stored on this node", "此处没有所求内容"),
-    reason("custody.not_taken", StatusCode::UNPROCESSABLE_ENTITY, "The item was rejected", "不予接收"),
+    reason(
+        "custody.absent",
+        StatusCode::NOT_FOUND,
+        "The item is not stored on this node",
+        "此处没有所求内容",
+    ),
+    reason(
+        "custody.not_taken",
+        StatusCode::UNPROCESSABLE_ENTITY,
+        "The item was rejected",
+        "不予接收",
+    ),
     reason(
         "custody.full",
         StatusCode::INSUFFICIENT_STORAGE,

@@ -108,7 +108,8 @@ impl Params {
         }
         let before = match self.get("cursor") {
             Some(cursor) => Some(
-                T::read(cursor).ok_or_else(|| bad("cursor", "the previous page's `next` cursor"))?,
+                T::read(cursor)
+                    .ok_or_else(|| bad("cursor", "the previous page's `next` cursor"))?,
             ),
             None => None,
         };

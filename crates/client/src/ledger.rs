@@ -76,7 +76,8 @@ impl Reader for HttpLedger {
                 answer => break answer.map_err(fault)?,
             }
         };
-        let unreadable = || LedgerError("invalid response from the node for a state key".to_owned());
+        let unreadable =
+            || LedgerError("invalid response from the node for a state key".to_owned());
         if answer.key != key {
             return Err(unreadable());
         }

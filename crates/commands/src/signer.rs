@@ -64,7 +64,9 @@ impl Signer {
             if expected != chain {
                 return Err(Failure::Refused(match console.lang() {
                     Lang::En => {
-                        format!("the node belongs to chain {chain}, but the genesis is for {expected}")
+                        format!(
+                            "the node belongs to chain {chain}, but the genesis is for {expected}"
+                        )
                     }
                     Lang::Zh => format!("节点属于链 {chain}，而创世文件对应的链为 {expected}"),
                 }));

@@ -140,8 +140,7 @@ impl Reader for Prefetched<'_> {
 
 fn read<R: Record>(ledger: &dyn Reader, key: &Key) -> Result<Option<Versioned<R>>, LedgerError> {
     let decode = |bytes: Vec<u8>| {
-        Versioned::decode(&bytes)
-            .map_err(|error| LedgerError(format!("invalid record: {error}")))
+        Versioned::decode(&bytes).map_err(|error| LedgerError(format!("invalid record: {error}")))
     };
     ledger.get(key)?.map(decode).transpose()
 }

@@ -321,9 +321,8 @@ fn notarise(args: &DemoArgs, cluster: &Cluster, console: &Console) -> Result<Not
     let start = Instant::now();
     let answer = signer.act(action, console)?;
     let latency = start.elapsed();
-    let missing = || {
-        Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
-    };
+    let missing =
+        || Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"));
     let Included { id, height, index, .. } = answer.included.ok_or_else(missing)?;
     let mut digests = Vec::new();
     for member in &cluster.members {

@@ -528,9 +528,7 @@ where
                 Err(refusal) => return invalid(&refusal.to_string()),
             };
         if body != *block.body() {
-            return invalid(
-                "its receipts, events or next validators do not match its execution",
-            );
+            return invalid("its receipts, events or next validators do not match its execution");
         }
         let merkleized = Self::commit::<E>(state, writes).await;
         // The caller compares the roots of the log, but not the root of the state.

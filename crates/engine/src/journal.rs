@@ -168,7 +168,11 @@ impl Writer {
             }
         }
         self.core.work.notify_waiters();
-        info!(read, waiting = self.waiting.len(), "restored acknowledged transactions to the mempool");
+        info!(
+            read,
+            waiting = self.waiting.len(),
+            "restored acknowledged transactions to the mempool"
+        );
     }
 
     async fn run<E: Runtime>(

@@ -61,9 +61,7 @@ pub enum JobError {
     #[coded("query.data", "表 `{table}` 中未找到患者列；请指定：patient = \"列名\"")]
     NoPatient { table: String },
     /// The question would look up persons.
-    #[error(
-        "column `{column}` identifies people or has free text; a query may not use its values"
-    )]
+    #[error("column `{column}` identifies people or has free text; a query may not use its values")]
     #[coded("query.refused", "列 `{column}` 可识别个人或含自由文本，不能查询其取值")]
     Identifies { column: String },
     /// Many values of the column cannot be read, or their types or units are mixed.

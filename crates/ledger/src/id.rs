@@ -724,11 +724,7 @@ impl BorshDeserialize for ObjectRef {
     fn deserialize_reader<R: Read>(reader: &mut R) -> IoResult<Self> {
         let kind = ObjectKind::deserialize_reader(reader)?;
         let object = ObjectRef { kind, id: <[u8; 32]>::deserialize_reader(reader)? };
-        if object.is_well_formed() {
-            Ok(object)
-        } else {
-            Err(invalid("invalid id for its kind"))
-        }
+        if object.is_well_formed() { Ok(object) } else { Err(invalid("invalid id for its kind")) }
     }
 }
 

@@ -52,7 +52,8 @@ refusals! {
             "策略注解不当";
         /// CTR-7: it does not fit the schema.
         Type { line: u64, column: u64 } = "policy_type",
-            "the policy does not match the schema at line {line}, column {column}", "策略与模式不符";
+            "the policy does not match the schema at line {line}, column {column}",
+            "策略与模式不符";
         /// CTR-7: a policy promises what nobody enforces.
         NeverApplies { line: u64, column: u64 } = "policy_never_applies",
             "the policy at line {line}, column {column} can never apply", "策略永远不会生效";

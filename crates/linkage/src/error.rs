@@ -30,7 +30,7 @@ pub enum LinkageError {
     /// No patient can be recognised in another hospital.
     #[error(
         "no patient has a valid identity number, or a name and a birth date; name the columns with \
-         `--id`, `--name` and `--born`"
+         `--id`, `--name` and `--birth-date`"
     )]
     NoIdentity,
     /// The plan would not use the codes.
@@ -64,7 +64,7 @@ impl LinkageError {
             Self::NoSubject => "没有标识患者的列；请用 `--subject` 指定".into(),
             Self::NoIdentity => {
                 "没有患者具备有效的身份证号，或姓名与出生日期；请用 `--id`、`--name`、\
-                 `--born` 指定相应的列"
+                 `--birth-date` 指定相应的列"
                     .into()
             }
             Self::Rule(column) => {

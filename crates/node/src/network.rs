@@ -524,7 +524,8 @@ struct Stage {
 
 impl Stage {
     fn new(out: &Path) -> Result<Self, Refusal> {
-        let name = out.file_name().ok_or_else(|| Refusal::file(out, "is not a valid folder name"))?;
+        let name =
+            out.file_name().ok_or_else(|| Refusal::file(out, "is not a valid folder name"))?;
         let mut hidden = std::ffi::OsString::from(".");
         hidden.push(name);
         hidden.push(format!(".{}.partial", std::process::id()));

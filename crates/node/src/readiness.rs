@@ -52,7 +52,8 @@ reasons! {
             validators: u64,
             /// The number of validators that are needed.
             needed: u64
-        } = "node.no_quorum", "{heard} of {validators} validators are reachable, {needed} are needed",
+        } = "node.no_quorum",
+            "{heard} of {validators} validators are reachable, {needed} are needed",
             "{validators} 个验证者中可联系到 {heard} 个，需要 {needed} 个";
         /// The node hears enough validators, but no block comes.
         Stalled {

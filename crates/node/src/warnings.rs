@@ -85,7 +85,8 @@ reasons! {
             /// The days until the first one ends, or 0 if it has ended.
             days: u64
         } = "certificate.ends", "{count} key certificates expire soon, the first in {days} days \
-                                 (account/{account}): register new ones", "本机构有 {count} 张密钥证书即将到期，最早的在 {days} \
+                                 (account/{account}): register new ones",
+            "本机构有 {count} 张密钥证书即将到期，最早的在 {days} \
                      天后（account/{account}）：请登记新证书";
         /// The node has a seat but does not vote.
         VotesMissing {} = "node.votes_missing",

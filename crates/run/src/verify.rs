@@ -371,10 +371,7 @@ fn side_of(
     let side = source.format.hash(source, Written::Release(described), leaves, suite, job);
     let name = source.format.table().map_or("", TableFormat::name);
     let other = || {
-        phrase!(
-            "it is {name}, but the receipt has another format",
-            "文件格式为 {name}，与回执不符"
-        )
+        phrase!("it is {name}, but the receipt has another format", "文件格式为 {name}，与回执不符")
     };
     Ok(side.map_err(|fault| fault.to_message()).and_then(|side| side.ok_or_else(other)))
 }

@@ -61,9 +61,7 @@ impl VisitFault {
     pub fn text(self) -> &'static str {
         match self {
             VisitFault::NoPatient => "no patient is named: PID-3 is empty",
-            VisitFault::NoTime => {
-                "no valid time: PV1-44, EVN-2 and MSH-7 are empty or invalid"
-            }
+            VisitFault::NoTime => "no valid time: PV1-44, EVN-2 and MSH-7 are empty or invalid",
             VisitFault::Future => "the visit is in the future: check the sender's clock",
             VisitFault::Past => "the visit is more than seven days ago",
         }

@@ -195,7 +195,9 @@ impl Store {
     pub(crate) fn empty_log(&self) -> Result<(), StoreError> {
         let checkpoint = "PRAGMA wal_checkpoint(TRUNCATE)";
         if self.database.query_row(checkpoint, [], |row| row.get(0))? {
-            tracing::warn!("the folder is in use: erased data remains on disk until the other process exits");
+            tracing::warn!(
+                "the folder is in use: erased data remains on disk until the other process exits"
+            );
         }
         Ok(())
     }

@@ -113,7 +113,9 @@ impl Trouble {
             Trouble::NoValue => {
                 ("vitals.no_value", "the reading has no exact number", "读数没有确切数值")
             }
-            Trouble::Unit => ("vitals.unit", "the unit is invalid for this vital sign", "单位与该体征不符"),
+            Trouble::Unit => {
+                ("vitals.unit", "the unit is invalid for this vital sign", "单位与该体征不符")
+            }
             Trouble::Impossible => (
                 "vitals.impossible",
                 "the value is impossible: check the sensor and the patient",

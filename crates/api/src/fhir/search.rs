@@ -91,9 +91,9 @@ impl Search {
         };
         let limit = limit.ok_or_else(|| bad("_count", "a number"))?.min(COUNT.1);
         let before = match self.get("_cursor") {
-            Some(cursor) => {
-                Some(T::read(cursor).ok_or_else(|| bad("_cursor", "the cursor from a `next` link"))?)
-            }
+            Some(cursor) => Some(
+                T::read(cursor).ok_or_else(|| bad("_cursor", "the cursor from a `next` link"))?,
+            ),
             None => None,
         };
         Ok(Page { before, limit })

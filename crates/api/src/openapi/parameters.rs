@@ -69,13 +69,7 @@ fn all() -> Vec<Parameter> {
         ),
         parameter("account", "account", digest(), "The account that acted", "操作账户"),
         parameter("action", "action", one_of(&actions), "The kind of transaction", "交易类型"),
-        parameter(
-            "outcome",
-            "outcome",
-            one_of(&["applied", "refused"]),
-            "The outcome",
-            "交易结果",
-        ),
+        parameter("outcome", "outcome", one_of(&["applied", "refused"]), "The outcome", "交易结果"),
         parameter("kind", "kind", one_of(&kinds), "The kind of event", "事件类型"),
         parameter(
             "alert-status",

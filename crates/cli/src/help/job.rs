@@ -35,9 +35,10 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "after",
                 "示例：\
-                 \n  medveil job joint question.toml north/ south/ east/ --told university --key \
+                 \n  medveil job joint question.toml north/ south/ east/ --history university \
+                 --key \
                  trial.key --out answer\n\n\
-                 各医院像在联盟中一样交换加掩码的合计。每家医院在 --told 文件夹中有各自的记录。",
+                 各医院像在联盟中一样交换加掩码的合计。每家医院在 --history 文件夹中有各自的记录。",
             ),
             ("question", "问题，TOML 或 JSON 格式"),
             ("data", "包含所需表的文件或文件夹"),
@@ -64,7 +65,8 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "after",
                 "示例：\
-                 \n  medveil job run question.toml hospital/ --told university --key hospital.key \
+                 \n  medveil job run question.toml hospital/ --history university \
+                 --key hospital.key \
                  --out answer\n\n\
                  文件夹中有 answer.json、answer.csv 和 answer.html。只交付此文件夹。",
             ),

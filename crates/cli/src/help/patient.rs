@@ -318,7 +318,7 @@ pub(super) const TEXTS: &[Texts] = &[
                 "after",
                 "示例：\
                  \n  medveil destruction order \
-                 release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --why \
+                 release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --cause \
                  owner --account administrator.key\n\n\
                  由数据方（owner）或监管机构（authority）下令。使用期满（term-ended）、\
                  授权变化（withdrawal）或质询未通过（failed-challenge）可由任何人提出，\
@@ -432,9 +432,9 @@ pub(super) const TEXTS: &[Texts] = &[
                 "after",
                 "示例：\
                  \n  medveil incident report \
-                 access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --what \
+                 access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 --cause \
                  recipient-breach --details-of evidence.pdf --account administrator.key\n\n\
-                 --what 可为：contract-fault（合同缺陷，针对合同）、release-fault（发布违规，\
+                 --cause 可为：contract-fault（合同缺陷，针对合同）、release-fault（发布违规，\
                  针对发布）、recipient-breach（接收方违规，针对访问）、key-fault（密钥保管不当，\
                  针对托管对象或账户）、\n\
                  operator-act（操作人员行为，针对账户）、not-destroyed（逾期未销毁，针对发布）。\

@@ -272,7 +272,7 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "after",
                 "示例：\
-                 \n  medveil export file university-1 --route standard-contract --paper-of \
+                 \n  medveil export file university-1 --route standard-contract --document-of \
                  contract.pdf --impact-of impact.pdf --until 2027-12-31 --account \
                  administrator.key\n\n新材料取代此前的材料，经监管机构确认后生效。",
             ),
@@ -295,7 +295,7 @@ pub(super) const TEXTS: &[Texts] = &[
             (
                 "after",
                 "示例：\
-                 \n  medveil export confirm hospital-1 university-1 --paper-of contract.pdf \
+                 \n  medveil export confirm hospital-1 university-1 --document-of contract.pdf \
                  --impact-of impact.pdf --account administrator.key",
             ),
             ("exporter", "数据方"),

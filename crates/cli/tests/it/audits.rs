@@ -268,11 +268,19 @@ fn what_was_opened_is_for_this_auditor_and_challenge(trial: &Trial, release: &st
     // Refused are the openings of another challenge, another secret, a node without the openings,
     // and a missing secret.
     let other = check(&["--openings", "judged.sealed", "--secret", "mine"]);
-    assert!(other.code == Some(1) && other.stderr.contains("do not match the digest"), "{}", other.all());
+    assert!(
+        other.code == Some(1) && other.stderr.contains("do not match the digest"),
+        "{}",
+        other.all()
+    );
     trial.ok(AUDITOR, &["audit", "challenge", release, "--rows", "1", "--secret", "other"]);
     let owner = trial.network.url(0);
     let wrong = check(&["--owner-node", &owner, "--secret", "other"]);
-    assert!(wrong.code == Some(2) && wrong.stderr.contains("the secret does not match"), "{}", wrong.all());
+    assert!(
+        wrong.code == Some(2) && wrong.stderr.contains("the secret does not match"),
+        "{}",
+        wrong.all()
+    );
     let elsewhere = check(&["--secret", "mine"]);
     assert!(
         elsewhere.code == Some(1) && elsewhere.stderr.contains("--owner-node"),

@@ -94,10 +94,7 @@ fn a_chain_that_wants_certificates_takes_what_certified_keys_sign_and_nothing_el
     let certificate = certified(home, "doctor.key", "第一医院", "doctor");
 
     // No vote has admitted the authority yet.
-    refused(
-        &network.register(&certificate, "doctor.key"),
-        "not an admitted authority",
-    );
+    refused(&network.register(&certificate, "doctor.key"), "not an admitted authority");
     let named = ["--issuer", "ca.crt", "--account", "doctor.key"];
     let register = ["account", "certificate", "register", &certificate];
     refused(&network.run(&[&register[..], &named].concat()), "issuer.unknown");

@@ -111,10 +111,7 @@ fn a_rewritten_receipt_is_found_by_the_key_holder() {
     refused_by(
         &home,
         &args,
-        &[
-            "its authentication code is invalid",
-            "the receipt's counts do not match the run",
-        ],
+        &["its authentication code is invalid", "the receipt's counts do not match the run"],
     );
 }
 

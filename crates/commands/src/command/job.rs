@@ -37,14 +37,14 @@ pub enum JobCommand {
     },
     /// Simulate a federated query on this machine; each DATA is one hospital
     #[command(after_help = "Example:\
-                            \n  medveil job joint question.toml north/ south/ east/ --told \
+                            \n  medveil job joint question.toml north/ south/ east/ --history \
                             university --key trial.key --out answer\n\n\
                             The hospitals exchange masked sums, as in a consortium. Each has its \
-                            own record in the folder of --told.")]
+                            own record in the folder of --history.")]
     Joint(Box<RunJobArgs>),
     /// Run a query on local data, with disclosure control
     #[command(after_help = "Example:\
-                            \n  medveil job run question.toml hospital/ --told university --key \
+                            \n  medveil job run question.toml hospital/ --history university --key \
                             hospital.key --out answer\n\n\
                             The folder has answer.json, answer.csv and answer.html. Hand over only \
                             this folder.")]
@@ -201,7 +201,7 @@ fn summary(
     if args.told.is_none() {
         console.note(console.text(
             "earlier answers were not compared: name a folder for this recipient with --history",
-            "未与此前的答复对照：请用 --told 为该接收方指定一个记录文件夹",
+            "未与此前的答复对照：请用 --history 为该接收方指定一个记录文件夹",
         ));
     }
     Ok(())

@@ -35,7 +35,7 @@ pub struct RunJobArgs {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_circumstance)]
     pub case: Vec<Circumstance>,
     /// The folder with the recipient's query history, used to prevent differencing attacks
-    #[arg(long, value_name = "DIR", requires = "key")]
+    #[arg(long = "history", alias = "told", value_name = "DIR", requires = "key")]
     pub told: Option<PathBuf>,
     /// The key file of the data's owner
     #[arg(long, value_name = "FILE")]

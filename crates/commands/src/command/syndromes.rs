@@ -40,7 +40,7 @@ pub struct SyndromesArgs {
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
     /// Baseline counts from earlier years (date, district, syndrome, cases)
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "baseline", alias = "past", value_name = "FILE")]
     pub past: Vec<PathBuf>,
     /// The borders of districts, in GeoJSON: the page gets a map for each syndrome
     #[arg(long, value_name = "FILE")]
@@ -54,7 +54,7 @@ pub struct SyndromesArgs {
     pub node: NodeArgs,
     /// The minimum number of patients in a reported group
     #[arg(
-        long, value_name = "N", default_value_t = 5,
+        long = "min-patients", alias = "fewest", value_name = "N", default_value_t = 5,
         value_parser = clap::value_parser!(u64).range(2..=1000)
     )]
     pub fewest: u64,
@@ -70,7 +70,7 @@ pub struct SyndromesArgs {
     pub hours: u8,
     /// Minutes without a message before a sender is reported as stopped
     #[arg(
-        long, value_name = "MINUTES", default_value_t = 30,
+        long = "idle-timeout", alias = "silence", value_name = "MINUTES", default_value_t = 30,
         value_parser = clap::value_parser!(i64).range(1..=10_080)
     )]
     pub silence: i64,
@@ -143,7 +143,7 @@ fn past(args: &SyndromesArgs, console: &Console) -> Result<Counts, Failure> {
     let counts = counts.map_err(Failure::invalid)?;
     if counts.weekly {
         return Err(Failure::unusable(
-            console.text("--past needs counts by day", "--past 需要按日的计数"),
+            console.text("--baseline needs counts by day", "--baseline 需要按日的计数"),
         ));
     }
     Ok(counts)

@@ -65,9 +65,7 @@ pub enum AuditError {
         due: u64,
     },
     /// The file does not contain the owner's answer.
-    #[error(
-        "the disclosed rows do not match the digest on the ledger"
-    )]
+    #[error("the disclosed rows do not match the digest on the ledger")]
     NotTheAnswer,
     /// The secret belongs to another challenge.
     #[error("the secret does not match the challenge's key")]

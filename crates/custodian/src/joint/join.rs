@@ -159,7 +159,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         // The ledger takes a paid epsilon for noise. Exact sums must not go on without a hospital.
         if question.privacy.is_none() && part.job.joined.len() > part.job.hospitals.len() {
-            tracing::warn!(job = %part.id, "a job was charged for differential privacy, but its query has none");
+            tracing::warn!(job = %part.id, "a job paid for noise that its query lacks");
             return Err(Stop::Leave(JobFault::Question));
         }
         let rules = part.strength(preset).ok_or(Stop::Leave(JobFault::Question))?.rules();

@@ -88,10 +88,7 @@ pub const CLASSES: &[&str] = &[
 pub(super) const METHOD: Method = Method {
     name: "generalize",
     title: Some(Text { en: "Make coarser", zh: "概括" }),
-    summary: Text {
-        en: "replaces a value by its class",
-        zh: "以所属类别代替具体值",
-    },
+    summary: Text { en: "replaces a value by its class", zh: "以所属类别代替具体值" },
     parameters: &[
         Parameter {
             name: "to",

@@ -21,8 +21,7 @@ pub(super) const LOWER: Parameter = Parameter {
     shape: Shape::Number(-1e9, 1e9),
     default: None,
     doc: Text {
-        en: "the lower bound; smaller values are clamped",
-        zh: "下界；更小的值取为下界",
+        en: "the lower bound; smaller values are clamped", zh: "下界；更小的值取为下界"
     },
 };
 
@@ -31,8 +30,7 @@ pub(super) const UPPER: Parameter = Parameter {
     shape: Shape::Number(-1e9, 1e9),
     default: None,
     doc: Text {
-        en: "the upper bound; larger values are clamped",
-        zh: "上界；更大的值取为上界",
+        en: "the upper bound; larger values are clamped", zh: "上界；更大的值取为上界"
     },
 };
 

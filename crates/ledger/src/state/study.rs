@@ -295,7 +295,8 @@ refusals! {
             "`{organisation}` has no seat", "该机构没有席位";
         /// STU-3: there are more seats than a ceremony can have.
         Seats { count: u64, max: u64 } = "seats",
-            "{count} participants exceed the limit of {max} for key generation", "席位过多，无法生成密钥";
+            "{count} participants exceed the limit of {max} for key generation",
+            "席位过多，无法生成密钥";
         /// STU-3: this is not the ceremony that runs, or that may begin.
         Ceremony { number: u64, last: u64 } = "ceremony",
             "key generation {number} is not running and cannot start; the last is {last}",

@@ -86,7 +86,10 @@ async fn follow(
         if let Some(first) = first_available(engine, height + 1).await
             && first > height + 1
         {
-            tracing::warn!(from = first, "earlier blocks are missing: alerts resume at this height");
+            tracing::warn!(
+                from = first,
+                "earlier blocks are missing: alerts resume at this height"
+            );
             height = first - 1;
         }
         tokio::select! {

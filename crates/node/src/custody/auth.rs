@@ -99,9 +99,7 @@ pub enum AuthError {
     #[error("the request is a replay")]
     Replayed,
     /// The account is not on the ledger, or may not act.
-    #[error(
-        "the account {account} is unknown, closed or frozen, or its organisation is inactive"
-    )]
+    #[error("the account {account} is unknown, closed or frozen, or its organisation is inactive")]
     Account { account: AccountId },
     /// The key does not belong to the account.
     #[error("the key does not belong to the account")]

@@ -284,9 +284,7 @@ impl ShardSink for ShardUpload<'_> {
         match self.threads.get(&shard) {
             Some(thread) => {
                 let segment = (segment, bytes.to_vec());
-                thread
-                    .send(segment)
-                    .map_err(|_| io::Error::other("a shard upload thread exited"))
+                thread.send(segment).map_err(|_| io::Error::other("a shard upload thread exited"))
             }
             None => Ok(()),
         }

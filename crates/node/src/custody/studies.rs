@@ -212,7 +212,7 @@ impl Holder {
             Ok(_) => {}
             // Another member was quicker.
             Err(ActError::Refused { name, .. }) => {
-                tracing::info!(%study, refusal = name, "a step in a study's key generation was refused");
+                tracing::info!(%study, refusal = name, "a key generation step was refused");
             }
             Err(fault) => return Err(fault.into()),
         }

@@ -277,7 +277,7 @@ impl Custody {
         let note = medveil_alerts::lost_shard(CustodyId(subject.object.0));
         if let Err(error) = self.agent().act(note).await {
             tracing::warn!(
-                object = %subject.object, %error, "failed to record the loss of a shard on the ledger"
+                object = %subject.object, %error, "failed to record a lost shard on the ledger"
             );
         }
     }

@@ -107,8 +107,9 @@ fn cores() -> NonZeroUsize {
 /// Random bytes from the operating system.
 pub fn random() -> Result<Zeroizing<[u8; 32]>, Fault> {
     let mut bytes = Zeroizing::new([0; 32]);
-    getrandom::fill(bytes.as_mut_slice())
-        .map_err(|error| Fault::data(format!("the system's random number generator failed: {error}")))?;
+    getrandom::fill(bytes.as_mut_slice()).map_err(|error| {
+        Fault::data(format!("the system's random number generator failed: {error}"))
+    })?;
     Ok(bytes)
 }
 

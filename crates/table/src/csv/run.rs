@@ -132,10 +132,7 @@ pub(super) fn look(input: impl Read, terms: &Terms<'_>, job: &Job<'_>) -> Result
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
 /// must throw it away.
-#[expect(
-    clippy::too_many_arguments,
-    reason = "the arguments are unrelated"
-)]
+#[expect(clippy::too_many_arguments, reason = "the arguments are unrelated")]
 pub fn deidentify(
     input: impl Read + Send,
     size: Option<u64>,

@@ -179,10 +179,10 @@ impl TokenArgs {
             return Ok(key.public());
         };
         if suite != Suite::Ed25519 {
-            return Err(Failure::unusable(
-                console
-                    .text("hardware tokens support only ed25519 keys", "令牌中的密钥须为 ed25519 算法"),
-            ));
+            return Err(Failure::unusable(console.text(
+                "hardware tokens support only ed25519 keys",
+                "令牌中的密钥须为 ed25519 算法",
+            )));
         }
         // A key in a token cannot be deleted again. So the path of its file is checked first.
         if out.symlink_metadata().is_ok() {
@@ -300,7 +300,10 @@ fn rotate(args: &RotateArgs, console: &Console) -> Result<(), Failure> {
         None => keys.remove(&signer.public_key()).ok_or_else(|| {
             Failure::Refused(
                 console
-                    .text("the signing key does not belong to the account", "签署所用密钥不属于该账户")
+                    .text(
+                        "the signing key does not belong to the account",
+                        "签署所用密钥不属于该账户",
+                    )
                     .to_owned(),
             )
         })?,
@@ -314,7 +317,10 @@ fn rotate(args: &RotateArgs, console: &Console) -> Result<(), Failure> {
             let _ = std::fs::remove_file(&args.out);
         } else {
             console.note(match console.lang() {
-                Lang::En => format!("{} was kept, because the ledger may have registered the key", args.out.display()),
+                Lang::En => format!(
+                    "{} was kept, because the ledger may have registered the key",
+                    args.out.display()
+                ),
                 Lang::Zh => format!("保留 {}：账本可能已采用该密钥", args.out.display()),
             });
         }

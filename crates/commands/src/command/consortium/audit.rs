@@ -43,9 +43,11 @@ pub enum AuditCommand {
     /// Show the audit log of an object and its related objects
     #[command(after_help = "Examples:\
                             \n  medveil audit trail \
-                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\
+                            dataset/\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\
                             \n  medveil audit trail \
-                            patient/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n\n\
+                            patient/\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n\n\
                             A dataset's log has its versions, contracts, requests, decisions, \
                             releases, accesses, challenges and incidents; that of a contract, \
                             request or release starts there. An account's log has its actions, a \
@@ -83,7 +85,8 @@ pub enum AuditCommand {
     /// Write an evidence file that can be verified offline against the genesis
     #[command(after_help = "Examples:\
                             \n  medveil audit export \
-                            dataset/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            dataset/\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
                             --at 1200 --out dataset.evidence --genesis genesis.toml\
                             \n  medveil audit export trail/organisation/hospital-1 --out \
                             trail.evidence\

@@ -38,7 +38,7 @@ pub struct CheckArgs {
     #[arg(long, value_name = "FILE", conflicts_with = "owner_node")]
     pub openings: Option<PathBuf>,
     /// Seconds to wait for the owner's response
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS", default_value_t = 60)]
     pub patience: u64,
     /// The report [default: challenge-ID.json]
     #[arg(long, value_name = "FILE")]

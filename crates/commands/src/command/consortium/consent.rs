@@ -219,9 +219,7 @@ impl SentenceArgs {
             return list(text_file::parse::<File>(file)?.provision);
         }
         if self.permit.is_empty() && self.deny.is_empty() {
-            return Err(Failure::unusable(
-                "a consent needs --permit, --deny or --provisions",
-            ));
+            return Err(Failure::unusable("a consent needs --permit, --deny or --provisions"));
         }
         let anything = Provision {
             effect: Effect::Permit,

@@ -29,8 +29,9 @@ pub enum DestructionCommand {
     /// Order the destruction of a release or a stored object
     #[command(after_help = "Example:\
                             \n  medveil destruction order \
-                            release/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
-                            --why owner --account administrator.key\n\n\
+                            release/\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --cause owner --account administrator.key\n\n\
                             The cause `owner` is for the owner, and `authority` for a regulator. \
                             Anyone may use term-ended, withdrawal or failed-challenge, which the \
                             ledger verifies.")]
@@ -39,7 +40,7 @@ pub enum DestructionCommand {
         object: ObjectRef,
         /// The cause: term-ended, withdrawal, owner, authority or failed-challenge
         #[arg(
-            long, value_name = "CAUSE",
+            long = "cause", alias = "why", value_name = "CAUSE",
             value_parser = vocabulary(DestructionCause::ALL, DestructionCause::name)
         )]
         why: DestructionCause,

@@ -68,7 +68,7 @@ pub enum ExportCommand {
     /// File the documents that permit a transfer to a recipient abroad
     #[command(after_help = "Example:\
                             \n  medveil export file university-1 --route standard-contract \
-                            --paper-of contract.pdf --impact-of impact.pdf --until 2027-12-31 \
+                            --document-of contract.pdf --impact-of impact.pdf --until 2027-12-31 \
                             --account administrator.key\n\n\
                             The filing replaces any earlier one for the recipient, and takes \
                             effect when a regulator confirms it.")]
@@ -79,7 +79,7 @@ pub enum ExportCommand {
         #[arg(long, value_name = "ROUTE", value_parser = vocabulary(Route::ALL, Route::name))]
         route: Route,
         /// The document for the chosen route; its SHA-256 goes on the ledger
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "document-of", alias = "paper-of", value_name = "FILE")]
         paper_of: PathBuf,
         /// The impact assessment; its SHA-256 goes on the ledger
         #[arg(long, value_name = "FILE")]
@@ -93,7 +93,7 @@ pub enum ExportCommand {
     },
     /// Confirm a filing after reading its documents (regulator)
     #[command(after_help = "Example:\
-                            \n  medveil export confirm hospital-1 university-1 --paper-of \
+                            \n  medveil export confirm hospital-1 university-1 --document-of \
                             contract.pdf --impact-of impact.pdf --account administrator.key")]
     Confirm {
         /// The owner of the data
@@ -101,7 +101,7 @@ pub enum ExportCommand {
         /// The recipient abroad
         recipient: OrganisationId,
         /// Your copy of the document, which must match the filing
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "document-of", alias = "paper-of", value_name = "FILE")]
         paper_of: PathBuf,
         /// Your copy of the impact assessment
         #[arg(long, value_name = "FILE")]
@@ -176,7 +176,8 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 critical: changed("critical", &before.critical, critical, *remove)?,
                 important: changed("important", &before.important, &important, *remove)?,
             };
-            let said = console.text("the cross-border transfer rule is in force", "数据出境规则已生效");
+            let said =
+                console.text("the cross-border transfer rule is in force", "数据出境规则已生效");
             signer.tell(ExportSetRule { version, regime }, said, common.json, console)
         }
         ExportCommand::File { recipient, route, paper_of, impact_of, until, common } => {
@@ -188,8 +189,8 @@ pub fn run(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
                 paper,
                 until_ms: *until,
             };
-            let said =
-                console.text("the filing awaits a regulator's review", "材料已提交，待监管机构确认");
+            let said = console
+                .text("the filing awaits a regulator's review", "材料已提交，待监管机构确认");
             Signer::new(&common.sign, console)?.tell(action, said, common.json, console)
         }
         ExportCommand::Confirm { exporter, recipient, paper_of, impact_of, common } => {

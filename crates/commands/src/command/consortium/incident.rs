@@ -29,8 +29,9 @@ pub enum IncidentCommand {
     /// Report an incident; the ledger determines the responsible party
     #[command(after_help = "Example:\
                             \n  medveil incident report \
-                            access/9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
-                            --what recipient-breach --details-of evidence.pdf --account \
+                            access/\
+                            9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 \
+                            --cause recipient-breach --details-of evidence.pdf --account \
                             administrator.key\n\n\
                             Causes: contract-fault (about a contract), release-fault (a \
                             release), recipient-breach (an access), key-fault (an object in \
@@ -43,7 +44,7 @@ pub enum IncidentCommand {
         /// The kind of incident: contract-fault, release-fault, recipient-breach, key-fault,
         /// operator-act or not-destroyed
         #[arg(
-            long, value_name = "CAUSE",
+            long = "cause", alias = "what", value_name = "CAUSE",
             value_parser = vocabulary(IncidentCause::ALL, IncidentCause::name)
         )]
         what: IncidentCause,

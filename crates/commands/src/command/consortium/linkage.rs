@@ -83,7 +83,7 @@ pub struct MakeArgs {
     #[arg(long, value_name = "COLUMN")]
     pub name: Option<String>,
     /// The column with birth dates [default: recognised]
-    #[arg(long, value_name = "COLUMN")]
+    #[arg(long = "birth-date", alias = "born", value_name = "COLUMN")]
     pub born: Option<String>,
     /// Only show the columns used and the number of evaluations needed
     #[arg(long)]

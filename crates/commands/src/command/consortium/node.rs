@@ -379,8 +379,7 @@ fn why_halted(folder: &Folder, console: &Console) -> Failure {
         }
         Ok(()) => {
             error!(target: LOG, "the engine has stopped");
-            let said =
-                console.text("the node has stopped; see its log", "节点已停止，原因见日志");
+            let said = console.text("the node has stopped; see its log", "节点已停止，原因见日志");
             Failure::Refused(said.to_owned())
         }
     }
@@ -556,9 +555,9 @@ fn unexpected(response: Response, console: &Console) -> Failure {
             Lang::En => format!("{} ({})", reason.english, reason.name),
             Lang::Zh => format!("{}（{}）", reason.chinese, reason.name),
         }),
-        _ => Failure::unusable(
-            console.text("invalid response from the node", "节点的回答无法解读"),
-        ),
+        _ => {
+            Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
+        }
     }
 }
 

@@ -227,7 +227,9 @@ fn key(study: &Study, console: &Console) -> String {
     }];
     let Some(ceremony) = &study.ceremony else { return parts.concat() };
     if ceremony.phase == "failed" {
-        parts.push(console.text("the last key generation failed", "最近一次密钥分发失败").to_owned());
+        parts.push(
+            console.text("the last key generation failed", "最近一次密钥分发失败").to_owned(),
+        );
     }
     for (members, en, zh) in [
         (&ceremony.awaited, "key generation is waiting for", "密钥分发正等待"),

@@ -112,8 +112,10 @@ impl<'a> StudyClient<'a> {
                 return Err(refused(&StudyRefusal::NoKey {}, self.console));
             }
             if !std::mem::replace(&mut has_told, true) {
-                self.console
-                    .note(self.console.text("the members are generating the key ...", "成员正在生成密钥……"));
+                self.console.note(
+                    self.console
+                        .text("the members are generating the key ...", "成员正在生成密钥……"),
+                );
             }
             std::thread::sleep(Duration::from_millis(250));
         }

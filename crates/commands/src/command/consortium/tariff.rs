@@ -90,7 +90,7 @@ pub enum TariffCommand {
         #[arg(long, value_name = "TEXT")]
         reference: String,
         /// Record a refund instead of a deposit
-        #[arg(long)]
+        #[arg(long = "refund", alias = "back")]
         back: bool,
         /// The account that signs.
         #[command(flatten)]

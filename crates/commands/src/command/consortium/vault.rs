@@ -70,12 +70,10 @@ pub enum VaultCommand {
                             the current one. A release is made again by its custodian.")]
     Reseal(ResealArgs),
     /// Order the destruction of one of your objects, and wait for the attestations
-    #[command(
-        after_help = "Example:\
+    #[command(after_help = "Example:\
                       \n  medveil vault shred diabetes-2026 --account administrator.key\n\n\
                       It cannot be undone. It does not recall keys that were already released, \
-                      or data read with them."
-    )]
+                      or data read with them.")]
     Shred(ShredArgs),
 }
 
@@ -152,7 +150,7 @@ pub struct ShredArgs {
     #[arg(value_name = "LABEL_OR_ID")]
     pub object: String,
     /// Seconds to wait for attestations
-    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    #[arg(long = "timeout", alias = "patience", value_name = "SECONDS", default_value_t = 60)]
     pub patience: u64,
     /// The account that signs.
     #[command(flatten)]

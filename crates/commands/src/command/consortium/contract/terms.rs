@@ -65,7 +65,8 @@ pub struct TermsArgs {
     #[arg(long, requires = "answers")]
     pub noise: bool,
     /// The timeout for each step of a job, after which a hospital is dropped [default: 10m]
-    #[arg(long, value_name = "SPAN", requires = "answers", value_parser = parse_span)]
+    #[arg(long = "timeout", alias = "patience", value_name = "SPAN")]
+    #[arg(requires = "answers", value_parser = parse_span)]
     pub patience: Option<u64>,
     /// The study, as SPONSOR/LABEL
     #[arg(long, value_name = "STUDY")]

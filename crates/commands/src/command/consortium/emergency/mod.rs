@@ -319,8 +319,9 @@ pub fn print_affected(affected: &Affected, console: &Console) -> Result<(), Fail
 
 fn print_duties(duties: &[Duty], console: &Console) -> Result<(), Failure> {
     let language = console.language();
-    console
-        .print(console.text("\nWho must be notified (not legal advice)", "\n通知义务（不构成法律意见）"))?;
+    console.print(
+        console.text("\nWho must be notified (not legal advice)", "\n通知义务（不构成法律意见）"),
+    )?;
     for duty in duties {
         let [source, whom, when, condition] = [duty.source, duty.whom, duty.when, duty.condition]
             .map(|text| text.in_language(language));

@@ -231,8 +231,10 @@ fn checked_text(text: String, wording: &str, console: &Console) -> Result<String
         Some(kind) => Err(Failure::Refused(
             console
                 .text(
-                    &format!("the query contains a `{kind}`, which would stay on the ledger \
-                              permanently"),
+                    &format!(
+                        "the query contains a `{kind}`, which would stay on the ledger \
+                              permanently"
+                    ),
                     &format!("问题中含有 `{kind}`，而问题将永久保存在账本上"),
                 )
                 .to_owned(),

@@ -82,7 +82,9 @@ pub fn bank(
         file.push(&[&reference, payee, &name_of(payee)?, purpose], fen);
     }
     if settlement.fen != file.fen {
-        return Err(Failure::unusable("the amounts in the node's settlement do not add up to its total"));
+        return Err(Failure::unusable(
+            "the amounts in the node's settlement do not add up to its total",
+        ));
     }
     Ok(file)
 }

@@ -92,7 +92,7 @@ pub struct PairArgs {
     pub dir: PathBuf,
     /// The usual interval between readings, in seconds; three times as long counts as a gap
     #[arg(
-        long, value_name = "SECONDS", default_value_t = 60,
+        long = "interval", alias = "every", value_name = "SECONDS", default_value_t = 60,
         value_parser = clap::value_parser!(i64).range(1..=604_800)
     )]
     pub every: i64,
@@ -139,7 +139,8 @@ fn pair(args: &PairArgs, console: &Console) -> Result<(), Failure> {
     )?;
     let hospital = client.status().map_err(|error| error.failure(console))?.organisation;
     if Some(found.value.organisation) != hospital {
-        let text = ("the patient does not belong to this node's hospital", "该患者不属于本节点所在的医院");
+        let text =
+            ("the patient does not belong to this node's hospital", "该患者不属于本节点所在的医院");
         return Err(refused(console, text.0, text.1));
     }
     let device = Device {
