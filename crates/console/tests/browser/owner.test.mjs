@@ -114,38 +114,49 @@ async function authenticator(user) {
   return { devices, ...added };
 }
 
-task(15, "a steward makes a contract for records, with an edited plan", async (tools) => {
+task(15, "a steward makes a contract for records", async (tools) => {
   const title = `<b>慢病</b>研究 ${tools.unique}`;
   const steward = await startContract(tools, title);
   const first = await countFields(steward);
   await steward.click(["Continue", "下一步"]);
   await steward.see(["End date", "截止日期"]);
   assert.equal(first + (await countFields(steward)), 9);
-
-  await steward.click(["Preview or edit the plan", "预览或修改方案"]);
-  await steward.fill(["Minimum group size", "最小等价组人数"], tools.say("6", "7"));
-  await steward.click(["Use this plan", "使用此方案"]);
   await signOptOut(steward);
   await steward.see(title);
-  await steward.see(["Custom plan", "自定义方案"]);
   Object.assign(stories[tools.lang], { contract: pageId(steward), title });
 });
 
+/** @param {Tools} tools */
+async function amend({ actAs, lang }) {
+  const steward = await actAs(OWNER);
+  await steward.menu(["Contracts", "合同"]);
+  await steward.click(stories[lang].title);
+  await steward.click(["Amend", "修订条款"]);
+  await steward.see(["End date", "截止日期"]);
+  return steward;
+}
+
 task("15b", "two stewards amend one contract without losing each other's work", async (tools) => {
-  const [first, second] = [await tools.actAs(OWNER), await tools.actAs(OWNER)];
-  for (const steward of [first, second]) {
-    await steward.menu(["Contracts", "合同"]);
-    await steward.click(stories[tools.lang].title);
-    await steward.click(["Amend", "修订条款"]);
-    await steward.click(["Privacy limits", "隐私保护"]);
-  }
-  await first.fill(["Minimum number of patients", "最少患者数"], "25");
+  const [first, second] = [await amend(tools), await amend(tools)];
+  const plan = run(tools.lang, ["contract", "plan", stories[tools.lang].contract]);
+  await first.click(["Advanced", "高级设置"]);
+  await first.fill(["Plan text", "方案文本"], JSON.stringify({ ...plan, name: tools.unique }));
   await signOptOut(first);
   await first.see(["Custom plan", "自定义方案"]);
   await second.fill(["Contract name", "合同名称"], "Second draft");
   await second.click(["Review and sign", "核对并签署"]);
   await second.see(["A colleague changed", "同事已修改"]);
   await second.see("Second draft");
+});
+
+task("15c", "an edited plan reaches the node without a command", async (tools) => {
+  const stored = () => run(tools.lang, ["contract", "plan", stories[tools.lang].contract]);
+  const [steward, before] = [await amend(tools), stored()];
+  await steward.click(["Preview or edit the plan", "预览或修改方案"]);
+  await steward.fill(["Minimum group size", "最小等价组人数"], tools.say("6", "7"));
+  await steward.click(["Use this plan", "使用此方案"]);
+  await signOptOut(steward);
+  assert.notDeepEqual(stored(), before);
 });
 
 task(16, "a steward makes a contract for answers, and another countersigns", async (tools) => {

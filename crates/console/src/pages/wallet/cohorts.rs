@@ -206,7 +206,8 @@ async fn card(
     };
     // An unreachable member must not keep a patient from withdrawing.
     let summary = visit.get::<StudySummary>(format!("{path}/summary"));
-    let summary = timeout(Duration::from_secs(1), summary).await.ok().and_then(Result::ok);
+    let summary = timeout(Duration::from_secs(2), summary).await;
+    let (is_late, summary) = (summary.is_err(), summary.ok().and_then(Result::ok));
     let height = item.height.ok_or_else(|| unreadable(visit))?;
     let presence = presence(visit, patient, height, &request).await?;
     let used = match &item.release {
@@ -220,6 +221,9 @@ async fn card(
         section .panel {
             h3 { bdi { (summary.as_ref().map_or(&purposes, |study| &study.title)) } }
             @if let Some(study) = &summary { p .authored { bdi { (study.aim) } } }
+            @if is_late {
+                p .note { (visit.say("Reload to see the study's title.", "请刷新查看研究名称。")) }
+            }
             p {
                 (mark(visit, used)) " "
                 @if presence.is_possible() == matches!(used, Used::Yes | Used::Possibly) {
