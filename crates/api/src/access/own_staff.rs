@@ -27,13 +27,13 @@ impl<'a, T: DeserializeOwned> OwnStaff<'a, T> {
         let body = body::read(app, false, &parts.headers, body, limit).await?;
         let reader = parts.extensions.remove::<Reader>();
         let Reader(session) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+        // The parser's message could quote a record number.
+        let body = serde_json::from_slice(&body.bytes);
+        let body = body.map_err(|_| Problem::of("request.malformed"))?;
         let custody = app.custody().filter(|custody| {
             custody.organisation() == session.organisation && session.roles.has(Role::Steward)
         });
         let custody = custody.ok_or_else(|| Problem::of("access.own_node"))?;
-        // The parser's message could quote a record number.
-        let body = serde_json::from_slice(&body.bytes);
-        let body = body.map_err(|_| Problem::of("request.malformed"))?;
         Ok(Self { custody, account: session.account, body })
     }
 }

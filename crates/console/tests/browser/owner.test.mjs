@@ -139,8 +139,9 @@ async function amend({ actAs, lang }) {
 task("15b", "two stewards amend one contract without losing each other's work", async (tools) => {
   const [first, second] = [await amend(tools), await amend(tools)];
   const plan = run(tools.lang, ["contract", "plan", stories[tools.lang].contract]);
+  plan.plan.name = tools.unique;
   await first.click(["Advanced", "高级设置"]);
-  await first.fill(["Plan text", "方案文本"], JSON.stringify({ ...plan, name: tools.unique }));
+  await first.fill(["Plan text", "方案文本"], JSON.stringify(plan));
   await signOptOut(first);
   await first.see(["Custom plan", "自定义方案"]);
   await second.fill(["Contract name", "合同名称"], "Second draft");
