@@ -10,7 +10,7 @@ import { faults, invite, visitor } from "./visitor.mjs";
 
 const { MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_URL = "" } = process.env;
 const NAME = ["Contract name", "合同名称"];
-const REVIEW = ["Review and sign", "核对并签署"];
+const CONTINUE = ["Continue", "继续"];
 
 /** @param {User} u */
 const menuOf = (u) => u.page.locator("header nav a").allTextContents();
@@ -98,20 +98,19 @@ task("expiry", "a form outlasts its session and the network", async ({ actAs, un
   const context = u.page.context();
   await newContract(u);
   await u.fill(NAME, unique);
-  await u.check(DEMO.dataset);
   await context.setOffline(true);
-  await u.click(REVIEW);
+  await u.click(CONTINUE);
   await u.see(["cannot be reached", "无法连接服务器"]);
   await context.setOffline(false);
   await u.page.evaluate(() => fetch("/api/v1/sessions/current", { method: "DELETE" }));
-  await u.click(REVIEW);
+  await u.click(CONTINUE);
   await u.see(["Your session has ended", "登录已失效"]);
   await u.shot("expired");
   const opened = context.waitForEvent("page");
   await u.click(["Sign in again", "重新登录"]);
   await new User(await opened, u.run).sign();
-  await u.click(REVIEW);
-  await u.see(/^(Sign|签署)$/);
+  await u.click(CONTINUE);
+  await u.click(["Review and sign", "核对并签署"]);
   await u.see(unique);
 });
 
