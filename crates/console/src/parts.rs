@@ -126,7 +126,7 @@ pub(crate) fn object(name: &str) -> Markup {
 
 /// The title of an object, without a link.
 pub(crate) fn name(kind: &str, id: &impl Display) -> Markup {
-    titles::placeholder(&format!("{kind}/{id}"), &html! { (id.to_string()) })
+    titles::placeholder(&format!("{kind}/{id}"))
 }
 
 /// A link to an object of a kind.

@@ -1,7 +1,7 @@
 //! Readable names for the ledger's objects.
 //!
 //! Pages are rendered synchronously, but a title takes requests to the API. So a page writes a
-//! [`placeholder`], and [`fill`] resolves all of them at once, with the visitor's own rights. Users'
+//! [`placeholder`], and [`fill`] resolves all of them at once, with the visitor's rights. Users'
 //! text is escaped, so it cannot contain a placeholder.
 
 use std::{
@@ -31,8 +31,8 @@ use crate::{
 };
 
 /// Stands for the title of `KIND/ID` in a page.
-pub(crate) fn placeholder(object: &str, content: &Markup) -> Markup {
-    html! { bdi data-object=(object) { (content) } }
+pub(crate) fn placeholder(object: &str) -> Markup {
+    html! { bdi data-object=(object) {} }
 }
 
 const START: &str = "<bdi data-object=\"";

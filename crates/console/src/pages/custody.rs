@@ -59,7 +59,10 @@ async fn list(visit: Visit) -> Result<Response, Fault> {
         @if let Some(committee) = committee {
             p {
                 (parts::number(committee.quorum))
-                (look.say(" of these members must cooperate to decrypt: ", " 家成员共同参与方可解密。密钥分片持有方："))
+                (look.say(
+                    " of these members must cooperate to decrypt: ",
+                    " 家成员共同参与方可解密。密钥分片持有方："
+                ))
                 (names.links(committee.members.keys()))
                 (look.say(".", "。"))
             }

@@ -223,6 +223,12 @@ const TASKS: &[Task] = &[
     },
     Task {
         role: "steward",
+        path: "/front-desk",
+        name: ("Help a patient", "接待患者"),
+        about: ("Record a consent form or an objection.", "登记纸质同意书或拒绝声明。"),
+    },
+    Task {
+        role: "steward",
         path: "/sources",
         name: ("Check data sources", "检查数据源"),
         about: ("See whether the node can read them.", "确认节点能正常读取。"),

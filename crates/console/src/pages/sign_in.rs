@@ -106,7 +106,7 @@ fn current(look: &Look, session: &Visitor, next: &str) -> Markup {
                 }
             }),
         ]))
-        div data-session data-next={ "/sign-in?next=" (part(next)) } {
+        div .next data-session data-next={ "/sign-in?next=" (part(next)) } {
             p .wrong role="alert" {}
             button .quiet type="button" disabled data-leave { (look.say("Sign out", "退出登录")) }
         }

@@ -36,7 +36,7 @@ task("home", "each role has its own menu and pending work", async ({ actAs, say 
   assert.ok(!(await researcher.text()).includes(DEMO.waiting[0]));
   assert.doesNotMatch(String(await menuOf(researcher)), /Approvals|Audit|Node|审批|审计|节点/);
   const patient = await actAs("patient", { phone: true });
-  assert.deepEqual(await menuOf(patient), say(["My data", "How it works"], ["我的数据", "使用说明"]));
+  assert.equal(String(await menuOf(patient)), say("My data,How it works", "我的数据,使用说明"));
   assert.equal(await patient.page.getByRole("searchbox").count(), 0);
 });
 

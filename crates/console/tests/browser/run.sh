@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the pages in a real browser:  run.sh MEDVEIL FOLDER [FILE...]
 #
-# MEDVEIL is the program, and FOLDER keeps the packages from npm for the next run. Needs node, npm and
+# MEDVEIL is the program, and FOLDER keeps the npm packages for the next run. Needs node, npm and
 # Chromium, which is found as $CHROMIUM or on the path. A consortium of seven nodes runs meanwhile.
 #
 #   FILE          the test files; by default all
@@ -17,7 +17,8 @@ program=$(realpath "$1")
 mkdir -p "$2"
 packages=$(realpath "$2")
 shift 2
-export CHROMIUM=${CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome || true)}
+export CHROMIUM=${CHROMIUM:-$(command -v chromium || command -v chromium-browser ||
+  command -v google-chrome || true)}
 [[ -n $CHROMIUM ]] || { echo "Chromium is not on the path; CHROMIUM may name it" >&2; exit 1; }
 
 cp "$here/package.json" "$here"/*.mjs "$packages/"
@@ -30,7 +31,8 @@ fi
 
 folder=$(mktemp -d)
 port=${PORT:-$(((RANDOM % 200) * 10 + 21000))}
-export MEDVEIL=$program MEDVEIL_DEMO=${MEDVEIL_DEMO:-$folder/demo} MEDVEIL_URL=http://localhost:$port
+export MEDVEIL=$program MEDVEIL_DEMO=${MEDVEIL_DEMO:-$folder/demo}
+export MEDVEIL_URL=http://localhost:$port
 "$program" --lang "${DEMO_LANG:-en}" demo --dir "$MEDVEIL_DEMO" --patients 300 --port "$port" \
   >"$folder/log" 2>&1 &
 demo=$!

@@ -63,7 +63,8 @@ export const key = (organisation) => `${MEDVEIL_DEMO}/${organisation}/keys/admin
  * @param {string} hospital */
 export function invite(hospital) {
   const node = MEDVEIL_URL.replace("localhost", "127.0.0.1");
-  const made = execFileSync(MEDVEIL, ["patient", "invite", "--node", node, "--account", key(hospital), "--json"]);
+  const args = ["patient", "invite", "--node", node, "--account", key(hospital), "--json"];
+  const made = execFileSync(MEDVEIL, args);
   return JSON.parse(made.toString());
 }
 
@@ -72,9 +73,14 @@ export function invite(hospital) {
 export async function givePasskeys(page) {
   const devices = await page.context().newCDPSession(page);
   await devices.send("WebAuthn.enable");
-  const options = { hasResidentKey: true, hasUserVerification: true, isUserVerified: true };
+  const options = {
+    hasResidentKey: true,
+    hasUserVerification: true,
+    isUserVerified: true,
+    automaticPresenceSimulation: true,
+  };
   await devices.send("WebAuthn.addVirtualAuthenticator", {
-    options: { protocol: "ctap2", transport: "internal", automaticPresenceSimulation: true, ...options },
+    options: { protocol: "ctap2", transport: "internal", ...options },
   });
 }
 

@@ -33,7 +33,9 @@ pub(super) fn start(
     let title = look.say("Choose a role", "选择体验身份");
     let card = |id: &str, name: &Text, about: &Text| {
         html! {
-            li { a href={ (url) (id) } { strong { (look.text(name)) } span { (look.text(about)) } } }
+            li {
+                a href={ (url) (id) } { strong { (look.text(name)) } span { (look.text(about)) } }
+            }
         }
     };
     Page::new(&SITE, look.clone(), title.to_owned()).body(html! {
@@ -64,7 +66,7 @@ pub(super) fn start(
                 a href={ (url) (person.id) } { (look.text(&person.name)) }
             }
         }
-        p { a href={ (url) "visitor" } { (look.say("Browse without signing in", "以访客身份浏览")) } }
+        p { a href={ (url) "visitor" } { (look.say("Browse as a visitor", "以访客身份浏览")) } }
     })
 }
 
@@ -73,7 +75,8 @@ fn letter(look: &Look, url: &str, invitation: &str) -> Markup {
         section .panel.invitation {
             @if let Ok(code) = QrCode::new(invitation) {
                 @let image = code.render::<svg::Color<'_>>().module_dimensions(3, 3).build();
-                img src={ "data:image/svg+xml," (part(&image)) } alt=(look.say("QR code", "二维码"));
+                img src={ "data:image/svg+xml," (part(&image)) }
+                    alt=(look.say("QR code", "二维码"));
             }
             div {
                 h2 { (look.text(&NEW_PATIENT)) }
