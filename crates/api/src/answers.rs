@@ -41,10 +41,10 @@ pub(crate) async fn key(
     request: Request,
 ) -> Result<Response, Problem> {
     Params::read(request.uri(), &[])?;
-    let account = reader.as_ref().map(|Extension(Reader(session))| session.account);
-    let account = account.ok_or_else(|| Problem::of("access.sign_in"))?;
     let (parts, body) = request.into_parts();
     let body = body::read(&app, false, &parts.headers, body, 16 << 10).await?;
+    let account = reader.as_ref().map(|Extension(Reader(session))| session.account);
+    let account = account.ok_or_else(|| Problem::of("access.sign_in"))?;
     let AnswerKeyRequest { ask, .. } = serde_json::from_slice(&body.bytes)
         .map_err(|_| Problem::of("request.malformed").detail("expected `ask`"))?;
     let custody = authorise(&app, reader, account, &owners(&app, &ask).await?)?;

@@ -56,11 +56,11 @@ pub(crate) async fn post(
     request: Request,
 ) -> Result<Response, Problem> {
     Params::read(request.uri(), &[])?;
-    let Extension(Reader(session)) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
-    let documents = app.custody().ok_or_else(|| Problem::of("custody.none"))?.documents();
     let (parts, body) = request.into_parts();
     let limit = DocumentKind::File.max_bytes() * 3 / 2;
     let body = body::read(&app, false, &parts.headers, body, limit).await?;
+    let Extension(Reader(session)) = reader.ok_or_else(|| Problem::of("access.sign_in"))?;
+    let documents = app.custody().ok_or_else(|| Problem::of("custody.none"))?.documents();
     let bytes = body.bytes.clone();
     let store = move || {
         let document = serde_json::from_slice::<EncodedDocument>(&bytes)

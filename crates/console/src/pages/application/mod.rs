@@ -22,8 +22,9 @@ mod variables;
 
 use axum::{
     Router,
-    extract::{DefaultBodyLimit, Multipart, Path},
-    response::Response,
+    extract::{DefaultBodyLimit, FromRequest as _, Multipart, Path, Request, State},
+    http::header,
+    response::{IntoResponse as _, Response},
     routing::get,
 };
 use maud::{Markup, html};
@@ -67,13 +68,30 @@ async fn show(visit: Visit, Path(id): Path<String>, query: Form) -> Result<Respo
     }
 }
 
-async fn save(visit: Visit, Path(id): Path<String>, body: Multipart) -> Result<Response, Fault> {
+async fn save(
+    visit: Visit,
+    Path(id): Path<String>,
+    State(console): State<Console>,
+    request: Request,
+) -> Result<Response, Fault> {
     Actor::for_action(&visit, "request.submit").await?;
     let offer = Offer::find(&visit, &id, &Form::read("")).await?;
     if !offer.takes_documents {
         return Ok(signing::leave(&visit, &offer.path()));
     }
-    let (form, faults) = draft::receive(&visit, body).await;
+    let media_type = request.headers().get(header::CONTENT_TYPE);
+    let has_files = media_type.is_some_and(|it| it.as_bytes().starts_with(b"multipart/"));
+    let (form, faults) = if has_files {
+        match Multipart::from_request(request, &console).await {
+            Ok(body) => draft::receive(&visit, body).await,
+            Err(rejection) => return Ok(rejection.into_response()),
+        }
+    } else {
+        match Form::from_request(request, &console).await {
+            Ok(form) => (form, Vec::new()),
+            Err(status) => return Ok(status.into_response()),
+        }
+    };
     let mut checked = Checked::new(&form);
     if !faults.is_empty() {
         checked.refuse("file", faults.join(" "));
