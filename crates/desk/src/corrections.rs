@@ -60,6 +60,11 @@ impl Corrections {
                 target.space.clone_from(&target.key);
             }
         }
+        // Inference finds no path to the patient through a column that it took for measurements.
+        let is_unlinked = table.link().is_none() && !self.tables.contains_key(&table.file);
+        if is_unlinked && !table.reference && target.primary && parent.link().is_some() {
+            self.set_patient(table, &column.name, parent.patient.as_ref() != Some(&target.name));
+        }
         let mut linked = column.clone();
         (linked.kind, linked.value_type) = (target.kind, ValueType::Code);
         (linked.key, linked.space) = (target.key.clone(), target.space.clone());
@@ -71,6 +76,8 @@ impl Corrections {
     /// Detaches a column from its key, and gives it pseudonyms of its own.
     pub(crate) fn unlink(&mut self, (table, column): Place<'_>) {
         if column.key.is_some() {
+            let name = Some(&column.name);
+            self.tables.retain(|file, it| *file != table.file || it.through.as_ref() != name);
             let mut detached = column.clone();
             (detached.key, detached.primary) = (None, false);
             detached.space = Some(table.qualify(&column.name));
