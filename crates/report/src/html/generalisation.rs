@@ -89,8 +89,9 @@ fn models(search: &Generalised, exact: bool) -> Markup {
                 } }
                 tbody { @for model in &search.found.models { tr {
                     th scope="row" { (name(&model.model)) }
-                    td .n { @match model.achieved { Some(figure) => (written(figure)), None =>
-                        "–" } }
+                    // Rounding turns a small risk or distance into 0.
+                    @let achieved = model.achieved.filter(|figure| exact || *figure > 1.0);
+                    td .n { (achieved.map_or_else(|| "–".to_owned(), written)) }
                     @if exact { td .n { (count(model.violating)) } }
                 } } }
             } }
