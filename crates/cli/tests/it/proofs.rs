@@ -86,7 +86,7 @@ fn a_fact_is_proven_once_for_its_asker_and_patient_until_it_is_revoked() {
     let issued = scene.issue("P0000017", "--request request --out mine");
     assert_eq!((&issued["records"], &issued["skipped"]), (&json!(3), &json!(1)), "{issued}");
     assert_eq!(issued["undated"], 0);
-    let rows = "P0000017,E11.9,2026-03-02\nP0000017,I10,46083\nP0000017,J45,\nP0000018,I10,?\n";
+    let rows = "P0000017,E11.9,46083\nP0000017,I10,03/04/2026\nP0000017,J45,\nP0000018,I10,?\n";
     home.write("serial.csv", format!("patient_id,icd10,recorded_date\n{rows}"));
     let line = "issue serial.csv --code icd10 --key k --patient P0000017 --out serial";
     let said = scene.run(0, line, &[]);
