@@ -13,6 +13,7 @@ from __future__ import annotations
 import json
 import os
 import tempfile
+import warnings
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Union
@@ -215,7 +216,10 @@ def anonymize(
         "reading": reading(),
     }
     request = driver.Request("anonymize", options, frames, _session(frames), files=files)
-    return Anonymized(*driver.release(request, out, overwrite))
+    place, answer = driver.release(request, out, overwrite)
+    for warning in answer["warnings"]:
+        warnings.warn(warning, stacklevel=2)
+    return Anonymized(place, answer)
 
 
 def verify(

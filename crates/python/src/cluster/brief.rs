@@ -50,12 +50,7 @@ impl Brief {
         folder: Option<&Path>,
         output_leaf_key: Hash,
     ) -> Result<Brief, Fault> {
-        if plan.draws_codes() {
-            return Err(Fault::data(
-                "the plan draws random codes, and two workers would draw two for one patient; use \
-                 keyed codes, or a single machine",
-            ));
-        }
+        Brief::check(plan)?;
         Ok(Brief {
             plan: plan.to_json().to_string(),
             commitment: key.commitment(),
@@ -66,6 +61,17 @@ impl Brief {
             hierarchies: folder.map(|folder| read_hierarchies(plan, folder)),
             output_leaf_key,
         })
+    }
+
+    /// Refuses a plan that tasks cannot apply independently.
+    pub fn check(plan: &Plan) -> Result<(), Fault> {
+        if plan.draws_codes() {
+            return Err(Fault::data(
+                "the plan draws random codes, and two workers would draw two for one patient; use \
+                 keyed codes, or a single machine",
+            ));
+        }
+        Ok(())
     }
 
     pub(super) fn open(self, key_path: &Path) -> Result<Opened, Fault> {

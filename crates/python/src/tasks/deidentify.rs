@@ -66,6 +66,10 @@ impl Deidentify {
 impl Run for Deidentify {
     fn run(&self, inputs: &Inputs, cancelled: &AtomicBool) -> Result<Value, Fault> {
         let plan = Plan::read(self.plan.as_bytes()).map_err(Fault::coded)?;
+        if inputs.cluster.is_some() {
+            // Before the set-up creates a table of codes.
+            Brief::check(&plan)?;
+        }
         let options = self.options()?;
         let seed = options.seed;
         let run = dataset::Run::new(plan, options)?;

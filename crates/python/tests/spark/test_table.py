@@ -8,7 +8,9 @@ import random
 import medveil
 import medveil.spark
 import pyarrow
+import pyarrow.parquet
 import pytest
+from pyspark.sql.pandas.types import from_arrow_schema
 from random_tables import PLANS, ZONES, random_table
 from releases import assert_same, report, written
 
@@ -118,9 +120,13 @@ def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp
     table, plan = random_table(seed, ZONES[seed - 1]), PLANS[name]
     session = spark.newSession()
     session.conf.set("spark.sql.session.timeZone", ZONES[seed - 1])
-    release = medveil.spark.deidentify(
-        session.createDataFrame(table), plan, key, out=tmp_path / "out"
-    )
+    # So few patients are close to the risk limit, and some keys exceed it.
+    key.write_text(f"medveil-key-v1\n{'07' * 32}\n")
+    # `createDataFrame` would give naive timestamps a zone.
+    pyarrow.parquet.write_table(table, tmp_path / "raw.parquet")
+    reader = session.read.schema(from_arrow_schema(table.schema, prefer_timestamp_ntz=True))
+    frame = reader.parquet(str(tmp_path / "raw.parquet"))
+    release = medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out")
     assert_same(release, plan.apply(table, key=key))
 
 
