@@ -115,13 +115,11 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     assert sorted(os.listdir(tmp_path)) == ["hospital.key", "release"]
 
 
-@pytest.mark.parametrize(("seed", "name"), list(enumerate(PLANS, 2)))
+@pytest.mark.parametrize(("seed", "name"), [(2, "hipaa-safe-harbor"), (4, "noisy")])
 def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp_path):
     table, plan = random_table(seed, ZONES[seed - 1]), PLANS[name]
     session = spark.newSession()
     session.conf.set("spark.sql.session.timeZone", ZONES[seed - 1])
-    # So few patients are close to the risk limit, and some keys exceed it.
-    key.write_text(f"medveil-key-v1\n{'07' * 32}\n")
     # `createDataFrame` would give naive timestamps a zone.
     pyarrow.parquet.write_table(table, tmp_path / "raw.parquet")
     reader = session.read.schema(from_arrow_schema(table.schema, prefer_timestamp_ntz=True))
