@@ -34,6 +34,9 @@ pub(super) fn routes() -> Router<Console> {
     Router::new().route("/freeze", get(choose).post(propose))
 }
 
+/// The kinds that can have an incident other than an emergency.
+const REPORTABLE: [ObjectKind; 3] = [ObjectKind::Release, ObjectKind::Access, ObjectKind::Account];
+
 /// An object's freeze or destruction notice, and the oversight links that the visitor may use.
 pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, Fault> {
     if !menu::is_staff(visit) {
@@ -70,9 +73,7 @@ pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, 
                 }
             }
             (cases::report_link(visit, object))
-            @if matches!(object.kind, ObjectKind::Release | ObjectKind::Account) {
-                (incidents::way(visit, &name))
-            }
+            @if REPORTABLE.contains(&object.kind) { (incidents::way(visit, &name)) }
             @if supervises {
                 a href={ "/trail?about=" (part(&name)) } { (visit.say("Full history", "完整记录")) }
             }
@@ -82,6 +83,7 @@ pub(super) async fn actions(visit: &Visit, object: ObjectRef) -> Result<Markup, 
 
 /// What to freeze to stop an object. Applications and releases have no freeze of their own.
 async fn targets(visit: &Visit, object: ObjectRef) -> Result<Vec<ObjectRef>, Fault> {
+    let object = incidents::subject(visit, object).await?;
     let id = hex::encode(object.id);
     let (request, dataset) = match object.kind {
         ObjectKind::Request => (id, None),

@@ -46,7 +46,7 @@ pub(super) async fn todos(visit: &Visit) -> Result<Vec<Todo>, Fault> {
         visit.get::<List<Record<Incident>>>(format!("incidents?limit=20&from={from}")).await?;
     let mut todos = Vec::new();
     for Record { id, value, time_ms, .. } in list.items {
-        let detail = changes::thing(visit, subject(visit, &value).await?);
+        let detail = changes::thing(visit, subject(visit, value.object).await?);
         let (title, href) = (html! { (name(visit, value.cause)) }, format!("/incidents/{id}"));
         todos.push(Todo { title, detail, href, state: html! {}, time_ms });
     }
@@ -63,9 +63,8 @@ fn own_case(look: &Look, stored: &Stored) -> Todo {
     }
 }
 
-/// The object of an incident; for an access, its release.
-async fn subject(visit: &Visit, incident: &Incident) -> Result<ObjectRef, Fault> {
-    let object = incident.object;
+/// The release of an access. Any other object stands for itself.
+pub(super) async fn subject(visit: &Visit, object: ObjectRef) -> Result<ObjectRef, Fault> {
     if object.kind != ObjectKind::Access {
         return Ok(object);
     }
@@ -209,7 +208,7 @@ async fn incident(visit: Visit, Path(id): Path<String>) -> Result<Response, Faul
     let value = &found.value;
     let title = look.say("Incident", "安全事件");
     let (subject, acted_ms) =
-        (subject(&visit, value).await?, block_time::past(&visit, value.act_at).await);
+        (subject(&visit, value.object).await?, block_time::past(&visit, value.act_at).await);
     let response = response_path(&Stored::all(&visit).await?, &found, subject);
     Ok(visit.page(title).body(html! {
         p .kicker { (title) }
