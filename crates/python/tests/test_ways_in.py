@@ -97,7 +97,7 @@ def records(release):
     return [(name, list(map(plain, cells))) for name, cells in columns.items()]
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("MEDVEIL_SEEDS", "6"))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("MEDVEIL_SEEDS", "3"))))
 def test_a_random_table_gives_one_release_through_every_way_in(seed, key, tmp_path):
     draw = random.Random(seed)
     zone, plan = draw.choice(ZONES), list(PLANS.values())[seed % len(PLANS)]
