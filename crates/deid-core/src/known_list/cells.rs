@@ -33,7 +33,9 @@ pub(super) fn cells(line: &str) -> Vec<String> {
         without_marker(&cell::text(&text)).to_owned()
     };
     match cells[..] {
-        [only] if is_chinese && !only.contains(['"', '、', '：', ':']) => phrases(&clean(only)),
+        [only] if is_chinese && !only.contains(['"', '、', '：', ':']) => {
+            phrases(&clean(only)).iter().map(|cell| without_marker(cell).to_owned()).collect()
+        }
         _ => cells.into_iter().map(clean).collect(),
     }
 }

@@ -165,7 +165,9 @@ fn classify(rows: &[Row]) -> BTreeMap<usize, Content> {
             } else if is_header && (is_name_header(cell) || is_role_header(cell)) {
                 *stated = Content::Names;
             } else {
-                *votes += if has_name(cell) { 1 } else { -1 };
+                // A rare full name is no evidence against the column.
+                let is_rare = cell.contains(' ') && may_be_name(cell) && !is_work(cell);
+                *votes += if has_name(cell) { 1 } else { -isize::from(!is_rare) };
             }
         }
     }

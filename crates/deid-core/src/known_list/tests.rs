@@ -19,6 +19,7 @@ fn chinese_lists_give_names_and_not_departments() {
         "1、高　峰（内科，主任医师）\n（二）王芳【康复科】\n③闻人暖",
         "内科：高　峰、王　芳、闻人暖",
         "内科高峰主任\n王芳13812345678\n闻人暖-康复科",
+        "1.高峰 2.王芳 3.闻人暖",
         "高 峰  王 芳  闻人暖",
     ];
     check(&lists, &["高峰", "王芳", "闻人暖"], &["内科", "康复科", "姓名", "主任医师"]);
@@ -33,6 +34,7 @@ fn english_lists_give_names_and_not_departments() {
         "BELL^MARY\n2 Okonkwo",
         "Mary Bell    Cardiology\n**Chidi Okonkwo**",
         "Doctor,Nurse\nMary Bell,Chidi Okonkwo\nJohn Smith,Nkem Obi",
+        "Mary Bell; John Smith\nAnn Lee; Chidi Okonkwo",
         "1;Mary Bell\n2;Chidi Okonkwo",
         "• Mary Bell (Cardiology)\n- Chidi Okonkwo, PhD",
         "Mary Bell <mb@example.org>; Chidi Okonkwo <co@example.org>",
