@@ -64,7 +64,7 @@ pub(super) fn section(
                 }
                 @match actor {
                     Some(actor) if is_awaited(request, terms, actor) => {
-                        (form(look, id, actor, &Checked::new(&Form::read(""))))
+                        (form(look, id, actor, &Checked::new(&Form::read("")), None))
                     }
                     Some(_) => {},
                     None => (actor::choice(look, names, None)),
@@ -74,7 +74,14 @@ pub(super) fn section(
     }
 }
 
-fn form(look: &Look, id: &str, actor: &Actor, checked: &Checked<'_>) -> Markup {
+/// The reason and the buttons. Once a vote is `chosen`, only its button is shown.
+fn form(
+    look: &Look,
+    id: &str,
+    actor: &Actor,
+    checked: &Checked<'_>,
+    chosen: Option<bool>,
+) -> Markup {
     let path = format!("/requests/{}", part(id));
     html! {
         form method="post" action={ (path) "/approve" } {
@@ -92,8 +99,10 @@ fn form(look: &Look, id: &str, actor: &Actor, checked: &Checked<'_>) -> Markup {
                 }
             }
             p .next {
-                button { (look.say("Approve", "批准")) }
-                button .danger formaction={ (path) "/refuse" } { (look.say("Refuse", "驳回")) }
+                @if chosen != Some(false) { button { (look.say("Approve", "批准")) } }
+                @if chosen != Some(true) {
+                    button .danger formaction={ (path) "/refuse" } { (look.say("Refuse", "驳回")) }
+                }
             }
         }
     }
@@ -136,7 +145,8 @@ async fn vote(visit: &Visit, id: &str, sent: &Form, approve: bool) -> Result<Res
     }
     let subject = html! { p .sentence { (parts::link("request", &request)) } };
     if checked.is_wrong() {
-        let body = html! { h1 { (title) } (subject) (form(look, id, &actor, &checked)) };
+        let form = form(look, id, &actor, &checked, Some(approve));
+        let body = html! { h1 { (title) } (subject) (form) };
         return Ok(visit.page(title).status(422).body(body));
     }
     let reason = documents::store_content(visit, reason).await?;

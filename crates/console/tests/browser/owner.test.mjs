@@ -186,6 +186,7 @@ task("17b", "an owner reviews a doubtful answer", async ({ actAs, lang, say, uni
     variables = [{ name = "sex", levels = ["男", "女"], missing = "level" }]
     tables.visits.columns = { sex = "text" }`);
   const query = file("query.toml", `kind = "table"
+    title = "Patients by sex"
     analysis-set = "set.toml"
     from = "people"
     by = [{ column = "sex" }]`);
@@ -272,7 +273,7 @@ task(7, "a patient gives consent", async (tools) => {
   await patient.click(CONTINUE);
   await patient.sign();
   await patient.menu(MY_DATA);
-  await patient.within(["My choice 1", "我的选择 1"]).see(["except genetic", "以外的全部"]);
+  await patient.within(["My choice 1", "我的选择 1"]).see(["except genetic", "基因组"]);
 });
 
 /** Files an application, and opens it as the committee. @param {Tools} tools */
@@ -333,4 +334,5 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
   await patient.menu(MY_DATA);
   await patient.see(["Sharing is stopped", "已停止共享"]);
   await patient.within(story.study).eventually(["since removed", "新版已移除"]);
+  await patient.shot("stopped");
 });

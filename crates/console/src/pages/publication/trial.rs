@@ -184,7 +184,7 @@ fn show(look: &Look, names: &Names, terms: &Terms, answers: &[Answer]) -> Markup
             html! {
                 span {
                     @for (at, member) in members.iter().enumerate() {
-                        @if at > 0 { ", " } bdi { (names.of(member)) }
+                        @if at > 0 { (look.say(", ", "、")) } bdi { (names.of(member)) }
                     }
                 }
             },

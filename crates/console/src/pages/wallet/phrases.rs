@@ -191,7 +191,7 @@ fn what(look: &Look, classes: &DataClasses) -> String {
         (Language::En, 0) => "all my data".to_owned(),
         (Language::Zh, 0) => "全部数据".to_owned(),
         (Language::En, 1..=4) => format!("all my data except {}", join(look, missing)),
-        (Language::Zh, 1..=4) => format!("除{}以外的全部数据", join(look, missing)),
+        (Language::Zh, 1..=4) => format!("全部数据（{}除外）", join(look, missing)),
         (Language::En, _) => {
             format!("my {}", join(look, classes.iter().map(|it| class(look, *it))))
         }
