@@ -44,6 +44,7 @@ task("report", "a picture of the report that the tour writes", async ({ actAs, l
   medveil(`deid ${files} --plan hipaa-safe-harbor --key keys/data.key --out shown --overwrite`);
   const u = await actAs("visitor", { url: pathToFileURL(`${HOSPITAL}/shown/report.html`).href });
   await u.page.setViewportSize({ width: 940, height: 640 });
-  const figures = await u.page.locator(".figures").first().boundingBox();
+  const list = u.page.locator("dl", { hasText: "Records released" }).first();
+  const figures = await list.boundingBox();
   await save(u, "report", 940, figures ? Math.ceil(figures.y + figures.height) + 16 : 640);
 });
