@@ -97,7 +97,8 @@ pub(crate) async fn patients(
     let id: ReleaseId = hex_id(&id)?;
     let release = find::<Release>(&app, &id).await?;
     let owner = release.ok_or_else(|| Problem::of("object.not_found"))?.organisation;
-    require_administrator(&app, &signed_in(reader)?, owner).await?;
+    let session = signed_in(reader)?;
+    require_administrator(&app, &session, owner).await?;
     let filter = EventFilter {
         kind: Some("incident.notified".to_owned()),
         about: Some(ObjectRef::release(id)),
@@ -113,7 +114,8 @@ pub(crate) async fn patients(
     if patients.is_empty() {
         return Err(Problem::of("object.not_found").detail("only the owner's node has this list"));
     }
-    tracing::info!(release = %id, version, "a list of affected patients was read");
+    let account = session.account;
+    tracing::info!(%account, release = %id, version, "a list of affected patients was read");
     Ok(reply::json(&patients))
 }
 

@@ -26,8 +26,9 @@ const MAX_BODY: usize = 8 << 10;
 const REGISTER_RULES: u64 = 3;
 
 pub(crate) async fn lookup(State(app): State<App>, request: Request) -> Result<Response, Problem> {
-    let OwnStaff { custody, body, .. } =
+    let OwnStaff { custody, account, body } =
         OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
+    tracing::info!(%account, "front desk: patient lookup");
     Ok(reply::json(&served(custody.front_desk(move |desk| desk.file(&body.record)).await)?))
 }
 

@@ -98,7 +98,7 @@ fn recovery(look: &Look, id: &str, asked: Option<&Recovery>, offered: &str) -> M
                 }
             }
         }
-        form .panel method="post" action=(action) {
+        form .panel method="post" action=(action) data-private {
             p {
                 (look.say(
                     "Check the patient's ID, then have them open this link on their new phone: ",
