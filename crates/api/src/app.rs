@@ -15,6 +15,7 @@ use crate::{
     live_places::LivePlaces,
     node_reads::NodeReads,
     recent::Recent,
+    staff::PendingNames,
 };
 
 /// The node, and the limits and counters of its API. Clones are handles on the same one.
@@ -27,6 +28,7 @@ struct Inner {
     counters: Counters,
     sessions: Sessions,
     rates: Rates,
+    pending_names: PendingNames,
     answers: Arc<Answers>,
     block_times: BlockTimes,
     consent_counts: ConsentCounts,
@@ -53,6 +55,7 @@ impl App {
             counters: Counters::default(),
             sessions: Sessions::default(),
             rates: Rates::default(),
+            pending_names: PendingNames::default(),
             answers: Arc::default(),
             block_times: BlockTimes::default(),
             consent_counts: ConsentCounts::default(),
@@ -71,6 +74,10 @@ impl App {
 
     pub(crate) fn counters(&self) -> &Counters {
         &self.0.counters
+    }
+
+    pub(crate) fn pending_names(&self) -> &PendingNames {
+        &self.0.pending_names
     }
 
     pub(crate) fn sessions(&self) -> &Sessions {

@@ -1,5 +1,10 @@
 //! The staff directory. It needs a signature or a session, so names stay private on an open node.
 
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
 use axum::{
     Extension,
     extract::{Path, Request, State},
@@ -22,6 +27,34 @@ use crate::{
     query::{Params, bad_path, hex_id},
     reply,
 };
+
+/// Names whose accounts await a signature. They reach the directory only once the same organisation
+/// has opened the account, so abandoned forms leave nothing on disk.
+#[derive(Default)]
+pub(crate) struct PendingNames(Mutex<Pending>);
+
+type Pending = BTreeMap<OrganisationId, Vec<(AccountId, Person)>>;
+
+impl PendingNames {
+    const PER_ORGANISATION: usize = 16;
+
+    fn add(&self, organisation: OrganisationId, id: AccountId, person: Person) {
+        let mut all = self.lock();
+        let names = all.entry(organisation).or_default();
+        names.insert(0, (id, person));
+        names.truncate(Self::PER_ORGANISATION);
+    }
+
+    fn get(&self, organisation: OrganisationId, id: AccountId) -> Option<Person> {
+        let all = self.lock();
+        let (_, person) = all.get(&organisation)?.iter().find(|(account, _)| *account == id)?;
+        Some(person.clone())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Pending> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 /// Lists an organisation's staff, for their colleagues and for regulators.
 pub(crate) async fn list(
@@ -92,7 +125,11 @@ pub(crate) async fn post(
     let account = find::<Account>(&app, &id).await?;
     let employer = account.as_ref().map_or(session.organisation, |account| account.organisation);
     require_administrator(&app, &session, employer).await?;
-    if account.map_or(person.login.is_some(), |account| account.capacity == Capacity::Patient) {
+    if account.is_none() && person.login.is_none() {
+        app.pending_names().add(employer, id, person);
+        return Ok(reply::json(&Empty::default()));
+    }
+    if account.is_none_or(|account| account.capacity == Capacity::Patient) {
         return Err(invalid("this is not a staff account"));
     }
     // Otherwise a single sign-on session could grant itself another account.
@@ -185,13 +222,20 @@ async fn accounts(app: &App, organisation: OrganisationId) -> Result<Vec<StaffAc
     for (id, record) in ids.into_iter().zip(records) {
         let Some(account) = record.map(|record| record.value) else { continue };
         if account.capacity != Capacity::Patient && account.organisation == organisation {
+            let mut person = people.remove(&id);
+            if person.is_none()
+                && let Some(pending) = app.pending_names().get(organisation, id)
+            {
+                store(app, organisation, id, pending.clone()).await?;
+                person = Some(pending);
+            }
             staff.push(build!(StaffAccount {
                 account: id,
                 capacity: account.capacity,
                 keys: account.keys.iter().map(|(key, _)| *key).collect(),
                 closed: account.closed,
                 frozen: account.frozen,
-                person: people.remove(&id).unwrap_or_default()
+                person: person.unwrap_or_default()
             }));
         }
     }
