@@ -17,8 +17,8 @@ program=$(realpath "$1")
 mkdir -p "$2"
 packages=$(realpath "$2")
 shift 2
-export CHROMIUM=${CHROMIUM:-$(command -v chromium || command -v chromium-browser ||
-  command -v google-chrome || true)}
+export CHROMIUM=${CHROMIUM:-$(command -v chromium-headless-shell || command -v chromium ||
+  command -v chromium-browser || command -v google-chrome || true)}
 [[ -n $CHROMIUM ]] || { echo "Chromium is not on the path; CHROMIUM may name it" >&2; exit 1; }
 
 cp "$here/package.json" "$here"/*.mjs "$packages/"
