@@ -615,6 +615,17 @@ mod tests {
     }
 
     #[test]
+    fn the_chinese_reference_has_every_action_and_parameter() {
+        let chinese = std::fs::read_to_string(docs("plans.zh-CN.md")).unwrap();
+        for line in reference_markdown().lines() {
+            if let Some(rest) = line.strip_prefix("### `").or_else(|| line.strip_prefix("| `")) {
+                let name = rest.split('`').next().unwrap();
+                assert!(chinese.contains(&format!("`{name}`")), "plans.zh-CN.md lacks `{name}`");
+            }
+        }
+    }
+
+    #[test]
     fn every_builtin_plan_satisfies_the_schema_and_strays_do_not() {
         let schema = schema();
         for builtin in builtin::all() {
