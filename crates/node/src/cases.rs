@@ -33,7 +33,7 @@ impl Node {
         Cases(self.data().join("cases").join(organisation.as_str()))
     }
 
-    /// See [`medveil_custodian::release_patients`]. Empty if the node has no custodian.
+    /// See [`medveil_custodian::release_patients()`]. Empty if the node has no custodian.
     ///
     /// # Errors
     /// [`StoreError`] if the custodian's database cannot be read.
