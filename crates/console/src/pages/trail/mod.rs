@@ -270,7 +270,7 @@ pub(super) fn sentence(look: &Look, event: &Event) -> Markup {
         @if let Some(subject) = subject(event) { " · " (parts::object(&subject)) }
         @if let Some(reason) = event.facts.text("reason")
             .filter(|reason| reason.contains('.')) {
-            span .why { " " (words::reason(look, reason)) }
+            " · " span .why { (words::reason(look, reason)) }
         }
     }
 }
