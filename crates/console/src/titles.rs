@@ -16,7 +16,7 @@ use medveil_ledger::{
     role::Capacity,
     state::{
         account::Account, contract::Contract, custody::Custody, dataset::Dataset, job::JobQuestion,
-        organisation::Organisation, release::Release,
+        organisation::Organisation, release::Release, request::Request,
     },
 };
 use medveil_protocol::{CatalogueEntry, ContractTitle, Dossier, List, Record, StaffAccount};
@@ -87,7 +87,10 @@ async fn look_up(visit: &Visit, kind: &str, id: &str) -> Option<String> {
         "organisation" => organisation(visit, id).await,
         "dataset" => dataset(visit, id).await,
         "contract" => contract(visit, id).await,
-        "request" => request(visit, id).await,
+        "request" => match request(visit, id).await {
+            None => contract_and_applicant(visit, id).await,
+            title => title,
+        },
         "release" => release(visit, id).await,
         "account" => account(visit, id).await,
         "custody" => Some(record::<Custody>(visit, "custody", id).await?.value.label.to_string()),
@@ -138,6 +141,13 @@ async fn request(visit: &Visit, id: &str) -> Option<String> {
             jobs::title(&visit.get::<Record<JobQuestion>>(path).await.ok()?.value.text)
         }
     }
+}
+
+/// Names an application for those who are not party to it and cannot read its title.
+async fn contract_and_applicant(visit: &Visit, id: &str) -> Option<String> {
+    let request = record::<Request>(visit, "requests", id).await?.value;
+    let contract = contract(visit, &request.ask.contract.to_string()).await?;
+    Some(format!("{contract} · {}", organisation(visit, request.organisation.as_str()).await?))
 }
 
 async fn release(visit: &Visit, id: &str) -> Option<String> {

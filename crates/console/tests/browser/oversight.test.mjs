@@ -123,10 +123,10 @@ task(19, "a regulator traces a dataset and exports its audit log", async ({ actA
   await regulator.click(["Trace a dataset", "追溯数据流向"]);
   await regulator.click(DEMO.dataset);
   await regulator.click(["Full history", "完整记录"]);
-  await regulator.see(DEMO.released);
+  await regulator.see(DEMO.releaseContract);
   assert.doesNotMatch(await regulator.text(), /[\da-f]{10}|hospital-\d/);
   const csv = read(await regulator.download(["Export as CSV", "导出 CSV"]));
-  assert.ok(csv.includes(DEMO.released[0]) && csv.includes(say("Haibin Institute", "海滨")), csv);
+  assert.match(csv, say(/Haibin Institute.*Diabetes records/, /海滨.*糖尿病病历/));
 });
 
 task(20, "a regulator has a contract frozen", async ({ actAs, unique }) => {
