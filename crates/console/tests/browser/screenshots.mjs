@@ -12,7 +12,7 @@ const HOSPITAL = `${MEDVEIL_DEMO}/hospital-1`;
  * @param {import("./user.mjs").User} u
  * @param {string} name
  */
-async function save({ page, run }, name, width = 1000, height = 640) {
+async function save({ page, run }, name, width = 1120, height = 670) {
   await page.setViewportSize({ width, height });
   await page.waitForLoadState();
   await page.evaluate(() => document.querySelector(".demo")?.remove());
