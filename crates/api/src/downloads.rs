@@ -16,7 +16,13 @@ use axum::{
 use medveil_ledger::{
     AccessId, AccountId, Digest, ObjectRef, OrganisationId,
     state::{
-        Record, access::Access, custody::KeyRequest, destruction::Destruction, release::Release,
+        Record,
+        access::Access,
+        contract::{Contract, Standing},
+        custody::KeyRequest,
+        destruction::Destruction,
+        freeze::Freeze,
+        release::Release,
         request::Request,
     },
 };
@@ -68,8 +74,7 @@ pub(crate) async fn zip(
     let access = require::<Access>(&app, &AccessId(id.0)).await?;
     let release = require::<Release>(&app, &access.release).await?;
     let custody = authorise(&app, reader, access.account, &[release.organisation])?;
-    let order = find::<Destruction>(&app, &ObjectRef::release(access.release)).await?;
-    if order.is_some() || release.failed.is_some() || clock::now_ms() >= access.until_ms {
+    if !is_still_allowed(&app, &access, &release).await? {
         return Err(Problem::of("download.expired"));
     }
     let (request, turn) = (require::<KeyRequest>(&app, &id).await?, app.limits().download()?);
@@ -84,6 +89,20 @@ pub(crate) async fn zip(
     });
     let name = format!("release-{}-v{}.zip", hex::encode(&access.release.0[..4]), access.version);
     Ok(attachment(ZIP, &name, Body::from_stream(ReceiverStream::new(receiver))))
+}
+
+/// Whether nothing has been frozen, ended or recalled since the ledger granted the access.
+async fn is_still_allowed(app: &App, access: &Access, release: &Release) -> Result<bool, Problem> {
+    let request = require::<Request>(app, &release.request).await?;
+    let (contract, object) = (request.ask.contract, ObjectRef::release(access.release));
+    for object in [ObjectRef::contract(contract), ObjectRef::dataset(release.dataset), object] {
+        if find::<Freeze>(app, &object).await?.is_some_and(|freeze| freeze.since.is_some()) {
+            return Ok(false);
+        }
+    }
+    let is_open = require::<Contract>(app, &contract).await?.standing == Standing::Open;
+    let order = find::<Destruction>(app, &object).await?;
+    Ok(is_open && order.is_none() && release.failed.is_none() && request.is_open(clock::now_ms()))
 }
 
 /// Checks that the visitor is the recipient, and that this node may see the plaintext: it must
