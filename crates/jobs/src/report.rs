@@ -33,6 +33,10 @@ impl Answer {
                     p { (say(&options.en, &options.zh)) }
                 }
             }
+            @if self.rules.is_noisy() { p .note { (say(
+                "Counts include a little noise to protect patients, so groups may not add up.",
+                "为保护患者隐私，计数含少量噪声，各组之和可能不等于合计。",
+            )) } }
             @for sheet in self.sheets() { (sheet.to_html()) }
             @match (&self.found, &self.inference) {
                 (Found::Table(table), _) => @match &self.table_one {
@@ -259,7 +263,7 @@ impl Table {
         html! {
             div .scroll tabindex="0" { table {
                 thead { tr {
-                    @for column in &self.groups { th scope="col" { (name(column)) } }
+                    @for column in &self.groups { th .tag scope="col" { (name(column)) } }
                     th .n scope="col" { (say("Patients", "患者数")) }
                     th .n scope="col" { (say("Records", "记录数")) }
                     @for column in &measures {

@@ -37,10 +37,14 @@ pub(super) fn title<'a>(look: &Look, entry: &'a CatalogueEntry) -> Option<&'a st
     title.or(entry.unavailable.then_some(missing))
 }
 
-/// Whether a variable was detected as this class. A drafted label is the title of its kind.
+/// Whether a variable was detected as this class.
 pub(super) fn has_class(variable: &Variable, class: Class) -> bool {
-    let label = variable.label.as_deref();
-    Kind::ALL.iter().any(|kind| kind.class() == class && label == Some(kind.title().en))
+    kind(variable).is_some_and(|kind| kind.class() == class)
+}
+
+/// The detected kind of a variable, whose title is its drafted label.
+pub(super) fn kind(variable: &Variable) -> Option<Kind> {
+    Kind::ALL.iter().copied().find(|kind| variable.label.as_deref() == Some(kind.title().en))
 }
 
 pub(super) fn variables(look: &Look, variables: &[Variable]) -> Markup {

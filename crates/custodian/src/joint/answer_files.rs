@@ -53,8 +53,8 @@ fn participants(job: &Job) -> String {
         };
         let (fewest, en, zh) = (job.fewest, list(Circumstance::name), list(Circumstance::chinese));
         html += &paragraph(
-            &format!("The threshold was raised to at least {fewest} patients per figure: {en}."),
-            &format!("每项统计量所需的最少患者数已提高至 {fewest} 人，原因：{zh}。"),
+            &format!("The risk limit alone needs {fewest} patients per figure, given: {en}."),
+            &format!("仅按风险上限计，每项统计量至少需 {fewest} 名患者，已计入：{zh}。"),
         );
     }
     let dropped = names(job.dropped.keys());

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
-use medveil_identifiers::kind::Class;
+use medveil_identifiers::kind::{Class, Kind};
 use medveil_ledger::{terms::Terms, vocabulary::DataClass};
 use medveil_protocol::{Description, Variable};
 
 use crate::{
     fields::{Checked, Field},
     form::Form,
-    pages::catalogue::has_class,
+    pages::catalogue::{has_class, kind},
     visit::Look,
 };
 
