@@ -159,8 +159,8 @@ endpoints! {
         "decisions that the hospital recorded; for the patient and their hospital alone"
         "医院代录的决定，仅限患者本人及其医院";
     Own GET "/api/v1/patients/{id}/releases"
-        "which releases include a patient; for the patient and their hospital alone"
-        "各发布包是否包含该患者，仅限患者本人及其医院";
+        "which releases include a patient; for them and their hospital's administrators"
+        "各发布包是否包含该患者，仅限患者本人及其医院的管理员";
     Concerned GET "/api/v1/requests/{id}/summary"
         "the title and aim of an approved application" "已批准申请的课题名称和研究目的";
     Supervisor POST "/api/v1/front-desk/lookups"
@@ -168,7 +168,7 @@ endpoints! {
     Supervisor POST "/api/v1/front-desk/forms"
         "records a paper form; for the node's own staff" "录入纸质表单，仅限本院员工";
     Supervisor POST "/api/v1/front-desk/invitations"
-        "issues an enrolment code; for the node's own staff" "签发登记码，仅限本院员工";
+        "issues an enrolment code; for authorised staff" "签发登记码，仅限获授权的本院员工";
     Own GET "/api/v1/patients/{id}/earnings"
         "what a patient has earned; for the patient and their hospital alone"
         "患者的收益，仅限患者本人及其医院";

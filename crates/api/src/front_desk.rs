@@ -8,10 +8,14 @@ use axum::{
     http::header,
     response::Response,
 };
-use medveil_ledger::state::parameters::Parameters;
+use medveil_ledger::{
+    AccountId, ObjectRef, OrganisationId,
+    role::Capacity,
+    state::{account::Account, parameters::Parameters, trail::TrailEntry},
+};
 use medveil_protocol::{
     build,
-    front_desk::{PaperForm, PatientInvitation, PatientLookup},
+    front_desk::{MAY_INVITE, PaperForm, PatientInvitation, PatientLookup},
 };
 
 use crate::{
@@ -52,11 +56,30 @@ pub(crate) async fn invite(State(app): State<App>, request: Request) -> Result<R
     let page = format!("{}/wallet", patient_origin(origins, host.unwrap_or_default()));
     let OwnStaff { custody, account, body } =
         OwnStaff::<PatientLookup>::read(&app, request, MAX_BODY).await?;
+    if !may_invite(&app, custody.organisation(), account).await? {
+        return Err(Problem::of("front_desk.not_authorised"));
+    }
     let invitation = served(custody.front_desk(move |desk| desk.invite(&body.record)).await)?;
     let (code, until_ms) = invitation.ok_or_else(|| Problem::of("front_desk.no_invitation"))?;
     tracing::info!(%account, "front desk: enrolment code issued");
     let code = code.text().as_str().to_owned().into();
     Ok(reply::json(&build!(PatientInvitation { code, page, until_ms })))
+}
+
+/// A code's holder can act as the patient, so only administrators and their delegates get one.
+async fn may_invite(app: &App, hospital: OrganisationId, id: AccountId) -> Result<bool, Problem> {
+    let note = find::<TrailEntry>(app, &ObjectRef::account(id)).await?;
+    let delegator = note.filter(|note| note.details == MAY_INVITE).map_or(id, |note| note.actor);
+    for candidate in [id, delegator] {
+        if let Some(account) = find::<Account>(app, &candidate).await?
+            && (account.organisation, account.capacity) == (hospital, Capacity::Administrator)
+            && account.closed.is_none()
+            && account.frozen.is_none()
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// An origin at which passkeys work. Staff may reach the node under an internal name.

@@ -16,7 +16,7 @@ use medveil_protocol::{
 };
 
 use crate::{
-    access::visitor::Reader,
+    access::{level::Role, visitor::Reader},
     app::App,
     lookup::{self, decode, head_item, key_of, read},
     payments::not_ready,
@@ -125,10 +125,13 @@ pub(crate) async fn releases(
     reader: Option<Extension<Reader>>,
 ) -> Result<Response, Problem> {
     Params::read(&uri, &[])?;
-    let (handle, is_signed_in) = (hex_id::<AccountId>(&id)?, reader.is_some());
+    let handle = hex_id::<AccountId>(&id)?;
+    let may_know = reader.as_ref().is_some_and(|Extension(Reader(session))| {
+        session.roles.has(Role::Patient) || session.roles.has(Role::Operator)
+    });
     check_private(&app, handle, reader).await?;
-    // Being in a study can reveal a diagnosis, so an open node does not waive the sign-in.
-    let items = match app.custody().filter(|_| is_signed_in) {
+    // Being in a study can reveal a diagnosis, so other staff and visitors get nothing.
+    let items = match app.custody().filter(|_| may_know) {
         Some(custody) => custody.inclusions(handle).await.map_err(not_ready)?,
         None => Vec::new(),
     };

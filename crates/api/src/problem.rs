@@ -278,6 +278,12 @@ pub(crate) const REASONS: &[Reason] = &[
         "医院须先登记数据集",
     ),
     reason(
+        "front_desk.not_authorised",
+        StatusCode::FORBIDDEN,
+        "An administrator must first allow you to issue codes, under Front desk",
+        "须先由管理员在“服务台”授权您发放登记码",
+    ),
+    reason(
         "front_desk.rules",
         StatusCode::CONFLICT,
         "The members must adopt rules 3 before forms can be recorded",

@@ -9,6 +9,10 @@ use crate::SessionToken;
 use crate::message::messages;
 use crate::register::RecordedDecision;
 
+/// A staff account may issue enrolment codes while the latest note in its audit trail has these
+/// details, and is by an administrator of its hospital. Any later note revokes this.
+pub const MAY_INVITE: Digest = Digest(*b"medveil/front-desk/may-invite/v1");
+
 messages! {
     /// Names a patient.
     #[derive(Default)]

@@ -267,6 +267,23 @@ task(5, "a patient scans a QR code, and is signed in after one prompt", async ({
   Object.assign(stories[lang], { cookies, credential: credentials[0], home });
 });
 
+task("5c", "only staff whom an administrator allows issue codes", async ({ actAs }) => {
+  const [administrator, clerk] = [await actAs("operator"), await actAs("front-desk")];
+  await administrator.menu(["Front desk", "服务台"]);
+  await administrator.click(["Who may issue", "发放权限"]);
+  for (const [change, outcome] of [
+    [["Revoke", "取消授权"], ["must first allow you", "须先由管理员"]],
+    [["Allow", "授权"], ["Scan this", "请用手机相机扫码"]],
+  ]) {
+    await administrator.within(/receptionist|接待员/).click(change);
+    await administrator.sign();
+    await administrator.click(CONTINUE);
+    await findPatient(clerk, "P00000002");
+    await clerk.click(["Issue a QR code", "生成二维码"]);
+    await clerk.see(outcome);
+  }
+});
+
 task(7, "a patient gives consent", async (tools) => {
   const patient = await returningPatient(tools);
   await patient.click(["Allow non-commercial health research", "同意用于非商业医学研究"]);

@@ -2,6 +2,7 @@
 //!
 //! Record numbers travel only in form posts, and these forms keep no drafts.
 
+mod issuers;
 mod paper;
 
 use axum::{
@@ -28,6 +29,7 @@ use crate::{
 pub(super) fn routes() -> Router<Console> {
     Router::new()
         .route("/front-desk", get(start).post(look_up))
+        .route("/front-desk/issuers", get(issuers::page).post(issuers::change))
         .route("/front-desk/form", post(paper::record).get(back))
         .route("/front-desk/invitation", post(invite).get(back))
 }
@@ -47,6 +49,9 @@ async fn start(visit: Visit) -> Result<Response, Fault> {
             "录入患者签署的知情同意书，或发放二维码供患者在线管理授权。"
         )) }
         (search(&visit, ""))
+        @if visit.viewer.has("operator") {
+            p { a href="/front-desk/issuers" { (issuers::title(&visit)) } }
+        }
     }))
 }
 
