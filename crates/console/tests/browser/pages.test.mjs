@@ -10,7 +10,7 @@ import { faults, invite, visitor } from "./visitor.mjs";
 
 const { MEDVEIL = "", MEDVEIL_DEMO = "", MEDVEIL_URL = "" } = process.env;
 const NAME = ["Contract name", "合同名称"];
-const CONTINUE = ["Continue", "继续"];
+const CONTINUE = ["Continue", "下一步"];
 
 /** @param {User} u */
 const menuOf = (u) => u.page.locator("header nav a").allTextContents();
