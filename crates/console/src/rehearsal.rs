@@ -257,7 +257,7 @@ mod tests {
         let genesis = genesis.unwrap();
         let account = AccountId::derive(genesis.chain_id(), &key);
         let (mut parts, ()) = Request::new(()).into_parts();
-        let console = Console(Arc::new(Beginning { genesis, is_open }));
+        let console = Console(Arc::new(Beginning { genesis, is_open }), Arc::default());
         let Ok(visit) = block_on(Visit::from_request_parts(&mut parts, &console));
         (visit, account)
     }

@@ -12,7 +12,7 @@ use crate::site::SITE;
 
 /// A failure that is shown as a page.
 pub(super) struct FailurePage {
-    look: Look,
+    look: Box<Look>,
     failed: Failed,
     /// The work that it is about.
     work: Option<u64>,
@@ -21,13 +21,13 @@ pub(super) struct FailurePage {
 
 impl FailurePage {
     pub(super) fn new(look: Look, failed: Failed, work: Option<u64>) -> Self {
-        Self { look, failed, work, status: 422 }
+        Self { look: Box::new(look), failed, work, status: 422 }
     }
 
     /// There is no such page, or no longer.
     pub(super) fn gone(look: Look) -> Self {
         Self {
-            look,
+            look: Box::new(look),
             failed: Failed::coded(message!("desk.not_found", "no such page", "页面不存在")),
             work: None,
             status: 404,
@@ -51,7 +51,7 @@ impl IntoResponse for FailurePage {
                 }
             }
         };
-        Page::new(&SITE, look, title).status(status).body(content)
+        Page::new(&SITE, *look, title).status(status).body(content)
     }
 }
 

@@ -42,8 +42,7 @@ use crate::transaction::Body;
 /// > nothing of a patient gets onto the ledger.
 /// >
 /// > AUD-3: entries about an object are numbered without gaps and never change, so that an audit
-/// log is
-/// > provably complete.
+/// > log is provably complete.
 /// >
 /// > AUD-4: a thing of a kind that the ledger keeps must exist; other things are named by a digest,
 /// > as `external`.
