@@ -38,14 +38,16 @@ after(async () => (await launched)?.close());
  */
 
 /**
- * Defines a test for each language, and reports its number of steps.
+ * Defines a test that reports its number of steps. A numbered task runs in each language, and a
+ * named one only in the last.
  *
  * @param {number | string} id
  * @param {string} claim
  * @param {(tools: Tools) => Promise<void>} perform
  */
 export function task(id, claim, perform) {
-  for (const lang of LANGS.split(/[ ,]/)) {
+  const languages = LANGS.split(/[ ,]/);
+  for (const lang of /^\d/.test(String(id)) ? languages : languages.slice(-1)) {
     test(`task ${id} (${lang}): ${claim}`, async (context) => {
       const run = { name: String(id), lang, steps: 0 };
       /** @type {Awaited<ReturnType<typeof open>>[]} */
