@@ -257,7 +257,7 @@ task("23-24", "a member is admitted from its card, by vote", async ({ actAs, uni
   await operator.sign();
   assert.ok(!opensAnAccount(files.key));
   await voteFromHome(await actAs("hospital-2"), name);
-  await othersVote(operator, ["hospital-3", "hospital-4", "regulator-2"]);
+  await othersVote(operator, ["hospital-3", "hospital-4"]);
   assert.ok(opensAnAccount(files.key));
 });
 
