@@ -58,7 +58,8 @@ fn variable_fields(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Markup 
             (group(look, offer, checked, "subgroup", look.say("Then by", "第二分组变量")))
         }
         div data-analyses="summary table-one" {
-            (many("measure", "Continuous variables (mean ± SD)", "连续变量（均值 ± 标准差）"))
+            @let legend = look.say("Continuous variables (mean ± SD)", "连续变量（均值 ± 标准差）");
+            (offer.variables.numeric().checks(look, checked, "measure", legend))
             @if offer.needs_noise() {
                 (line("range", look.say("Lowest and highest value", "取值下限与上限"), look.say(
                     "Such as 4, 14. Other values are clamped.", "如 4，14。超出范围的按边界值计。"

@@ -43,6 +43,13 @@ impl Variables {
         Self(common)
     }
 
+    /// The variables that may have a mean.
+    pub(super) fn numeric(&self) -> Self {
+        let kinds = [Kind::Age, Kind::Amount, Kind::LaboratoryValue, Kind::Measure];
+        let may_be_numeric = |it: &&Variable| kind(it).is_none_or(|kind| kinds.contains(&kind));
+        Self(self.0.iter().filter(may_be_numeric).cloned().collect())
+    }
+
     pub(super) fn tables(&self) -> BTreeSet<&str> {
         self.0.iter().map(|variable| variable.table.as_str()).collect()
     }
