@@ -10,7 +10,7 @@ import { after, afterEach } from "node:test";
 import decodeQr from "jsqr";
 import { PNG } from "pngjs";
 import { task } from "./harness.mjs";
-import { key } from "./visitor.mjs";
+import { LONG, key } from "./visitor.mjs";
 
 /** @typedef {import("./user.mjs").User} User */
 /** @typedef {import("./harness.mjs").Tools} Tools */
@@ -153,6 +153,8 @@ task("15b", "two stewards amend one contract without losing each other's work", 
 task("15c", "an edited plan reaches the node without a command", async (tools) => {
   const stored = () => run(tools.lang, ["contract", "plan", stories[tools.lang].contract]);
   const [steward, before] = [await amend(tools), stored()];
+  // The preview de-identifies a megabyte of visits.
+  steward.page.setDefaultTimeout(LONG.timeout);
   await steward.click(["Preview or edit the plan", "预览或修改方案"]);
   await steward.fill(["Minimum group size", "最小等价组人数"], tools.say("6", "7"));
   await steward.click(["Use this plan", "使用此方案"]);
@@ -178,33 +180,6 @@ task(16, "a steward makes a contract for answers, and another countersigns", asy
   await partner.click(titles);
   await partner.sign();
   await partner.see([/^active$/, "生效中"]);
-});
-
-task("17b", "an owner reviews a doubtful answer", async ({ actAs, lang, say, unique }) => {
-  file("set.toml", `name = "people"
-    from = "visits"
-    variables = [{ name = "sex", levels = ["男", "女"], missing = "level" }]
-    tables.visits.columns = { sex = "text" }`);
-  const query = file("query.toml", `kind = "table"
-    title = "Patients by sex"
-    analysis-set = "set.toml"
-    from = "people"
-    by = [{ column = "sex" }]`);
-  const secret = ["--secret", `${unique}.secret`];
-  const { job } = run(lang, ["job", "submit", query, "--contract", stories[lang].queries, ...secret,
-    "--dataset", `${OWNER}/visits`, "--ethics-of", query]);
-
-  const reviewer = await actAs(OWNER);
-  await reviewer.eventually(["to review", "待审核"]);
-  await reviewer.within(["to review", "待审核"]).click(/./);
-  await reviewer.see(["Why it was held", "暂扣原因"]);
-  const count = (await reviewer.within(/^\s*女/).text()).match(/\d+/)?.[0] ?? "missing";
-  await reviewer.click(["Release the result", "不予放行"]);
-  await reviewer.sign();
-  const fetch = () => run(lang, ["job", "fetch", job, ...secret, "--out", unique, "--wait", "2m"]);
-  if (say(false, true)) return assert.throws(fetch, { status: 1 });
-  fetch();
-  assert.ok(csv(`${folder}/${unique}/answer.csv`).some((row) => row.includes(count)));
 });
 
 task("5b", "the front desk records a consent, and replaces it", async ({ actAs, lang }) => {
@@ -352,4 +327,31 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
   await patient.see(["Sharing is stopped", "已停止共享"]);
   await patient.within(story.study).eventually(["since removed", "新版已移除"]);
   await patient.shot("stopped");
+});
+
+task("17b", "an owner reviews a doubtful answer", async ({ actAs, lang, say, unique }) => {
+  file("set.toml", `name = "people"
+    from = "visits"
+    variables = [{ name = "sex", levels = ["男", "女"], missing = "level" }]
+    tables.visits.columns = { sex = "text" }`);
+  const query = file("query.toml", `kind = "table"
+    title = "Patients by sex"
+    analysis-set = "set.toml"
+    from = "people"
+    by = [{ column = "sex" }]`);
+  const secret = ["--secret", `${unique}.secret`];
+  const { job } = run(lang, ["job", "submit", query, "--contract", stories[lang].queries, ...secret,
+    "--dataset", `${OWNER}/visits`, "--ethics-of", query]);
+
+  const reviewer = await actAs(OWNER);
+  await reviewer.eventually(["to review", "待审核"]);
+  await reviewer.within(["to review", "待审核"]).click(/./);
+  await reviewer.see(["Why it was held", "暂扣原因"]);
+  const count = (await reviewer.within(/^\s*女/).text()).match(/\d+/)?.[0] ?? "missing";
+  await reviewer.click(["Release the result", "不予放行"]);
+  await reviewer.sign();
+  const fetch = () => run(lang, ["job", "fetch", job, ...secret, "--out", unique, "--wait", "2m"]);
+  if (say(false, true)) return assert.throws(fetch, { status: 1 });
+  fetch();
+  assert.ok(csv(`${folder}/${unique}/answer.csv`).some((row) => row.includes(count)));
 });
