@@ -107,7 +107,8 @@ impl Plan {
     /// Reads a plan in TOML or JSON. Whether it is valid, the program says.
     pub fn read(text: &str) -> Result<Self, Failed> {
         let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
-        if let Ok(parsed) = serde_json::from_str::<Value>(&text) {
+        if let Ok(mut parsed) = serde_json::from_str::<Value>(&text) {
+            remove_nulls(&mut parsed);
             let text = toml::to_string(&parsed).map_err(Failed::new)?;
             return Ok(Self { text, parsed, changes: BTreeMap::new(), is_general: false });
         }
@@ -357,6 +358,18 @@ fn renamed(text: &str) -> String {
     text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
+/// Canonical JSON writes an unset option as `null`, which TOML can only omit.
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Object(members) => {
+            members.retain(|_, member| !member.is_null());
+            members.values_mut().for_each(remove_nulls);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
+        _ => {}
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -367,6 +380,15 @@ mod tests {
 
     fn column(name: &str, kind: Option<Kind>) -> Column {
         Column { name: name.to_owned(), kind, ..Column::default() }
+    }
+
+    #[test]
+    fn a_plan_in_canonical_json_opens_with_the_same_digest() {
+        for builtin in medveil_deid::plan::builtin::all() {
+            let opened = Plan::read(&builtin.plan().to_json().to_string()).unwrap();
+            let again = medveil_deid::plan::Plan::read(opened.text().as_bytes()).unwrap();
+            assert_eq!(again.digest(), builtin.plan().digest(), "{}", builtin.name);
+        }
     }
 
     #[test]
