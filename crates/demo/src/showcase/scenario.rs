@@ -128,12 +128,14 @@ fn output_file(demo: &Showcase, step: &str) -> PathBuf {
     demo.dir.join(PEOPLE).join(OUTPUTS).join(step).with_extension("json")
 }
 
-/// The value of `{STEP.FIELD}`.
+/// Fills in the `{STEP.FIELD}` at the end of a word.
 fn resolve(demo: &Showcase, word: &str) -> Option<String> {
-    let (step, field) = word.strip_prefix('{')?.strip_suffix('}')?.split_once('.')?;
+    let (prefix, reference) = word.strip_suffix('}')?.split_once('{')?;
+    let (step, field) = reference.split_once('.')?;
     let output: Value = serde_json::from_slice(&fs::read(output_file(demo, step)).ok()?).ok()?;
     let value = output.get(field)?;
-    Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    Some(format!("{prefix}{text}"))
 }
 
 /// Keeps one language of each quoted `"English|中文"`.
