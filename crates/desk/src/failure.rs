@@ -254,7 +254,7 @@ mod tests {
         let full = std::io::Error::from(std::io::ErrorKind::StorageFull);
         assert!(advice(&Failed::coded(full.located("password.csv"))).en.contains("disk is full"));
         let refused = Failed::new("refused by a rule: access.not_yours (account 83)");
-        assert!(advice(&refused).en.contains("asked for"));
+        assert!(advice(&refused).en.contains("Only the applicant"));
         assert_eq!(advice(&Failed::new("damaged password.csv")), OTHERWISE);
     }
 

@@ -75,7 +75,10 @@ pub(crate) fn totals(look: &Look, now: Totals, previous: Option<Totals>) -> Mark
     parts::figures([
         figure(
             look.say("Re-identification risk", "重标识风险"),
-            look.say("best guess, also using dates; worst table", "结合日期等猜中的概率，取各表最高"),
+            look.say(
+                "best guess, also using dates; worst table",
+                "结合日期等猜中的概率，取各表最高",
+            ),
             &|it| it.risk.map(percent),
         ),
         figure(

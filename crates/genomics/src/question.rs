@@ -207,7 +207,7 @@ mod tests {
             ("1:1000100:A:G", "1:x:A:G", "variant 1: expected"),
             ("3:3000300:G:A", "chr1:1000100:A:G", "variant 3: duplicate variant"),
             ("3:3000300:G:A", "1:1000100:A:T", "variant 3: another variant has the same position"),
-            (", starts-with = [\"E10\", \"E11\"]", "", "cases 1: say what holds"),
+            (", starts-with = [\"E10\", \"E11\"]", "", "cases 1: specify a test"),
             ("# privacy = { epsilon = 1.0", "privacy = { epsilon = 1.0, delta = 1e-9", "only"),
             ("# privacy = { epsilon = 1.0", "privacy = { epsilon = 0.0", "out of range"),
             ("cases =", "by =", "unknown field `by`"),

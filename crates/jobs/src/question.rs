@@ -513,7 +513,7 @@ mod tests {
     #[test]
     fn what_has_no_meaning_is_named_by_its_place() {
         for (parts, expected) in [
-            ("where = [{ column = \"sex\" }]", "where 1: say what holds"),
+            ("where = [{ column = \"sex\" }]", "where 1: specify a test"),
             ("where = [{ column = \"a\", from = 1, below = \"2024-01-01\" }]", "both be numbers"),
             ("where = [{ column = \"a\", from = nan }]", "must be finite"),
             ("by = [{ column = \"age\", bands = [5, 1] }]", "by 1: `bands` must rise"),

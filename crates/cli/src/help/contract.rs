@@ -4,7 +4,7 @@ use super::Texts;
 
 /// Command path -> item -> text, as in [`super::TEXTS`].
 pub(super) const TEXTS: &[Texts] = &[
-    ("contract", &[("about", "发布、会签、冻结和查看数据使用合同")]),
+    ("contract", &[("about", "订立、会签、冻结和查看数据使用合同")]),
     (
         "contract publish",
         &[

@@ -7,6 +7,7 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use medveil_clinical::dataset::UnknownFormat;
 use medveil_deid::assess::RecipientError;
 use medveil_deid::detect::Language;
+use medveil_deid::table::UnknownTimeZone;
 use medveil_deid::utility::WorkloadError;
 use medveil_errors::{Coded, Message, phrase, recall};
 
@@ -73,6 +74,7 @@ fn cause(error: &(dyn Error + 'static)) -> Message {
         .map(UnknownFormat::to_message)
         .or_else(|| error.downcast_ref().map(RecipientError::to_message))
         .or_else(|| error.downcast_ref().map(WorkloadError::to_message))
+        .or_else(|| error.downcast_ref().map(UnknownTimeZone::to_message))
         .unwrap_or_else(|| recall(&error.to_string()))
 }
 
@@ -102,6 +104,7 @@ mod tests {
             ),
             ("medveil scan x --memory many", "的值 `many` 无效：大小须为"),
             ("medveil scan x --memory", "`--memory <SIZE>` 缺少值"),
+            ("medveil scan x --time-zone Mars", "未知时区"),
             ("medveil --lang zh", "缺少命令，可用的有：`scan`、"),
         ] {
             let explained = explained(line).unwrap();

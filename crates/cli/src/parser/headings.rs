@@ -52,7 +52,7 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new(
         "Input",
         "输入",
-        "schema input_formats encoding delimiter no_header skip_rows date_order",
+        "schema input_formats encoding delimiter no_header skip_rows date_order time_zone",
     ),
     Group::new("Databases and PACS", "数据库与 PACS", "query table save_extract into"),
     Group::new("Patients", "患者", "subject patients crosswalk"),
@@ -60,7 +60,7 @@ const DEID_OPTIONS: &[Group] = &[
     Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
     Group::new("Other output", "其他输出", "stdout refused_report steward_report"),
     Group::new("Performance", "性能", "threads memory max_record"),
-    Group::new("Record linkage", "跨机构记录关联", "node after account account_id genesis"),
+    Group::new("Record linkage", "跨机构记录关联", "node seen account account_id genesis"),
 ];
 
 /// Adds the headings. The command's help must already be in `lang`.

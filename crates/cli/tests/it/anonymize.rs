@@ -430,7 +430,7 @@ fn a_lattice_that_is_too_large_needs_a_deadline_and_then_says_how_good_the_answe
     let wide = wide(&home, "k=5");
     let arguments: Vec<&str> = wide.iter().map(String::as_str).collect();
     let said = home.run(&arguments);
-    refused(&home, &said, 2, &["244140625 combinations of levels", "--deadline SECONDS"]);
+    refused(&home, &said, 2, &["244140625 combinations", "--deadline SECONDS"]);
     let json = home.ok(&[&arguments[..], &["--deadline", "0.3", "--json"]].concat()).json();
     assert!(json["min_class"].as_u64() >= Some(5));
     let gap = json["gap"].as_f64().unwrap();

@@ -164,7 +164,7 @@ fn a_check_warns_of_a_day_for_ages_that_a_run_would_refuse() {
         match = { kind = \"birth-date\" }\n\
         action = { generalize = { to = \"year\", top = 90, as-of = \"2020-06-30\" } }\n";
     home.write("a.toml", plan);
-    assert!(home.ok(&["plan", "check", "a.toml"]).stderr.contains("rule 1: `as-of` lies in"));
+    assert!(home.ok(&["plan", "check", "a.toml"]).stderr.contains("rule 1: `as-of` is in"));
     home.write("a.toml", plan.replace("2020", "2200"));
     assert!(!home.ok(&["plan", "check", "a.toml"]).stderr.contains("as-of"));
 }

@@ -167,5 +167,5 @@ fn no_unknown_column_is_anonymized_unseen() {
     let refused = home.run(&args);
     assert!(refused.code == Some(2) && refused.stderr.contains("`osoite`"), "{}", refused.all());
     let done = home.ok(&[&args[..], &["--drop", "osoite"]].concat());
-    assert!(done.stderr.contains("known by them: q17;"), "{}", done.all());
+    assert!(done.stderr.contains("identify people: q17;"), "{}", done.all());
 }
