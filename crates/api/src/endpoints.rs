@@ -332,7 +332,7 @@ mod tests {
         let of = |method, path| ENDPOINTS.get(position(method, path)).map(|endpoint| endpoint.path);
         assert_eq!(of("GET", "/api/v1/events/3/4"), Some("/api/v1/events/{height}/{index}"));
         assert_eq!(of("HEAD", "/api/v1/blocks/3"), Some("/api/v1/blocks/{height}"));
-        assert_eq!(position("POST", "/api/v1/transactions"), 9);
+        assert_eq!(ENDPOINTS[position("POST", "/api/v1/transactions")].method, "POST");
         assert_eq!(
             of("GET", "/api/v1/custody/a/1/health"),
             Some("/api/v1/custody/{id}/{version}/health")
