@@ -157,7 +157,8 @@ refusals! {
             "{origins} origins, 1 to {max} are allowed", "来源数量不符";
         /// GEN-6: an origin that passkeys of the relying party are not used from.
         Origin { origin: String, id: String } = "origin",
-            "`{origin}` is not an https origin of `{id}` (http is allowed for localhost)", "来源与依赖方不符";
+            "`{origin}` is not an https origin of `{id}` (http is allowed for localhost)",
+            "来源与依赖方不符";
         /// GEN-7: too many certification authorities.
         TooManyIssuers { issuers: u64, max: u64 } = "too_many_issuers",
             "{issuers} certification authorities, at most {max} are allowed", "证书签发机构过多";
