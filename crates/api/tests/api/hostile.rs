@@ -150,7 +150,7 @@ fn hostile_text_in_any_field_gets_a_page_and_stays_text() {
             && large.insert(form.action.clone())
         {
             let answer = send("POST", &form.with(|name| name == field, &"x".repeat(10 << 20)));
-            assert!(is_told(&answer, &form.action).contains("too long"), "{}", form.action);
+            assert!(is_told(&answer, &form.action).contains("too large"), "{}", form.action);
         }
     }
     let fields: BTreeSet<&str> = tried.iter().map(|(_, field)| field.as_str()).collect();
