@@ -111,9 +111,9 @@ mod tests {
     #[test]
     fn renamed_flags_keep_their_old_names() {
         for (line, old, new) in [
-            ("vault shred trial FLAG 5", "--timeout", "--timeout"),
-            ("job run q.toml data --key k --out o FLAG folder", "--history", "--history"),
-            ("syndromes --out o FLAG 7", "--min-patients", "--min-patients"),
+            ("vault shred trial FLAG 5", "--patience", "--timeout"),
+            ("job run q.toml data --key k --out o FLAG folder", "--told", "--history"),
+            ("syndromes --out o FLAG 7", "--fewest", "--min-patients"),
         ] {
             let parse = |flag: &str, lang| {
                 let line = format!("medveil {}", line.replace("FLAG", flag));
