@@ -526,7 +526,7 @@ mod tests {
             account: "a1".into(),
             days: 5
         }));
-        assert!(monitor.warnings(101 * day)[1].words().en.contains("ends in 0 days"));
+        assert!(monitor.warnings(101 * day)[1].words().en.contains("expires in 0 days"));
     }
 
     #[test]

@@ -90,12 +90,12 @@ fn pages_show_balances_shares_bounds_and_counts_in_both_languages() {
         }
     };
     shows("/settlements", &["123.46", "to be paid", "待支付"]);
-    shows("/settlements/{id}", &["61.73", "not divided yet", "患者分成"]);
+    shows("/settlements/{id}", &["61.73", "not yet allocated", "患者分成"]);
     shows("/tariffs/{id}", &["−¥\u{a0}23.46"]);
     shows("/tariffs/{id}/close", &["data-digest"]);
     shows("/sandboxes/{id}", &["1 / 2", "Remove", "加入沙盒"]);
     shows("/exports", &["standard contract", "标准合同", "Revoke"]);
-    shows("/exports/{id}/review", &["Revoke the papers", "data-digest"]);
+    shows("/exports/{id}/review", &["Revoke the filing", "data-digest"]);
     assert_eq!(
         server.elsewhere("GET", "/api/v1/exports", Some(&regulator), b"").json()["items"]
             .as_array()
