@@ -8,6 +8,12 @@ fn run(home: &Home, line: &str) -> Said {
     home.run(&line.split(' ').collect::<Vec<_>>())
 }
 
+fn in_chinese(home: &Home, line: &str) -> Said {
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_medveil"));
+    command.args(line.split(' ')).args(["--lang", "zh"]).current_dir(home.folder.path());
+    Said::from(command.output().unwrap())
+}
+
 fn ok(home: &Home, line: &str) -> Said {
     home.ok(&line.split(' ').collect::<Vec<_>>())
 }
@@ -52,7 +58,7 @@ fn a_column_for_each_syndrome_gives_a_series_each() {
     let home = Home::new();
     let row = |day| format!("{day:02}/03/2024,7,{},{}", cases(day), cases(day) + 7);
     home.write("c.csv", table("date,Cough,Rash,Total", 12, row));
-    let unclear = run(&home, "outbreaks c.csv --lang zh");
+    let unclear = in_chinese(&home, "outbreaks c.csv");
     assert!(unclear.code == Some(2) && unclear.stderr.contains("请检查 `--date-order`"));
     let found = ok(&home, "outbreaks c.csv --date-order day-first --json").json();
     assert_eq!((&found["series"], &found["signals"][0]["syndrome"]), (&2.into(), &"Rash".into()));
@@ -138,7 +144,7 @@ fn query_errors_are_translated_and_do_not_quote_the_line() {
         ("from = 't'\ncolumns.age = { type = 'date', unit = 'kg' }", "仅适用于数值"),
     ] {
         home.write("q.toml", format!("kind = 'table'\ntitle = 'T'\n{rest}"));
-        let said = run(&home, "job check q.toml --lang zh").stderr;
+        let said = in_chinese(&home, "job check q.toml").stderr;
         assert!(said.contains(expected) && !said.contains("secret"), "{said}");
     }
 }
