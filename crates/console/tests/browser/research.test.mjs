@@ -97,7 +97,7 @@ task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, s
   const about = /(?:about|约) (\d+) /;
   await watch(u, about);
   const estimate = Number(about.exec(await u.text())?.[1]);
-  await u.scope.getByRole("progressbar").waitFor({ state: "hidden", ...LONG });
+  await u.scope.getByRole("link", { name: /^(Stop|停止)/ }).waitFor({ state: "hidden", ...LONG });
   await u.click(REVIEW);
   await u.see(["will go to the committee", "将提交委员会审批"]);
   await u.sign();

@@ -103,8 +103,12 @@ pub(crate) async fn results(visit: &Visit, request: &str) -> Result<Markup, Faul
             )) }
             @if is_open {
                 p .busy {
-                    progress aria-label=(look.say("Counting", "正在计数")) {} " "
-                    a href={ "/requests/" (part(request)) "/cancel" } { (look.say("Stop", "停止")) }
+                    @if counts.items.iter().any(|count| answer(look, count).is_none()) {
+                        progress aria-label=(look.say("Counting", "正在计数")) {} " "
+                    }
+                    a href={ "/requests/" (part(request)) "/cancel" } {
+                        (look.say("Stop this count", "停止本次计数"))
+                    }
                 }
             }
         }
