@@ -4,10 +4,6 @@ use rust_xlsxwriter::Workbook;
 
 use super::{Home, Said};
 
-fn run(home: &Home, line: &str) -> Said {
-    home.run(&line.split(' ').collect::<Vec<_>>())
-}
-
 fn in_chinese(home: &Home, line: &str) -> Said {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_medveil"));
     command.args(line.split(' ')).args(["--lang", "zh"]).current_dir(home.folder.path());

@@ -90,7 +90,7 @@ fn a_workload_pairs_shuffled_records_and_stays_with_the_steward() {
 #[test]
 fn a_task_that_runs_on_no_table_releases_nothing() {
     let home = home();
-    for (task, reason) in [("target=outcom", "`outcom`"), ("target=blank", "two values")] {
+    for (task, reason) in [("target=outcom", "`outcom`"), ("target=blank", "two distinct values")] {
         let printed = deid(&home, &format!("--workload {task}")).stderr;
         assert!(printed.contains(reason) && !home.path("out").exists(), "{printed}");
     }
