@@ -16,7 +16,7 @@ use crate::{
 #[test]
 fn only_the_session_that_named_the_passkey_outlasts_the_enrolment() {
     let server = Server::start_closed(folder("enrolment"));
-    let (code, until_ms) = (Code::from_seed([7; 32].into()), tip_ms(&server) + 86_400_000);
+    let (code, until_ms) = (Code::from_seed([200; 32].into()), tip_ms(&server) + 86_400_000);
     let invite = PatientInvite { code: code.key().public(), until_ms, guardians: set([]) };
     server.act(&private_actor(1), invite);
     let id = AccountId::derive(server.node.rules().chain(), &code.key().public());
