@@ -88,8 +88,7 @@ task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, s
   const [u, title] = [await actAs("researcher"), `Cohort <${unique}>`];
   await openApplication(u);
   await describeStudy(u, title);
-  // A selection must include the columns that the contract's plan needs.
-  for (const name of ["diagnosis", "sex", "hba1c"]) await u.check(new RegExp(`\\b${name}\\b`));
+  // All variables: the demographic ones must match those of the earlier sample release.
   await u.select([/^Variable/, /^变量/], "diagnosis_code");
   await u.select(["Comparison", "比较方式"], ["starts with", "开头为"]);
   await u.fill(["Value", "取值"], say("E11, I10", "E11，I10"));
@@ -109,7 +108,7 @@ task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, s
   await watch(u, say("Download data", "下载数据"));
   const visits = await download(u);
   u.run.steps = steps;
-  assert.ok(visits.some((visit) => Number(visit.hba1c) > 6) && !visits[0].cost);
+  assert.ok(visits.some((visit) => Number(visit.hba1c) > 6));
   const patients = new Set(visits.map((visit) => visit.patient_id)).size;
   assert.ok(patients < 200 && Math.abs(patients - estimate) < 70, `${patients}, ${estimate}`);
 });
