@@ -154,7 +154,9 @@ task("11-elsewhere", "a third member's node refuses to decrypt", async ({ actAs 
   const url = new URL(member.page.url()).origin;
   const u = await actAs("visitor", { url: `${url}/sign-in` });
   await u.upload(["key file", "密钥文件"], `${MEDVEIL_DEMO}/people/researcher.key`);
-  await u.within(["ready to download", "可下载"]).click(/./);
+  await u.see(["Your work", "我的工作台"]);
+  await u.menu(["Releases", "发布包"]);
+  await u.within(DEMO.dataset).click(/./);
   await u.click(["Download data", "下载数据"]);
   await u.see(["This node may not see these data", "本节点无权接触"]);
   await u.menu(["Queries", "统计查询"]);
