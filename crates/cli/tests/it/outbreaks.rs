@@ -211,7 +211,7 @@ fn counts_with_noise_are_told_when_their_period_is_over_and_never_change() {
     assert!(first.lines().any(|line| line.contains(",-")), "{first}");
     assert!(start("EAST-3").1.starts_with(&first));
     let page = home.text("s/office/index.html");
-    assert!(page.contains("epsilon 2 for") && !page.contains("in groups"), "{page}");
+    assert!(page.contains("epsilon 2 per patient") && !page.contains("in groups"), "{page}");
     home.ok(&["outbreaks", "s/office/days.csv"]);
 
     let without = home.run(&RECEIVE);
