@@ -167,7 +167,7 @@ impl Engine {
     /// Writes a snapshot of a recent state to a file and returns its height.
     ///
     /// # Errors
-    /// Fails if the file cannot be written.
+    /// Fails if the file cannot be written, or no certified block arrives in about two minutes.
     pub async fn snapshot(&self, path: std::path::PathBuf) -> Result<u64, SnapshotError> {
         self.ask(|answer| Request::Snapshot(path, answer))
             .await

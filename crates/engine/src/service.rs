@@ -116,6 +116,9 @@ pub struct PeerStatus {
 /// The number of attempts to write a snapshot.
 const SNAPSHOT_TRIES: usize = 4;
 
+/// How long a snapshot waits for a certified block, beyond the idle interval.
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
+
 /// Values of the state after a header's block, in the requested order.
 pub type Values = (Header, Vec<Option<Bytes>>);
 
@@ -454,40 +457,57 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
     }
 
     async fn snapshot(&self, context: &E, path: PathBuf) -> Result<u64, SnapshotError> {
-        let databases = self.stateful.subscribe_databases().await;
-        let mut changes = self.core.tip.follow();
-        let mut tries = 0;
+        let (mut from, mut tries) = (self.core.height(), 0);
         loop {
-            let tip = changes.latest();
-            // Skips the last block of an epoch. Consensus cannot continue after it without the
-            // validators of the next epoch.
-            if let Some(block) = tip.filter(|block| block.header().next_validators.is_none())
-                && let Ok(Finality { descendants, certificate }) =
-                    self.finality(context, block.height()).await
-                && descendants.is_empty()
-                && let Some(validators) = self.core.epochs.validators(block.header().epoch)
-            {
-                let height = block.height();
-                let links = self.links.before(block.header().epoch).await;
-                let head = Head::new(
-                    self.core.genesis_digest,
-                    links,
-                    Arc::unwrap_or_clone(block),
-                    certificate,
-                    validators,
-                );
-                tries += 1;
-                match snapshot::write(&head, &databases, &self.marshal, &path).await {
-                    // The state's log was pruned in the meantime. A newer block still has all of
-                    // its log.
-                    Err(SnapshotError::State(error)) if tries < SNAPSHOT_TRIES => {
-                        warn!(height, error, "restarting the snapshot");
-                    }
-                    written => return written.map(|()| height),
+            let timeout = SNAPSHOT_TIMEOUT + self.core.pacing().idle;
+            let head = commonware_macros::select! {
+                head = self.wait_for_head(context, from) => { head },
+                _ = context.sleep(timeout) => {
+                    return Err(SnapshotError::State(format!(
+                        "no certified block arrived within {} seconds; check with `medveil node \
+                         status` that the node is connected and up to date, then try again",
+                        timeout.as_secs()
+                    )));
+                },
+            };
+            let (height, databases) =
+                (head.block.height(), self.stateful.subscribe_databases().await);
+            tries += 1;
+            match snapshot::write(&head, &databases, &self.marshal, &path).await {
+                // The state's log was pruned in the meantime. A newer block still has all of its
+                // log.
+                Err(SnapshotError::State(error)) if tries < SNAPSHOT_TRIES => {
+                    warn!(height, error, "restarting the snapshot");
+                    from = height + 1;
+                }
+                written => return written.map(|()| height),
+            }
+        }
+    }
+
+    /// The newest applied block from this height on that can head a snapshot. It need not be the
+    /// tip: a node that lags gets most blocks without a certificate of their own.
+    async fn wait_for_head(&self, context: &E, from: u64) -> Head {
+        loop {
+            for height in (from..=self.core.height()).rev() {
+                if let Some(head) = self.head_at(height).await {
+                    return head;
                 }
             }
-            changes.changed().await;
+            // A certificate can arrive while the tip stays the same.
+            context.sleep(Duration::from_millis(250)).await;
         }
+    }
+
+    async fn head_at(&self, height: u64) -> Option<Head> {
+        let certificate = self.marshal.get_finalization(Height::new(height)).await?;
+        // Skips the last block of an epoch. Consensus cannot continue after it without the
+        // validators of the next epoch.
+        let block = self.block(height).await.filter(|it| it.header().next_validators.is_none())?;
+        let validators = self.core.epochs.validators(block.header().epoch)?;
+        let links = self.links.before(block.header().epoch).await;
+        let block = Arc::unwrap_or_clone(block);
+        Some(Head::new(self.core.genesis_digest, links, block, certificate.into(), validators))
     }
 
     /// Applies the pace of blocks in the state after the tip.

@@ -62,11 +62,4 @@ impl Follower<'_> {
             changed.await;
         }
     }
-
-    /// The present tip. [`changed`](Self::changed) then waits for the next one.
-    pub(crate) fn latest(&mut self) -> Option<Arc<Block>> {
-        let current = self.tip.current.lock();
-        self.seen = current.0;
-        current.1.clone()
-    }
 }
