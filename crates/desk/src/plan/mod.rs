@@ -294,7 +294,9 @@ impl Plan {
         rules.extend(self.changes.iter().map(rule));
         rules.extend(parts::items(&plan["rule"]).iter().cloned());
         plan["rule"] = Value::Array(rules);
-        plan["plan"]["order"] = json!("source");
+        let head =
+            plan["plan"].as_object_mut().ok_or_else(|| Failed::new("`plan` must be a table"))?;
+        head.insert("order".to_owned(), json!("source"));
         if let Some(plan) = plan.as_object_mut().filter(|_| !promise) {
             plan.remove("privacy");
         }

@@ -2,39 +2,39 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
+use medveil_deid::plan::{LOCAL, Plan as Rules, Privacy};
+use serde::Deserialize as _;
 
 use super::{Plan, max_risk};
-use crate::{parts, tools::Failed};
+use crate::tools::Failed;
 
 impl Plan {
     pub(crate) fn has_privacy_models(&self) -> bool {
-        !parts::items(&self.privacy()["models"]).is_empty() || !self.privacy()["max-risk"].is_null()
+        let privacy = self.requirements();
+        !privacy.models.is_empty() || privacy.max_risk.is_some()
     }
 
     pub(crate) fn recodes_locally(&self) -> bool {
-        self.privacy()["recoding"] == "local"
+        self.requirements().metric.as_deref() == Some(LOCAL)
     }
 
     pub(crate) fn needed(&self) -> BTreeSet<String> {
-        parts::items(&self.privacy()["need"]).iter().map(parts::text).collect()
+        self.requirements().need().map(str::to_owned).collect()
     }
 
     /// Sets k. A plan without privacy models also gets local recoding.
     pub(crate) fn with_k(self, k: Option<u32>) -> Result<Self, Failed> {
         let Some(k) = k.filter(|_| k != self.group()) else { return Ok(self) };
-        let mut plan = self.parsed.clone();
-        let mut models = parts::items(&self.privacy()["models"]).to_vec();
-        models.retain(|model| !parts::text(model).starts_with("k="));
-        models.insert(0, json!(format!("k={k}")));
-        plan["privacy"]["models"] = json!(models);
-        plan["privacy"]["max-risk"] = json!(max_risk(k));
-        if !self.has_privacy_models() {
-            plan["privacy"]["recoding"] = json!("local");
-        }
-        let name = self.name();
-        plan["plan"]["name"] = json!(format!("{}-adapted", name.trim_end_matches("-adapted")));
-        Self::from_value(&plan)
+        self.edited(|rules| {
+            let privacy = rules.privacy.get_or_insert_default();
+            privacy.models.retain(|model| !model.starts_with("k="));
+            privacy.models.insert(0, format!("k={k}"));
+            privacy.max_risk = Some(max_risk(k));
+            if !self.has_privacy_models() {
+                privacy.metric = Some(LOCAL.to_owned());
+            }
+            rules.head.name = format!("{}-adapted", rules.head.name.trim_end_matches("-adapted"));
+        })
     }
 
     /// Adds and removes needed columns, as `--need` does. Only local recoding uses them.
@@ -45,21 +45,37 @@ impl Plan {
         if needed == self.needed() || !self.recodes_locally() {
             return Ok(self);
         }
-        let mut plan = self.parsed;
-        plan["privacy"]["need"] = json!(needed);
-        Self::from_value(&plan)
+        self.edited(|rules| {
+            // A needed column has infinite weight.
+            let weights = &mut rules.privacy.get_or_insert_default().weights;
+            weights.retain(|_, weight| weight.is_finite());
+            weights.extend(needed.into_iter().map(|name| (name, f64::INFINITY)));
+        })
     }
 
-    fn from_value(plan: &Value) -> Result<Self, Failed> {
-        Self::read(&toml::to_string(plan).map_err(Failed::new)?)
+    fn requirements(&self) -> Privacy {
+        Privacy::deserialize(self.privacy()).unwrap_or_default()
+    }
+
+    fn edited(&self, edit: impl FnOnce(&mut Rules)) -> Result<Self, Failed> {
+        let mut rules = Rules::from_toml(&self.text).map_err(Failed::coded)?;
+        edit(&mut rules);
+        Self::read(&rules.to_json().to_string())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::{Plan as Rules, builtin};
+    use medveil_deid::plan::builtin;
 
     use super::*;
+
+    #[test]
+    fn privacy_written_as_an_empty_list_takes_k() {
+        let text = "privacy = []\n[plan]\nname = 'a'\nversion = 1\nrelease-model = 'controlled'\n\
+                    [[rule]]\nmatch = { kind = 'sex' }\naction = 'keep'";
+        assert_eq!(Plan::read(text).unwrap().with_k(Some(7)).unwrap().group(), Some(7));
+    }
 
     #[test]
     fn every_built_in_plan_takes_k_and_the_same_needs_as_the_command_line() {
