@@ -50,6 +50,9 @@ pub const RULES: [u32; 3] = [0, 3, 0];
 /// The key for the version of the text model, in the first file's part of `utility`.
 const TEXT_MODEL: &str = "text_model";
 
+/// The key for the version of local recoding, in the same place. Version 1 wrote none.
+const RECODING: &str = "recoding_version";
+
 /// The key for the commitment to the table of `--patients`, in the same place.
 const ROSTER: &str = "patients_commitment";
 
@@ -212,6 +215,10 @@ impl Draft<'_> {
         if let (Some(model @ 2..), Some(file)) = (self.plan.text_model(), receipt.files.first()) {
             receipt.utility[&file.path][TEXT_MODEL] = model.into();
         }
+        let is_versioned = self.plan.recodes_locally() && !self.study.uses_first_recoding();
+        if let Some(file) = receipt.files.first().filter(|_| is_versioned) {
+            receipt.utility[&file.path][RECODING] = 2.into();
+        }
         let roster = self.study.roster_commitment(&self.output_leaf_key);
         if let Some((commitment, file)) = roster.zip(receipt.files.first()) {
             receipt.utility[&file.path][ROSTER] = commitment.into();
@@ -338,7 +345,10 @@ impl Receipt {
     /// The study for repeating the run, with its schema and the day for which ages were computed.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
         let is_legacy = ["medveil 0.1.", "medveil 0.2."].iter().any(|v| self.engine.starts_with(v));
-        let study = Study::new(key, &self.study, self.suite, seed).legacy(is_legacy);
+        let recoding = self.files.first().and_then(|file| self.utility[&file.path].get(RECODING));
+        let study = Study::new(key, &self.study, self.suite, seed)
+            .legacy(is_legacy)
+            .with_first_recoding(recoding.is_none());
         let study = match self.schema() {
             Some(schema) => study.with_extract(Extract::fixed(schema)),
             None => study,

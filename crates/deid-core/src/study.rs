@@ -182,6 +182,7 @@ pub struct Study {
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
     is_legacy: bool,
+    uses_first_recoding: bool,
     publishes_plan: bool,
     recipient: Recipient,
     workload: Option<Arc<WorkloadTrial>>,
@@ -219,6 +220,7 @@ impl Study {
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
             is_legacy: false,
+            uses_first_recoding: false,
             publishes_plan: false,
             recipient: Recipient::default(),
             workload: None,
@@ -415,6 +417,16 @@ impl Study {
 
     pub(crate) fn legacy(self, is_legacy: bool) -> Self {
         Study { is_legacy, ..self }
+    }
+
+    pub(crate) fn with_first_recoding(self, uses_first_recoding: bool) -> Self {
+        Study { uses_first_recoding, ..self }
+    }
+
+    /// Whether it repeats a run with version 1 of local recoding.
+    #[doc(hidden)]
+    pub fn uses_first_recoding(&self) -> bool {
+        self.uses_first_recoding
     }
 
     /// Whether it repeats a run of Medveil 0.2 or earlier.

@@ -18,13 +18,18 @@ impl<'a> LocalRecoding<'a> {
              numeric columns and in classes with a missing value, so an empty cell need not have \
              been missing in the source. Further diagnoses and procedures are omitted where their \
              number would identify a visit, so comorbidities are undercounted. The stated chance \
-             of a right guess is too low for a recipient who weighs all dates of a patient.",
+             of a right guess is too low for a recipient who weighs all dates of a patient. \
+             Bands can overlap: 80+ beside 80-89 means any age from 80. A mean birth date is \
+             moved back where a visit or death in its class would precede it, which overstates \
+             ages.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
              类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
              被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
              因此空单元格不一定表示原始数据缺失。\
              若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
-             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。",
+             若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。\
+             区间可能重叠：与 80-89 并存的 80+ 表示 80 岁及以上的任何年龄。\
+             出生日期的均值若晚于类内的就诊或死亡日期，则相应提前，年龄因此偏大。",
     };
 
     /// `None` if the search generalised whole columns.
@@ -71,14 +76,15 @@ impl<'a> LocalRecoding<'a> {
 fn method(column: &SearchedColumn) -> Text {
     let (en, zh) = match column.hierarchy.as_str() {
         "mean" => ("class mean", "取类内均值"),
-        "range" => ("bands merged where needed", "按需合并区间"),
+        "range" => ("bands merged where needed, so they can overlap", "按需合并区间，区间可能重叠"),
         "first-age-mean" => (
             "age at the patient's first record in every row, as a class mean",
             "各行均为患者首条记录时的年龄，取类内均值",
         ),
         "first-age-range" => (
-            "age at the patient's first record in every row, bands merged where needed",
-            "各行均为患者首条记录时的年龄，按需合并区间",
+            "age at the patient's first record in every row, bands merged where needed, so they \
+             can overlap",
+            "各行均为患者首条记录时的年龄，按需合并区间，区间可能重叠",
         ),
         "stay" => ("admission plus the class's mean length of stay", "入院日期加类内平均住院天数"),
         "dates-removed" => {

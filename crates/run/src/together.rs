@@ -126,9 +126,8 @@ impl Together {
             others.push((name, title, format, patients));
         }
         let has_tables = !tables.is_empty();
-        let mut recoding =
-            LocalRecoding::new(tables, privacy, request.folder, request.study.day(), job)
-                .map_err(|error| of_all(sources, error))?;
+        let mut recoding = LocalRecoding::new(tables, privacy, request.folder, request.study, job)
+            .map_err(|error| of_all(sources, error))?;
         if has_tables && recoding.refusals().is_empty() {
             for (name, title, format, patients) in others {
                 self.recoded.insert(name, patients.apply(recoding.take(&title).as_ref(), format));

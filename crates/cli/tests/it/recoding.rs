@@ -163,6 +163,42 @@ fn repeats_empty_rows_and_ranks_do_not_single_out_a_visit() {
 }
 
 #[test]
+fn an_omitted_diagnosis_in_a_second_table_of_visits_singles_out_nobody() {
+    let home = Home::new();
+    let main = |p: usize| CODES[p % 4].0;
+    // The six marks form a class in their own table, but fall into four classes of the other.
+    let bill = |p| format!("P{p:05},V{p:05},F,{}\n", if p < 6 { "B20.0" } else { main(p) });
+    let bills: String = (0..60).map(bill).collect();
+    home.write("wards.csv", format!("patient_id,visit_id,sex,diagnosis_code\n{bills}"));
+    release_visits(&home, ",diagnosis_code", |p| format!(",{}", main(p)), "wards.csv");
+    let (visits, wards) = (rows(&home, "visits"), rows(&home, "wards"));
+    let mut sizes = BTreeMap::new();
+    for visit in &visits {
+        let ward = wards.iter().find(|row| row["visit_id"] == visit["visit_id"]).unwrap();
+        *sizes.entry((&visit["diagnosis_code"], &ward["diagnosis_code"])).or_insert(0) += 1;
+    }
+    assert!(sizes.len() >= 4 && sizes.values().all(|size| *size >= 5), "{sizes:?}");
+}
+
+#[test]
+fn a_mean_birth_year_never_follows_a_death() {
+    let home = Home::new();
+    let patient = |p| format!("P{p:05},F,19{}-03-15,{}-07-15\n", 40 + 6 * p, 1942 + 6 * p);
+    let patients: String = (0..9).map(patient).collect();
+    home.write("patients.csv", format!("patient_id,sex,birth_date,death_date\n{patients}"));
+    let plan = run(&home, "plan show gbt-37964-controlled").stdout;
+    home.write("plan.toml", plan.replace("max-risk = 0.2", ""));
+    let said = run(&home, "deid patients.csv --plan plan.toml --out out");
+    assert_eq!(said.code, Some(0), "{}", said.stderr);
+    let patients = rows(&home, "patients");
+    assert_eq!(patients.len(), 9);
+    for row in &patients {
+        assert_eq!(row["birth_date"], patients[0]["birth_date"]);
+        assert!(row["birth_date"][..4] <= row["death_date"][..4]);
+    }
+}
+
+#[test]
 fn a_visit_without_diagnoses_is_not_alone() {
     let home = Home::new();
     let table: String = (1..60).map(|p| format!("V{p:05},I10\nV{p:05},E11.9\n")).collect();

@@ -20,6 +20,8 @@ pub(super) struct Dates {
     pub(super) shift: i32,
     /// The true and the released day of each record.
     pub(super) days: Vec<[i32; 2]>,
+    /// The earliest shifted day of each record, in a table with birth dates.
+    pub(super) firsts: Vec<i32>,
 }
 
 /// What a required date holds when it is removed.
@@ -58,6 +60,20 @@ pub(super) struct Excess {
 impl Dates {
     pub(super) fn push(&mut self, raw: &str, released: &str) {
         self.days.push([raw, released].map(|text| days_of(text).map_or(NO_DAY, |day| day.0.0)));
+    }
+
+    pub(super) fn push_first<'a>(
+        &mut self,
+        released: impl Iterator<Item = (&'a str, Option<Order>)>,
+    ) {
+        let days = released.filter_map(|(text, order)| days_in(text, order));
+        self.firsts.push(days.map(|day| day.0.0).min().unwrap_or(NO_DAY));
+    }
+
+    /// The earliest shifted day that was observed in a record.
+    pub(super) fn earliest(&self, row: usize) -> Option<i32> {
+        let day = self.firsts.get(row).copied().or_else(|| Some(self.days.get(row)?[1]));
+        day.filter(|day| *day != NO_DAY)
     }
 
     /// Searches the table for persons. `records` has the row, person and class of each record.

@@ -20,7 +20,7 @@ use super::column::Column;
 use super::labels::Labels;
 use super::lists::{self, List};
 use super::observe::{Observations, Observed, Role};
-
+use super::omissions::{self, Visit};
 use super::solve::{Problem, Recoded, Solution};
 
 struct Table<'a> {
@@ -40,12 +40,13 @@ pub(super) struct Finished {
     pub(super) growth: f64,
 }
 
-/// Finishes table number `at`.
+/// Finishes table number `at`. `joined` has the class of each event over all tables.
 pub(super) fn table(
     problem: &Problem<'_>,
     requirement: &Requirement,
     solution: &Solution,
     at: usize,
+    joined: &mut [u64],
 ) -> Finished {
     let observed = &problem.tables[at];
     let rows = problem.cohort.records(at).into_iter().map(|(_, row)| row).collect();
@@ -64,7 +65,7 @@ pub(super) fn table(
                 table.rows.retain(|row| omitted.binary_search(row).is_err());
                 columns.extend(table.renumbered(list, &attribute.entries.cells[number]));
             } else {
-                column.omitted.clear();
+                table.hide_omissions(&mut column, attribute, joined);
             }
             columns.push(column);
         }
@@ -186,6 +187,29 @@ impl<'a> Table<'a> {
             column.cells[row] = (texts[label], *loss as f32);
         }
         column
+    }
+
+    /// For a column whose omitted entries keep their rows; see [`omissions`].
+    fn hide_omissions(&self, column: &mut Column<'a>, attribute: &Attribute, joined: &mut [u64]) {
+        let mut marked = std::mem::take(&mut column.omitted);
+        marked.retain(|row| !is_missing(column.observed.text(*row as usize)));
+        let event = |row: &u32| self.event(*row as usize) as usize;
+        if marked.is_empty()
+            || self.problem.settings.is_first_version
+            || self.rows.windows(2).any(|pair| event(&pair[0]) == event(&pair[1]))
+        {
+            return;
+        }
+        let visits = self.rows.iter().map(|row| Visit {
+            row: *row as usize,
+            event: event(row),
+            person: self.person(*row),
+            is_marked: marked.binary_search(row).is_ok(),
+        });
+        let mark = column.code(attribute.scale.suppressed());
+        for row in omissions::rows_to_mark(visits, self.requirement.k(), joined) {
+            column.cells[row] = (mark, 1.0);
+        }
     }
 
     /// Numbers the rows of each visit in the order of their `entries`, without gaps. The first rank

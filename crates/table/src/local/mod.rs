@@ -20,11 +20,14 @@
 //! | `solve` | partition patients and visits |
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
 //! | `lists`, `names` | find the tables of diagnoses and procedures, whose rows may be omitted |
+//! | `omissions` | hide which visits had an entry omitted |
+//! | `births` | keep mean birth dates before visits and deaths |
 //! | `dates` | measure what shifted dates give away |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
 
 mod attributes;
+mod births;
 mod check;
 mod cohort;
 mod column;
@@ -39,6 +42,7 @@ mod lists;
 mod names;
 mod need;
 mod observe;
+mod omissions;
 mod scale;
 mod sensitive;
 mod solve;
@@ -57,6 +61,7 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::model::Model;
 use medveil_deid_core::plan::Privacy;
 use medveil_deid_core::search::SearchResult;
+use medveil_deid_core::study::Study;
 use medveil_words::Words;
 
 pub use self::check::LabelCheck;
@@ -91,11 +96,13 @@ struct Settings<'a> {
     folder: Option<&'a Path>,
     /// The day for which ages are computed.
     day: Date,
+    /// Version 1 is repeated for its receipts. It lacks `births` and `omissions`.
+    is_first_version: bool,
 }
 
 impl LocalRecoding {
     /// Recodes these tables, of which those of patients and visits come first. `folder` has the
-    /// plan's hierarchy files, and `day` is the day for which ages are computed.
+    /// plan's hierarchy files.
     ///
     /// # Errors
     /// The plan names a column that no table has, a hierarchy does not fit, or the run was stopped.
@@ -103,11 +110,12 @@ impl LocalRecoding {
         mut tables: Vec<Observations>,
         privacy: &Privacy,
         folder: Option<&Path>,
-        day: Date,
+        study: &Study,
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
         let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
-        let settings = Settings { privacy, texts, models, folder, day };
+        let (day, is_first_version) = (study.day(), study.uses_first_recoding());
+        let settings = Settings { privacy, texts, models, folder, day, is_first_version };
         let mut recoding =
             LocalRecoding { refusals: need::check_names(privacy, &tables)?, ..Self::default() };
         tables.retain(Observations::takes_part);
@@ -119,11 +127,12 @@ impl LocalRecoding {
         let (mut k, mut last) = (least, None);
         loop {
             let requirement = problem.requirement(k)?;
-            let Some(solution) = problem.solve(&requirement, None) else { break };
+            let Some(mut solution) = problem.solve(&requirement, None) else { break };
+            let mut joined = std::mem::take(&mut solution.refined);
             let mut growth = 1.0_f64;
             for (at, table) in problem.tables.iter().enumerate() {
                 job.check()?;
-                let finished = finish::table(&problem, &requirement, &solution, at);
+                let finished = finish::table(&problem, &requirement, &solution, at, &mut joined);
                 growth = growth.max(finished.growth);
                 if !finished.figures.columns.is_empty() {
                     let result = SearchResult::Found(Box::new(finished.figures));
@@ -177,7 +186,7 @@ pub(super) fn search<R: Reader>(
 ) -> Result<Option<Generalisation>, TableError> {
     let Some(privacy) = &terms.plan.privacy else { return Ok(None) };
     let tables = vec![observe::<R>(input, terms, job)?];
-    let mut recoding = LocalRecoding::new(tables, privacy, folder, terms.study.day(), job)?;
+    let mut recoding = LocalRecoding::new(tables, privacy, folder, terms.study, job)?;
     Ok(recoding.take(terms.beside.file))
 }
 

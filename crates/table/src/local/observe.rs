@@ -188,6 +188,7 @@ impl Observations {
         self.visits.extend(part.visits);
         self.dates.shift = self.dates.shift.max(part.dates.shift);
         self.dates.days.extend(part.dates.days);
+        self.dates.firsts.extend(part.dates.firsts);
         self.echoes.absorb(&part.echoes);
         self.left_out.extend(part.left_out);
     }
@@ -346,8 +347,11 @@ impl Visitor for Observer<'_> {
         let date = dates::known(binding).filter(|_| {
             self.privacy.max_risk.is_some() && (is_observed || first <= SHORT_TABLE as u64)
         });
+        let has_births = columns.iter().any(|column| column.kind() == Some(Kind::BirthDate));
+        let after_birth: Vec<usize> = dates::columns(binding).filter(|_| has_births).collect();
         let is_wanted = |at: usize| {
             date.is_some_and(|(date, _)| date == at)
+                || after_birth.contains(&at)
                 || columns.iter().any(|column| column.at == at)
                 || stay.as_ref().is_some_and(|stay| stay.reads(at))
                 || binding.oldest.iter().any(|(age, _)| *age == at)
@@ -381,6 +385,12 @@ impl Visitor for Observer<'_> {
         if let Some((at, shift)) = date {
             part.dates.shift = shift;
             (0..rows.rows()).for_each(|row| part.dates.push(rows.text(row, at), text(row, at)));
+        }
+        if !after_birth.is_empty() {
+            for row in 0..rows.rows() {
+                let cell = |at: &usize| (text(row, *at), binding.date_orders.get(*at).copied());
+                part.dates.push_first(after_birth.iter().map(cell));
+            }
         }
         if let Some(stay) = stay {
             part.echoes = Echoes::new(&stay, binding, rows, first);

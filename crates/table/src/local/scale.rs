@@ -135,7 +135,7 @@ impl Scale {
         self.texts[node as usize].1
     }
 
-    fn text(&self, node: u32) -> &str {
+    pub(super) fn text(&self, node: u32) -> &str {
         &self.texts[node as usize].0
     }
 
@@ -149,20 +149,29 @@ impl Scale {
         if self.keeps_type() { "" } else { SUPPRESSED }
     }
 
-    /// The text that all members of a class get.
-    pub(super) fn label(&self, mut nodes: impl Iterator<Item = u32> + Clone) -> String {
+    /// The text that all members of a class get. A mean is lowered to `limit`.
+    pub(super) fn label(
+        &self,
+        mut nodes: impl Iterator<Item = u32> + Clone,
+        limit: Option<f64>,
+    ) -> String {
         match self.domain.cover(nodes.clone()) {
             // A missing value stays missing, so the others must look the same.
             Domain::ROOT if nodes.any(|node| self.is_missing(node)) => String::new(),
             Domain::ROOT => self.suppressed().to_owned(),
-            Domain::NUMBERS => self.summary(nodes).unwrap_or_default(),
+            Domain::NUMBERS => self.summary(nodes, limit).unwrap_or_default(),
             node => self.text(node).to_owned(),
         }
     }
 
-    fn summary(&self, nodes: impl Iterator<Item = u32> + Clone) -> Option<String> {
+    fn summary(
+        &self,
+        nodes: impl Iterator<Item = u32> + Clone,
+        limit: Option<f64>,
+    ) -> Option<String> {
         let numbers = nodes.clone().filter_map(|node| self.domain.number(node));
         let mean = numbers.clone().sum::<f64>() / numbers.count() as f64;
+        let mean = limit.map_or(mean, |limit| mean.min(limit));
         let mut texts = nodes.map(|node| self.text(node));
         match self.form {
             Form::Number(decimals) => Some(format!("{mean:.decimals$}")),

@@ -6,13 +6,14 @@ use medveil_anonymity::fingerprint::both;
 use medveil_anonymity::partition::{Domain, NONE, Partitioner, Requirement, Units};
 use medveil_deid_core::assess::{Joined, required_class};
 use medveil_deid_core::error::{TableError, Trouble};
+use medveil_deid_core::kind::Kind;
 
 use super::attributes::{self, Attribute};
 use super::cohort::Cohort;
 use super::lists::List;
 use super::observe::{Observations, Role};
 use super::sensitive::Protected;
-use super::{Settings, companions};
+use super::{Settings, births, companions};
 
 /// The tables of a run, prepared for partitioning.
 pub(super) struct Problem<'a> {
@@ -25,6 +26,8 @@ pub(super) struct Problem<'a> {
     pub(super) cohort: Cohort,
     pub(super) attributes: Vec<Attribute>,
     pub(super) protected: Vec<Protected>,
+    /// By patient; empty unless a birth date is recoded.
+    first_days: Vec<Option<i32>>,
 }
 
 /// The label of every value.
@@ -35,6 +38,8 @@ pub(super) struct Solution {
     pub(super) classes: Vec<u32>,
     /// The number of persons in each such class.
     sizes: Vec<u64>,
+    /// The class of each event by its further values too, as a fingerprint.
+    pub(super) refined: Vec<u64>,
 }
 
 pub(super) struct Recoded {
@@ -65,7 +70,13 @@ impl<'a> Problem<'a> {
                 protected.push(Protected::new(at, column, settings)?);
             }
         }
-        Ok(Problem { settings, tables, leaders, lists, cohort, attributes, protected })
+        let has_births = attributes.iter().any(|a| a.kind == Some(Kind::BirthDate));
+        let first_days = if has_births && !settings.is_first_version {
+            births::first_days(&tables, &cohort)
+        } else {
+            Vec::new()
+        };
+        Ok(Problem { settings, tables, leaders, lists, cohort, attributes, protected, first_days })
     }
 
     /// The plan's models, with classes of `k` persons.
@@ -130,7 +141,8 @@ impl<'a> Problem<'a> {
                 let attribute = &self.attributes[*at];
                 let nodes = class.iter().map(|patient| patients.values(number)[*patient as usize]);
                 let owners = if attribute.of_patient { &class } else { &own };
-                solution.recoded[*at].label(attribute, nodes, owners, 0);
+                let limit = self.latest_birth(attribute, &class);
+                solution.recoded[*at].label(attribute, nodes, owners, 0, limit);
             }
             solution.add_class(cohort, &own);
             // Events of different sorts, such as visits and deaths, do not hide each other.
@@ -144,7 +156,7 @@ impl<'a> Problem<'a> {
             for class in sorts.flat_map(|sort| by_event.classes(sort)) {
                 for (number, at) in of_events.iter().enumerate() {
                     let nodes = class.iter().map(|event| events.values(number)[*event as usize]);
-                    solution.recoded[*at].label(&self.attributes[*at], nodes, &class, 0);
+                    solution.recoded[*at].label(&self.attributes[*at], nodes, &class, 0, None);
                 }
                 solution.add_class(cohort, &class);
                 classes.push(class);
@@ -161,7 +173,20 @@ impl<'a> Problem<'a> {
             classes =
                 self.further_values(requirement, attribute, classes, &mut solution.recoded[at]);
         }
+        solution.refine(&classes);
         Some(solution)
+    }
+
+    /// The upper limit for the label of these patients, if the attribute is their birth date.
+    fn latest_birth(&self, attribute: &Attribute, patients: &[u32]) -> Option<f64> {
+        if !attribute.of_patient || attribute.kind != Some(Kind::BirthDate) {
+            return None;
+        }
+        let latest = |patient: &u32| {
+            let day = (*self.first_days.get(*patient as usize)?)?;
+            births::latest(&attribute.scale, attribute.main(*patient), day)
+        };
+        patients.iter().filter_map(latest).reduce(f64::min)
     }
 
     /// Whether only lists show the attribute.
@@ -219,7 +244,7 @@ impl<'a> Problem<'a> {
                 if requirement.accepts(&units, &group) {
                     for class in partitioner.classes(group) {
                         let class: Vec<u32> = class.iter().map(|at| events[*at as usize]).collect();
-                        recoded.label(attribute, class.iter().map(node), &class, rank);
+                        recoded.label(attribute, class.iter().map(node), &class, rank, None);
                         open.push(class);
                     }
                 } else {
@@ -316,7 +341,16 @@ impl Solution {
             emptied: BTreeSet::new(),
         });
         let classes = vec![0; problem.cohort.patients.len()];
-        Solution { recoded: recoded.collect(), classes, sizes: Vec::new() }
+        Solution { recoded: recoded.collect(), classes, sizes: Vec::new(), refined: Vec::new() }
+    }
+
+    fn refine(&mut self, classes: &[Vec<u32>]) {
+        self.refined = self.classes.iter().map(|class| both(1, u64::from(*class) + 1)).collect();
+        for (number, class) in (1..).zip(classes) {
+            for event in class.iter().map(|event| *event as usize) {
+                self.refined[event] = both(self.refined[event], number);
+            }
+        }
     }
 
     fn add_class(&mut self, cohort: &Cohort, events: &[u32]) {
@@ -346,19 +380,20 @@ impl Solution {
 }
 
 impl Recoded {
-    /// Gives the item of this rank of each owner the label for `nodes`.
+    /// Gives the item of this rank of each owner the label for `nodes`, at most `limit`.
     fn label(
         &mut self,
         attribute: &Attribute,
         nodes: impl Iterator<Item = u32> + Clone,
         owners: &[u32],
         rank: usize,
+        limit: Option<f64>,
     ) {
         for item in owners.iter().filter_map(|owner| attribute.items_of(*owner).nth(rank)) {
             self.items[item] = self.labels.len() as u32;
         }
         let cells = nodes.clone().filter(|node| *node != Domain::ABSENT).count().max(1);
         let loss = attribute.scale.domain.loss(nodes.clone()) / cells as f64;
-        self.labels.push((attribute.scale.label(nodes), loss.min(1.0)));
+        self.labels.push((attribute.scale.label(nodes, limit), loss.min(1.0)));
     }
 }

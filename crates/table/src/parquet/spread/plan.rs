@@ -230,7 +230,7 @@ pub(super) fn recode_locally(
     }
     let (privacy, folder) =
         (plan.privacy.as_ref().ok_or_else(incomplete)?, task.executor()?.folder());
-    let mut recoding = LocalRecoding::new(observed, privacy, folder, study.day(), task.job)?;
+    let mut recoding = LocalRecoding::new(observed, privacy, folder, study, task.job)?;
     for (file, sizes) in tables {
         let Some(found) = recoding.get_mut(file) else { continue };
         let Chosen::Local(labels) = &found.chosen else { continue };

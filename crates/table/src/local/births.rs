@@ -1,0 +1,34 @@
+//! Keeps the mean birth date of a class from falling after a member's visit or death.
+//!
+//! Only shifted dates count, so the limit reveals no true date of an event.
+
+use medveil_deid_core::code::calendar::Date;
+
+use super::cohort::Cohort;
+use super::observe::Observations;
+use super::scale::{Form, Scale};
+
+/// The earliest shifted day of each patient.
+pub(super) fn first_days(tables: &[Observations], cohort: &Cohort) -> Vec<Option<i32>> {
+    let mut days = vec![None; cohort.persons.len()];
+    for (at, table) in tables.iter().enumerate() {
+        for row in table.rows() {
+            let first = &mut days[cohort.patient(at, row)];
+            *first = table.dates.earliest(row).into_iter().chain(*first).min();
+        }
+    }
+    days
+}
+
+/// The latest label, as a position on `scale`, for a birth at `node` and an event on `day`.
+pub(super) fn latest(scale: &Scale, node: u32, day: i32) -> Option<f64> {
+    let birth = scale.domain.number(node)?;
+    let limit = match scale.form {
+        Form::Number(_) => Date::from_day_number(day)?.year(),
+        Form::Date(_) => day,
+        Form::Band | Form::Category(_) => return None,
+    };
+    let is_upper_bound = scale.text(node).starts_with('<');
+    // An event before the birth is a placeholder or an error, or was shifted there.
+    Some(f64::from(limit)).filter(|limit| *limit >= birth || is_upper_bound)
+}
