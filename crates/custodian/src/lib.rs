@@ -71,6 +71,7 @@ mod case;
 mod challenge_answer;
 pub mod classes;
 mod cohort;
+mod conversion;
 pub mod credential_records;
 mod custodian;
 mod database_source;

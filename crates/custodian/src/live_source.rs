@@ -10,7 +10,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use medveil_clinical::dataset::{Source, is_data, is_named_as_image};
+use medveil_clinical::dataset::{Source, is_data, is_named_as_image, table_of_part};
 use medveil_ledger::{Digest, Slug};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
@@ -42,6 +42,16 @@ impl Listing {
         match self {
             Listing::Folder(sources, _) => sources.iter().any(|of| of.format.is_folder()),
             Listing::Bucket(_) | Listing::Database(_) | Listing::Pacs(_) => true,
+        }
+    }
+
+    /// Whether it has a table in parts.
+    pub(crate) fn has_parts(&self) -> bool {
+        let is_part = |name: &str| table_of_part("", name).is_some();
+        match self {
+            Listing::Folder(sources, _) => sources.iter().any(|it| is_part(&it.name)),
+            Listing::Bucket(objects) => objects.iter().any(|it| is_part(&it.name)),
+            Listing::Database(_) | Listing::Pacs(_) => false,
         }
     }
 

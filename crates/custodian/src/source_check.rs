@@ -10,6 +10,7 @@ use medveil_protocol::Variable;
 use serde::Serialize;
 
 use crate::classes::corrections::Corrections;
+use crate::conversion::Conversion;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::{make_private, private_file};
 use crate::keys::dataset_study;
@@ -17,7 +18,7 @@ use crate::layout::{Layout, SchemaFile};
 use crate::live_source::LiveSources;
 use crate::reason::Reason;
 use crate::settings::{DatasetSettings, Place, Settings};
-use crate::source::Dataset;
+use crate::source::{Dataset, live};
 use crate::store::Store;
 use crate::versions::{check_whole_files, reading, unreadable};
 
@@ -94,6 +95,9 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
             copy
         }
     };
+    let (sources, scratch) = (&live(&input)?, work.path());
+    let converted = Conversion { dataset, input: &input, sources, scratch }.all()?;
+    let input = converted.as_ref().map_or(input, |converted| converted.path().to_owned());
     let (inputs, job) = (std::slice::from_ref(&input), reading(&input, settings)?);
     // The leaves are discarded, so any key will do.
     let study = dataset_study(&MasterKey::from_bytes([0; 32]), dataset.label, dataset.hashes);

@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
 use medveil_clinical::dataset::formats::RecordFault;
-use medveil_clinical::dataset::{DatasetError, Source, fingerprint};
+use medveil_clinical::dataset::{Converted, DatasetError, Source, fingerprint};
 use medveil_deid::table::{Hints, Job};
 use medveil_dicom::Image;
 use medveil_ledger::action::DatasetRegister;
@@ -21,6 +21,7 @@ use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
 use medveil_ledger::{DatasetId, Digest, Outcome, Versioned};
 
 use crate::classes::corrections::Corrections;
+use crate::conversion::{Conversion, is_partition};
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::files::{make_private, remove};
@@ -72,7 +73,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let label = settings.label;
         let listing = self.live_sources.listing(settings, &self.settings.buckets)?;
         let corrections = Corrections::read(&self.settings.plans, label)?;
-        let listed = listing.to_text() + &corrections.stamp();
+        let has_parts = listing.has_parts();
+        // The mark makes a source that was listed before parts were joined count as changed.
+        let mark = if has_parts { " joined" } else { "" };
+        let listed = listing.to_text() + mark + &corrections.stamp();
         let registered = latest::<Registered>(&self.ledger, &id)?;
         let version = registered.as_ref().map_or(0, |registered| registered.version);
         let copied = self.store.versions(label)?.last().map_or(0, |(version, ..)| *version);
@@ -87,8 +91,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let is_costly = listing.is_costly();
         let updated = self
             .update_versions(id, settings, listing, registered, copied)
+            .and_then(|()| self.join_partitions(id, settings))
             .and_then(|()| self.reclassify(id, settings, &corrections));
-        if is_costly {
+        let is_changed = matches!(updated, Err(JobError::Reason(Reason::SourceChanged { .. })));
+        if is_costly || has_parts && is_changed {
             remove(&live_source::copy_folder(&self.settings.folder, label))?;
             if let Err(JobError::Reason(reason)) = &updated {
                 self.live_sources.refuse(label, listed.clone(), version, reason);
@@ -119,33 +125,95 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let before = (copied == version && version > 0).then(|| self.copy(settings, version));
         let (buckets, before) = (&self.settings.buckets, before.as_deref());
         let sources = self.live_sources.files(settings, listing, buckets, before, &folder)?;
+        let input = if let Place::Folder(path) = &settings.path { path } else { &folder };
+        let scratch = &self.settings.folder.clone();
+        let source = Conversion { dataset: settings, input, sources: &sources, scratch };
         if let Some(registered) = registered.filter(|_| copied < version) {
-            // Somebody else registered this version. It must match the local source.
-            self.copy_source(settings, version, &sources, None)?;
-            match self.matching_schema(id, settings, version, &registered.value.fingerprint) {
-                Ok(schema) => {
-                    self.note_version(settings, version, &registered.value.fingerprint, &schema)?;
-                }
+            return self.adopt_source(id, &source, &registered);
+        }
+        let Some((.., schema)) = self.store.versions(settings.label)?.pop() else {
+            self.copy_converted(&source, source.all()?.as_ref(), 1, None)?;
+            return self.register(id, settings, 1);
+        };
+        let copy = self.copy(settings, version);
+        let converted = source.after(&copy, &schema)?;
+        let files = converted.as_ref().map(|converted| live(converted.path())).transpose()?;
+        match compare(&copy, files.as_ref().unwrap_or(&sources))? {
+            Change::Altered { file } => Err(Reason::SourceChanged { file }.into()),
+            Change::Added if settings.watch => {
+                self.copy_converted(&source, converted.as_ref(), version + 1, before)?;
+                self.register(id, settings, version + 1)
+            }
+            Change::None | Change::Added => Ok(()),
+        }
+    }
+
+    /// Copies a version that somebody else registered. It must match the local source, converted
+    /// or, as earlier versions of Medveil registered it, unconverted.
+    fn adopt_source(
+        &self,
+        id: DatasetId,
+        source: &Conversion<'_>,
+        registered: &Versioned<Registered>,
+    ) -> Result<(), JobError> {
+        let (settings, version) = (source.dataset, registered.version);
+        let fingerprint = &registered.value.fingerprint;
+        let adopt = |converted: Option<&Converted>| -> Result<(), JobError> {
+            self.copy_converted(source, converted, version, None)?;
+            match self.matching_schema(id, settings, version, fingerprint) {
+                Ok(schema) => Ok(self.note_version(settings, version, fingerprint, &schema)?),
                 Err(error) => {
                     remove(&self.copy(settings, version))?;
-                    return Err(error);
+                    Err(error)
                 }
             }
-        } else if version == 0 {
-            self.copy_source(settings, 1, &sources, None)?;
-            self.register(id, settings, 1)?;
-        } else {
-            match compare(&self.copy(settings, version), &sources)? {
-                Change::None => {}
-                Change::Altered { file } => return Err(Reason::SourceChanged { file }.into()),
-                Change::Added if !settings.watch => {}
-                Change::Added => {
-                    self.copy_source(settings, version + 1, &sources, before)?;
-                    self.register(id, settings, version + 1)?;
-                }
-            }
+        };
+        let Some(converted) = source.all().transpose() else { return adopt(None) };
+        match converted.map_err(JobError::from).and_then(|converted| adopt(Some(&converted))) {
+            Err(JobError::Reason(first)) => adopt(None).map_err(|error| match error {
+                JobError::Reason(_) => JobError::Reason(first),
+                JobError::Error(_) => error,
+            }),
+            other => other,
         }
-        Ok(())
+    }
+
+    /// Registers the latest copy again, converted, if it still has partition folders. A release
+    /// would show their names.
+    fn join_partitions(
+        &mut self,
+        id: DatasetId,
+        settings: &DatasetSettings,
+    ) -> Result<(), JobError> {
+        let Some((version, _, schema)) = self.store.versions(settings.label)?.pop() else {
+            return Ok(());
+        };
+        let files = SchemaFile::parse(&schema).unwrap_or_default();
+        if !files.iter().any(|file| is_partition(&file.path)) {
+            return Ok(());
+        }
+        let (copy, scratch) = (self.copy(settings, version), &self.settings.folder.clone());
+        let source =
+            Conversion { dataset: settings, input: &copy, sources: &live(&copy)?, scratch };
+        let Some(converted) = source.all()? else { return Ok(()) };
+        self.copy_converted(&source, Some(&converted), version + 1, Some(&copy))?;
+        self.register(id, settings, version + 1)
+    }
+
+    /// Like [`Self::copy_source`], from the converted source if there is one.
+    fn copy_converted(
+        &self,
+        source: &Conversion<'_>,
+        converted: Option<&Converted>,
+        version: u64,
+        before: Option<&Path>,
+    ) -> Result<(), JobError> {
+        let Some(folder) = converted.map(Converted::path) else {
+            return self.copy_source(source.dataset, version, source.sources, before);
+        };
+        let local =
+            DatasetSettings { path: Place::Folder(folder.into()), ..source.dataset.clone() };
+        self.copy_source(&local, version, &live(folder)?, before)
     }
 
     /// Registers the latest copy again if the steward's classes have changed.

@@ -71,6 +71,10 @@ pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
 #[doc(hidden)]
 pub use identity::files::resolved;
+#[doc(hidden)]
+pub use intake::converted::Converted;
+#[doc(hidden)]
+pub use intake::declared::declare_hints;
 pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
 pub use intake::parts::names::table_of_part;
 #[doc(hidden)]

@@ -53,12 +53,13 @@ pub mod synth;
 mod text_file;
 pub mod verify;
 
-/// The settings of a run from the command line.
+/// The settings of a run from the command line. They also apply to the parts of CSV tables.
 fn job<'a>(
     args: &RunArgs,
     cancelled: &'a AtomicBool,
     progress: &'a (dyn Fn(u64) + Sync),
 ) -> Job<'a> {
+    medveil_clinical::dataset::declare_hints(args.hints());
     Job {
         threads: args.threads.unwrap_or_else(cores),
         memory: args.memory,

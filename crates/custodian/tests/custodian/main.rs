@@ -25,6 +25,7 @@ mod messages;
 mod models;
 mod notes;
 mod pacs;
+mod partitions;
 mod payrolls;
 mod recoding;
 mod refusals;

@@ -57,7 +57,7 @@ fn values(world: &World, request: RequestId, file: &str, name: &str) -> BTreeSet
 type Choice = fn(String, String) -> String;
 
 /// Registers the source without the custodian.
-fn register(world: &World, choose: Choice) {
+pub fn register(world: &World, choose: Choice) {
     let study = Study::new(&MasterKey::from_bytes([5; 32]), LABEL, Suite::International, None);
     let job = Job {
         threads: std::num::NonZeroUsize::MIN,

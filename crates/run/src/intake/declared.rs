@@ -49,6 +49,11 @@ pub fn declare_reading(hints: Hints, zone: Option<TimeZone>) {
     READING.set((hints, zone));
 }
 
+/// Like [`declare_reading`], but keeps the zone.
+pub fn declare_hints(hints: Hints) {
+    READING.with_borrow_mut(|reading| reading.0 = hints);
+}
+
 pub(super) fn reading() -> (Hints, Option<TimeZone>) {
     READING.with_borrow(Clone::clone)
 }

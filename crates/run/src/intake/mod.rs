@@ -8,6 +8,7 @@
 //! | `discs` | viewers and cover pages on DICOM CDs |
 //! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
 //! | `parts` | folders that hold one table |
+//! | `converted` | such tables as single files, for registration |
 //! | `declared` | formats that the user states |
 
 use std::fs::{self, File};
@@ -27,6 +28,7 @@ use crate::spool;
 use crate::spool::Spool;
 
 mod archive;
+pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
 mod entry;

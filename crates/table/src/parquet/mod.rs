@@ -11,6 +11,7 @@
 //! | `record`, `part` | the bytes of a record's leaf; files with some of the records |
 //! | `look`, `run`, `recode` | kinds and roots; a plan's release; a generalised table |
 //! | `merge` | one file from the files of a partitioned table, for earlier receipts |
+//! | `plain` | one file from a table that is read by value, for registration |
 //! | `order` | writes records, shuffled if the plan says so |
 //! | `spread`, `parts` | a table on several machines; its release |
 
@@ -28,6 +29,7 @@ pub(super) mod merge;
 mod order;
 pub(super) mod part;
 pub(super) mod parts;
+mod plain;
 pub(super) mod reader;
 pub(super) mod recode;
 pub mod record;

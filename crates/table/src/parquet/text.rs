@@ -368,7 +368,7 @@ fn with_zone(array: &ArrayRef, unit: &TimeUnit, zone: Arc<str>) -> ArrayRef {
 }
 
 /// The offset from UTC at which the instants of a zone are shown.
-fn offset_of(zone: &Arc<str>) -> Arc<str> {
+pub(super) fn offset_of(zone: &Arc<str>) -> Arc<str> {
     const CHINA: [&str; 8] = [
         "Asia/Shanghai",
         "Asia/Chongqing",

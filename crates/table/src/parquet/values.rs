@@ -116,11 +116,11 @@ pub(super) fn per_second(unit: TimeUnit) -> i64 {
 }
 
 /// Adds to each time the seconds that `by` gives for its second.
-fn shifted(ticks: &Int64Array, unit: TimeUnit, by: impl Fn(i64) -> i64) -> Int64Array {
+pub(super) fn shifted(ticks: &Int64Array, unit: TimeUnit, by: impl Fn(i64) -> i64) -> Int64Array {
     let second = per_second(unit);
     ticks.unary(|ticks| ticks.saturating_add(by(ticks.div_euclid(second)) * second))
 }
 
-fn parse(zone: &str) -> Result<TimeZone, ArrowError> {
+pub(super) fn parse(zone: &str) -> Result<TimeZone, ArrowError> {
     zone.parse().map_err(|error| ArrowError::ExternalError(Box::new(error)))
 }

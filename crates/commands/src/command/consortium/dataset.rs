@@ -1,10 +1,12 @@
 //! `medveil dataset`.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
-use medveil_clinical::dataset::{self, Fingerprint};
+use medveil_clinical::dataset::{self, Converted, DatasetError, Fingerprint};
 use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid::table::Job;
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
@@ -228,9 +230,23 @@ pub fn fingerprint(inputs: &[PathBuf], label: Slug, key: &MasterKey) -> Result<O
         date_order: None,
     };
     let job = job(&args, &never, &|_| {});
-    let found = dataset::fingerprint(inputs, &study, &job)?;
-    let schema = found.schema_with_models(inputs, None, &job)?;
+    let (found, schema) = read(inputs, label, &study, &job)?;
     Ok(on_ledger(&found, &schema, default_level(&found), HashSuite::International))
+}
+
+/// The fingerprint and the schema of the inputs, converted as a node converts them.
+fn read(
+    inputs: &[PathBuf],
+    label: Slug,
+    study: &Study,
+    job: &Job<'_>,
+) -> Result<(Fingerprint, String), DatasetError> {
+    let converted =
+        Converted::new(inputs, label.as_str(), &BTreeSet::new(), &std::env::temp_dir())?;
+    let inputs = converted.as_ref().map_or_else(|| inputs.to_vec(), |it| vec![it.path().into()]);
+    let found = dataset::fingerprint(&inputs, study, job)?;
+    let schema = found.schema_with_models(&inputs, None, job)?;
+    Ok((found, schema))
 }
 
 fn default_level(found: &Fingerprint) -> Level {
@@ -256,8 +272,7 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let bar = console.progress(2 * total_size(&args.inputs));
     let progress = |bytes| bar.inc(bytes);
     let job = job(&args.run, &cancelled, &progress);
-    let found = dataset::fingerprint(&args.inputs, &study, &job)?;
-    let schema = found.schema_with_models(&args.inputs, None, &job)?;
+    let (found, schema) = read(&args.inputs, args.label, &study, &job)?;
     bar.finish_and_clear();
     let level = args.level.unwrap_or(default_level(&found));
     let fingerprint = on_ledger(&found, &schema, level, suite.1);

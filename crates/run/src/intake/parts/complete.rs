@@ -69,7 +69,7 @@ fn check_lists(table: &Folder) -> Result<(), Incomplete> {
 }
 
 /// Whether a writer put this file beside its parts.
-pub(super) fn is_marker(entry: &Entry) -> bool {
+pub(in crate::intake) fn is_marker(entry: &Entry) -> bool {
     const STARTS: [&str; 5] =
         ["_SUCCESS", "_metadata", "_common_metadata", "_committed_", "_started_"];
     let file = PartPath::new(&entry.name).file;

@@ -13,6 +13,7 @@ use medveil_errors::phrase;
 use medveil_report::Warning;
 use medveil_table::ParquetTable;
 
+pub(super) use self::complete::is_marker;
 use self::names::PartPath;
 use super::declared;
 use super::entry::Entry;
@@ -55,7 +56,7 @@ pub(super) fn take_tables(root: &Path, entries: &mut Vec<Entry>) -> Vec<Folder> 
         tables.entry(name).or_insert(new).parts.push(entry);
     }
     for Folder { path, markers, .. } in tables.values_mut() {
-        let is_own = |entry: &mut Entry| complete::is_marker(entry) && folder_of(entry) == *path;
+        let is_own = |entry: &mut Entry| is_marker(entry) && folder_of(entry) == *path;
         markers.extend(entries.extract_if(.., is_own));
     }
     tables.into_values().collect()

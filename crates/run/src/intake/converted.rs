@@ -1,0 +1,158 @@
+//! Converts tables for registration.
+//!
+//! A registered dataset is hashed, released and audited file by file, by stored types. So a table
+//! in parts, or a Parquet file that would be misread that way, is first written as one plain file.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io;
+#[cfg(unix)]
+use std::os::unix::fs::{PermissionsExt as _, symlink as link};
+use std::path::{Path, PathBuf};
+
+use medveil_deid_core::error::Trouble;
+use medveil_table::ParquetTable;
+use tempfile::TempDir;
+
+use super::entry::Entry;
+use super::parts::names::table_of_part;
+use super::{parts, table_logs};
+use crate::formats::Format;
+#[cfg(not(unix))]
+use crate::formats::images::link;
+use crate::source::{Source, SourceError, Sources, discover_plain, invalid, read_error};
+
+/// A private temporary folder with a dataset's converted tables, and links to its other files.
+#[derive(Debug)]
+pub struct Converted {
+    folder: TempDir,
+    tables: BTreeSet<String>,
+}
+
+impl Converted {
+    /// Converts the tables of `inputs`, apart from those in `except`, into a new folder in
+    /// `scratch`. Returns `None` if no table needs it. `label` names an input that is itself a
+    /// table.
+    ///
+    /// # Errors
+    /// An input is unreadable, a part is missing, or parts have different columns.
+    pub fn new(
+        inputs: &[PathBuf],
+        label: &str,
+        except: &BTreeSet<String>,
+        scratch: &Path,
+    ) -> Result<Option<Converted>, SourceError> {
+        let (mut all, mut tables) = (Sources::default(), BTreeSet::new());
+        let mut links = Vec::new();
+        for input in inputs {
+            let found = discover_plain(std::slice::from_ref(input))?;
+            let mut entries = Vec::new();
+            for mut source in found.files {
+                let table = Self::table_of(&source, label).filter(|name| !except.contains(name));
+                match &table {
+                    Some(name) if *name != source.name => {
+                        entries.push(Entry::new(source.path, source.name));
+                    }
+                    Some(_) => {
+                        source.parquet = by_value(&source);
+                        all.files.push(source);
+                    }
+                    None if source.format.is_folder() => links.extend(
+                        source.images().iter().map(|it| (it.path.clone(), it.name.clone())),
+                    ),
+                    None => links.push((source.path, source.name)),
+                }
+                tables.extend(table);
+            }
+            all.files.extend(join(input, table_name(label), entries, found.skipped)?);
+        }
+        if tables.is_empty() {
+            return Ok(None);
+        }
+        all.sort()?;
+        if let Some((_, name)) = links.iter().find(|(_, name)| tables.contains(name)) {
+            return Err(SourceError::Twice { name: name.clone() });
+        }
+        let fail = |error| read_error(scratch, error);
+        // A custodian removes leftover folders by this prefix when it starts.
+        let folder = tempfile::Builder::new().prefix("run-").tempdir_in(scratch).map_err(fail)?;
+        #[cfg(unix)]
+        fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o700)).map_err(fail)?;
+        let converted = Converted { folder, tables };
+        for source in &all.files {
+            converted.write(source).map_err(|error| read_error(&source.path, error))?;
+        }
+        links.iter().try_for_each(|(path, name)| converted.link(path, name)).map_err(fail)?;
+        Ok(Some(converted))
+    }
+
+    /// The name of the table into which a file is converted; `None` if it is registered as it is.
+    pub fn table_of(source: &Source, label: &str) -> Option<String> {
+        let may_be_part = source.in_folder && source.format.table().is_some();
+        table_of_part(table_name(label), &source.name)
+            .filter(|_| may_be_part)
+            .or_else(|| by_value(source)?.needs_plain_copy().then(|| source.name.clone()))
+    }
+
+    /// The folder, which replaces the inputs.
+    pub fn path(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// The names of the converted tables.
+    pub fn tables(&self) -> &BTreeSet<String> {
+        &self.tables
+    }
+
+    fn write(&self, source: &Source) -> io::Result<()> {
+        let mut file = File::create_new(self.place(&source.name)?)?;
+        let Some(table) = &source.parquet else {
+            return io::copy(&mut source.open()?, &mut file).map(drop);
+        };
+        table.write_plain_copy(&mut file).map_err(|error| match error.trouble {
+            Trouble::Read(error) | Trouble::Write(error) => error,
+            _ => invalid(error),
+        })
+    }
+
+    fn link(&self, path: &Path, name: &str) -> io::Result<()> {
+        link(std::path::absolute(path)?.as_path(), self.place(name)?.as_path())
+    }
+
+    fn place(&self, name: &str) -> io::Result<PathBuf> {
+        let path = self.path().join(name);
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        Ok(path)
+    }
+}
+
+/// The tables that these parts form. Skipped files show missing parts, and transaction logs.
+fn join(
+    input: &Path,
+    name: &str,
+    mut entries: Vec<Entry>,
+    skipped: Vec<String>,
+) -> Result<Vec<Source>, SourceError> {
+    if entries.is_empty() {
+        return Ok(Vec::new());
+    }
+    table_logs::refuse_part(input)?;
+    let mut others: Vec<Entry> =
+        skipped.into_iter().map(|name| Entry::new(input.join(&name), name)).collect();
+    if let Some((_, error)) = table_logs::take_tables(&mut others).pop() {
+        return Err(error);
+    }
+    entries.extend(others.into_iter().filter(parts::is_marker));
+    let tables = parts::take_tables(Path::new(name), &mut entries);
+    tables.into_iter().map(parts::Folder::into_source).collect()
+}
+
+/// The label, unless a file of that name would be taken for a part.
+fn table_name(label: &str) -> &str {
+    if table_of_part("", &format!("{label}.parquet")).is_some() { "table" } else { label }
+}
+
+fn by_value(source: &Source) -> Option<ParquetTable> {
+    let parts = (source.format == Format::Parquet).then(|| vec![source.as_part()])?;
+    ParquetTable::new(parts, None).ok()
+}
