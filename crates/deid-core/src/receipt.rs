@@ -348,7 +348,8 @@ impl Receipt {
         let recoding = self.files.first().and_then(|file| self.utility[&file.path].get(RECODING));
         let study = Study::new(key, &self.study, self.suite, seed)
             .legacy(is_legacy)
-            .with_first_recoding(recoding.is_none());
+            .with_first_recoding(recoding.is_none())
+            .with_committed_list(self.known_commitment.as_deref());
         let study = match self.schema() {
             Some(schema) => study.with_extract(Extract::fixed(schema)),
             None => study,

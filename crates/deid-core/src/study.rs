@@ -293,6 +293,17 @@ impl Study {
         self.known.as_ref().map(|list| self.prf(&["known-list"]).tag(&[list.digest()]))
     }
 
+    /// Uses the list's earlier decoding if a receipt commits to that.
+    pub(crate) fn with_committed_list(mut self, commitment: Option<&str>) -> Self {
+        if let Some(earlier) = self.known.as_deref().and_then(KnownList::as_read_earlier) {
+            let current = self.known.replace(Arc::new(earlier));
+            if self.known_commitment().map(hex::encode).as_deref() != commitment {
+                self.known = current;
+            }
+        }
+        self
+    }
+
     /// Sets the day for which ages are calculated. The study never reads the clock. The receipt
     /// names the day, so that the run can be repeated.
     #[must_use]
@@ -430,7 +441,8 @@ impl Study {
     }
 
     /// Whether it repeats a run of Medveil 0.2 or earlier.
-    pub(crate) fn is_legacy(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_legacy(&self) -> bool {
         self.is_legacy
     }
 }

@@ -19,6 +19,7 @@ use medveil_notes::{Known, SiteRules};
 use sha2::{Digest, Sha256};
 
 use self::entries::Entries;
+use crate::csv::encoding::text_of;
 use crate::error::TableError;
 use crate::input::{List, ReadReport, decode, listed, read_bytes};
 
@@ -28,6 +29,8 @@ pub struct KnownList {
     text: String,
     digest: [u8; 32],
     report: ReadReport,
+    /// The text by statistical detection alone, if the file is not UTF-8.
+    detected: Option<String>,
 }
 
 /// The reasons why the file of a list cannot be used.
@@ -54,8 +57,8 @@ impl KnownList {
     /// # Errors
     /// [`KnownListError`].
     pub fn open(path: &Path) -> Result<KnownList, KnownListError> {
-        let sheets = read_bytes(File::open(path)?, MOST_MIB << 20)
-            .and_then(|bytes| List::sheets(path, &bytes, MOST_MIB << 20, true))
+        let (sheets, bytes) = read_bytes(File::open(path)?, MOST_MIB << 20)
+            .and_then(|bytes| Ok((List::sheets(path, &bytes, MOST_MIB << 20, true)?, bytes)))
             .map_err(|error| match error.kind() {
                 io::ErrorKind::FileTooLarge => KnownListError::Large,
                 _ => error.into(),
@@ -75,7 +78,7 @@ impl KnownList {
         for page in &pages {
             page.report(&entries, path, &mut list.report);
         }
-        Ok(list)
+        Ok(list.with_detected(&bytes))
     }
 
     /// Reads a file with one entry a line. Its encoding and the order of its lines do not matter.
@@ -83,7 +86,18 @@ impl KnownList {
     /// # Errors
     /// Bytes that are not text.
     pub fn read(file: &[u8]) -> Result<KnownList, TableError> {
-        Ok(KnownList::of_text(&decode(file)?))
+        Ok(KnownList::of_text(&decode(file)?).with_detected(file))
+    }
+
+    fn with_detected(self, file: &[u8]) -> KnownList {
+        let detected = str::from_utf8(file).err().and_then(|_| text_of(file).ok());
+        KnownList { detected, ..self }
+    }
+
+    /// The list as earlier versions decoded it. They took some short GB 18030 lists for another
+    /// encoding, and their receipts commit to that text.
+    pub(crate) fn as_read_earlier(&self) -> Option<KnownList> {
+        self.detected.as_deref().map(KnownList::of_text)
     }
 
     /// The list with these lines. They may be rows of a table, with a column of names.
@@ -100,7 +114,7 @@ impl KnownList {
         let known = Known::new(entries.values.iter().map(|(kind, value)| (*kind, value.as_str())))
             .with_rules(SiteRules::parse(&text).0);
         let digest = Sha256::digest(&text).into();
-        (KnownList { known, text, digest, report: ReadReport::default() }, entries)
+        (KnownList { known, text, digest, report: ReadReport::default(), detected: None }, entries)
     }
 
     /// The columns that [`KnownList::open`] used, and the rows that it did not understand.

@@ -73,3 +73,24 @@ fn a_list_is_the_same_in_any_encoding_and_order() {
     assert_eq!(digest(&encoding_rs::GB18030.encode(short).0), digest(short.as_bytes()));
     assert_ne!(digest("冷清秋\n".as_bytes()), plain);
 }
+
+#[test]
+fn a_receipt_may_commit_to_the_earlier_decoding_of_a_list() {
+    use crate::study::{MasterKey, Study, Suite};
+    let file = encoding_rs::GB18030.encode("葛玲\n华琳\n靳亮").0;
+    let read = || KnownList::read(&file).unwrap();
+    let study = |list: KnownList| {
+        Study::new(
+            &MasterKey::from_bytes([1; 32]).with_known(list),
+            "s",
+            Suite::International,
+            None,
+        )
+    };
+    let commitment = |study: Study| hex::encode(study.known_commitment().unwrap());
+    let [now, then] = [read(), read().as_read_earlier().unwrap()].map(study).map(commitment);
+    assert_ne!(now, then);
+    for (committed, expected) in [(now.as_str(), &now), (then.as_str(), &then), ("other", &now)] {
+        assert_eq!(commitment(study(read()).with_committed_list(Some(committed))), *expected);
+    }
+}
