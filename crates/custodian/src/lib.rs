@@ -37,6 +37,7 @@
 //! | `live_source`, `source` | the present files of a dataset; a registered copy of them |
 //! | `database_source` | the results of queries, as the present files of a dataset |
 //! | `pacs_source` | the studies of a PACS, as the present files of a dataset |
+//! | `conversion` | joins tables in parts before they are registered |
 //! | `versions` | registers the present files as a new version |
 //! | `variables` | the draft of a dataset's variables, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |

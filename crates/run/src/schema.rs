@@ -89,6 +89,7 @@ impl<'a> Tables<'a> {
                 None => read(source, job, &mut |block| profile.add(block))?,
             }
             inference.add(profile);
+            inference.state_date_order(&source.name, job.hints.dates);
             if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
                 inference.constrain(&source.name, keys.clone());
             }

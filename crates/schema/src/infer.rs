@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use std::collections::BTreeSet;
 
-use medveil_identifiers::code::calendar::Orders;
+use medveil_identifiers::code::calendar::{Order, Orders};
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::{cell, pattern};
 
@@ -31,6 +31,8 @@ pub struct Inference {
     constraints: BTreeMap<String, Constraints>,
     /// The orders of day and month that fit all dates so far.
     orders: Option<Orders>,
+    /// The orders that the user states, by file.
+    stated: BTreeMap<String, Order>,
 }
 
 /// A table whose model is not final.
@@ -113,13 +115,20 @@ impl Inference {
         self.constraints.insert(file.to_owned(), constraints);
     }
 
+    /// States the order of day and month in a file, unless it is [`Order::Undeclared`].
+    pub fn state_date_order(&mut self, file: &str, order: Order) {
+        if order != Order::Undeclared {
+            self.stated.insert(file.to_owned(), order);
+        }
+    }
+
     /// Infers what `declared` leaves open. `patient` names the patient's column in any table, as
     /// `column` or `table.column`.
     ///
     /// # Errors
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
-        let Inference { mut tables, dictionaries, constraints, orders } = self;
+        let Inference { mut tables, dictionaries, constraints, orders, stated } = self;
         // A schema may cover more than the input. But beside a table that it omits, that is a typo.
         let files: BTreeSet<&str> = tables.iter().map(|draft| draft.table.file.as_str()).collect();
         if let Some(extra) = declared.tables().iter().find(|table| !files.contains(&*table.file))
@@ -138,7 +147,8 @@ impl Inference {
                 draft.declare(table)?;
             }
             if draft.fields.iter().any(|field| field.verdict.column.is_date()) {
-                draft.table.date_order = draft.table.date_order.or(orders.and_then(Orders::only));
+                let given = stated.get(&draft.table.file).copied().or(draft.table.date_order);
+                draft.table.date_order = given.or(orders.and_then(Orders::only));
             }
         }
         if let Some(name) = patient.filter(|_| !tables.is_empty()) {

@@ -9,6 +9,7 @@ use medveil_deid_core::action::{
 };
 use medveil_deid_core::assess::{ColumnSpec, Known, Spec, Whose};
 use medveil_deid_core::cell::same_header;
+use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::identity::{Identifier, NumberColumn, PatientIndex};
@@ -43,6 +44,8 @@ pub struct Binding {
     pub(super) noisy: Vec<usize>,
     /// The recoded columns whose labels have the type of their values.
     pub(super) typed: Vec<usize>,
+    /// The order of day and month in each column. Empty when an earlier version's run is repeated.
+    pub(super) date_orders: Vec<Order>,
     /// For each column, the content that must not be released if the column is watched.
     pub(super) watched: Vec<Watched>,
     /// The table's part of the schema, if the run has one.
@@ -307,6 +310,7 @@ impl Binding {
             oldest,
             noisy,
             typed: Vec::new(),
+            date_orders: Vec::new(),
         })
     }
 

@@ -457,7 +457,8 @@ pub(super) fn assess(
     (people, done): (&[u64], &Transformed),
     first_record: u64,
 ) -> Part {
-    let (mut part, n) = (Part::of(spec, followed), rows.rows());
+    let (mut part, n) =
+        (Part::of(spec, followed).with_date_orders(&binding.date_orders), rows.rows());
     let quasi_identifiers = || spec.quasi_identifiers.iter();
     let before = classes(n, quasi_identifiers().map(|c| rows.column(*c)));
     let after = classes(

@@ -18,9 +18,10 @@ use medveil_deid_core::code::calendar::{Local, Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::{Class, Kind};
-use medveil_deid_core::study::{Prf, Study};
+use medveil_deid_core::study::Prf;
 use medveil_identifiers::number::{Dressed, Mark};
 
+use crate::alike::Terms;
 use crate::bind::{Binding, Fate};
 use crate::execute::Rows;
 
@@ -111,11 +112,21 @@ impl Reading {
     pub(super) fn wrap_actions(
         &self,
         binding: &mut Binding,
-        study: &Study,
+        terms: &Terms<'_>,
     ) -> Result<(), TableError> {
+        let study = terms.study;
         let subject = binding.subject;
         let usual =
             binding.model.as_ref().and_then(|model| Orders::declared(model.table.date_order?));
+        let orders_of = |reading: &ColumnReading| {
+            usual.filter(|usual| !usual.and(reading.orders).is_none()).unwrap_or(reading.orders)
+        };
+        let is_earlier =
+            study.is_legacy() || terms.plan.recodes_locally() && study.uses_first_recoding();
+        if !is_earlier {
+            let orders = self.columns.iter().map(|it| orders_of(it).only().unwrap_or_default());
+            binding.date_orders = orders.collect();
+        }
         let noise = study.noise("probe");
         let record = noise.record(0, [0; 32]);
         // The action's refusal of a meaningless text shows whether it reads dates or numbers.
@@ -167,8 +178,7 @@ impl Reading {
             let newest = study.day().year() + if kind == Some(Kind::BirthDate) { 0 } else { 20 };
             *transform = match reads {
                 Some(Refusal::NotADate) => {
-                    let fits = |usual: &Orders| !usual.and(reading.orders).is_none();
-                    let orders = usual.filter(fits).unwrap_or(reading.orders);
+                    let orders = orders_of(reading);
                     let pads = binding.model.is_some() && matches!(inner.reads(), Reads::Subject);
                     Box::new(DateAction { inner, pads, orders, newest })
                 }

@@ -42,7 +42,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::action::Change;
 use crate::cell::{identity, is_same, meaning, text};
-use crate::hierarchy::days_of;
+use crate::code::calendar::Order;
+use crate::hierarchy::days_in;
 use crate::kind::Kind;
 
 mod assessment;
@@ -235,6 +236,8 @@ pub struct Part {
 /// The data for looking for persons in a release.
 struct Seen {
     known: Known,
+    /// The order of day and month in each column.
+    orders: Vec<Order>,
     /// The sampling levels of persons and looks. Each is followed with probability `2^-level`.
     levels: (u32, u32),
     targets: Vec<Target>,
@@ -250,22 +253,22 @@ impl Seen {
         released: Option<&impl Fn(usize) -> &'a str>,
     ) {
         let shifted = || self.known.shifted.iter().take(2).map(|(column, _)| *column);
+        let order = |column: usize| self.orders.get(column).copied();
         let (mut look, mut shown) = (None, [None; 2]);
         if let Some(released) = released {
             let mut state =
                 self.known.values.iter().fold(SEED, |state, column| push(state, released(*column)));
             for (shown, column) in shown.iter_mut().zip(shifted()) {
                 // The time of day is not shifted.
-                let (days, time) =
-                    days_of(released(column)).map_or((None, ""), |(days, time)| (Some(days), time));
-                (*shown, state) = (days, push(state, time));
+                let (days, time) = days_in(released(column), order(column)).unzip();
+                (*shown, state) = (days, push(state, &time.unwrap_or_default()));
             }
             look = Some(state);
         }
         if under(person, self.levels.0) {
             let mut known = [None; 2];
             for (known, column) in known.iter_mut().zip(shifted()) {
-                *known = days_of(raw(column)).map(|((from, _), _)| from);
+                *known = days_in(raw(column), order(column)).map(|((from, _), _)| from);
             }
             self.targets.push(Target { person, rank: spread(index), look, known });
         }
@@ -354,12 +357,23 @@ impl Part {
             after: side(followed.after()),
             seen: spec.known.clone().map(|known| Seen {
                 known,
+                orders: Vec::new(),
                 levels: followed.search(),
                 targets: Vec::new(),
                 sightings: Vec::new(),
             }),
             sample: Vec::new(),
         }
+    }
+
+    /// States the order of day and month in each column, for the search by shifted dates.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_date_orders(mut self, orders: &[Order]) -> Self {
+        if let Some(seen) = &mut self.seen {
+            seen.orders = orders.to_vec();
+        }
+        self
     }
 
     /// Adds a record. `index` is its number in the table, from 0. `raw` and `released` give the

@@ -5,13 +5,15 @@
 //! stays as it is at that level: `2024` has no month. The same holds for values that were
 //! generalised before. Calendar periods are nested, so the hierarchy is monotone.
 
+use std::borrow::Cow;
+
 use serde::{Deserialize, Serialize};
 
 use super::builder::{BuildError, LabelBuilder, Reason, build};
 use super::{Hierarchy, HierarchySpec, Method};
 use crate::action::{AgeDay, Parameter, ParameterError, Refusal, Shape, parameters};
 pub use crate::code::calendar::Order as DateOrder;
-use crate::code::calendar::{Date, Order, Precision, days_from_civil};
+use crate::code::calendar::{Date, Local, Order, Precision, days_from_civil};
 use crate::kind::Text;
 
 /// Dates as periods.
@@ -282,6 +284,17 @@ pub fn days_of(text: &str) -> Option<((i32, i32), &str)> {
     Some((Span::read(text, Order::Undeclared)?.days(), time))
 }
 
+/// Like [`days_of`]. Given the `order` of a column, it also reads dates such as `03/04/24`.
+#[doc(hidden)]
+pub fn days_in(text: &str, order: Option<Order>) -> Option<((i32, i32), Cow<'_, str>)> {
+    /// The latest year that two digits mean.
+    const NEWEST: i32 = 2049;
+    days_of(text).map(|(days, time)| (days, Cow::Borrowed(time))).or_else(|| {
+        let local = Local::read(text, order?, NEWEST)?;
+        days_of(local.plain()).map(|(days, time)| (days, Cow::Owned(time.to_owned())))
+    })
+}
+
 fn whole_year(text: &str) -> Option<i32> {
     (text.len() == 4 && text.bytes().all(|byte| byte.is_ascii_digit()))
         .then(|| text.parse().ok())?
@@ -293,6 +306,14 @@ mod tests {
 
     use super::super::builder::tests::{between, fault, row_of};
     use super::*;
+
+    #[test]
+    fn an_ambiguous_date_has_the_day_that_its_order_gives() {
+        let day = days_in("2024-04-03", None).unwrap();
+        assert_eq!(days_in("03/04/2024", Some(Order::DayFirst)).unwrap(), day);
+        assert_eq!(days_in("04/03/24", Some(Order::MonthFirst)).unwrap(), day);
+        assert_eq!(days_in("03/04/2024", None), None);
+    }
 
     #[test]
     fn dates_of_any_spelling_climb_through_the_calendar() {

@@ -112,7 +112,7 @@ pub(super) fn bind<R: Read>(
 ) -> Result<Binding, TableError> {
     let findings = detect_first(opened, terms.keys)?;
     let mut binding = Binding::in_run(terms, findings)?;
-    opened.reading()?.wrap_actions(&mut binding, terms.study)?;
+    opened.reading()?.wrap_actions(&mut binding, terms)?;
     Ok(binding)
 }
 

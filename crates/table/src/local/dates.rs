@@ -8,7 +8,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_anonymity::fingerprint::spread;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{Known, Search, Sighting, Target};
-use medveil_deid_core::hierarchy::days_of;
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::hierarchy::days_in;
 use medveil_deid_core::kind::Kind;
 
 use crate::bind::Binding;
@@ -58,8 +59,9 @@ pub(super) struct Excess {
 }
 
 impl Dates {
-    pub(super) fn push(&mut self, raw: &str, released: &str) {
-        self.days.push([raw, released].map(|text| days_of(text).map_or(NO_DAY, |day| day.0.0)));
+    pub(super) fn push(&mut self, raw: &str, released: &str, order: Option<Order>) {
+        self.days
+            .push([raw, released].map(|text| days_in(text, order).map_or(NO_DAY, |day| day.0.0)));
     }
 
     pub(super) fn push_first<'a>(

@@ -7,6 +7,7 @@ use foldhash::HashMap;
 use medveil_deid_core::action::Change;
 use medveil_deid_core::assess::{NOBODY, person};
 use medveil_deid_core::cell::identity;
+use medveil_deid_core::code::calendar::Order;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
@@ -71,6 +72,8 @@ pub(super) struct Observed {
     pub(super) role: Role,
     /// What a suppressed cell must hold to fit the source's type, if it must.
     pub(super) filler: Option<String>,
+    /// Whether `03/04/2024` is known to mean 3 April.
+    pub(super) is_day_first: bool,
     pub(super) values: Vec<String>,
     /// The value of each record.
     pub(super) codes: Vec<u32>,
@@ -173,6 +176,7 @@ impl Observations {
         if self.headers.is_empty() {
             let cleared = |column: &Observed| Observed {
                 filler: column.filler.clone(),
+                is_day_first: column.is_day_first,
                 ..Observed::new(column.at, &column.name, column.kind(), column.role)
             };
             self.columns = part.columns.iter().map(cleared).collect();
@@ -222,6 +226,7 @@ impl Observed {
             kind: kind.map(|kind| kind.name().to_owned()),
             role,
             filler: None,
+            is_day_first: false,
             values: Vec::new(),
             codes: Vec::new(),
             index: HashMap::default(),
@@ -319,7 +324,12 @@ impl Observer<'_> {
                 let is_text = matches!(column.value_type, ValueType::Text | ValueType::Category);
                 (!is_text).then(|| if column.required { "0" } else { "" }.to_owned())
             });
-            Some(Observed { filler, ..Observed::new(at, &finding.name, finding.kind, role) })
+            let is_day_first = binding.date_orders.get(at) == Some(&Order::DayFirst);
+            Some(Observed {
+                filler,
+                is_day_first,
+                ..Observed::new(at, &finding.name, finding.kind, role)
+            })
         };
         (0..binding.columns.len()).filter_map(column).collect()
     }
@@ -382,9 +392,11 @@ impl Visitor for Observer<'_> {
         for column in &mut columns {
             (0..rows.rows()).for_each(|row| column.push(text(row, column.at)));
         }
+        let order = |at: usize| binding.date_orders.get(at).copied();
         if let Some((at, shift)) = date {
             part.dates.shift = shift;
-            (0..rows.rows()).for_each(|row| part.dates.push(rows.text(row, at), text(row, at)));
+            (0..rows.rows())
+                .for_each(|row| part.dates.push(rows.text(row, at), text(row, at), order(at)));
         }
         if !after_birth.is_empty() {
             for row in 0..rows.rows() {

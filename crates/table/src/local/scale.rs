@@ -235,7 +235,8 @@ fn ordered_form(column: &Observed, values: &[&str]) -> Option<Form> {
     let number = Form::Number(values.iter().map(decimals).max().unwrap_or(0).min(6));
     let is_year = |value: &str| value.trim_start_matches("<=").trim_end_matches(".0").len() <= 4;
     let readable = |form: &Form| values.iter().filter(|value| form.read(value).is_some()).count();
-    let date = DATES.into_iter().max_by_key(readable)?;
+    let is_possible = |form: &Form| !column.is_day_first || *form != Form::Date(Order::MonthFirst);
+    let date = DATES.into_iter().filter(is_possible).max_by_key(readable)?;
     let forms: &[Form] = match column.kind() {
         _ if matches!(column.role, Role::Stay | Role::Quantity) => &[number],
         Some(Kind::Age) => &[number, Form::Band],

@@ -137,7 +137,7 @@ pub(super) fn bind(
     let dates = job.hints.with(terms.plan).dates;
     Reading::of_types(binding.columns.len(), dates)
         .with_rounded(&source.rounded()?)
-        .wrap_actions(&mut binding, terms.study)?;
+        .wrap_actions(&mut binding, terms)?;
     Ok((binding, cut))
 }
 
