@@ -33,11 +33,14 @@ def spark(logs, store):
     os.environ.update(
         PYSPARK_PYTHON=sys.executable, SPARK_LOCAL_IP="127.0.0.1", SPARK_LOCAL_DIRS=str(logs)
     )
+    paths = [os.path.dirname(__file__), os.environ.get("PYTHONPATH")]
     settings = {
+        "spark.executorEnv.PYTHONPATH": os.pathsep.join(filter(None, paths)),
         "spark.ui.enabled": False,
         "spark.ui.showConsoleProgress": False,
         "spark.driver.extraJavaOptions": QUICK_START,
         "spark.executor.extraJavaOptions": QUICK_START,
+        "spark.python.daemon.module": "warm_daemon",
         "spark.locality.wait": 0,
         "spark.task.maxFailures": 2,
         "spark.shuffle.io.maxRetries": 0,

@@ -115,17 +115,32 @@ def test_records_and_receipt_are_those_of_a_single_machine(spread, years, key, t
     assert sorted(os.listdir(tmp_path)) == ["hospital.key", "release"]
 
 
-@pytest.mark.parametrize(("seed", "name"), [(2, "hipaa-safe-harbor"), (4, "noisy")])
-def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp_path):
-    table, plan = random_table(seed, ZONES[seed - 1]), PLANS[name]
-    session = spark.newSession()
+def random_frame(seed, spark, folder):
+    """A random table, and its data frame in a session with the table's zone."""
+    table, session = random_table(seed, ZONES[seed - 1]), spark.newSession()
     session.conf.set("spark.sql.session.timeZone", ZONES[seed - 1])
     # `createDataFrame` would give naive timestamps a zone.
-    pyarrow.parquet.write_table(table, tmp_path / "raw.parquet")
+    pyarrow.parquet.write_table(table, folder / "raw.parquet")
     reader = session.read.schema(from_arrow_schema(table.schema, prefer_timestamp_ntz=True))
-    frame = reader.parquet(str(tmp_path / "raw.parquet"))
-    release = medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out")
-    assert_same(release, plan.apply(table, key=key))
+    return table, reader.parquet(str(folder / "raw.parquet"))
+
+
+@pytest.mark.parametrize(("seed", "name"), [(2, "hipaa-safe-harbor"), (4, "noisy")])
+def test_random_typed_tables_follow_the_session_zone(seed, name, spark, key, tmp_path):
+    table, frame = random_frame(seed, spark, tmp_path)
+    release = medveil.spark.deidentify(frame, PLANS[name], key, out=tmp_path / "out")
+    assert_same(release, PLANS[name].apply(table, key=key))
+
+
+def test_a_small_random_table_is_refused_as_on_a_single_machine(spark, key, tmp_path):
+    # Two unrelated dates single out too many of 111 patients. The share depends on the key.
+    key.write_text(f"medveil-key-v1\n{hashlib.sha256(b'key').hexdigest()}\n")
+    (table, frame), plan = random_frame(3, spark, tmp_path), PLANS["gbt-37964-controlled"]
+    with pytest.raises(medveil.Refused, match="shifted dates") as single:
+        plan.apply(table, key=key)
+    with pytest.raises(medveil.Refused) as raised:
+        medveil.spark.deidentify(frame, plan, key, out=tmp_path / "out")
+    assert raised.value.reasons == single.value.reasons
 
 
 @pytest.mark.parametrize(
