@@ -97,5 +97,5 @@ pub use pixels::Withheld;
 pub use place::{Place, PlaceError};
 pub use reading::{attributes, patient, people_in};
 pub use recode::{Recoder, recoded_attributes};
-pub use survey::scan;
+pub use survey::{scan, scan_checked};
 pub use tally::Tally;

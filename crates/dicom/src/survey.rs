@@ -36,6 +36,17 @@ pub fn scan(
     options: Options,
     job: &Job<'_>,
 ) -> Result<(String, Vec<ColumnFinding>), FilesError> {
+    scan_checked(images, options, job, &mut |_, _| ())
+}
+
+/// As [`scan`], and reports each image that cannot be read.
+#[doc(hidden)]
+pub fn scan_checked(
+    images: &[Image],
+    options: Options,
+    job: &Job<'_>,
+    report: &mut dyn FnMut(&Image, ImageError),
+) -> Result<(String, Vec<ColumnFinding>), FilesError> {
     let mut seen = BTreeMap::new();
     for (number, image) in images.iter().enumerate() {
         if job.check().is_err() {
@@ -46,7 +57,9 @@ pub fn scan(
         if !is_passed {
             let bytes = read(image, job)?;
             // The values before a fault are used all the same.
-            let _ = look(&bytes, job.memory, &mut seen, options);
+            if let Err(error) = look(&bytes, job.memory, &mut seen, options) {
+                report(image, error);
+            }
         }
         (job.progress)(image.size);
     }

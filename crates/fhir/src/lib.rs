@@ -99,9 +99,9 @@ use path::{Path, PathError};
 use scan::{Fault, FaultKind, Skimmer};
 use security::Labels;
 use splice::{ByKind, Prepared, Refused, Splicer, Workspace};
-#[doc(hidden)]
-pub use survey::by_path;
 pub use survey::scan as scan_file;
+#[doc(hidden)]
+pub use survey::{by_path, scan_checked};
 use walk::{Tape, Walker, What};
 
 /// A plan's rules for FHIR, bound to a study. Threads share it, and each thread has its own

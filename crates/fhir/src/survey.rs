@@ -5,6 +5,7 @@ use std::io::Read;
 
 use medveil_deid_core::detect::{ColumnFinding, Evidence, Options, TableScanner, Thoroughness};
 use medveil_deid_core::job::Job;
+use medveil_errors::{Message, message, parser_error};
 use serde_json::Value;
 
 use crate::file::{FhirFileError, Lines};
@@ -13,12 +14,53 @@ use crate::file::{FhirFileError, Lines};
 const HEAD: u64 = 10_000;
 const STRIDE: u64 = 64;
 
-/// Finds the kind of identifiers at each path of a FHIR file.
+/// Finds the kind of identifiers at each path of a FHIR file. Skips invalid JSON.
 pub fn scan(
     input: impl Read + Send,
     lines: bool,
     options: Options,
     job: &Job<'_>,
+) -> Result<(String, Vec<ColumnFinding>), FhirFileError> {
+    survey(input, lines, options, job, &mut |_, record| serde_json::from_slice(record).ok())
+}
+
+/// As [`scan_file`](crate::scan_file), and reports the first record that is not valid JSON.
+#[doc(hidden)]
+pub fn scan_checked(
+    input: impl Read + Send,
+    lines: bool,
+    options: Options,
+    job: &Job<'_>,
+    report: &mut dyn FnMut(Message),
+) -> Result<(String, Vec<ColumnFinding>), FhirFileError> {
+    let mut is_first = true;
+    survey(input, lines, options, job, &mut |line, record| {
+        let parsed = serde_json::from_slice(record.strip_prefix(b"\xef\xbb\xbf").unwrap_or(record));
+        if let Err(error) = &parsed
+            && std::mem::take(&mut is_first)
+        {
+            report(invalid_json(line, error));
+        }
+        parsed.ok()
+    })
+}
+
+fn invalid_json(first_line: u64, error: &serde_json::Error) -> Message {
+    let line = first_line + error.line().saturating_sub(1) as u64;
+    let cause = parser_error(error.to_string().split(" at line").next().unwrap_or_default());
+    message!(
+        "fhir.json",
+        "line {line}: invalid JSON ({cause}); export the file again",
+        "第 {line} 行：JSON 无效（{cause}）；请重新导出该文件"
+    )
+}
+
+fn survey(
+    input: impl Read + Send,
+    lines: bool,
+    options: Options,
+    job: &Job<'_>,
+    parse: &mut impl FnMut(u64, &[u8]) -> Option<Value>,
 ) -> Result<(String, Vec<ColumnFinding>), FhirFileError> {
     let mut source = Lines::new(input, lines, job);
     let mut paths: BTreeMap<String, TableScanner> = BTreeMap::new();
@@ -30,11 +72,15 @@ pub fn scan(
         let mut size = 0;
         for (line, record) in block.records() {
             size += record.len() as u64;
-            if options.thoroughness == Thoroughness::Sample && line > HEAD && line % STRIDE != 0 {
+            // A last line without a line end may be truncated, so it is checked too.
+            let is_sampled =
+                options.thoroughness != Thoroughness::Sample || line <= HEAD || line % STRIDE == 0;
+            if !is_sampled && record.ends_with(b"\n") {
                 continue;
             }
-            // A scan skips invalid JSON. `deid` reports it with its place.
-            let Ok(json) = serde_json::from_slice::<Value>(record.trim_ascii()) else { continue };
+            let Some(json) = parse(line, record.trim_ascii()).filter(|_| is_sampled) else {
+                continue;
+            };
             path.clear();
             walk(&json, &mut path, &mut paths, options);
         }

@@ -6,11 +6,12 @@ use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::Kind;
+use medveil_errors::Message;
 use medveil_schema::{Join, Schema};
 use serde::Serialize;
 
 use crate::error::DatasetError;
-use crate::formats::Format;
+use crate::formats::{Format, FormatError};
 use crate::schema::Tables;
 use crate::source::{Hidden, Source, discover};
 use crate::withhold::{ScannedInputs, scan_readable};
@@ -104,18 +105,38 @@ pub(super) fn scan_sources(
     options: detect::Options,
     job: &Job<'_>,
 ) -> Result<Vec<Scanned>, DatasetError> {
-    let mut all = Vec::with_capacity(sources.len());
-    for source in sources {
-        let found = source.format.scan(source, options, &source.job(job));
-        let found = found.and_then(|(format, mut columns)| {
-            crate::kinds::after_scan(source, &mut columns, &source.job(job))?;
-            Ok((format, columns))
+    let scan = |source: &Source| {
+        complete(source, source.format.scan(source, options, &source.job(job)), job)
+    };
+    sources.iter().map(scan).collect()
+}
+
+/// Scans a source, and lists its files with damaged records.
+pub(super) fn scan_checked(
+    source: &Source,
+    options: detect::Options,
+    job: &Job<'_>,
+) -> Result<(Scanned, Vec<(String, Message)>), DatasetError> {
+    let mut damaged = Vec::new();
+    let found =
+        source.format.scan_checked(source, options, &source.job(job), &mut |name, error| {
+            damaged.push((name.to_owned(), error));
         });
-        let (format, columns) =
-            found.map_err(|fault| fault.in_file(source.path.display().to_string()))?;
-        let (path, hidden) = (source.name.clone(), source.hidden.clone());
-        let is_table = source.format.table().is_some();
-        all.push(Scanned { path, format, columns, hidden, is_table });
-    }
-    Ok(all)
+    Ok((complete(source, found, job)?, damaged))
+}
+
+fn complete(
+    source: &Source,
+    found: Result<(String, Vec<ColumnFinding>), FormatError>,
+    job: &Job<'_>,
+) -> Result<Scanned, DatasetError> {
+    let found = found.and_then(|(format, mut columns)| {
+        crate::kinds::after_scan(source, &mut columns, &source.job(job))?;
+        Ok((format, columns))
+    });
+    let (format, columns) =
+        found.map_err(|fault| fault.in_file(source.path.display().to_string()))?;
+    let (path, hidden) = (source.name.clone(), source.hidden.clone());
+    let is_table = source.format.table().is_some();
+    Ok(Scanned { path, format, columns, hidden, is_table })
 }

@@ -151,5 +151,11 @@ pub(super) fn tolerate<T>(
 }
 
 fn invalid(error: SchemaError) -> DatasetError {
-    DatasetError::File { file: phrase!("schema", "结构文件").into(), error: io_error(error) }
+    let origin = match error {
+        SchemaError::UnknownPatient(_) => {
+            phrase!("`--subject` or the plan's `subject`", "`--subject` 或方案中的 `subject`")
+        }
+        _ => phrase!("schema", "结构文件"),
+    };
+    DatasetError::File { file: origin.into(), error: io_error(error) }
 }

@@ -11,7 +11,7 @@ use medveil_deid_core::error::Trouble;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Invalid, Plan};
 use medveil_documents::DocumentError;
-use medveil_errors::{Coded, phrase, recall};
+use medveil_errors::{Coded, io_error, phrase, recall};
 use medveil_fhir::{FhirFileError, RecordFault};
 use medveil_hl7::{Fault, FileError};
 use medveil_report::Warning;
@@ -21,7 +21,7 @@ use crate::deidentify::{Released, Request, deidentify_into};
 use crate::error::DatasetError;
 use crate::intake;
 use crate::intake::Scope;
-use crate::scan::{Scanned, scan_sources};
+use crate::scan::{Scanned, scan_checked, scan_sources};
 use crate::source::{Source, Sources};
 
 /// Runs the plan into the empty `folder`, without unreadable files if the plan allows that.
@@ -82,7 +82,7 @@ pub struct ScannedInputs {
     pub sources: Vec<Source>,
     /// The files that hold no data.
     pub skipped: Vec<String>,
-    /// The files of folders and archives that cannot be read, each with the reason.
+    /// The files that cannot be read, or only in part, each with the reason.
     pub unreadable: Vec<(String, String)>,
 }
 
@@ -99,10 +99,21 @@ pub(super) fn scan_readable(
     let (mut unreadable, mut first_error) = (found.take_unreadable(), None);
     let (mut files, mut sources) = (Vec::new(), Vec::new());
     for source in found.files {
-        match scan_sources(std::slice::from_ref(&source), options, job) {
-            Ok(scanned) => {
-                files.extend(scanned);
-                sources.push(source);
+        match scan_checked(&source, options, job) {
+            Ok((scanned, damaged)) => {
+                let is_lost = scanned.columns.is_empty() && damaged.len() >= source.images.len();
+                if let Some((file, cause)) = damaged.first().filter(|_| is_lost) {
+                    let error = DatasetError::File { file: file.clone(), error: io_error(cause) };
+                    // As in a run, a damaged image never stops the other inputs.
+                    if !source.in_folder && source.images.is_empty() {
+                        return Err(error);
+                    }
+                    first_error.get_or_insert(error);
+                } else {
+                    files.push(scanned);
+                    sources.push(source);
+                }
+                unreadable.extend(damaged.into_iter().map(|(file, cause)| (file, cause.into())));
             }
             Err(error) => {
                 let Some(reason) = fault(&error, &source) else { return Err(error) };

@@ -54,6 +54,19 @@ fn errors_of_files_have_codes_and_translations() {
         fails(&home, &format!("deid {name} --plan p.toml --out o"), 2, code);
     }
     fails(&home, "scan missing.csv", 2, "io.not_found");
+    fails(&home, "scan d.ndjson", 2, "fhir.json");
+}
+
+#[test]
+fn a_scan_names_damaged_files_and_fails_if_nothing_is_readable() {
+    let home = home();
+    home.write("cut.ndjson", "\u{feff}{\"resourceType\":\"Patient\",\"id\":\"1\"}\n{\"res");
+    home.write("cut.dcm", "no image");
+    let found = run(&home, "scan cut.ndjson cut.dcm --json").json();
+    assert_eq!(found["files"][0]["columns"][0]["name"], "Patient.id");
+    assert!(found["unreadable"]["cut.ndjson"].as_str().unwrap().starts_with("line 2"));
+    assert!(found["unreadable"]["cut.dcm"].is_string());
+    assert_eq!(run(&home, "scan cut.dcm").code, Some(2));
 }
 
 #[test]
@@ -62,6 +75,9 @@ fn errors_of_plans_have_codes_and_translations() {
     let rule = |action| format!("[[rule]]\nmatch = {{ column = 'sex' }}\naction = {action}");
     for (rest, code) in [
         ("subjet = 'x'".to_owned(), "plan.syntax"),
+        ("subject = 1".to_owned(), "plan.syntax"),
+        ("subject = “x”".to_owned(), "plan.syntax"),
+        ("[[rule".to_owned(), "plan.syntax"),
         (rule("'redcat'"), "plan.action"),
         (rule("{ hash = { length = 1 } }"), "plan.parameter"),
         (rule("{ hash = { lenght = 20 } }"), "plan.parameter"),

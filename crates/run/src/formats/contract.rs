@@ -4,6 +4,7 @@ use medveil_deid_core::detect;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_errors::Message;
 use medveil_table::{TableFormat, Written};
 
 use super::layout::RecordAccess;
@@ -110,6 +111,17 @@ pub(super) trait FileFormat: Sync {
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError>;
 
+    /// As `scan`. A format whose scan skips damaged records reports them, once for each file.
+    fn scan_checked(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+        _damaged: &mut dyn FnMut(&str, Message),
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        self.scan(source, options, job)
+    }
+
     /// Records, bytes and root of a file, with leaves under a key; `None` if `written` describes
     /// another format.
     fn hash(
@@ -174,6 +186,16 @@ impl Format {
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
         self.contract().scan(source, options, job)
+    }
+
+    pub(crate) fn scan_checked(
+        self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+        damaged: &mut dyn FnMut(&str, Message),
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        self.contract().scan_checked(source, options, job, damaged)
     }
 
     pub(crate) fn hash(

@@ -16,7 +16,7 @@ use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::{Executor, FORMAT, Image, Reason, Recoder, Terms};
-use medveil_errors::Coded;
+use medveil_errors::{Coded, Message};
 use medveil_table::Written;
 use medveil_words::Words;
 
@@ -67,6 +67,18 @@ impl FileFormat for ImageFiles {
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
         Ok(medveil_dicom::scan(&source.images, options, job)?)
+    }
+
+    fn scan_checked(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+        damaged: &mut dyn FnMut(&str, Message),
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        Ok(medveil_dicom::scan_checked(&source.images, options, job, &mut |image, error| {
+            damaged(&image.name, error.to_message());
+        })?)
     }
 
     fn hash(

@@ -14,6 +14,7 @@ use medveil_deid_core::identity::{Identifier, PatientIndex};
 use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::study::{Prf, Suite};
+use medveil_errors::Message;
 use medveil_fhir::recode::Recoder;
 use medveil_fhir::{
     ConditionalReferences, FhirExecutor, FhirFileError, Tally, demographics, owner,
@@ -75,6 +76,17 @@ impl FileFormat for FhirFiles {
         job: &Job<'_>,
     ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
         Ok(medveil_fhir::scan_file(source.open()?, self.lines, options, job)?)
+    }
+
+    fn scan_checked(
+        &self,
+        source: &Source,
+        options: detect::Options,
+        job: &Job<'_>,
+        damaged: &mut dyn FnMut(&str, Message),
+    ) -> Result<(String, Vec<ColumnFinding>), FormatError> {
+        let mut report = |error| damaged(&source.name, error);
+        Ok(medveil_fhir::scan_checked(source.open()?, self.lines, options, job, &mut report)?)
     }
 
     fn hash(
