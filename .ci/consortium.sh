@@ -29,6 +29,7 @@ eval "$commands"
 
 (($(wc -l <release/patients.csv) == 1 + 25))
 [[ -s release/conditions.csv ]]
+grep -q 'tables omitted.*): procedures' release/report.json
 if tail -n +2 synthea/patients.csv | cut -d, -f1 | grep -rlFf - release; then exit 1; fi
 if medveil contract freeze hospital-1/research --account anna.key 2>/dev/null; then exit 1; fi
 eventually medveil release fetch hospital-1/research --out renewed \

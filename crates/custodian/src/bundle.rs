@@ -8,6 +8,9 @@ use std::fs::{self, File};
 use std::io::{BufReader, BufWriter, Read, Write};
 use std::path::{Component, Path, PathBuf};
 
+use medveil_deid::report::Warning;
+use medveil_errors::Message;
+
 const BLOCK: usize = 512;
 
 /// The reasons why a release cannot be packed or unpacked.
@@ -238,6 +241,24 @@ pub fn lost_columns(folder: &Path) -> std::io::Result<BTreeMap<String, Vec<Strin
     }
     let report: Report = serde_json::from_slice(&fs::read(folder.join("report.json"))?)?;
     Ok(report.lost_columns)
+}
+
+/// The tables of the dataset that an unpacked release omits: one sentence for each reason.
+///
+/// # Errors
+/// The release's report cannot be read.
+pub fn omitted_tables(folder: &Path) -> std::io::Result<Vec<Message>> {
+    let report: serde_json::Value = serde_json::from_slice(&fs::read(folder.join("report.json"))?)?;
+    let files = report["files"].as_array().into_iter().flatten();
+    let warnings = files.filter_map(|file| file["warnings"].as_array()).flatten();
+    let code = Warning::TABLES_OMITTED;
+    let messages = warnings.filter(|warning| warning["code"] == code).filter_map(|warning| {
+        // Another member wrote the text, and it goes to a terminal.
+        let text =
+            |language: &str| Some(warning[language].as_str()?.replace(char::is_control, " "));
+        Some(Message::new(code, text("en")?, text("zh")?))
+    });
+    Ok(messages.collect())
 }
 
 #[cfg(test)]

@@ -95,6 +95,7 @@ mod linkage;
 mod linked_codes;
 mod live_source;
 mod models;
+mod omissions;
 pub mod openings;
 mod pacs_source;
 pub mod patients;

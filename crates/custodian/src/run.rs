@@ -12,6 +12,7 @@ use medveil_deid::plan::Plan;
 use medveil_deid::receipt::ENGINE;
 use medveil_deid::study::Prf;
 use medveil_deid::table::{Hints, Job};
+use medveil_errors::Message;
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +22,7 @@ use crate::keys::ReleaseKeys;
 use crate::layout::Layout;
 use crate::linked_codes::Codes;
 use crate::models::Models;
+use crate::omissions::{self, Omitted};
 use crate::plans::{omits_entries, suppression_limit};
 use crate::reason::Reason;
 use crate::records::images::MAX_IMAGE;
@@ -112,7 +114,7 @@ pub(crate) fn run(
         Evaluation::new(selection, inputs, purpose, settings)
     });
     let filter = filter.transpose()?;
-    let mut uncovered = 0;
+    let (mut uncovered, mut omitted) = (0, Vec::new());
     let (mut private, mut settled) = (Private::default(), BTreeMap::new());
     for ((records, schema), whose) in dataset.files.iter().zip(&dataset.schema).zip(patients.of) {
         let of_member = |patient: &Option<String>| match patient {
@@ -128,6 +130,8 @@ pub(crate) fn run(
             .filter(|record| filter.as_ref().is_none_or(|filter| filter.has_row(schema, *record)))
             .collect();
         if given.is_empty() {
+            let is_covered = covered.contains(&true);
+            omitted.push(Omitted { file: schema, patients: whose, is_covered });
             continue;
         }
         let path = work.path().join(&records.name);
@@ -153,7 +157,8 @@ pub(crate) fn run(
     if private.given.is_empty() {
         return Err(Reason::Empty.into());
     }
-    let released = deidentify(work.path(), &settled, purpose, out, settings)?;
+    let omitted = omissions::explain(&omitted, purpose.scope, patients.of);
+    let released = deidentify(work.path(), &settled, omitted, purpose, out, settings)?;
     check_read_back(&released, out)?;
     let mut result = measure(&released, private);
     if let Some(images) = dataset.files.iter().find(|file| file.layout.format().is_folder()) {
@@ -223,10 +228,11 @@ fn released_patients(dataset: &Dataset, patients: &Patients<'_>, private: &Priva
     released.len() as u64
 }
 
-/// Applies a plan to the files of a folder.
+/// Applies a plan to the files of a folder. The report names the `omitted` tables.
 pub(crate) fn deidentify(
     input: &Path,
     settled: &BTreeMap<String, Settled>,
+    omitted: Vec<(String, Message)>,
     purpose: &Purpose<'_>,
     out: &Path,
     settings: &Settings,
@@ -243,7 +249,7 @@ pub(crate) fn deidentify(
         study: &keys
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
-            .with_extract(extract),
+            .with_extract(extract.with_omitted(omitted)),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
         earlier: &[],

@@ -19,24 +19,16 @@ pub(crate) fn draft(
     ids: &[Vec<Option<String>>],
     patient: &str,
 ) -> (Vec<Variable>, usize) {
-    let known: BTreeSet<&str> = ids.iter().flatten().flatten().map(String::as_str).collect();
-    let is_value = |text: &str| {
-        known.contains(text)
-            || text.contains('@')
-            || text.split(|letter: char| !letter.is_numeric()).any(|run| run.chars().count() >= 4)
-            || text.split(SEPARATORS).any(|word| word.len() > 2 && known.contains(word))
-    };
+    let names = PublicNames::new(ids);
     let (mut variables, mut seen, mut omitted) = (Vec::new(), BTreeSet::new(), 0);
     for (file, ids) in files.iter().zip(ids) {
         let is_table = file.layout().is_some_and(Layout::is_table);
-        let is_personal = !is_table || BTreeSet::from_iter(ids.iter().flatten()).len() == 1;
-        let words = table_name(&file.path).split_inclusive(SEPARATORS);
-        let stem: String = words.take_while(|word| !is_personal && !is_value(word)).collect();
+        let stem = names.stem(file, ids);
         let format = file.format.split(' ').next().unwrap_or_default();
         let table = Some(stem.trim_matches(SEPARATORS)).filter(|stem| !stem.is_empty());
         let table = table.unwrap_or(format);
         // The first record of a table without headers takes their place.
-        let lacks_headers = is_table && is_value(file.patient_column(patient));
+        let lacks_headers = is_table && names.is_value(file.patient_column(patient));
         for name in file.column_names().filter(|name| seen.insert((table.to_owned(), *name))) {
             let label =
                 file.content_kind(name).filter(|kind| *kind != Kind::Measure).map(Kind::title);
@@ -48,7 +40,7 @@ pub(crate) fn draft(
                 label_zh: label.map(|label| label.zh.to_owned()),
                 classes: classes.into_iter().flatten().collect()
             });
-            if lacks_headers || is_value(name) || variable.validate().is_err() {
+            if lacks_headers || names.is_value(name) || variable.validate().is_err() {
                 omitted += 1;
             } else {
                 variables.push(variable);
@@ -56,6 +48,32 @@ pub(crate) fn draft(
         }
     }
     (variables, omitted)
+}
+
+/// Decides which names of files and columns may be shown outside the hospital.
+pub(crate) struct PublicNames<'a> {
+    patients: BTreeSet<&'a str>,
+}
+
+impl<'a> PublicNames<'a> {
+    pub(crate) fn new(ids: &'a [Vec<Option<String>>]) -> Self {
+        Self { patients: ids.iter().flatten().flatten().map(String::as_str).collect() }
+    }
+
+    /// A table's name, up to the first word that may be patient data.
+    pub(crate) fn stem(&self, file: &SchemaFile, ids: &[Option<String>]) -> String {
+        let is_table = file.layout().is_some_and(Layout::is_table);
+        let is_personal = !is_table || BTreeSet::from_iter(ids.iter().flatten()).len() == 1;
+        let words = table_name(&file.path).split_inclusive(SEPARATORS);
+        words.take_while(|word| !is_personal && !self.is_value(word)).collect()
+    }
+
+    fn is_value(&self, text: &str) -> bool {
+        self.patients.contains(text)
+            || text.contains('@')
+            || text.split(|letter: char| !letter.is_numeric()).any(|run| run.chars().count() >= 4)
+            || text.split(SEPARATORS).any(|word| word.len() > 2 && self.patients.contains(word))
+    }
 }
 
 const SEPARATORS: [char; 4] = [' ', '_', '-', '.'];

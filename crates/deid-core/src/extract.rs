@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
+use medveil_errors::Message;
 use medveil_schema::{Index, Schema};
 use serde::{Deserialize, Serialize};
 
@@ -16,6 +17,7 @@ pub struct Extract {
     index: Index,
     workbooks: BTreeSet<String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
+    omitted: Vec<(String, Message)>,
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
 }
@@ -67,6 +69,17 @@ impl Extract {
     /// The [withheld](Extract::with_withheld) columns, by file.
     pub fn withheld(&self) -> &BTreeMap<String, BTreeSet<String>> {
         &self.withheld
+    }
+
+    /// Names tables that were left out of the input, each with the reason, for the report.
+    #[must_use]
+    pub fn with_omitted(self, omitted: Vec<(String, Message)>) -> Extract {
+        Extract { omitted, ..self }
+    }
+
+    /// The [omitted](Extract::with_omitted) tables.
+    pub fn omitted(&self) -> &[(String, Message)] {
+        &self.omitted
     }
 
     /// The model of the tables.

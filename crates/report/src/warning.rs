@@ -45,6 +45,8 @@ impl Warning {
 
     /// The code of the warning that names the [lost columns](FileReport::lost_columns).
     pub const COLUMNS_LOST: &str = "columns-lost";
+    /// The code of the warning that tables of a dataset are missing from its release.
+    pub const TABLES_OMITTED: &str = "tables-omitted";
     /// The code of the warning that says how local recoding changed the columns.
     pub const RECODED: &str = "locally-recoded";
     /// The code of the warning that a released DICOM study lacks images.

@@ -153,7 +153,10 @@ pub fn deidentify_and_deliver(
     let crosswalk = identity::files::prepare(request, out, overwrite)?;
     let sources = crate::prepare::for_run(request, job)?;
     let stage = Stage::new(out, request.inputs, overwrite)?;
-    let released = crate::withhold::release_readable(request, sources, stage.path(), job)?;
+    let mut released = crate::withhold::release_readable(request, sources, stage.path(), job)?;
+    if let Some(first) = released.report.files.first_mut() {
+        first.warnings.extend(crate::omitted::warnings(request.study));
+    }
     if let Some(reason) = request.study.workload().and_then(|trial| trial.failure()) {
         return Err(DatasetError::Undelivered { reason });
     }

@@ -204,8 +204,7 @@ fn read(
         let difference = failed.difference.clone().unwrap_or_default();
         return Err(fault(
             folder,
-            phrase!("{}: {}", "未通过核验“{}”：{}", recall(&failed.what), recall(&difference))
-                .into(),
+            phrase!("{}: {}", "未通过核验“{}”：{}", failed.title(), recall(&difference)).into(),
         ));
     }
     let shown = path.display().to_string();

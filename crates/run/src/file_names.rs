@@ -116,7 +116,7 @@ fn pseudonym(name: &str, otherwise: &str, key: &Prf) -> String {
     format!("{}-{tag}", if words.is_empty() { otherwise } else { &words })
 }
 
-fn could_identify(name: &str, is_document: bool) -> bool {
+pub(super) fn could_identify(name: &str, is_document: bool) -> bool {
     let tokens = tokens(name);
     let words: Vec<&str> =
         tokens.iter().copied().filter(|token| !is_number(token) && !is_generic(token)).collect();

@@ -20,6 +20,7 @@
 
 mod anonymize;
 mod assess;
+mod check_titles;
 mod cluster;
 mod columns;
 mod compare;
@@ -38,6 +39,7 @@ mod kinds;
 mod linked;
 mod listing;
 mod notes;
+mod omitted;
 mod own_files;
 mod packing;
 mod place;

@@ -148,7 +148,7 @@ fn other_raw_data_are_named() {
     refused_by(
         &home,
         &args,
-        &["FAILED  visits.csv: the raw data are those of the receipt", "the raw file"],
+        &["FAILED  visits.csv: the raw data match the receipt", "the raw file"],
     );
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", "twin"];
     refused_by(&home, &args, &["the raw files differ from those in the receipt"]);

@@ -82,7 +82,8 @@ pub fn run(args: &VerifyArgs, console: &Console) -> Result<(), Failure> {
             } else {
                 console.text("FAILED", "不成立")
             };
-            console.print(format_args!("{mark}  {}", console.translate(&check.what)))?;
+            console
+                .print(format_args!("{mark}  {}", check.title().in_language(console.language())))?;
             if let Some(difference) = &check.difference {
                 console.print(format_args!("        {}", console.translate(difference)))?;
             }

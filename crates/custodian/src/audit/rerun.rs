@@ -110,7 +110,8 @@ fn run(
         positions: records::positions(opened.layout, &positions),
     };
     let settled = BTreeMap::from([(opened.file.path.clone(), settled)]);
-    let released = deidentify(&input, &settled, purpose, &output, &Settings::default())?;
+    let released =
+        deidentify(&input, &settled, Vec::new(), purpose, &output, &Settings::default())?;
     let made = Records::read(&output.join(&opened.file.path), &opened.file.path, opened.layout)?;
     let mut records = Vec::new();
     made.each(|_, record| records.push(record.to_vec()))?;

@@ -49,7 +49,7 @@ pub(crate) fn classify(
 }
 
 /// Whether a column only joins records, and has no content of its own.
-pub(super) fn is_key(file: &SchemaFile, column: &str, patient: &str) -> bool {
+pub(crate) fn is_key(file: &SchemaFile, column: &str, patient: &str) -> bool {
     same_header(column, file.patient_column(patient))
         || file.content_kind(column).map(Kind::namespace) == Some(Kind::PatientId.namespace())
 }

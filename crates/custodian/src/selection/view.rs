@@ -104,7 +104,8 @@ fn apply_rules(
     // Criteria cannot read pseudonyms, so the other members are not asked for linked ones.
     let codes = plan.links().then(|| Codes { known: Vec::new(), may_lack: true });
     let purpose = Purpose { plan: &plan, codes: codes.as_ref(), ..*purpose };
-    let released = deidentify(&from, &[(name.clone(), settled)].into(), &purpose, &to, settings)?;
+    let released =
+        deidentify(&from, &[(name.clone(), settled)].into(), Vec::new(), &purpose, &to, settings)?;
     let dropped = released.dropped.get(name).cloned().unwrap_or_default();
     Ok((Records::read(&to.join(name), name, layout)?, dropped))
 }

@@ -145,6 +145,18 @@ proptest! {
 }
 
 #[test]
+fn a_release_names_its_omitted_tables_and_the_class_that_they_need() {
+    let world = hospital("");
+    let request = request(&world, &[Demographics], ConsentMode::OptOut);
+    world.keeper().turn().unwrap();
+    let omitted = medveil_custodian::bundle::omitted_tables(&world.release_folder(request, 1));
+    let lines: Vec<_> = omitted.unwrap().iter().map(ToString::to_string).collect();
+    assert_eq!(lines.len(), 2, "{lines:?}");
+    assert!(lines[0].ends_with("`medications` is not granted): prescriptions"), "{lines:?}");
+    assert!(lines[1].ends_with("(outside the granted data classes): *"), "{lines:?}");
+}
+
+#[test]
 fn an_audit_finds_columns_tables_and_resources_outside_the_grant() {
     let world = hospital("");
     let request = request(&world, &[Demographics], ConsentMode::OptOut);

@@ -162,14 +162,19 @@ fn fetch(
     let Taken { version, object, fetched } = take(&client, release, out, console)?;
     // A release that was posted by another program may have no report.
     let lost = medveil_custodian::bundle::lost_columns(out).ok();
+    let omitted = medveil_custodian::bundle::omitted_tables(out).unwrap_or_default();
+    let omitted: Vec<_> = omitted.iter().map(|line| line.in_language(console.language())).collect();
     if common.json {
         return console.json(&json!({
             "release": release, "version": version, "object": object, "access": fetched.request,
-            "out": out, "lost_columns": lost,
+            "out": out, "lost_columns": lost, "omissions": omitted,
             "bytes": fetched.length, "asked_ms": fetched.asked.as_millis() as u64,
             "key_ms": fetched.key_after.as_millis() as u64,
             "first_bytes_ms": fetched.first_bytes.as_millis() as u64,
         }));
+    }
+    for line in omitted {
+        console.note(line);
     }
     if let Some(line) = lost.and_then(|lost| lost_columns_line(&lost, console)) {
         console.note(format_args!("{line}"));
