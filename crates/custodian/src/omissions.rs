@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_clinical::dataset::is_generic_name;
 use medveil_errors::{Message, phrase};
 use medveil_ledger::vocabulary::DataClass;
 use medveil_schema::table_name;
@@ -32,8 +33,10 @@ pub(crate) fn explain(
     let names = PublicNames::new(patients);
     let entries = omitted.iter().filter_map(|omitted| {
         let stem = names.stem(omitted.file, omitted.patients);
-        let rest = if stem == table_name(&omitted.file.path) { "" } else { "*" };
-        Some((format!("{stem}{rest}"), omitted.reason(scope)?))
+        let table = table_name(&omitted.file.path);
+        let name =
+            if stem == table || is_generic_name(table) { table.to_owned() } else { stem + "*" };
+        Some((name, omitted.reason(scope)?))
     });
     entries.collect()
 }

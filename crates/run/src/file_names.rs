@@ -133,6 +133,12 @@ pub(super) fn could_identify(name: &str, is_document: bool) -> bool {
         || names_person()
 }
 
+/// Whether a name consists only of generic words, so that it is safe even on one patient's file.
+#[doc(hidden)]
+pub fn is_generic_name(name: &str) -> bool {
+    tokens(name).into_iter().all(is_generic)
+}
+
 /// Whether a name has a number other than a year, a version or a counter of parts.
 fn has_identifying_number(name: &str, tokens: &[&str]) -> bool {
     let is_year = |token: &str| token.len() == 4 && ("1990"..="2099").contains(&token);
@@ -240,8 +246,8 @@ const GENERIC: &str = "ack admission adt allergies allergy archive batch bulk bu
     message msg ndjson note nursing observation occurrence oml omop operative order orm oru out \
     outpatient parquet part pathology patient period person prescription procedure progress \
     provider r4 radiology raw readme record referral report resource result sample site siu \
-    specimen stdin study subject summaries summary surgery table test text transaction v2 visit \
-    vital vxu";
+    specimen stdin studies study subject summaries summary supplies surgery table test text \
+    transaction v2 visit vital vxu";
 
 const GENERIC_ZH: &str = "病案 首页 病历 病程 病理 病人 患者 住院 门诊 急诊 入院 出院 小结 \
     检验 检查 化验 诊断 手术 医嘱 处方 用药 费用 结算 明细 随访 护理 影像 就诊 数据 信息 消息 结果 \

@@ -69,6 +69,7 @@ pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify
 pub use dictionary::describe_table;
 pub use distinct::{distinct_values, distinct_values_in};
 pub use error::DatasetError;
+pub use file_names::is_generic_name;
 pub use fingerprint::{FilePrint, Fingerprint, fingerprint};
 pub use formats::Format;
 #[doc(hidden)]

@@ -120,6 +120,13 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
     let omitted = snapshot::omitted(&draft, scan)
         .into_iter()
         .map(|(file, column)| format!("{file}: {column}"));
+    // A file with some damaged records, or a damaged image among others, is still copied.
+    let is_copied = |name: &str| {
+        scan.sources.iter().any(|source| {
+            source.name == name || source.images().iter().any(|image| image.name == name)
+        })
+    };
+    let unread = scan.unreadable.keys().filter(|name| !is_copied(name));
     html! {
         @if !draft.corrections.columns.is_empty() || !draft.reading.date_order.is_empty() {
             p .notice { (look.say(
@@ -137,7 +144,7 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
         }
         (parts::notices(
             look.say("Left out", "不予登记"),
-            &omitted.chain(scan.unreadable.keys().cloned()).collect::<Vec<_>>(), 10
+            &omitted.chain(unread.cloned()).collect::<Vec<_>>(), 10
         ))
     }
 }
