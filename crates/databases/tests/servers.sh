@@ -18,7 +18,7 @@ missing() {
   exit 1
 }
 for driver in 'PostgreSQL Unicode' 'MariaDB Unicode' SQLite3; do
-  odbcinst -q -d -n "$driver" >/dev/null 2>&1 || missing "no driver for ODBC is called $driver"
+  odbcinst -q -d -n "$driver" >/dev/null 2>&1 || missing "ODBC driver not found: $driver"
 done
 [[ -x /usr/sbin/mariadbd ]] && command -v mariadb >/dev/null || missing "MariaDB is missing"
 bin=$(ls -d /usr/lib/postgresql/*/bin 2>/dev/null | sort -V | tail -1)

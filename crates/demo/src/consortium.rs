@@ -105,7 +105,7 @@ pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
     let mut cluster = Cluster::open(&args.dir, Some(args.port), &["--lang", lang])
         .map_err(|error| failed(&error, console))?;
     if !args.json {
-        console.note(console.text("seven nodes start ...", "七个节点正在启动……"));
+        console.note(console.text("Starting seven nodes ...", "七个节点正在启动……"));
     }
     cluster.start_all().map_err(|error| failed(&error, console))?;
     let ready = cluster.wait_ready(READY, |_| !interrupted.load(Ordering::SeqCst));
@@ -390,7 +390,7 @@ fn show(
     console.print(match (console.lang(), continued) {
         (Lang::En, false) => {
             format!(
-                "A new consortium of seven runs after {:.1} s: chain {chain}",
+                "A new seven-node consortium started in {:.1} s: chain {chain}",
                 elapsed.as_secs_f64()
             )
         }
@@ -472,8 +472,7 @@ fn show(
             console.text(remark.0, remark.1).to_owned(),
         ]);
     }
-    console
-        .print(format_args!("\n{}\n{table}", console.text("Where things are", "各项内容的位置")))?;
+    console.print(format_args!("\n{}\n{table}", console.text("Files", "各项内容的位置")))?;
     console.print(format_args!(
         "\n{}\n  medveil verify {evidence} --genesis {genesis}\n  medveil node status --node {url}\
          \n  medveil audit trail organisation/hospital-1 --node {url}\
@@ -505,8 +504,8 @@ fn stopped(mut cluster: Cluster, args: &DemoArgs, console: &Console) -> Result<(
         console.note(match console.lang() {
             Lang::En => {
                 format!(
-                    "all nodes stopped in {took:.1} s; {dir} holds everything, remove it to begin \
-                     anew"
+                    "all nodes stopped in {took:.1} s; their data remain in {dir}; delete it to \
+                     start over"
                 )
             }
             Lang::Zh => format!(

@@ -69,7 +69,7 @@ pub enum ProveError {
     #[error("no record satisfies condition {0}")]
     NotMet(usize),
     /// The signatures do not hold for this wallet's secret.
-    #[error("the credentials were issued to another wallet, or a file is damaged")]
+    #[error("the credentials were issued to another key, or a file is damaged")]
     OtherWallet,
 }
 

@@ -60,7 +60,7 @@ pub struct Issuer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IssueError {
     /// The request does not prove its secret.
-    #[error("the wallet's request is damaged")]
+    #[error("the patient's request is damaged")]
     Request,
     /// No records, or too many.
     #[error("{0} records; 1 to {MAX_RECORDS} can be signed")]

@@ -91,7 +91,7 @@ impl Warning {
     pub(super) fn without_numbers(&self) -> Warning {
         let (en, zh) = match self.code {
             "identities-merged" => (
-                "some identities have the pseudonym of another one, and cannot be told from it",
+                "some distinct identifiers share a pseudonym",
                 "部分标识与其他标识得到同一假名，无法区分",
             ),
             "unreadable-removed" => (
@@ -126,7 +126,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if !texts.is_empty() {
         found.push(Warning::new(
             "free-text-kept",
-            format!("free text is released as it is and may name persons: {}", texts.join(", ")),
+            format!("free text is released unchanged and may name people: {}", texts.join(", ")),
             format!("自由文本原样发布，可能包含个人身份信息：{}", texts.join("、")),
         ));
     }
@@ -149,7 +149,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if !unknown.is_empty() {
         found.push(Warning::new(
             "unrecognised-kept",
-            format!("kept, although it was not recognised what they hold: {}", unknown.join(", ")),
+            format!("kept, although their content was not recognised: {}", unknown.join(", ")),
             format!("未识别出内容类型但予以保留：{}", unknown.join("、")),
         ));
     }
@@ -185,7 +185,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if !unmatched.is_empty() {
         found.push(Warning::new(
             "unmatched-dropped",
-            format!("no rule names them, so they are not released: {}", unmatched.join(", ")),
+            format!("not released, because no rule matches them: {}", unmatched.join(", ")),
             format!("方案未涉及，因此未发布：{}", unmatched.join("、")),
         ));
     }
@@ -193,7 +193,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if !reversible.is_empty() {
         found.push(Warning::new(
             "reversible",
-            format!("whoever holds the key can restore: {}", reversible.join(", ")),
+            format!("reversible with the key: {}", reversible.join(", ")),
             format!("密钥持有者可还原：{}", reversible.join("、")),
         ));
     }
@@ -203,8 +203,8 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
             found.push(Warning::new(
                 "identities-merged",
                 format!(
-                    "`{name}`: {merged} identities have the pseudonym of another one, and \
-                    cannot be told from it; raise `length`"
+                    "`{name}`: {merged} identifiers share their pseudonym with another; raise \
+                     `length`"
                 ),
                 format!(
                     "“{name}”列有 {merged} 个标识与其他标识得到同一假名，无法区分；请增大 \
@@ -226,8 +226,7 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
         found.push(Warning::new(
             LOST,
             format!(
-                "nearly nothing but noise is left of them: {}; narrow the bounds, or allow more \
-                 epsilon",
+                "columns that are now almost pure noise: {}; narrow the bounds, or raise epsilon",
                 lost.join(", ")
             ),
             format!("加噪后几乎只剩噪声：{}；请收窄取值范围，或增大 epsilon", lost.join("、")),
@@ -254,18 +253,14 @@ pub(super) fn of_table(plan: &Plan, outcome: &TableOutcome) -> Vec<Warning> {
     if assessment.empty > 0 {
         found.push(Warning::new(
             EMPTY_RECORDS,
-            format!(
-                "{} records without any value are nobody and were not counted",
-                assessment.empty
-            ),
+            format!("{} empty records were not counted as patients", assessment.empty),
             format!("有 {} 条没有任何取值的记录，不计入", assessment.empty),
         ));
     }
     if assessment.after.as_ref().is_some_and(|risk| !risk.exact) {
         found.push(Warning::new(
             "estimated",
-            "there are more classes than are counted: figures of risk are estimates with 95 % \
-             intervals"
+            "too many classes to count exactly: risk figures are estimates with 95 % intervals"
                 .into(),
             "等价类数量超过精确计数上限，风险指标为估计值并附 95% 置信区间".into(),
         ));
@@ -319,8 +314,8 @@ fn of_numbers(outcome: &TableOutcome) -> Option<Warning> {
     Some(Warning::new(
         "several-numbers",
         format!(
-            "patients are counted by `{subject}`, which is new in each record, but `{0}` is not: \
-             if one person has several numbers, run again with --subject \"{0}\"",
+            "patients are counted by `{subject}`, which is unique in each record, while `{0}` \
+             repeats: if one person has several numbers, run again with --subject \"{0}\"",
             repeated.name
         ),
         format!(
@@ -336,9 +331,8 @@ fn of_order(plan: &Plan, records: u64) -> Option<Warning> {
     (plan.head.order.is_none() && records > 1).then(|| {
         Warning::new(
             "source-order",
-            "records leave in the order in which they came: if they are sorted by admission or \
-             number, their places tell it; say order = \"random\" under [plan], or \"source\" if \
-             that is meant"
+            "records keep their source order, which can reveal admission dates or record \
+             numbers; set order = \"random\" under [plan], or \"source\" to accept this"
                 .into(),
             "记录按原顺序发布：若按入院时间或编号排序，记录的位置会泄露该信息；请在 [plan] 中设 \
              order = \"random\"，或以 \"source\" 表明有意保留"
@@ -351,8 +345,8 @@ fn of_order(plan: &Plan, records: u64) -> Option<Warning> {
 pub(super) fn of_rules(plan: &Plan, records: u64, items: &[Item]) -> Vec<Warning> {
     let mut found = vec![Warning::new(
         "risk-not-measured",
-        "risk is measured on tables and on the demographic elements of patients only: for \
-         everything else in this file judge by the rules"
+        "risk is measured on tables and on the demographic elements of patients only: for the \
+         rest of this file, review the rules"
             .into(),
         "风险仅对表格以及患者的人口学元素度量；此文件的其余内容请依据所用规则判断".into(),
     )];

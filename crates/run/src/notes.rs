@@ -33,7 +33,7 @@ pub(super) fn of_table(file: &str, outcome: &TableOutcome, alike: &Alike) -> Vec
         let name = repeated.column.escape_debug();
         notes.push(Words {
             en: format!(
-                "column {name}: numbers of {} stand in it again, and leave as they do there",
+                "column {name}: repeats numbers from {}, which are released as in that column",
                 of(", ")
             ),
             zh: format!("列 {name}：其中重复出现 {} 的数值，按该列的处理结果发布", of("、")),
@@ -70,7 +70,7 @@ pub(super) fn of_table(file: &str, outcome: &TableOutcome, alike: &Alike) -> Vec
             list += &format!(", .. ({})", names.len());
         }
         notes.push(Words {
-            en: format!("not released, because no rule of the plan is for them: {list}"),
+            en: format!("not released, because no rule matches them: {list}"),
             zh: format!("方案中没有对应规则，因此未发布的列：{list}"),
         });
     }
@@ -121,9 +121,7 @@ fn advice_on(refusal: Refusal) -> &'static str {
         Refusal::NotANumber => {
             "write them as plain numbers in the source, or give the column another rule"
         }
-        Refusal::NoSubject => {
-            "name the column that tells the patient in the plan: subject = \"..\""
-        }
+        Refusal::NoSubject => "set the patient column in the plan: subject = \"..\"",
         _ => "correct them in the source, or give the column another rule",
     }
 }

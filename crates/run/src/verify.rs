@@ -320,7 +320,7 @@ fn check_inputs(
             },
             None => vec![message!(
                 "verify.raw_data",
-                "the file is missing among the raw data",
+                "the file is missing from the raw data",
                 "原始数据中缺少该文件"
             )],
         };
@@ -416,7 +416,7 @@ fn side_differences(
     let has_checkpoints = |side: &Side| side.records == 0 || !side.checkpoints.roots.is_empty();
     let place = if placed && has_checkpoints(expected) && has_checkpoints(found) {
         phrase!(
-            "; the first difference lies in records {} to {}",
+            "; the first difference is in records {} to {}",
             "；第一处差异位于第 {} 至 {} 条记录之间",
             block.start.max(1),
             block.end.max(1)
@@ -614,7 +614,7 @@ fn run_again(
             true => Vec::new(),
             false => vec![message!(
                 "verify.not_reproduced",
-                "the tables of the run show other figures",
+                "the repeated run gives different figures",
                 "重新运行得到的指标不同"
             )],
         };
@@ -631,7 +631,7 @@ fn run_again(
             true => Vec::new(),
             false => vec![message!(
                 "verify.not_reproduced",
-                "these earlier releases show other figures",
+                "these earlier releases give different figures",
                 "由这些历次发布得到的指标不同"
             )],
         };

@@ -83,8 +83,8 @@ impl Metric {
 /// There is no metric with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Coded)]
 #[error(
-    "no metric is called `{0}`; metrics are loss, loss-geometric, precision, entropy, \
-     discernibility, average-class-size"
+    "unknown metric `{0}`; metrics are loss, loss-geometric, precision, entropy, discernibility, \
+     average-class-size"
 )]
 #[coded(
     "privacy.metric",

@@ -143,7 +143,7 @@ pub trait TableCriterion: Send + Sync + fmt::Debug {
 #[derive(Clone, Debug, PartialEq, thiserror::Error, Coded)]
 pub enum ModelError {
     /// There is no such model.
-    #[error("no privacy model is called `{name}`{help}; models are {NAMES}")]
+    #[error("unknown privacy model `{name}`{help}; models are {NAMES}")]
     #[coded("privacy.model", "未知的隐私模型 `{name}`{}；可选：{NAMES}", recall(help))]
     Unknown {
         /// The unknown name.

@@ -604,8 +604,8 @@ fn a_criterion_needs_its_sensitive_attribute() {
         "`hierarchical-t=0.2` needs a hierarchy of `note`",
     );
     refuses(&["--model", "sex:k=5"], "`k` is not about a sensitive attribute");
-    refuses(&["--model", "kk=5"], "no privacy model is called `kk`");
-    refuses(&["--model", "k=5", "--metric", "los"], "no metric is called `los`");
+    refuses(&["--model", "kk=5"], "unknown privacy model `kk`");
+    refuses(&["--model", "k=5", "--metric", "los"], "unknown metric `los`");
     refuses(&["--model", "k=5", "--suppression", "2"], "from 0 to 1");
     refuses(&[], "--model");
 }

@@ -101,7 +101,7 @@ fn a_fact_is_proven_once_for_its_asker_and_patient_until_it_is_revoked() {
     let make = |offer: &str, rest: &str| {
         scene.offline(&format!("make {offer} --credentials {rest} --out proof --overwrite"))
     };
-    fails(make("offer", "mine --wallet thief.key"), 1, "another wallet");
+    fails(make("offer", "mine --wallet thief.key"), 1, "another key");
     fails(make("other", "mine --wallet wallet.key"), 1, "another patient");
     fails(make("offer", "request --wallet wallet.key"), 2, "proof issue");
     done(make("offer", "mine --wallet wallet.key"));

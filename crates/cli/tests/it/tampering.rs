@@ -42,14 +42,14 @@ fn forge(home: &Home, from: &str, to: &str) {
 fn a_dropped_row_is_named_with_its_place() {
     let home = released();
     edit(&home, "out/visits.csv", |lines| drop(lines.remove(40)));
-    refused(&home, &["FAILED  visits.csv", "1 dropped", "the first difference lies in records"]);
+    refused(&home, &["FAILED  visits.csv", "1 dropped", "the first difference is in records"]);
 }
 
 #[test]
 fn an_added_row_is_named_with_its_place() {
     let home = released();
     edit(&home, "out/visits.csv", |lines| lines.insert(40, lines[7].clone()));
-    refused(&home, &["FAILED  visits.csv", "1 added", "the first difference lies in records"]);
+    refused(&home, &["FAILED  visits.csv", "1 added", "the first difference is in records"]);
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn an_edited_cell_is_named_to_the_field_for_who_has_key_and_raw_data() {
     });
     refused(
         &home,
-        &["FAILED  visits.csv", "the file was changed", "the first difference lies in records"],
+        &["FAILED  visits.csv", "the file was changed", "the first difference is in records"],
     );
     let args = ["verify", "out/receipt.json", "--key", "k.key", "--raw", RAW[0], RAW[1]];
     refused_by(&home, &args, &["line 9 was edited: field 20"]);

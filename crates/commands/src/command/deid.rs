@@ -349,7 +349,7 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
                 "  {}: {:.1} % / {:.1} %",
                 console.text(
                     "identified by a linkage attack, with certainty / by best guess",
-                    "掌握方案所述信息的接收方可找到的人：确定/最佳猜测"
+                    "链接攻击可识别的患者比例（确定 / 最佳猜测）"
                 ),
                 found.certain * 100.0,
                 found.guess * 100.0,
@@ -399,9 +399,9 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
     }
     let joined = |what: &str, joined: &Joined| {
         console.note(format_args!(
-            "{what}: {}{}, {}",
+            "{what}: {}{}{}",
             console.count(joined.patients, ["patient", "patients", "名患者"]),
-            console.text("; smallest joined class", "；最小联合等价类"),
+            console.text("; smallest joined class: ", "；最小联合等价类："),
             console.count(joined.min_class, ["patient", "patients", "名"]),
         ));
     };
@@ -482,10 +482,10 @@ fn idle_rules(rules: &[usize], plan: &Plan, console: &Console) {
     const FEW: usize = 8;
     if rules.len() > FEW {
         console.note(format_args!(
-            "{} {}: {}",
+            "{} ({}): {}",
             console.text(
-                "rules that matched nothing (see the report):",
-                "未匹配任何数据的规则（详见报告）："
+                "rules that matched nothing, listed in the report",
+                "未匹配任何数据的规则，详见报告"
             ),
             rules.len(),
             ranges(rules),

@@ -18,7 +18,7 @@ pub(super) fn print_unreleased(released: &Released, console: &Console) {
             None => without_data.push(name.clone()),
         }
     }
-    let reason = console.text("no data file, not released", "不是数据文件，未发布");
+    let reason = console.text("not a data file, not released", "不是数据文件，未发布");
     print_skipped(&without_data, reason, console);
 }
 
@@ -28,7 +28,7 @@ pub(super) fn print_unscanned(found: &ScannedInputs, console: &Console) {
         let reason = console.translate(reason);
         console.note(format_args!("{name}: {}{reason}", console.text("not read: ", "未读取：")));
     }
-    let reason = console.text("no data file, skipped", "不是数据文件，已跳过");
+    let reason = console.text("not a data file, skipped", "不是数据文件，已跳过");
     print_skipped(&found.skipped, reason, console);
 }
 

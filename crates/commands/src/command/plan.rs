@@ -52,7 +52,7 @@ fn list(json: bool, console: &Console) -> Result<(), Failure> {
 fn show(name: &str, json: bool, console: &Console) -> Result<(), Failure> {
     let Some(text) = builtin::text(name) else {
         return Err(Failure::unusable(format!(
-            "no built-in plan is called `{name}`; see `medveil plan list`"
+            "unknown built-in plan `{name}`; see `medveil plan list`"
         )));
     };
     if json {
@@ -126,9 +126,7 @@ fn actions(name: Option<&str>, console: &Console) -> Result<(), Failure> {
     let chosen: Vec<&Method> = match name {
         Some(name) => {
             vec![method(name).ok_or_else(|| {
-                Failure::unusable(format!(
-                    "no action is called `{name}`; see `medveil plan actions`"
-                ))
+                Failure::unusable(format!("unknown action `{name}`; see `medveil plan actions`"))
             })?]
         }
         None => METHODS.to_vec(),

@@ -252,7 +252,7 @@ fn write_plan(
     console.note(format_args!(
         "{} {}",
         path.display(),
-        console.text("written: a draft to read and decide on", "已写入：这是草案，请审阅后定稿")
+        console.text("written: review this draft before use", "已写入：这是草案，请审阅后定稿")
     ));
     if extract.files.iter().any(|file| !file.is_table) {
         console.note(console.text(
@@ -272,9 +272,9 @@ fn table(file: &Scanned, model: Option<&medveil_schema::Table>, console: &Consol
         .set_content_arrangement(ContentArrangement::Dynamic);
     table.set_header([
         console.text("column", "列"),
-        console.text("what it is", "识别结果"),
+        console.text("kind", "识别结果"),
         console.text("confidence", "置信度"),
-        console.text("why", "依据"),
+        console.text("evidence", "依据"),
     ]);
     for (at, column) in file.columns.iter().enumerate() {
         let model = model.and_then(|model| model.columns.get(at));

@@ -404,7 +404,7 @@ impl Transform for Generalizer {
                 known(postcode::generalize(code(), *keep, out), "postcode")
             }
             Generalizer::NoPostcodeLevel => {
-                Err(Refusal::Unknown("level of a postcode: it tells the province only"))
+                Err(Refusal::Unknown("level of a postcode: it identifies only the province"))
             }
             Generalizer::Zip3 => known(zip3::generalize(code(), out), "ZIP code"),
             Generalizer::Icd10(to) => known(icd10::generalize(text, *to, out), "ICD-10 code"),

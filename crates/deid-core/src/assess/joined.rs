@@ -159,7 +159,7 @@ impl Joined {
             (Language::En, false) => format!(
                 "linked: joined over {}, the smallest class has {smallest} and {below} of {} \
                  {are} in classes of fewer than {required}; drop what joins the tables, release \
-                 fewer of them, or say linked = \"report\" under [privacy]",
+                 fewer of them, or set linked = \"report\" under [privacy]",
                 self.parts.join(", "),
                 self.patients
             ),

@@ -214,8 +214,7 @@ fn head() -> Value {
                 "description": "What happens to a value that its action cannot read. · \
                     无法解读的值如何处理。",
             },
-            "subject": text("The column that tells whose record a row is; found by kind where left \
-                out. · 标明记录所属患者的列。"),
+            "subject": text("The patient id column; detected if omitted. · 标明记录所属患者的列。"),
             "suite": {
                 "enum": ["international", "national"],
                 "default": "international",
@@ -230,9 +229,9 @@ fn head() -> Value {
             "order": {
                 "enum": ["random", "source"],
                 "default": "source",
-                "description": "In which order records leave: at random, by the key, or as they \
-                    came, which tells who was admitted when. · 记录的发布顺序：\
-                    由密钥决定的随机顺序，或原顺序（会泄露入院先后）。",
+                "description": "The order of released records: shuffled with the key, or the \
+                                source order, which can reveal admission dates. · \
+                                记录的发布顺序：由密钥决定的随机顺序，或原顺序（会泄露入院先后）。",
             },
         },
     })
@@ -243,8 +242,8 @@ fn matcher() -> Value {
         ("kind", json!({ "$ref": "#/$defs/kind" })),
         (
             "column",
-            json!({ "type": "string", "description": "A column's name; `*` stands for any letters. \
-                · 列名，`*` 代表任意字符。" }),
+            json!({ "type": "string", "description": "A column's name; `*` matches any \
+                 characters. · 列名，`*` 代表任意字符。" }),
         ),
         (
             "fhir",

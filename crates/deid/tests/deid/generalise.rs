@@ -311,7 +311,7 @@ fn plans_with_models_that_do_not_exist_are_refused_when_they_are_read() {
         Plan::from_toml(&format!("{HEAD}[privacy]\n{privacy}")).unwrap_err().to_string()
     };
     assert!(error("models = [\"distnct-l=3\"]\n").contains("did you mean `distinct-l`?"));
-    assert!(error("metric = \"los\"\n").contains("no metric is called `los`"));
+    assert!(error("metric = \"los\"\n").contains("unknown metric `los`"));
     assert!(
         error("sensitive = [\"diagnosis\"]\nmodels = [\"diagnsis:t=0.2\"]\n")
             .contains("`diagnsis`")

@@ -86,8 +86,8 @@ pub fn run(args: &ProofBenchArgs, console: &Console) -> Result<(), Failure> {
     console.print(say(
         console,
         format!(
-            "a proof of {bytes} bytes: made and checked by the wallet in {make_ms:.1} ms, verified \
-             in {verify_ms:.1} ms"
+            "a proof of {bytes} bytes: made and checked by the prover in {make_ms:.1} ms, \
+             verified in {verify_ms:.1} ms"
         ),
         format!("证明 {bytes} 字节：患者端生成并自检 {make_ms:.1} 毫秒，核验 {verify_ms:.1} 毫秒"),
     ))

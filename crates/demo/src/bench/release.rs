@@ -76,7 +76,7 @@ pub fn run(args: &ReleaseBenchArgs, console: &Console) -> Result<(), Failure> {
         None => tempfile::tempdir(),
     }
     .map_err(Failure::unusable)?;
-    console.note(console.text("seven nodes start ...", "七个节点正在启动……"));
+    console.note(console.text("Starting seven nodes ...", "七个节点正在启动……"));
     let plan = Plan { count: COUNT, epoch_length: 1000, threads: 2, ..Plan::default() };
     let (mut network, _) = Network::start(folder.path(), &plan)?;
     let ran = measure(&mut network, folder.path(), args, console);

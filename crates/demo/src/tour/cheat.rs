@@ -243,9 +243,9 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let mut said = vec![
         shared.say(
             format!(
-                "{CHEAT} ran a changed custodian on `{LABEL}`: it wrote stage I for IV in {edited} \
-                 of {records} records before it posted the root, with its own keys; the ledger \
-                 cannot see that"
+                "{CHEAT} ran a modified custodian on `{LABEL}`: it wrote stage I for IV in \
+                 {edited} of {records} records before it posted the root, with its own keys; the \
+                 ledger cannot see that"
             ),
             format!(
                 "{CHEAT} 用改动过的托管程序处理 `{LABEL}`：登记根之前把 {records} 条记录中的 \
@@ -266,8 +266,8 @@ pub(super) fn caught(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     said.extend(told.into_iter().take(3));
     said.push(shared.say(
         format!(
-            "from height {at} on nobody uses it (release.failed, height {}); incident opened, \
-             liable: {CHEAT}",
+            "from height {at} on, the release is blocked (release.failed, height {}); incident \
+             opened, liable: {CHEAT}",
             refused.height
         ),
         format!(

@@ -198,9 +198,9 @@ pub(super) fn sealed(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![
             tour.say(
                 format!(
-                    "before the patient said so: decision.no_consent, height {}; with the consent \
-                     for `{CONSULTED}` alone the doctor saw the {} visits of this patient, and \
-                     nothing else, from height {} on; granted until {until}",
+                    "before the patient consented: decision.no_consent, height {}; with the \
+                     consent for `{CONSULTED}` alone the doctor saw the {} visits of this \
+                     patient, and nothing else, from height {} on; granted until {until}",
                     visit.before.height, visit.rows, visit.height
                 ),
                 format!(

@@ -42,7 +42,7 @@ pub(super) fn registered(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         let (root, count, level) = (own.root.to_string(), own.count, own.level);
         tour.must(
             print.root == own.root && print.count == count,
-            "what was registered is not what lies in the hospital",
+            "the registered data differ from the hospital's files",
             "登记的内容与医院的数据不符",
         )?;
         records += count;

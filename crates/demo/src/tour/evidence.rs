@@ -72,7 +72,7 @@ pub(super) fn verified(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let genesis = tour.folder.join(medveil_node::Folder::GENESIS);
     Ok(Step {
         said,
-        decided: tour.say("whoever reads it".into(), "任何核验者".into()),
+        decided: tour.say("anyone who has the genesis".into(), "任何核验者".into()),
         height: last,
         check: format!("medveil verify {} --genesis {}", first.display(), genesis.display()),
         facts: json!({ "folder": folder, "files": files, "bytes": bytes }),

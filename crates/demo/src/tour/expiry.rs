@@ -30,7 +30,7 @@ pub(super) fn begun(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![tour.say(
             format!(
                 "a patient of {} let a doctor of `{CONSULTED}` see the history for {seconds} \
-                 seconds: {} visits, until {until}",
+                 seconds (visits: {}), until {until}",
                 visit.owner, visit.rows
             ),
             format!(
@@ -101,14 +101,14 @@ pub(super) fn over(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             ),
             tour.say(
                 format!(
-                    "{}'s custodian ordered its destruction by itself: term-ended, height {}",
+                    "{}'s custodian ordered its destruction automatically: term-ended, height {}",
                     visit.owner, order.height
                 ),
                 format!("{} 的托管程序自行下令销毁：期满，高度 {}", visit.owner, order.height),
             ),
         ],
         decided: tour.say(
-            "the rules on every node, by the time of blocks".into(),
+            "the rules on every node, using block time".into(),
             "各节点依规则及区块时间裁决".into(),
         ),
         height: refused.height,

@@ -67,7 +67,7 @@ pub(super) fn taken(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said.push(tour.say(
             format!(
                 "{needed} of {members} members' partial keys open a key: {key} after the access \
-                 was final; no fewer do"
+                 was final; fewer cannot"
             ),
             format!(
                 "{members} 名成员中 {needed} 名的密钥分片即可开启密钥：访问确认后 {key}；\
@@ -92,7 +92,7 @@ pub(super) fn taken(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let kib = bytes.div_ceil(1024);
     said.push(tour.say(
         format!(
-            "five releases, {kib} KiB, are in {}; each is what its owner posted, to the letter",
+            "five releases, {kib} KiB, are in {}; each matches its hash on the ledger",
             tour.folder.join(INSTITUTE).join("releases").display()
         ),
         format!(

@@ -57,7 +57,7 @@ pub(super) fn answered_together(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![
             tour.say(
                 format!(
-                    "\"{title}\": five hospitals counted their consenting patients at home, and \
+                    "\"{title}\": five hospitals counted their consenting patients locally, and \
                      {combiner} added their masked sums in {rounds} rounds ({seconds:.1} s)"
                 ),
                 format!(

@@ -133,10 +133,10 @@ const STAGES: &[Stage] = &[
     ("A research institute is admitted by vote", "经表决接纳研究机构", institute::admitted),
     ("Five hospitals register their data", "五家医院登记数据", dataset::registered),
     ("A contract, countersigned by every owner", "合同发布并由各数据方会签", contract::published),
-    ("Patients bind wallets and consent", "患者绑定密钥并授权", patients::consented),
+    ("Patients enrol and consent", "患者绑定密钥并授权", patients::consented),
     ("A request is granted by the committee", "委员会批准申请", request::granted),
     (
-        "Five custodians de-identify and release by themselves",
+        "Five hospitals de-identify and release automatically",
         "五家医院的托管程序自动去标识并发布",
         release::released,
     ),
@@ -145,8 +145,8 @@ const STAGES: &[Stage] = &[
         "研究机构凭法定数量的密钥分片取得发布",
         fetch::taken,
     ),
-    ("A challenge is passed", "质询通过", challenge::passed),
-    ("A patient is seen elsewhere, for a moment", "异地会诊，仅限片刻", expiry::begun),
+    ("A release passes a spot check", "质询通过", challenge::passed),
+    ("Another hospital gets temporary access", "异地会诊，仅限片刻", expiry::begun),
     (
         "An encrypted count: only the sums of five hospitals are decrypted",
         "加密计数：只解密五家医院的合计",
@@ -160,16 +160,24 @@ const STAGES: &[Stage] = &[
     ("A cheating hospital is caught", "作弊的医院被发现", cheat::caught),
     ("A withdrawal shrinks the next release", "撤回使下一版发布缩小", withdrawal::shrunk),
     (
-        "Uses are settled, and patients get their share",
+        "Fees are settled, and patients get their share",
         "使用费结算，患者获得分成",
         settlement::paid,
     ),
-    ("A sandbox, and data that may not leave", "监管沙盒与数据出境", sandbox::supervised),
+    (
+        "A regulatory sandbox, and a refused cross-border transfer",
+        "监管沙盒与数据出境",
+        sandbox::supervised,
+    ),
     ("A zero-knowledge proof of one fact", "零知识证明：只证事实，不示病历", proof::proven),
-    ("Out of scope is refused by name", "超出范围即被拒绝", refusals::out_of_scope),
+    (
+        "Requests outside the contract are refused, with reasons",
+        "超出范围即被拒绝",
+        refusals::out_of_scope,
+    ),
     ("Expired access is refused", "过期访问被拒绝", expiry::over),
     (
-        "A consultation is viewed, and sealed by the patient",
+        "A patient grants and revokes access for a consultation",
         "会诊查阅，患者撤回后封存",
         consultation::sealed,
     ),
@@ -243,10 +251,10 @@ pub fn run(
     if !as_json {
         console.print(match console.lang() {
             Lang::En => {
-                format!("\nAll {} steps held, in {:.1} s.", told.len(), elapsed.as_secs_f64())
+                format!("\nAll {} steps passed in {:.1} s.", told.len(), elapsed.as_secs_f64())
             }
             Lang::Zh => {
-                format!("\n全部 {} 步均成立，用时 {:.1} 秒。", told.len(), elapsed.as_secs_f64())
+                format!("\n全部 {} 步均已通过，用时 {:.1} 秒。", told.len(), elapsed.as_secs_f64())
             }
         })?;
     }

@@ -180,7 +180,7 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let found = tour.get::<Record<Patient>>(HOSPITALS[4], &format!("/api/v1/patients/{handle}"))?;
     tour.must(
         found.value.enrolment == Enrolment::Enrolled,
-        "another node has no wallet of the patient",
+        "another node lacks the patient's key",
         "另一节点上患者未绑定密钥",
     )?;
     tour.proofs.push(format!("patient/{handle}"));
@@ -188,15 +188,15 @@ pub(super) fn consented(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![
             tour.say(
                 format!(
-                    "{all} patients of five hospitals bound wallets with their codes; each handle \
-                     is unlinkable to any other"
+                    "{all} patients of five hospitals enrolled with their codes, under \
+                     unlinkable pseudonyms"
                 ),
                 format!("五家医院的 {all} 名患者凭登记码绑定密钥；各标识之间无法关联"),
             ),
             tour.say(
                 format!(
-                    "{research} permit research on health, {care} care alone, {diseases} research \
-                     but none on diseases, {nothing} said nothing"
+                    "{research} permit research on health, {care} only care, {diseases} research \
+                     except on diseases, {nothing} gave no answer"
                 ),
                 format!(
                     "{research} 人允许卫生健康与医学研究，{care} 人仅允许临床诊疗，\

@@ -65,8 +65,8 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![
             tour.say(
                 format!(
-                    "{name} signed {count} records for a patient's wallet; `{INSTITUTE}` asked \
-                     {question}, and the ledger cannot tell of whom"
+                    "{name} signed {count} records for a patient; `{INSTITUTE}` asked \
+                     {question}, and the ledger does not reveal the patient"
                 ),
                 format!(
                     "{name} 为一名患者签署了 {count} 条记录；`{INSTITUTE}` 询问 {question}，\
@@ -75,7 +75,7 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             ),
             tour.say(
                 format!(
-                    "the wallet answered yes with a proof of {bytes} bytes, which has no code, \
+                    "the patient answered yes with a proof of {bytes} bytes, which has no code, \
                      value or account: {}",
                     report.display()
                 ),

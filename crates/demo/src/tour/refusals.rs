@@ -34,13 +34,7 @@ pub(super) fn out_of_scope(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             "decision.commercial",
             Ask { commercial: true, ..ask.clone() },
         ),
-        (
-            "regulator-2",
-            "somebody who is no recipient",
-            "非接收方",
-            "decision.recipient",
-            ask.clone(),
-        ),
+        ("regulator-2", "an unlisted recipient", "非接收方", "decision.recipient", ask.clone()),
     ];
     let (mut said, mut facts, mut last): (Vec<String>, Vec<Value>, u64) =
         (Vec::new(), Vec::new(), 0);

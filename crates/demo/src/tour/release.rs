@@ -100,9 +100,8 @@ pub(super) fn released(tour: &mut Tour<'_>) -> Result<Step, Failure> {
     let seconds = start.elapsed().as_secs_f64();
     said.push(tour.say(
         format!(
-            "{people} patients in five releases, each run by its owner's node on what patients \
-             permit, put into custody and posted; nothing was asked of anybody; waited \
-             {seconds:.1} s"
+            "{people} patients in five releases, each made from consented data by its owner's \
+             node, stored encrypted and recorded on the ledger; waited {seconds:.1} s"
         ),
         format!(
             "五份发布共 {people} 名患者，均由数据方节点依患者授权执行方案、交付托管并登记，\

@@ -63,7 +63,7 @@ pub(super) fn supervised(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             ),
             tour.say(
                 format!(
-                    "health data are sensitive, so an exemption does not let them leave: \
+                    "health data are sensitive, so an exemption does not permit the transfer: \
                      export.route ({compared}); the sandbox ended as `failed`"
                 ),
                 format!(
@@ -73,7 +73,7 @@ pub(super) fn supervised(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             ),
         ],
         decided: tour.say(
-            "regulator-1, and the rules of export".into(),
+            "regulator-1, and the cross-border rules".into(),
             "regulator-1 及数据出境规则".into(),
         ),
         height: height(&ended),

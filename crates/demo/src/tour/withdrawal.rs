@@ -44,7 +44,7 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
         said: vec![
             tour.say(
                 format!(
-                    "a patient of {hospital} with {visits} visits withdrew at height {at}; the \
+                    "a patient of {hospital} (visits: {visits}) withdrew at height {at}; the \
                      version before: {}, height {}",
                     refused.name, refused.height
                 ),
@@ -56,8 +56,8 @@ pub(super) fn shrunk(tour: &mut Tour<'_>) -> Result<Step, Failure> {
             ),
             tour.say(
                 format!(
-                    "{hospital}'s custodian made version {} by itself, posted {:.1} s later: {has} \
-                     patients instead of {had}, {} records instead of {}",
+                    "{hospital}'s custodian made version {} automatically, posted {:.1} s later: \
+                     {has} patients instead of {had}, {} records instead of {}",
                     version + 1,
                     took as f64 / 1e3,
                     new.records,

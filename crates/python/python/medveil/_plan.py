@@ -27,7 +27,7 @@ def plans() -> dict[str, str]:
 def new_key(path: AnyPath) -> None:
     """Makes a key file, which only its owner can read.
 
-    Keep it as you keep the raw data: whoever has it can link a release to the patients.
+    Protect it like the raw data: whoever has it can link a release to the patients.
     """
     run("new-key", {"out": os.fspath(path)})
 

@@ -12,18 +12,14 @@ pub(super) fn section(report: &Report) -> Markup {
     let rows = [
         ("By the identity number", "按身份证号", patients.by_id),
         ("By name and birth date", "按姓名与出生日期", patients.by_name),
-        (
-            "By nothing: they match nobody elsewhere",
-            "无法识别：与他院均不匹配",
-            patients.unidentified,
-        ),
+        ("Not linkable across hospitals", "无法识别：与他院均不匹配", patients.unidentified),
     ];
     html! { section {
         h2 { (say("Pseudonyms of the consortium", "联盟假名")) }
         p { (say(
-            "A patient who is recognised in the same way has the same pseudonym in every hospital \
-             of the study. Joined records say more than each release; the risk figures here are \
-             those of this release alone.",
+            "A patient who is recognised in the same way has the same pseudonym in every \
+             hospital of the study. Joined records reveal more than each release; the risk \
+             figures here are those of this release alone.",
             "以同一方式识别的患者，在该研究的各家医院假名相同。关联后的记录比单次发布透露更多信息；\
              本报告的风险指标仅针对本次发布。",
         )) }

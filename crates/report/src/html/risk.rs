@@ -176,8 +176,8 @@ fn benchmarks(model: ReleaseModel) -> Markup {
         p {
             (say(
                 "GB/T 42460-2023 (6.3; Annex D, informative) and ISO/IEC 27559:2022 (8.2.2) \
-                 measure the risk and hold it against a threshold that is chosen for the purpose. \
-                 The sizes below are conventions of practice with their precedents, not \
+                 measure the risk and compare it with a threshold that is chosen for the \
+                 purpose. The sizes below are conventions of practice with their precedents, not \
                  requirements of a standard.",
                 "GB/T 42460-2023（6.3 及资料性附录 D）与 ISO/IEC 27559:2022（8.2.2）度量风险，\
                  并与按用途选定的阈值比较。下表为实践惯例及其先例，并非标准的规范性要求。",

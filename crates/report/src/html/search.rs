@@ -45,8 +45,8 @@ fn head(report: &SearchReport<'_>) -> Markup {
                     "发布表中的每个等价类都满足全部隐私模型。")) }
                 p .note { @if report.local.is_some() {
                     (say(
-                        "Each record is generalised only as far as its class needs; that is no \
-                         proven optimum.",
+                        "Each record is generalised only as far as its class needs; the result \
+                         is not proven optimal.",
                         "每条记录只泛化到其等价类所需的程度；不保证最优。",
                     ))
                 } @else if proven {
@@ -130,8 +130,8 @@ fn columns(report: &SearchReport<'_>) -> Markup {
             }
         }
         p .note { (say(
-            "Level 0 are the values themselves. Loss: the share of the column's domain that a cell \
-             stands for, 0 for the value itself, 1 for nothing.",
+            "Level 0 keeps the original values. Loss is the share of the column's domain that a \
+             cell covers: 0 for an exact value, 1 for a suppressed one.",
             "0 级为原值。损失：单元格所代表的取值占该列取值范围的比例，0 为原值，1 为完全不可知。",
         )) }
     }

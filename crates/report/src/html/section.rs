@@ -96,8 +96,8 @@ fn verdict(report: &Report) -> Markup {
             "verdict",
             "M6 13 H20",
             say(
-                "The release satisfies every requirement of the plan, but nothing except noise is \
-                 left of some columns: it is of little use.",
+                "The release satisfies every requirement of the plan, but some columns are \
+                 almost pure noise, which limits its use.",
                 "发布包满足方案的隐私要求，但部分列仅剩噪声，已无使用价值。",
             ),
         ),
@@ -231,7 +231,7 @@ fn cards(report: &Report, level: Option<Level>) -> Markup {
                         "ε = " (loss(report.loss.epsilon))
                         @if report.loss.delta > 0.0 { small { "δ = " (loss(report.loss.delta)) } }
                         @if report.per_person {
-                            small { (say("at most, over all records of a person; of a record: ",
+                            small { (say("at most, per person; per record: ",
                                 "单人全部记录累加的最大值；单条记录："))
                                 (loss(report.record_loss.epsilon)) }
                         } @else {
@@ -454,16 +454,15 @@ pub(super) fn sources(report: &Report) -> Markup {
                 @if report.loss != Loss::default() {
                     li {
                         @if report.per_person { (say(
-                            "Epsilon is that of the person who has most records, by basic \
-                             composition over these and their noised columns. What is not noised \
-                             is not in it.",
+                            "Epsilon applies to the person with the most records, by basic \
+                             composition. It covers the noised columns only.",
                             "ε 取记录最多者，按基本组合定理对其全部记录和加噪列累加；\
                              未加噪的内容不在其内。",
                         )) }
                         @else { (say(
-                            "Epsilon is that of one record, by basic composition; nothing tells \
-                             whose records are, and a person with m of them loses up to m times as \
-                             much. It covers the noised columns only.",
+                            "Epsilon is per record, by basic composition. There is no patient \
+                             column, and a person with m records loses up to m times as much. It \
+                             covers the noised columns only.",
                             "ε 为单条记录按基本组合定理的累加值；记录归属未知，拥有 m \
                              条记录者的损失最多为其 m 倍。该值仅涵盖加噪列。",
                         )) }

@@ -369,8 +369,8 @@ fn export(args: &ExportArgs, console: &Console) -> Result<(), Failure> {
         }
         None => {
             console.note(console.text(
-                "not checked: say --genesis FILE, or `medveil verify FILE --genesis genesis.toml` \
-                 later",
+                "not checked: use --genesis FILE, or `medveil verify FILE --genesis \
+                 genesis.toml` later",
                 "尚未核验：请加 --genesis，或稍后执行 `medveil verify FILE --genesis genesis.toml`",
             ));
             Ok(())

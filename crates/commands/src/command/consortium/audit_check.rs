@@ -322,7 +322,7 @@ pub fn report_lines(id: ChallengeId, checked: &Checked, console: &Console) -> Ve
         lines.push(format!(
             "  {}: {}",
             console.text(
-                "not shown by rows, since made coarser for the table as a whole",
+                "not checked row by row, because they are generalised across the table",
                 "抽样无法证明（因整表泛化）"
             ),
             columns.join(", ")

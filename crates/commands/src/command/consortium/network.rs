@@ -85,9 +85,9 @@ fn new(args: &NewArgs, console: &Console) -> Result<(), Failure> {
     let is_distributed = !members.is_on_one_machine() || cards.iter().any(Card::is_remote);
     if members.relying_party.is_none() && is_distributed {
         return Err(Failure::unusable(console.text(
-            "members on several machines need `[relying-party]` in the list: the domain (`id`) and \
-             URLs (`origins`) of the patients' wallet. Passkeys work nowhere else, and the genesis \
-             never changes",
+            "members on several machines need `[relying-party]` in the list: the domain (`id`) \
+             and URLs (`origins`) of the patients' My data pages. Passkeys work nowhere else, \
+             and the genesis never changes",
             "成员分布在多台主机上时，名单中必须有 `[relying-party]`，即“我的数据”页面的域名（`id`）\
              和网址（`origins`）。通行密钥只能在该域名下使用，且创世文件无法更改",
         )));

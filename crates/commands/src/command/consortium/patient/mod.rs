@@ -332,7 +332,7 @@ fn enrol(args: &EnrolArgs, console: &Console) -> Result<(), Failure> {
         });
     }
     let said = match console.lang() {
-        Lang::En => format!("patient/{patient} has the wallet {wallet}"),
+        Lang::En => format!("patient/{patient} has the key {wallet}"),
         Lang::Zh => format!("patient/{patient} 已绑定密钥 {wallet}"),
     };
     done(
@@ -359,7 +359,7 @@ fn reenrol(
     )?;
     let ready_ms = found.value.recovery.map(|recovery| recovery.ready_ms);
     let said = match (console.lang(), ready_ms) {
-        (Lang::En, None) => format!("patient/{patient} has the wallet {wallet}"),
+        (Lang::En, None) => format!("patient/{patient} has the key {wallet}"),
         (Lang::En, Some(ready)) => format!(
             "key replacement requested: the old key can object until {}; a guardian can complete \
              it sooner",

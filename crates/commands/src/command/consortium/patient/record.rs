@@ -43,7 +43,7 @@ impl Record {
         {
             Ok(found) if found.value.enrolment == Enrolment::Enrolled => {
                 let has = console.text(
-                    "this patient has a wallet; replace a lost one with `patient reenrol`",
+                    "this patient already has a key; replace a lost one with `patient reenrol`",
                     "该患者已绑定密钥；如有遗失请用 `patient reenrol` 更换",
                 );
                 Err(Failure::Refused(format!("patient/{handle}: {has}")))

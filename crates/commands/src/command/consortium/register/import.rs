@@ -325,7 +325,7 @@ impl Finding<'_> {
                 "拒绝或撤回已记录，但目前未排除任何人：查无此",
             ),
             Issue::SignedConsent => (
-                "recorded, but consents in the patient's wallet still apply",
+                "recorded, but consents signed by the patient still apply",
                 "已记录，但患者本人签署的授权仍然有效",
             ),
         };
