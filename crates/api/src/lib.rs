@@ -28,7 +28,7 @@
 //! | `key_requests`, `audits`, `state` | more endpoints that read the state |
 //! | `payments`, `sandboxes`, `exports` | tariffs, settlements, earnings; sandboxes; data abroad |
 //! | `blocks`, `transactions`, `events`, `decisions` | endpoints that read blocks |
-//! | `jobs` | questions that hospitals answer together, and their sealed answers |
+//! | `jobs` | federated queries, and their sealed answers |
 //! | `studies`, `offers` | studies and their pseudonyms; offers of proofs |
 //! | `event_queries` | filters of events |
 //! | `event_stream`, `live_events`, `live_places` | live events; their messages; their clients |

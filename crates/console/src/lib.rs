@@ -1,6 +1,6 @@
 //! The web pages of a node, for patients, researchers, data stewards, regulators and operators.
 //!
-//! The pages know nothing that the HTTP API does not tell. They read everything through [`Node`],
+//! The pages show only data from the HTTP API. They read everything through [`Node`],
 //! which answers requests of the API within the same process. So a page shows what its visitor may
 //! read, and the API alone decides that.
 //!
@@ -23,7 +23,7 @@
 //! | `titles` | readable names in place of ids |
 //! | `trouble` | what pages say if their node is behind or alone |
 //! | `words`, `names` | names of the ledger's words and of organisations, for people |
-//! | `form`, `fields` | what a visitor has sent with a form, and its faults |
+//! | `form`, `fields` | submitted form fields and their errors |
 //! | `actor` | for whom a visitor acts, and what that account may sign |
 //! | `signing` | transactions that people sign in their browsers |
 //! | `rehearsal` | what the ledger would say to them |

@@ -1,4 +1,4 @@
-//! Predicts the ledger's answer to an action if it came now.
+//! Dry runs of ledger actions.
 //!
 //! The ledger's own rules run here on what the node has in its state. Nothing is signed by anybody
 //! or sent to the members. The answer can differ from the later one, because others act meanwhile.

@@ -1,4 +1,4 @@
-//! Faults that keep a node from showing the present. Every page shows them, because a list that is
+//! Errors that make a node's data stale. Every page shows them, because a list that is
 //! merely old looks like one in which nothing has happened.
 
 use maud::{Markup, html};

@@ -50,7 +50,7 @@
 //! | [`classes`] | the columns and records that a grant covers |
 //! | [`delivery`] | why a granted release waits or has failed, for its requester |
 //! | `plans`, `run`, `keys` | the plan of a contract, a run of it, and the keys of the run |
-//! | [`joint`], `joint_memory` | questions that several hospitals answer together; their state |
+//! | [`joint`], `joint_memory` | federated queries; their state |
 //! | `case`, `linkage` | the strength of a release; pseudonyms that the hospitals share |
 //! | `linked_codes` | those pseudonyms, as a run gets them |
 //! | `recovery` | links and releases that are newer than a restored backup |

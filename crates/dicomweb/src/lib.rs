@@ -3,7 +3,7 @@
 //!
 //! # Guarantees
 //! - It only reads, and only from the address that it was given: no redirect, no proxy.
-//! - The same studies give the same files under the same names, and no name tells a patient.
+//! - The same studies give the same files under the same names, and no name identifies a patient.
 //! - A study that comes with fewer images than the PACS counts is an error, not a smaller study.
 //! - An image without the header of a DICOM file is set aside and named. The others go on.
 //! - No address holds a secret. No message holds a secret, a value of a patient, or words of the

@@ -1,7 +1,7 @@
 //! BERT inference that is bit-identical on every machine.
 //!
-//! BERT (Devlin and others, 2019) gives each piece of a sentence a vector that tells what the piece
-//! means there. `medveil-notes` finds names by these vectors.
+//! BERT (Devlin and others, 2019) gives each piece of a sentence a vector that encodes what the
+//! piece means there. `medveil-notes` finds names by these vectors.
 //!
 //! A receipt is checked by repeating its run, so a word must not be a name on one processor and
 //! none on another. Libraries for neural networks add floats in an order that depends on the

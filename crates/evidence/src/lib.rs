@@ -4,8 +4,8 @@
 //! or without a value, and entries of a block. [`medveil_ledger`] knows the meaning of keys and
 //! bytes. This crate joins the two: [`read`] returns a [`Reading`] with [`Statement`]s and their
 //! decoded values. Two examples are *version 2 of the dataset was in force from height 120 until
-//! 340* and *the trail has these three entries and no other*. Values that the rules of the ledger
-//! cannot have written are refused. The crate does no I/O.
+//! 340* and *the audit log has these three entries and no other*. Values that the rules of the
+//! ledger cannot have written are refused. The crate does no I/O.
 //!
 //! ```text
 //!  file --> Evidence::decode --> verify: links, certificate, proofs --> claims
@@ -16,7 +16,7 @@
 //! ```
 //!
 //! A file proves its statements, which may be less than somebody asked for.
-//! [`Reading::answer`] tells whether a [`Question`] is answered, and how. `docs/guides/audit.md`
+//! [`Reading::answer`] reports whether a [`Question`] is answered, and how. `docs/guides/audit.md`
 //! lists the statements that answer each question.
 //!
 //! # Example
@@ -42,7 +42,7 @@
 //! | `reading` | the statements of a file |
 //! | `question` | questions, and the keys that answer them |
 //! | `words` | statements as sentences in both languages |
-//! | `error` | the faults of a file |
+//! | `error` | file errors |
 
 mod error;
 mod question;

@@ -1,4 +1,4 @@
-//! The wallet's secret, without which credentials prove nothing.
+//! The holder's secret, without which credentials prove nothing.
 
 use crate::credential::BASES;
 use crate::curve::{

@@ -1,14 +1,14 @@
 //! Zero-knowledge proofs of facts about a patient, from anonymous credentials.
 //!
 //! ```text
-//!  wallet --request--> hospital --credentials--> wallet --proof--> asker --proof--> every node
+//!  holder --request--> hospital --credentials--> holder --proof--> asker --proof--> every node
 //!                      hospital --key, revocations--> ledger <--question, hidden name-- asker
 //! ```
 //!
 //! A hospital signs each diagnosis and each result of a patient as a credential. An asker names the
 //! patient in a commitment and writes a [`Question`]. A proof shows that the hospital has signed,
 //! for that patient, credentials that answer it, and has not revoked them. It shows nothing else:
-//! not the code, the value or the day, and not which other proofs come from the same wallet.
+//! not the code, the value or the day, and not which other proofs come from the same holder.
 //!
 //! ```
 //! use medveil_facts::*;
@@ -37,8 +37,8 @@
 //! | module | subject |
 //! |---|---|
 //! | `record`, `question` | diagnoses and results as numbers; conditions about them |
-//! | `holder`, `subject` | the wallet's secret; the hidden name of the patient |
-//! | `issuer`, `credential` | BBS signatures on BLS12-381; the wallet's secret is signed blindly |
+//! | `holder`, `subject` | the holder's secret; the hidden name of the patient |
+//! | `issuer`, `credential` | BBS signatures on BLS12-381; the holder's secret is signed blindly |
 //! | `revocation` | a positive accumulator, whose witnesses anybody can update |
 //! | `claim` | codes, values and days that are in one of several intervals, shown bit by bit |
 //! | `relation` | a non-interactive Schnorr proof of all these equations under one challenge |

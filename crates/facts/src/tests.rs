@@ -1,4 +1,4 @@
-//! Honest proofs, and the attacks on them. An attacker here does not use the wallet's checks: it
+//! Honest proofs, and the attacks on them. An attacker here does not use the holder's checks: it
 //! computes a proof from whatever it has, and the verifier must refuse.
 
 use crate::credential::BASES;

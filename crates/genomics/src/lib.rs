@@ -14,7 +14,7 @@
 //! | `lines`, `counts` | the lines of a VCF file; the counts of its alleles |
 //! | `association`, `results` | the test of one variant; those of all, as a table and on a page |
 //! | `report` | the result of a study without a contract |
-//! | `question`, `noise`, `answer` | a job: its question, its noise, and what may leave |
+//! | `question`, `noise`, `answer` | a job: its query, noise and result |
 //! | `error` | the reasons why alleles cannot be counted |
 //!
 //! ```

@@ -1,21 +1,21 @@
 //! Statistical queries with disclosure control, run locally or across hospitals.
 //!
-//! 1. [`Question::parse`] reads a written question.
-//! 2. [`read`] reads the columns that the question needs, and no others.
+//! 1. [`Question::parse`] parses a query.
+//! 2. [`read`] reads the columns that the query needs, and no others.
 //! 3. [`Answer::new`] counts or fits, and applies the [rules of disclosure](Rules).
 //!
 //! An answer hides figures about few patients, figures from which such figures follow, and figures
-//! that would tell about few patients beside an [earlier answer](Told). Nothing of a hidden figure
+//! that would expose a few patients given an [earlier answer](Told). Nothing of a hidden figure
 //! is in an [`Answer`].
 //!
-//! [`joint`] answers the same questions over several hospitals, which send masked sums only. It
+//! [`joint`] answers the same queries over several hospitals, which send masked sums only. It
 //! also adds [noise](Privacy), and [trains models](Step).
 //!
 //! # Modules
 //! | module | subject |
 //! |---|---|
-//! | `question`, `words` | a written question; the same in plain words |
-//! | `query`, `input` | a question with its analysis set; reading, types, units and attrition |
+//! | `question`, `words` | a query; the same in plain words |
+//! | `query`, `input` | a query with its analysis set; reading, types, units and attrition |
 //! | `prepared`, `selection` | its conditions and groups; the records that count |
 //! | `counts`, `quantiles`, `tabulation`, `table` | a table of counts, means and quantiles |
 //! | `observations`, `census`, `design` | the records of a model, their counts, and its terms |
@@ -30,8 +30,8 @@
 //! | `totals` | hides cells that follow from others |
 //! | `people`, `groups`, `sketch`, `span` | compare groups of patients without naming them |
 //! | `told`, `nearness`, `noise` | the earlier answers to a recipient; differential privacy |
-//! | `answer`, `report`, `charts`, `error` | the checked answer; its page; why there is none |
-//! | [`joint`] | a question over several hospitals |
+//! | `answer`, `report`, `charts`, `error` | the checked answer; its page; errors |
+//! | [`joint`] | federated queries |
 
 mod answer;
 mod cell_key;

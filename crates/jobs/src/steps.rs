@@ -1,4 +1,4 @@
-//! The models that a question can name. **Add a step of your own here**: implement [`Step`] as
+//! The models that a query can name. **Add a step of your own here**: implement [`Step`] as
 //! [`Hinge`] does, and give it a line in [`OWN`]. Every command and custodian of that build knows
 //! it.
 

@@ -7,7 +7,7 @@
 //! as one after the other, and with AVX-512VL ten times. A processor with instructions for SHA-256
 //! hashes two at once.
 //!
-//! [`Lanes::new`] tells whether this machine can do either. If not, callers hash one message at a
+//! [`Lanes::new`] reports whether this machine can do either. If not, callers hash one message at a
 //! time and get the same digests.
 //!
 //! Plain arrays that the compiler turns into vectors reach only a third of the speed.

@@ -46,7 +46,7 @@ refusals! {
         NotAdmitted { line: u64, column: u64 } = "policy_not_admitted",
             "unsupported policy construct at line {line}, column {column}",
             "策略使用了不允许的语言成分";
-        /// CTR-7: an annotation is unknown, or its text is none.
+        /// CTR-7: an annotation is unknown or has invalid text.
         Annotation { line: u64, column: u64 } = "policy_annotation",
             "the annotation at line {line}, column {column} must be a unique `@id` or a `@reason`",
             "策略注解不当";

@@ -33,7 +33,7 @@
 //!
 //! # Assumptions
 //! - The parties' public keys and their list reach each party from a source that it trusts.
-//! - Whoever has all messages of a round has the sum. Seal them to the combiner.
+//! - Anyone with all messages of a round has the sum. Seal them to the combiner.
 //! - The sum with a party, less the same sum without it, is that party's part. So a party that was
 //!   dropped must not send a late message, and what it added in earlier rounds is less hidden.
 //! - A party may add false numbers of a plausible size. Masks cannot show that.

@@ -431,7 +431,7 @@ open = false
 #   certificate = "keys/http.crt"  # PEM: the node's own first, then those that lead to a root
 #   key = "keys/http.key"          # PEM, mode 0600
 
-# Early warning: regulators' nodes look for misuse of the ledger, and others if you say so.
+# Early warning: regulators' nodes look for misuse of the ledger, and others can opt in.
 # Your own rules change the built-in ones.
 # 预警：监管机构的节点默认监测账本上的异常行为，其他节点可自行开启；自定规则可覆盖内置规则。
 # [alerts]
@@ -521,11 +521,11 @@ open = false
 #   path = "/srv/extract"          # a folder, a file, or s3://BUCKET/PREFIX: CSV, Parquet, FHIR NDJSON, FHIR JSON (a Bundle is of one patient)
 #                                  # or a database: {{ database = "odbc:DSN=his;UID=reader;PWD=file:PATH", queries = "queries", hours = 24 }}
 #   key = "keys/visits.key"        # medveil key new
-#   patient = "patient_id"         # the column of tables that tells the patient
+#   patient = "patient_id"         # the patient id column
 #   watch = true                   # additions become versions
 
 [followers]
-# Nodes without a seat that may connect to this one and read along:
+# Non-validator nodes that may connect to this one and follow the chain:
 # the public half of their keys/node.key, and where they are.
 # "ed25519:0000000000000000000000000000000000000000000000000000000000000000" = "10.8.0.9:7001"
 "##

@@ -9,7 +9,7 @@
 //!
 //! ```text
 //!  contract.publish: text --> size, brackets --> parse --> shape, depth --> types --> Policies
-//!                    a fault is named, with its line and column
+//!                    an error is reported, with its line and column
 //!
 //!  request, release, access: Question (for each dataset) --> every policy --> Verdict
 //!                    with the sorted ids of the policies that decided
@@ -56,7 +56,7 @@
 //! | `compile` | compiles a text, and gets the verdict of its policies |
 //! | [`limits`] | the sizes that are admitted |
 //! | `question` | a request as policies see it |
-//! | `error` | the faults of a text, with line and column |
+//! | `error` | policy errors, with line and column |
 //! | `memo` | a cache of compiled policies |
 //! | `stack` | enough stack for Cedar on every thread |
 

@@ -49,7 +49,7 @@
 //! # Assumptions of the guarantee
 //! * **The stream is secret.** The noise is a deterministic function of key, seed and record.
 //!   Without the key, the stream looks random, and the guarantee holds against everyone with
-//!   bounded computing power. Whoever has the key can subtract the noise and gets the clamped data.
+//!   bounded computing power. Anyone with the key can subtract the noise and gets the clamped data.
 //!   So the key is as sensitive as the raw data.
 //! * **A stream is used once.** Two values under one stream have the same noise, which discloses
 //!   their difference. Give each record and column its own stream.
@@ -61,8 +61,8 @@
 //! * **The kind of a value is visible.** A text that is not a decimal number is refused, and
 //!   anybody can see this. Every decimal number is released.
 //! * **Time is not observed.** As in every rejection sampler, the running time depends on the
-//!   noise, but not on the value. Whoever measures single releases could learn something about the
-//!   noise ([JMRO22]).
+//!   noise, but not on the value. Anyone who measures single releases could learn something about
+//!   the noise ([JMRO22]).
 //! * Correlated columns and several records of one person add up. The person's epsilon is the sum
 //!   over all their released numbers.
 //!

@@ -1,4 +1,4 @@
-//! Exceptions. Their messages name the place of a fault, and contain no value of the data.
+//! Exceptions. Their messages give the error's location, and contain no data values.
 
 use medveil_clinical::dataset::{DatasetError, SetupError};
 use medveil_clinical::key_file::KeyFileError;

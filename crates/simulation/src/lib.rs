@@ -11,7 +11,7 @@
 //! | loss of a disk | [`World::lose_disk`] |
 //! | missing, slow or lossy links | [`World::connect`] |
 //! | a wrong clock | `clock_offset` of [`ChainConfig`](medveil_engine::ChainConfig) |
-//! | two nodes of one member, which tell others different things | [`World::start_twins`] |
+//! | two nodes of one member, which equivocate | [`World::start_twins`] |
 //! | a member that withholds messages | [`Node::withhold`] |
 //! | a member that sends arbitrary messages | [`Node::inject`] |
 //! | a member that proposes invalid blocks | its [`StateMachine`](medveil_engine::StateMachine) |

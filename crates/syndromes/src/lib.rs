@@ -4,14 +4,14 @@
 //!  HL7 v2 (mllp) ─┐                                        ┌─ page    trends, districts, signals
 //!                 ├─ message ─ visit ─ register ─ counts ─ watch
 //!  FHIR ──────────┘                     │                  └─ known   outbreaks of the past
-//!                                       └ tells groups of patients, or counts with noise
+//!                                       └ reports groups of patients, or counts with noise
 //! ```
 //!
 //! | module | subject |
 //! |---|---|
 //! | [`syndrome`], `complaint` | the syndromes with their sources; symptoms in a text |
 //! | [`message`], [`visit`] | what is counted of a message |
-//! | [`register`] | the counts on disk, and what may be told of them |
+//! | [`register`] | the counts on disk, and their disclosure control |
 //! | [`noise`] | counts with noise, and what a patient's day costs |
 //! | [`intake`], `mllp`, [`frame`], [`acknowledgement`] | how messages come and are answered |
 //! | [`sender`] | what is wrong with a stream |

@@ -17,7 +17,7 @@
 //!                                --> sealed chunks --> envelope --> text
 //!
 //!  upkeep  scrub shards · repair lost ones · move those of members that leave
-//!          · tell how many more losses an object can bear
+//!          · report how many more lost shards an object tolerates
 //!  end     shred shards, take the identity off the release list, attest it
 //! ```
 //!

@@ -16,7 +16,7 @@ trap '[[ -z ${pid-} ]] || kill "$pid"; rm -rf "$data"' EXIT
 NODE_PATH=$folder/node_modules node "$server" "$data/objects" >"$data/port" &
 pid=$!
 for _ in $(seq 1200); do [[ -s $data/port ]] && break; sleep 0.1; done
-[[ -s $data/port ]] || { echo "the server that speaks S3 does not start" >&2; exit 1; }
+[[ -s $data/port ]] || { echo "the S3 server did not start" >&2; exit 1; }
 # Nothing of this machine's stands between.
 unset AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN
 export NO_PROXY=127.0.0.1 no_proxy=127.0.0.1

@@ -1,4 +1,4 @@
-//! The requests, releases and jobs that concern a patient. A wallet needs them to say who has used
+//! The requests, releases and jobs that concern a patient. "My data" uses them to show who has used
 //! data.
 //!
 //! They are those about the patient alone, and those about many patients of the patient's hospital.

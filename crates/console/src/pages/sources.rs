@@ -1,4 +1,4 @@
-//! The sources of this node's datasets, and what to do about their faults.
+//! The sources of this node's datasets, and what to do about their errors.
 
 use axum::{Router, response::Response, routing::get};
 use maud::{Markup, html};

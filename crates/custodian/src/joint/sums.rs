@@ -1,6 +1,6 @@
 //! Requests and responses for the threshold decryption of a sum (SUM-2, SUM-3).
 //!
-//! Whoever has the hospitals' encrypted counts and the answers of a quorum has the sums. Answers
+//! Anyone with the hospitals' encrypted counts and the answers of a quorum has the sums. Answers
 //! pass through other nodes, so each is sealed to a reader that the ledger names.
 
 use borsh::{BorshDeserialize, BorshSerialize};

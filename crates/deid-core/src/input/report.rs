@@ -1,4 +1,4 @@
-//! What a reader tells the user: the columns it took, and the cells it did not understand.
+//! A reader's report: the columns used, and the invalid cells.
 
 use std::fmt::Display;
 

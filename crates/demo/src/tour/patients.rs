@@ -1,4 +1,4 @@
-//! Patients bind wallets with their enrolment codes, and decide about the use of their data. Each
+//! Patients register keys with their enrolment codes, and decide about the use of their data. Each
 //! patient has a key.
 
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! `patient.enrol`: binds a wallet to a patient's handle.
+//! `patient.enrol`: binds a key to a patient's handle.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};

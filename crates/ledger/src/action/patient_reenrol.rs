@@ -26,7 +26,7 @@ use crate::transaction::Body;
 /// > PAT-3: a key is used for one handle, once and forever.
 /// >
 /// > PAT-5: a key is replaced 72 hours after the hospital asked for it unless the old key objects,
-/// > or when a guardian agrees; where no wallet is bound yet, at once.
+/// > or when a guardian agrees; where no key is bound yet, at once.
 ///
 /// See `docs/spec/consents.md`.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]

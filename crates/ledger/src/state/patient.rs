@@ -89,10 +89,10 @@ refusals! {
         /// PAT-1: the handle is another hospital's.
         OtherHospital { patient: AccountId, organisation: OrganisationId } = "other_hospital",
             "the patient `{patient}` was enrolled by `{organisation}`", "该患者由其他医院登记";
-        /// PAT-2: no wallet is bound yet.
+        /// PAT-2: no key is bound yet.
         NotEnrolled { patient: AccountId } = "not_enrolled",
             "the patient `{patient}` is not enrolled yet", "患者尚未绑定密钥";
-        /// PAT-2: a wallet is bound already.
+        /// PAT-2: a key is already bound.
         Enrolled { patient: AccountId } = "enrolled",
             "the patient `{patient}` is already enrolled", "患者已绑定密钥";
         /// PAT-2: the enrolment code is no longer taken.

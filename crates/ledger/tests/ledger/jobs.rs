@@ -1,4 +1,4 @@
-//! Tests of JOB-1 to JOB-11: questions that hospitals answer together.
+//! Tests of JOB-1 to JOB-11: federated queries.
 
 use medveil_ledger::action::*;
 use medveil_ledger::answer_rules::{AnswerPlan, AnswerRules, Circumstance, Preset};

@@ -1,5 +1,5 @@
-//! Delta, Iceberg and Hudi tables. Only their logs tell which rows still exist, so their files are
-//! never read as plain Parquet.
+//! Delta, Iceberg and Hudi tables. Only their logs record which rows still exist, so their files
+//! are never read as plain Parquet.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! The faults of a policy, shown at their lines.
+//! Policy errors, shown at their lines.
 
 use maud::{Markup, html};
 use medveil_ledger::{

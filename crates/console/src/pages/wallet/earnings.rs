@@ -1,5 +1,5 @@
-//! The earnings from the patient's data. The hospital's node tells them, since the ledger does not
-//! know who is in a release.
+//! The earnings from the patient's data. The hospital's node reports them, since the ledger does
+//! not know who is in a release.
 
 use std::collections::{BTreeMap, btree_map::Entry};
 

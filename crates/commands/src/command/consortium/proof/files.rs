@@ -1,4 +1,4 @@
-//! The files that hospital, wallet and asker hand each other: JSON with a `format`.
+//! The files that issuer, holder and verifier exchange: JSON with a `format`.
 
 use std::io::Read as _;
 use std::path::Path;
