@@ -110,6 +110,11 @@ const FAILED: &[(&str, &str, &str)] = &[
         "the result does not meet the plan's requirements",
         "结果不满足方案的要求",
     ),
+    (
+        "custodian.needed_column",
+        "protecting these patients would lose a column that the contract marks as needed",
+        "保护这些患者所需的处理会使合同规定的必需列无法保留",
+    ),
     ("custodian.handle_unknown", "no record matches the request", "没有与申请对应的记录"),
     (
         "custodian.differencing",

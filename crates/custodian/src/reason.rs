@@ -3,6 +3,10 @@
 use medveil_deid::report::counted;
 use medveil_ledger::{DatasetId, Digest};
 
+/// Begins a fault of [`Reason::PlanRefused`] that has its own code. The enum is exhaustive, so it
+/// cannot gain a variant.
+pub(crate) const NEEDED_COLUMN_LOST: &str = "a needed column would be lost";
+
 /// The reason why nothing was released. The digest of its name is noted on the ledger, with the
 /// request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -175,6 +179,9 @@ impl Reason {
         match self {
             Reason::Held { name } if name.starts_with("custodian.") => name,
             Reason::Ledger { name } if name.starts_with("custodian.selection_") => name,
+            Reason::PlanRefused { fault } if fault.starts_with(NEEDED_COLUMN_LOST) => {
+                "custodian.needed_column"
+            }
             _ => self.name(),
         }
     }

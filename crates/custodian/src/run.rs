@@ -10,9 +10,10 @@ use medveil_deid::assess::Assessment;
 use medveil_deid::detect::Language;
 use medveil_deid::plan::Plan;
 use medveil_deid::receipt::ENGINE;
+use medveil_deid::report::{Report, unmet_needs};
 use medveil_deid::study::Prf;
 use medveil_deid::table::{Hints, Job};
-use medveil_errors::Message;
+use medveil_errors::{Message, recall};
 use medveil_ledger::{Digest, ReleaseId, Slug};
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +25,7 @@ use crate::linked_codes::Codes;
 use crate::models::Models;
 use crate::omissions::{self, Omitted};
 use crate::plans::{omits_entries, suppression_limit};
-use crate::reason::Reason;
+use crate::reason::{NEEDED_COLUMN_LOST, Reason};
 use crate::records::images::MAX_IMAGE;
 use crate::records::{MAX_RECORD, Records, positions};
 use crate::selection::evaluate::{Evaluation, Input};
@@ -249,7 +250,7 @@ pub(crate) fn deidentify(
         study: &keys
             .study_under(&key, release, suite)
             .in_year_of(time_ms / 1_000)
-            .with_extract(extract.with_omitted(omitted)),
+            .with_extract(extract.with_omitted(omitted).with_waived(scope.waived(plan))),
         folder: None,
         output_leaf_key: keys.output_leaf_key(release, suite, version),
         earlier: &[],
@@ -267,12 +268,23 @@ pub(crate) fn deidentify(
         progress: &|_| (),
     };
     dataset::deidentify(&request, out, true, &job).map_err(|error| match error {
-        DatasetError::Refused { reasons, .. } => Reason::PlanRefused { fault: reasons.join("; ") },
+        DatasetError::Refused { reasons, report } => refusal(&reasons, &report, &request),
         other @ (DatasetError::Repeated { .. } | DatasetError::NoPopulation { .. }) => {
             Reason::PlanRefused { fault: other.to_string() }
         }
         other => Reason::PlanFailed { fault: other.to_string() },
     })
+}
+
+/// Gives the reasons in English, the language of the log.
+fn refusal(reasons: &[String], report: &Report, request: &Request<'_>) -> Reason {
+    let mut faults = Vec::from_iter(reasons.iter().map(|reason| String::from(recall(reason))));
+    if let Some(privacy) = &request.plan.privacy
+        && !unmet_needs(&privacy.for_study(request.study), &report.files).is_empty()
+    {
+        faults.insert(0, NEEDED_COLUMN_LOST.to_owned());
+    }
+    Reason::PlanRefused { fault: faults.join("; ") }
 }
 
 /// The figures of a release.

@@ -18,6 +18,7 @@ pub struct Extract {
     workbooks: BTreeSet<String>,
     withheld: BTreeMap<String, BTreeSet<String>>,
     omitted: Vec<(String, Message)>,
+    waived: BTreeSet<String>,
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
 }
@@ -80,6 +81,18 @@ impl Extract {
     /// The [omitted](Extract::with_omitted) tables.
     pub fn omitted(&self) -> &[(String, Message)] {
         &self.omitted
+    }
+
+    /// Names needed columns of the plan that the recipient has not requested.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_waived(self, waived: BTreeSet<String>) -> Extract {
+        Extract { waived, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn waived(&self) -> &BTreeSet<String> {
+        &self.waived
     }
 
     /// The model of the tables.

@@ -348,7 +348,7 @@ pub(super) fn deidentify_into(
     let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
     if let Some((recoding, privacy)) = recoding.as_ref().zip(privacy) {
         let refusals = match recoding.refusals() {
-            [] => unmet_needs(privacy, &report.files),
+            [] => unmet_needs(&privacy.for_study(request.study), &report.files),
             refusals => refusals.to_vec(),
         };
         for refusal in refusals {

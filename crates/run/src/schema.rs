@@ -52,7 +52,9 @@ pub(super) fn prepare(
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
     let workbooks = sheets.map(|source| source.name.clone()).collect();
     let withheld = study.extract().map(|given| given.withheld().clone()).unwrap_or_default();
-    Ok(Extract::fixed(schema).with_withheld(withheld).with_index(index).with_workbooks(workbooks))
+    let waived = study.extract().map(|given| given.waived().clone()).unwrap_or_default();
+    let extract = Extract::fixed(schema).with_withheld(withheld).with_waived(waived);
+    Ok(extract.with_index(index).with_workbooks(workbooks))
 }
 
 /// Completes the part of the index that stays on the cluster.

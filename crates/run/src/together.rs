@@ -125,6 +125,7 @@ impl Together {
             tables.extend(patients.observations(&title));
             others.push((name, title, format, patients));
         }
+        let privacy = &privacy.for_study(request.study);
         let has_tables = !tables.is_empty();
         let mut recoding = LocalRecoding::new(tables, privacy, request.folder, request.study, job)
             .map_err(|error| of_all(sources, error))?;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_deid::cell::same_header;
 use medveil_deid::kind::Kind;
-use medveil_deid::plan::Plan;
+use medveil_deid::plan::{Plan, Privacy};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 
 use super::{columns, records};
@@ -55,6 +55,25 @@ impl Scope<'_> {
     pub(crate) fn withheld(&self) -> BTreeMap<String, BTreeSet<String>> {
         let names = |file| self.uncovered(file).map(str::to_owned).collect();
         self.tables().map(|file| (file.path.clone(), names(file))).collect()
+    }
+
+    /// The plan's needed columns that are withheld in every table that has them. A name that no
+    /// table has stays needed, so that a typing error in the plan is still reported.
+    pub(crate) fn waived(&self, plan: &Plan) -> BTreeSet<String> {
+        let is_waived = |need: &&str| {
+            let mut covered = Vec::new();
+            for file in self.tables() {
+                let kinds = file.kinds(plan);
+                for name in file.column_names() {
+                    let kind = kinds.get(name).copied().flatten();
+                    if same_header(name, need) || kind.map(Kind::name) == Some(*need) {
+                        covered.push(self.covers_column(file, name));
+                    }
+                }
+            }
+            !covered.is_empty() && !covered.contains(&true)
+        };
+        plan.privacy.iter().flat_map(Privacy::need).filter(is_waived).map(str::to_owned).collect()
     }
 
     /// Refuses a plan that filters rows by a withheld column. Applying the filter would reveal the

@@ -215,6 +215,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (source, selection) = (&self.current(dataset)?.1, Some(selection));
         let draft = Draft { request: id, dataset, version: 1, source, grant, selection, tip };
         let exact = self.members(&draft)?.selected.len();
+        // Only this check of a release may precede approval: the others depend on patients' data.
+        let release = ReleaseId::derive(id, dataset);
+        self.check_columns(&draft, &self.store.given(dataset.0, request.organisation, release)?)?;
         self.store.charge_count(id, dataset, tip.time_ms)?;
         let seed = self.dataset(dataset)?.1.subkey(&["feasibility", &id.to_string()]);
         let noise = DiscreteLaplace::new(Scale::new(NOISE_SCALE, 1).expect("a positive scale"));

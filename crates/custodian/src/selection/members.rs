@@ -145,7 +145,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Releases can be joined by their test results. Age in one and district in another would each
     /// pass the risk limit, and identify patients together. The check ignores whether the cohorts
     /// overlap, or a refusal would reveal that.
-    fn check_columns(&self, draft: &Draft<'_>, earlier: &[Given]) -> Result<(), Stop> {
+    pub(super) fn check_columns(&self, draft: &Draft<'_>, earlier: &[Given]) -> Result<(), Stop> {
         for release in earlier.iter().map(|given| given.release).collect::<BTreeSet<_>>() {
             let Some(release) = latest::<Release>(&self.ledger, &release)? else { continue };
             let id = release.value.request;

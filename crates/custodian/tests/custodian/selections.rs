@@ -202,6 +202,17 @@ fn a_recoded_column_needs_a_criterion_of_its_own() {
 }
 
 #[test]
+fn a_column_is_needed_only_if_it_is_selected() {
+    let world = hospital(&RECODING.replace(" }", ", need = ['sex', 'birth_date'] }"));
+    let request = submit(&world, DIABETES);
+    assert_eq!(outcome(&world, request).unwrap().len(), 20);
+    assert_eq!(audited(&world, request, 20).findings, []);
+    // Three women and three men cannot form two classes of five.
+    let few = criteria(&["n IN (1, 2, 4, 5, 7, 8)"]);
+    assert_eq!(select(&world, &few), Err("needed_column"));
+}
+
+#[test]
 fn risk_is_measured_on_the_selected_patients() {
     assert_eq!(select(&hospital(""), &criteria(&["n <= 31"])), Err("risk"));
 }
@@ -227,6 +238,10 @@ fn demographics_cannot_be_collected_column_by_column() {
     let with = |column: &str| format!("release.patients.columns = ['{column}']\n{DIABETES}");
     assert!(select(&world, &with("sex")).is_ok());
     assert_eq!(select(&world, &with("birth_date")), Err("selection_columns"));
+    let Feasibility::Refused(why, _) = count(&world, &with("birth_date")) else {
+        panic!("counted")
+    };
+    assert_eq!(why.name, "custodian.selection_columns");
     assert!(select(&world, &with("sex")).is_ok());
 }
 

@@ -141,6 +141,17 @@ impl Privacy {
         self.need().any(|name| same_header(name, column) || kind.map(Kind::name) == Some(name))
     }
 
+    /// The same requirements, without the needed columns that the study has waived.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn for_study(&self, study: &crate::study::Study) -> Privacy {
+        let mut privacy = self.clone();
+        if let Some(extract) = study.extract() {
+            privacy.weights.retain(|name, _| !extract.waived().contains(name));
+        }
+        privacy
+    }
+
     /// The weight of a column, whether or not it is needed.
     #[doc(hidden)]
     pub fn stated_weight(&self, column: &str, kind: Option<Kind>) -> f64 {

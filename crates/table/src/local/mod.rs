@@ -185,6 +185,7 @@ pub(super) fn search<R: Reader>(
     job: &Job<'_>,
 ) -> Result<Option<Generalisation>, TableError> {
     let Some(privacy) = &terms.plan.privacy else { return Ok(None) };
+    let privacy = &privacy.for_study(terms.study);
     let tables = vec![observe::<R>(input, terms, job)?];
     let mut recoding = LocalRecoding::new(tables, privacy, folder, terms.study, job)?;
     Ok(recoding.take(terms.beside.file))
