@@ -20,7 +20,14 @@ static REASONS: LazyLock<BTreeMap<&str, Text>> = LazyLock::new(|| {
     let reasons = CATALOGUE.iter().flat_map(|reasons| reasons.iter());
     // A rule begins with its number: `CON-4: the consent is withdrawn already`.
     let text = |rule: &'static str| rule.split_once(": ").map_or(rule, |(_, text)| text);
-    reasons.map(|reason| (reason.name, Text { en: text(reason.rule), zh: reason.zh })).collect()
+    let reasons =
+        reasons.map(|reason| (reason.name, Text { en: text(reason.rule), zh: reason.zh }));
+    // This ends a grant, but is not a refusal of the ledger.
+    let failed = Text {
+        en: "the hospital could not produce the release",
+        zh: "医院未能生成发布包",
+    };
+    reasons.chain([("request.release_failed", failed)]).collect()
 });
 
 /// The description of a kind of event. An unknown kind stands for itself.

@@ -77,7 +77,12 @@ fn row(look: &Look, request: &RequestRecord, delivery: &DatasetDelivery) -> Vec<
         },
         parts::link("dataset", &delivery.dataset),
         html! { (state) " " span title=(code) { (look.say(en, zh)) } },
-        html! { (advice(look, code, is_final)) },
+        html! {
+            (advice(look, code, is_final))
+            @if let Some(remedy) = remedy(look, code) {
+                small { (look.say("Advice to the applicant: ", "给申请方的建议：")) (remedy) }
+            }
+        },
     ]
 }
 
@@ -93,6 +98,10 @@ fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
             "Ask the data steward to revise the plan. The applicant then applies again.",
             "请数据管理员调整方案，再由申请方重新申请。",
         ),
+        "needed_column" => (
+            "The node's log names the column, and what would preserve it.",
+            "节点日志列出了该列及保留它的办法。",
+        ),
         "cohort_small" => (
             "Wait for more consents, or ask the applicant to widen the cohort.",
             "请等待更多患者授权，或请申请方放宽入组条件。",
@@ -106,4 +115,33 @@ fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
         _ => ("If this persists, check the node's log.", "如长时间未恢复，请查看节点日志。"),
     };
     look.say(en, zh)
+}
+
+/// How a new application can avoid a failure; `None` if only the hospital can help.
+pub(super) fn remedy(look: &Look, code: &str) -> Option<&'static str> {
+    let (en, zh) = match code.trim_start_matches("custodian.") {
+        "needed_column" | "plan_refused" | "risk" => (
+            "Widen the cohort, or request fewer demographic and diagnosis variables.",
+            "请放宽入组条件，或少申请一些人口学和诊断变量。",
+        ),
+        "selection_columns" => (
+            "Request the same demographic variables as before, or none.",
+            "人口学变量须与此前获得的相同，或完全不申请。",
+        ),
+        "selection_size" => (
+            "Count the patients first. Widen narrow criteria, and omit any that nearly all meet.",
+            "请先估算患者数；放宽过严的条件，删去几乎人人满足的条件。",
+        ),
+        "differencing" => (
+            "Use your earlier release, or define a clearly different cohort.",
+            "请使用此前的发布包，或改用差异明显的队列。",
+        ),
+        "selection_mismatch" | "selection_hidden" | "selection_combined" => (
+            "Count the patients first: the answer names the variable or criterion to change.",
+            "请先估算患者数，结果会指出需要修改的变量或条件。",
+        ),
+        "epsilon" => ("Request a larger privacy budget.", "请申请更多隐私预算。"),
+        _ => return None,
+    };
+    Some(look.say(en, zh))
 }

@@ -10,7 +10,7 @@ use medveil_ledger::{
 };
 use medveil_protocol::{DeliveryStatus, Event, List, Record, RequestRecord};
 
-use super::{application, downloads, jobs, requests::purposes};
+use super::{application, deliveries, downloads, jobs, requests::purposes};
 use crate::{
     names::Names,
     parts::{self, Tone},
@@ -88,6 +88,7 @@ pub(super) async fn panel(
         let facts = event.map(|event| event.facts.clone()).unwrap_or_default();
         return Ok(html! { section .panel {
             p { (explain(look, names, Reason { name: reason, facts })) }
+            (remedies(look, request))
             a .button href={ "/contracts/" (value.ask.contract) "/apply" } {
                 (look.say("Apply again", "重新申请"))
             }
@@ -95,13 +96,15 @@ pub(super) async fn panel(
     }
     let is_applicant = visit.session().await?.is_none_or(|it| it.account == Some(value.requester));
     let is_waiting = value.released.len() < value.ask.datasets.len();
+    let remedies = remedies(look, request);
     let stage =
         if value.status == RequestStatus::Pending { 1 } else { 3 - usize::from(is_waiting) };
     Ok(html! {
         section .panel #progress data-poll=[is_waiting.then_some("reload")] {
             (stages(look, stage))
             @if stage > 1 { (releases(look, id, value, is_applicant)) }
-            @if is_waiting {
+            (remedies)
+            @if is_waiting && remedies.0.is_empty() {
                 p { (look.say(
                     "Nothing more is needed from you. This page updates by itself.",
                     "您暂时无需操作，本页会自动更新进度。"
@@ -114,6 +117,24 @@ pub(super) async fn panel(
             }
         }
     })
+}
+
+/// What the applicant can do about each release that has failed.
+fn remedies(look: &Look, request: &RequestRecord) -> Markup {
+    let all = request.delivery().into_iter().flat_map(|delivery| &delivery.datasets);
+    let ask_owner = look.say(
+        "Contact the hospital's data steward before you apply again.",
+        "请先联系医院的数据管理员，再重新申请。",
+    );
+    html! {
+        @for failed in all.filter(|it| it.status == DeliveryStatus::Failed) {
+            @let code = failed.reason.as_deref().unwrap_or_default();
+            p .notice {
+                (parts::link("dataset", &failed.dataset)) (look.say(": ", "："))
+                (deliveries::remedy(look, code).unwrap_or(ask_owner))
+            }
+        }
+    }
 }
 
 /// The four stages of an application; `current` counts from 0.

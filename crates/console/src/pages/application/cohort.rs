@@ -82,6 +82,10 @@ impl Selection {
         has_columns || self.period.is_some() || self.analysis_set.is_some()
     }
 
+    pub(super) fn has_criteria(&self) -> bool {
+        self.analysis_set.is_some()
+    }
+
     pub(super) fn to_toml(&self) -> String {
         toml::to_string(self).expect("a selection has only texts, lists and tables")
     }

@@ -13,6 +13,7 @@ mod criteria;
 mod draft;
 mod feasibility;
 mod offer;
+mod outlook;
 mod query;
 mod query_fields;
 mod review;

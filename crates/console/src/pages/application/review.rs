@@ -17,7 +17,9 @@ use medveil_protocol::{
 use super::{
     Offer,
     cohort::{self, Selection},
-    draft, feasibility, query, study, usage,
+    draft, feasibility,
+    outlook::Outlook,
+    query, study, usage,
 };
 use crate::{
     actor::Actor,
@@ -60,10 +62,11 @@ pub(super) async fn application(
         let content = html! { (jobs::in_words(look, &question)) (signing::continue_at("/jobs/")) };
         (JobSubmit { ask: ask.clone(), question, reader }.into(), content)
     } else {
-        let content = match selection.filter(Selection::is_partial) {
-            Some(selection) => bind(visit, &mut ask, &selection.to_toml()).await?,
-            None => html! {},
+        let content = match selection {
+            Some(selection) => cohort(visit, offer, checked, &mut ask, &selection, false).await?,
+            None => Some(html! {}),
         };
+        let Some(content) = content else { return Ok(None) };
         (RequestSubmit { ask: ask.clone() }.into(), content)
     };
     let details = match &study {
@@ -101,8 +104,8 @@ pub(super) async fn count(
         return feasibility::close(visit, actor, count, back, "count").await.map(Some);
     }
     ask.epsilon = 0;
-    let text = format!("{}{}", cohort::COUNT_ONLY, selection.to_toml());
-    let content = bind(visit, &mut ask, &text).await?;
+    let content = cohort(visit, offer, checked, &mut ask, &selection, true).await?;
+    let Some(content) = content else { return Ok(None) };
     let words = html! {
         p { (look.say(
             "The hospitals will estimate how many patients match. This needs no approval and \
@@ -117,6 +120,31 @@ pub(super) async fn count(
     let asked = Asked { title, words, signers: actor.accounts.clone(), back, at_once: false };
     let close = |id: Digest| Some(RequestCancel { request: RequestId(id.0) }.into());
     signing::ask_with(visit, RequestSubmit { ask }, close, asked).await.map(Some)
+}
+
+/// Binds and describes the cohort, unless the hospital would refuse its variables.
+async fn cohort(
+    visit: &Visit,
+    offer: &Offer,
+    checked: &mut Checked<'_>,
+    ask: &mut Ask,
+    selection: &Selection,
+    is_count: bool,
+) -> Result<Option<Markup>, Fault> {
+    let prefix = if is_count { cohort::COUNT_ONLY } else { "" };
+    let text =
+        (is_count || selection.is_partial()).then(|| format!("{prefix}{}", selection.to_toml()));
+    let outlook = Outlook::new(visit, offer, ask, text.as_deref()).await?;
+    if let Some(actor) = &offer.actor
+        && let Some(conflict) = outlook.conflict(visit, actor.organisation).await?
+    {
+        checked.refuse("column", conflict);
+        return Ok(None);
+    }
+    let conditions = outlook.conditions(visit, offer, selection.has_criteria());
+    let Some(text) = text else { return Ok(Some(conditions)) };
+    let description = bind(visit, ask, &text).await?;
+    Ok(Some(html! { (description) (conditions) }))
 }
 
 /// Stores a selection, makes it the request's query, and describes it.

@@ -1,0 +1,193 @@
+//! What could make a release fail after its approval.
+//!
+//! The hospital enforces these rules. The form predicts them from the catalogue, the plan and the
+//! applicant's own releases, so it reveals nothing about patients.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maud::{Markup, html};
+use medveil_deid::{
+    action::Change,
+    cell::same_header,
+    plan::{Knows, Plan, builtin},
+};
+use medveil_ledger::{
+    OrganisationId,
+    state::request::{Ask, Request, Subject},
+};
+use medveil_protocol::{
+    CatalogueEntry, ContractPlan, Dossier, Record, Variable, document::DocumentKind,
+};
+use serde::Deserialize;
+
+use super::Offer;
+use crate::{
+    pages::catalogue::kind,
+    visit::{Fault, Look, Visit},
+};
+
+/// An application for a release, before it is signed.
+pub(super) struct Outlook<'a> {
+    ask: &'a Ask,
+    columns: Columns,
+    plan: Option<Plan>,
+}
+
+/// The columns of any selection, including one from the command line. No tables means all.
+#[derive(Default, Deserialize)]
+struct Columns {
+    release: BTreeMap<String, Table>,
+}
+
+#[derive(Deserialize)]
+struct Table {
+    columns: Option<Vec<String>>,
+}
+
+impl<'a> Outlook<'a> {
+    pub(super) async fn new(
+        visit: &Visit,
+        offer: &Offer,
+        ask: &'a Ask,
+        selection: Option<&str>,
+    ) -> Result<Self, Fault> {
+        let mut plan = builtin::of_digest(&offer.terms().plan.0);
+        if plan.is_none() {
+            let path = format!("contracts/{}/plan", offer.id);
+            let stored = visit.allowed::<ContractPlan>(path).await?;
+            plan = stored.and_then(|stored| Plan::read(stored.text.as_bytes()).ok());
+        }
+        Ok(Self { ask, columns: selection.and_then(Columns::parse).unwrap_or_default(), plan })
+    }
+
+    /// Says which demographic variables to choose, if they differ from an earlier release's.
+    pub(super) async fn conflict(
+        &self,
+        visit: &Visit,
+        applicant: OrganisationId,
+    ) -> Result<Option<String>, Fault> {
+        let overlaps = |it: &Record<Request>| {
+            it.value.ask.subject == Subject::Cohort
+                && !it.value.released.is_disjoint(&self.ask.datasets)
+        };
+        let list = format!("requests?organisation={applicant}");
+        for earlier in visit.all(&list, overlaps).await? {
+            let Some(columns) = Columns::of(visit, &earlier).await? else { continue };
+            if columns.release.is_empty() && self.columns.release.is_empty() {
+                continue;
+            }
+            for dataset in earlier.value.released.intersection(&self.ask.datasets) {
+                let entry = visit.allowed::<CatalogueEntry>(format!("catalogue/{dataset}")).await?;
+                let Some(found) = entry.and_then(|entry| entry.description) else { continue };
+                let now = self.demographics(&found.variables, self.ask, &self.columns);
+                let before = self.demographics(&found.variables, &earlier.value.ask, &columns);
+                if !now.is_empty() && !before.is_empty() && now != before {
+                    return Ok(Some(same_or_none(visit, &Vec::from_iter(before))));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// The conditions that depend on the data, and so are checked only after approval.
+    pub(super) fn conditions(&self, look: &Look, offer: &Offer, has_criteria: bool) -> Markup {
+        let privacy = self.plan.as_ref().and_then(|plan| plan.privacy.as_ref());
+        let is_needed = |it: &&Variable| {
+            self.columns.has(it) && privacy.is_some_and(|privacy| privacy.needs(&it.name, kind(it)))
+        };
+        let needed = offer.variables.0.iter().filter(is_needed).map(|it| it.name.as_str());
+        let needed = Vec::from_iter(BTreeSet::from_iter(needed)).join(look.say(", ", "、"));
+        html! {
+            @if !needed.is_empty() {
+                p .notice {
+                    (look.say(
+                        "The contract requires these to stay usable: ", "合同要求保留以下变量："
+                    ))
+                    bdi { (needed) }
+                    (look.say(
+                        ". If the cohort is too small to keep them safely, the release fails even \
+                         after approval. Leave out any that you do not need.",
+                        "。队列过小、无法安全保留时，即使获批也无法交付。研究用不到的请勿申请。"
+                    ))
+                }
+            }
+            @if has_criteria {
+                p .note {
+                    (look.say("Your criteria must include at least ", "纳入和排除的患者均须至少 "))
+                    (offer.terms().min_cohort)
+                    (look.say(
+                        " patients and exclude at least as many. A cohort that differs only \
+                         slightly from one you have received is refused.",
+                        " 名。与已获得的队列仅有少量差异的，不予交付。"
+                    ))
+                }
+            }
+        }
+    }
+
+    fn demographics(&self, all: &[Variable], ask: &Ask, columns: &Columns) -> BTreeSet<String> {
+        let is_released = |it: &&Variable| {
+            kind(it).is_some_and(|kind| Knows::Demographics.of(kind))
+                && it.classes.iter().all(|class| ask.classes.contains(class))
+                && columns.has(it)
+                && !self.plan.as_ref().is_some_and(|plan| removes(plan, it))
+        };
+        all.iter().filter(is_released).map(|it| it.name.to_lowercase()).collect()
+    }
+}
+
+impl Columns {
+    fn parse(selection: &str) -> Option<Self> {
+        toml::from_str(selection).ok()
+    }
+
+    /// `None` if this node cannot read the request's selection.
+    async fn of(visit: &Visit, request: &Record<Request>) -> Result<Option<Self>, Fault> {
+        if !DocumentKind::Selection.matches(request.value.ask.query) {
+            return Ok(Some(Self::default()));
+        }
+        let dossier = visit.allowed::<Dossier>(format!("requests/{}/dossier", request.id)).await?;
+        Ok(dossier.and_then(|dossier| Self::parse(&dossier.criteria?)))
+    }
+
+    fn has(&self, variable: &Variable) -> bool {
+        let lists = |names: &Vec<String>| names.iter().any(|it| same_header(it, &variable.name));
+        self.release.is_empty()
+            || self.release.iter().any(|(name, table)| {
+                let stem = std::path::Path::new(name).file_stem().unwrap_or_default();
+                (*name == variable.table || stem.eq_ignore_ascii_case(&variable.table))
+                    && table.columns.as_ref().is_none_or(lists)
+            })
+    }
+}
+
+fn removes(plan: &Plan, variable: &Variable) -> bool {
+    let rule = plan.rule_in_table(&variable.table, &variable.name, kind(variable));
+    rule.is_some_and(|rule| plan.rules[rule].action.method().change == Change::Removed)
+}
+
+fn same_or_none(look: &Look, earlier: &[String]) -> String {
+    let rule = look.say(
+        "Releases with different demographic variables could be combined to identify patients. \
+         Use none, also in your criteria, or tick exactly those that your organisation already \
+         has: ",
+        "人口学变量不同的发布包可被拼接以识别患者。请不使用人口学变量（包括筛选条件），\
+         或勾选与贵机构已获数据完全相同的变量：",
+    );
+    format!("{rule}{}", earlier.join(look.say(", ", "、")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::cohort::tests::variables, *};
+
+    #[test]
+    fn selections_from_the_command_line_are_understood() {
+        let names = |columns: Columns| {
+            Vec::from_iter(variables().0.into_iter().filter(|it| columns.has(it)).map(|it| it.name))
+        };
+        let text = "release.'Visits.csv' = { columns = ['AGE'], required = true }\n[release.labs]";
+        assert_eq!(names(Columns::parse(text).unwrap()), ["age", "item"]);
+        assert_eq!(names(Columns::default()).len(), 5);
+    }
+}
