@@ -14,14 +14,13 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use medveil_ledger::{
-    AccessId, AccountId, Digest, ObjectRef, OrganisationId,
+    AccessId, AccountId, Digest, OrganisationId, Outcome,
+    action::AccessRequest,
     state::{
         Record,
         access::Access,
-        contract::{Contract, Standing},
-        custody::KeyRequest,
-        destruction::Destruction,
-        freeze::Freeze,
+        contract::Contract,
+        custody::{KeyRequest, OneTimeKeys},
         release::Release,
         request::Request,
     },
@@ -41,6 +40,7 @@ use crate::{
     app::App,
     problem::Problem,
     query::{Params, hex_id},
+    rehearsal::Rehearsal,
     reply,
 };
 
@@ -91,18 +91,16 @@ pub(crate) async fn zip(
     Ok(attachment(ZIP, &name, Body::from_stream(ReceiverStream::new(receiver))))
 }
 
-/// Whether nothing has been frozen, ended or recalled since the ledger granted the access.
+/// Whether the ledger would grant the same access now, after any withdrawal, freeze or recall.
 async fn is_still_allowed(app: &App, access: &Access, release: &Release) -> Result<bool, Problem> {
     let request = require::<Request>(app, &release.request).await?;
-    let (contract, object) = (request.ask.contract, ObjectRef::release(access.release));
-    for object in [ObjectRef::contract(contract), ObjectRef::dataset(release.dataset), object] {
-        if find::<Freeze>(app, &object).await?.is_some_and(|freeze| freeze.since.is_some()) {
-            return Ok(false);
-        }
-    }
-    let is_open = require::<Contract>(app, &contract).await?.standing == Standing::Open;
-    let order = find::<Destruction>(app, &object).await?;
-    Ok(is_open && order.is_none() && release.failed.is_none() && request.is_open(clock::now_ms()))
+    let mut rehearsal = Rehearsal::with_live_consents();
+    let already_paid = |contract: &mut Contract| contract.terms.price.fen = 0;
+    rehearsal.assume(app, &request.ask.contract, already_paid).await?;
+    let Access { release, version, account, .. } = *access;
+    let again = AccessRequest { release, version, keys: OneTimeKeys::default() };
+    let (outcome, _) = rehearsal.act(app, account, again.into()).await?;
+    Ok(!matches!(outcome, Outcome::Refused(_)) && request.is_open(clock::now_ms()))
 }
 
 /// Checks that the visitor is the recipient, and that this node may see the plaintext: it must

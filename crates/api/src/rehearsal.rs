@@ -21,16 +21,25 @@ use crate::{
 
 /// A part of the state: what the rules have asked for until now, and what is assumed.
 #[derive(Default)]
-pub(crate) struct Rehearsal(BTreeMap<Key, Option<Vec<u8>>>);
+pub(crate) struct Rehearsal {
+    state: BTreeMap<Key, Option<Vec<u8>>>,
+    has_live_consents: bool,
+}
 
 impl Snapshot for Rehearsal {
     fn get(&self, key: &[u8]) -> Result<Option<&[u8]>, Missing> {
         let missing = || Missing(Key::from_slice(key).expect("rules ask for keys that fit"));
-        self.0.get(key).map(Option::as_deref).ok_or_else(missing)
+        self.state.get(key).map(Option::as_deref).ok_or_else(missing)
     }
 }
 
 impl Rehearsal {
+    /// Uses the present consents instead of today's cached counts. Not for questions that anyone
+    /// can repeat at will.
+    pub(crate) fn with_live_consents() -> Self {
+        Self { has_live_consents: true, ..Self::default() }
+    }
+
     /// Changes a record, as if the ledger had it so. Without a record, nothing happens.
     pub(crate) async fn assume<R: Record>(
         &mut self,
@@ -40,11 +49,11 @@ impl Rehearsal {
     ) -> Result<(), Problem> {
         let key = R::head_key(id);
         self.load(app, vec![key]).await?;
-        if let Some(bytes) = self.0.get(&key).and_then(Option::as_deref) {
+        if let Some(bytes) = self.state.get(&key).and_then(Option::as_deref) {
             let mut record =
                 Versioned::<R>::decode(bytes).map_err(|_| Problem::of("state.unreadable"))?;
             change(&mut record.value);
-            self.0.insert(key, Some(record.encode()));
+            self.state.insert(key, Some(record.encode()));
         }
         Ok(())
     }
@@ -65,7 +74,7 @@ impl Rehearsal {
         let stored = values.into_iter().next().flatten().map(|bytes| bytes.to_vec());
         let nonce = stored.as_deref().map_or(Ok(0), u64::decode);
         // The rules must see this nonce, also if the account acts meanwhile.
-        self.0.insert(nonce_key, stored);
+        self.state.insert(nonce_key, stored);
         let nonce = nonce.map_err(|_| Problem::of("state.unreadable"))?;
         let (chain, height) = (app.node().rules().chain(), tip.height + 1);
         let signed =
@@ -94,9 +103,9 @@ impl Rehearsal {
         }
     }
 
-    /// Reads these keys, unless they are known. Of consents, the numbers of today count.
+    /// Reads these keys, unless they are known.
     async fn load(&mut self, app: &App, mut keys: Vec<Key>) -> Result<(), Problem> {
-        keys.retain(|key| !self.0.contains_key(key));
+        keys.retain(|key| !self.state.contains_key(key));
         if keys.is_empty() {
             return Ok(());
         }
@@ -104,8 +113,11 @@ impl Rehearsal {
             read(app, keys.iter().copied().map(key_of).collect(), Wanted::Nothing).await?;
         let now = Instant::now();
         for (key, value) in keys.into_iter().zip(values) {
-            let present = value.map(|value| value.to_vec());
-            self.0.insert(key, app.consent_counts().of_today(key, present, now));
+            let mut value = value.map(|value| value.to_vec());
+            if !self.has_live_consents {
+                value = app.consent_counts().of_today(key, value, now);
+            }
+            self.state.insert(key, value);
         }
         Ok(())
     }
