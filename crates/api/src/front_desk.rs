@@ -67,19 +67,35 @@ pub(crate) async fn invite(State(app): State<App>, request: Request) -> Result<R
 }
 
 /// A code's holder can act as the patient, so only administrators and their delegates get one.
-async fn may_invite(app: &App, hospital: OrganisationId, id: AccountId) -> Result<bool, Problem> {
-    let note = find::<TrailEntry>(app, &ObjectRef::account(id)).await?;
-    let delegator = note.filter(|note| note.details == MAY_INVITE).map_or(id, |note| note.actor);
-    for candidate in [id, delegator] {
-        if let Some(account) = find::<Account>(app, &candidate).await?
-            && (account.organisation, account.capacity) == (hospital, Capacity::Administrator)
-            && account.closed.is_none()
-            && account.frozen.is_none()
-        {
-            return Ok(true);
+pub(crate) async fn may_invite(
+    app: &App,
+    hospital: OrganisationId,
+    id: AccountId,
+) -> Result<bool, Problem> {
+    let is_active = |account: Account| account.closed.is_none() && account.frozen.is_none();
+    if let Some(account) = administrator(app, hospital, id).await? {
+        return Ok(is_active(account));
+    }
+    let (object, unready) = (ObjectRef::account(id), |_| Problem::of("node.not_ready"));
+    let last = app.node().latest::<TrailEntry>(&object).await.map_err(unready)?;
+    // Any member can write to an audit log, so other people's notes are skipped.
+    for number in (1..=last.map_or(0, |last| last.version)).rev() {
+        let note = app.node().version::<TrailEntry>(&object, number).await.map_err(unready)?;
+        let Some(note) = note.map(|note| note.value) else { break };
+        if let Some(author) = administrator(app, hospital, note.actor).await? {
+            return Ok(note.details == MAY_INVITE && is_active(author));
         }
     }
     Ok(false)
+}
+
+async fn administrator(
+    app: &App,
+    hospital: OrganisationId,
+    id: AccountId,
+) -> Result<Option<Account>, Problem> {
+    let account = find::<Account>(app, &id).await?;
+    Ok(account.filter(|it| (it.organisation, it.capacity) == (hospital, Capacity::Administrator)))
 }
 
 /// An origin at which passkeys work. Staff may reach the node under an internal name.

@@ -229,12 +229,14 @@ async fn accounts(app: &App, organisation: OrganisationId) -> Result<Vec<StaffAc
                 store(app, organisation, id, pending.clone()).await?;
                 person = Some(pending);
             }
+            let may_invite = crate::front_desk::may_invite(app, organisation, id).await?;
             staff.push(build!(StaffAccount {
                 account: id,
                 capacity: account.capacity,
                 keys: account.keys.iter().map(|(key, _)| *key).collect(),
                 closed: account.closed,
                 frozen: account.frozen,
+                may_invite,
                 person: person.unwrap_or_default()
             }));
         }

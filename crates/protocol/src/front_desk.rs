@@ -9,8 +9,8 @@ use crate::SessionToken;
 use crate::message::messages;
 use crate::register::RecordedDecision;
 
-/// A staff account may issue enrolment codes while the latest note in its audit trail has these
-/// details, and is by an administrator of its hospital. Any later note revokes this.
+/// A staff account may issue enrolment codes while the latest note on it by an administrator of
+/// its hospital has these details. Notes by anyone else have no effect.
 pub const MAY_INVITE: Digest = Digest(*b"medveil/front-desk/may-invite/v1");
 
 messages! {

@@ -22,6 +22,9 @@ messages! {
         pub closed: Option<u64>,
         /// The height at which it was frozen.
         pub frozen: Option<u64>,
+        /// Whether it is an administrator's, or may issue enrolment codes on behalf of one.
+        #[serde(default)]
+        pub may_invite: bool,
         pub person: Person,
     }
 }

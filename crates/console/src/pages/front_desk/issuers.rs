@@ -2,13 +2,13 @@
 
 use axum::response::Response;
 use maud::{Markup, html};
-use medveil_ledger::{AccountId, Digest, ObjectRef, role::Capacity, state::trail::TrailEntry};
+use medveil_ledger::{AccountId, Digest, ObjectRef, role::Capacity};
 use medveil_protocol::{List, StaffAccount, front_desk::MAY_INVITE};
 
 use crate::{
     actor::Actor,
     form::Form,
-    parts, records,
+    parts,
     signing::{self, Asked},
     visit::{Fault, Look, Visit},
 };
@@ -34,16 +34,10 @@ fn warning(look: &Look) -> Markup {
 pub(super) async fn page(visit: Visit) -> Result<Response, Fault> {
     let hospital = Actor::for_action(&visit, "patient.invite").await?.organisation;
     let list = visit.get::<List<StaffAccount>>(format!("staff?organisation={hospital}")).await?;
-    let active = |capacity: Capacity| -> Vec<AccountId> {
-        let open = list.items.iter().filter(|one| one.closed.is_none() && one.frozen.is_none());
-        open.filter(|one| one.capacity == capacity).map(|one| one.account).collect()
-    };
-    let (administrators, staff) = (active(Capacity::Administrator), active(Capacity::Staff));
+    let active = list.items.iter().filter(|one| one.closed.is_none() && one.frozen.is_none());
     let (look, mut rows) = (&*visit, Vec::new());
-    for account in staff {
-        let note = records::latest::<TrailEntry>(&visit, &ObjectRef::account(account)).await?;
-        let allow = note
-            .is_none_or(|note| note.details != MAY_INVITE || !administrators.contains(&note.actor));
+    for staff in active.filter(|one| one.capacity == Capacity::Staff) {
+        let (account, allow) = (staff.account, !staff.may_invite);
         let button = html! {
             form method="post" action=(PATH) {
                 input type="hidden" name="account" value=(account);
