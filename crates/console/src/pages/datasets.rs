@@ -12,7 +12,7 @@ use medveil_ledger::{
         dataset::Dataset,
     },
 };
-use medveil_protocol::{CatalogueEntry, Record, build};
+use medveil_protocol::{CatalogueEntry, List, Record, build};
 
 use super::{catalogue, citation::Citation, freezes, ledger::evidence, provenance};
 use crate::{
@@ -70,6 +70,10 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         Some(entries) => entries,
         None => undescribed(&visit).await?,
     };
+    if let Some(cursor) = visit.parameter("cursor") {
+        let older = older_than(&visit, cursor).await?;
+        entries.retain(|entry| older.contains(&entry.dataset.to_string()));
+    }
     let (contracts, names) = (open_contracts(&visit).await?, Names::ask(&visit).await?);
     let covering = |id: DatasetId| {
         Vec::from_iter(contracts.iter().filter(|it| it.value.terms.datasets.contains(&id)))
@@ -92,7 +96,9 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
         }
         @if entries.len().saturating_sub(start) > PAGE {
             p .pages { a rel="next" href={
-                "?" @for (name, value) in &filters { (name) "=" (part(value)) "&" }
+                "?" @for (name, value) in filters.iter().copied().chain(given("cursor")) {
+                    (name) "=" (part(value)) "&"
+                }
                 "start=" (start + PAGE)
             } { (look.say("Next page", "下一页")) } }
         }
@@ -103,6 +109,20 @@ async fn datasets(visit: Visit) -> Result<Response, Fault> {
             }
         }
     }))
+}
+
+/// The ids of the datasets that follow a cursor of the API's list.
+async fn older_than(visit: &Visit, cursor: &str) -> Result<BTreeSet<String>, Fault> {
+    let owner = visit.parameter("organisation").map(|id| format!("&organisation={}", part(id)));
+    let (owner, mut ids) = (owner.unwrap_or_default(), BTreeSet::new());
+    let mut next = Some(cursor.to_owned());
+    while let Some(cursor) = next {
+        let path = format!("datasets?limit=500{owner}&cursor={}", part(&cursor));
+        let list = visit.get::<List<Record<Dataset>>>(path).await?;
+        ids.extend(list.items.into_iter().map(|dataset| dataset.id));
+        next = list.next;
+    }
+    Ok(ids)
 }
 
 /// The matching datasets as the public sees them, without descriptions.
