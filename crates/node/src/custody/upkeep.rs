@@ -2,7 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use medveil_ledger::{CustodyId, ObjectKind};
@@ -76,6 +76,8 @@ pub(super) async fn run(custody: Custody, mut queue: mpsc::UnboundedReceiver<Sub
                 if let Err(error) = custody.sweep().await {
                     tracing::warn!(%error, "failed to sweep pending uploads");
                 }
+                let documents = custody.documents();
+                tokio::task::spawn_blocking(move || documents.expire_drafts(SystemTime::now()));
                 next = Instant::now() + every;
                 deep = true;
             }

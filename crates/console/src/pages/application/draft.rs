@@ -4,7 +4,7 @@ use axum::extract::{
     Multipart,
     multipart::{Field, MultipartError},
 };
-use medveil_ledger::Digest;
+use medveil_ledger::{Digest, Text};
 use medveil_protocol::{
     Application,
     document::{Document, DocumentKind},
@@ -125,6 +125,15 @@ pub(super) async fn store(visit: &Visit, form: &Form) -> Result<Digest, Fault> {
 }
 
 pub(super) async fn load(visit: &Visit, digest: Digest) -> Result<Form, Fault> {
-    let form = Form::read(&documents::load(visit, digest).await?.to_text());
+    let document = documents::load(visit, digest).await.map_err(|mut fault| {
+        if fault.problem.status == 404 {
+            fault.problem.title = Text {
+                en: "Your organisation has no such draft here. Drafts expire after 30 days".into(),
+                zh: "本节点没有贵机构的这份草稿。草稿仅保留 30 天".into(),
+            };
+        }
+        fault
+    });
+    let form = Form::read(&document?.to_text());
     form.has(MARK).then_some(form).ok_or_else(|| unreadable(visit))
 }

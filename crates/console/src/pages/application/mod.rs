@@ -129,9 +129,9 @@ async fn page(visit: &Visit, offer: &Offer, checked: &Checked<'_>) -> Result<Res
         (actor::choice(look, &offer.names, offer.actor.as_ref()))
         @if visit.parameter("step") == Some("saved") {
             p .notice.good role="status" { (look.say(
-                "Draft saved. Bookmark this page to continue later, or send its address to a \
-                 colleague.",
-                "草稿已保存。收藏本页即可稍后继续填写，也可将网址发给本机构同事。"
+                "Draft saved for 30 days. Bookmark this page to continue later, or send its \
+                 address to a colleague.",
+                "草稿已保存，保留 30 天。收藏本页即可稍后继续填写，也可将网址发给本机构同事。"
             )) }
         }
         (counts)
