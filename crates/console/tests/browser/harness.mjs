@@ -38,16 +38,14 @@ after(async () => (await launched)?.close());
  */
 
 /**
- * Defines a test that reports its number of steps. A numbered task runs in each language, and a
- * named one only in the last.
+ * Defines a test in each language, which reports its number of steps.
  *
  * @param {number | string} id
  * @param {string} claim
  * @param {(tools: Tools) => Promise<void>} perform
  */
 export function task(id, claim, perform) {
-  const languages = LANGS.split(/[ ,]/);
-  for (const lang of /^\d/.test(String(id)) ? languages : languages.slice(-1)) {
+  for (const lang of LANGS.split(/[ ,]/)) {
     test(`task ${id} (${lang}): ${claim}`, async (context) => {
       const run = { name: String(id), lang, steps: 0 };
       /** @type {Awaited<ReturnType<typeof open>>[]} */

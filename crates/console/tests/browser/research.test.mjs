@@ -4,7 +4,6 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
-import { test } from "node:test";
 import { DEMO, task } from "./harness.mjs";
 import { LONG } from "./visitor.mjs";
 
@@ -85,11 +84,11 @@ task(9, "a researcher finds data on diabetes, and its variables", async ({ actAs
   await u.see("diagnosis_code");
 });
 
-task(10, "a researcher counts a cohort and applies", async ({ actAs, say, unique }) => {
+task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, say, unique }) => {
   const [u, title] = [await actAs("researcher"), `Cohort <${unique}>`];
   await openApplication(u);
   await describeStudy(u, title);
-  // All variables: the demographic ones must match those of the earlier sample release.
+  await u.check("hba1c");
   await u.select([/^Variable/, /^变量/], "diagnosis_code");
   await u.select(["Comparison", "比较方式"], ["starts with", "开头为"]);
   await u.fill(["Value", "取值"], say("E11, I10", "E11，I10"));
@@ -100,19 +99,20 @@ task(10, "a researcher counts a cohort and applies", async ({ actAs, say, unique
   const estimate = Number(about.exec(await u.text())?.[1]);
   await u.scope.getByRole("link", { name: /^(Stop|停止)/ }).waitFor({ state: "hidden", ...LONG });
   await u.click(REVIEW);
+  await u.see(["stay usable: diagnosis_code.", "保留以下变量：diagnosis_code。"]);
   await u.see(["will go to the committee", "将提交委员会审批"]);
   await u.sign();
   await u.see(["updates by itself", "自动更新"]);
 
   const { steps } = u.run;
   await approve(await actAs("committee"), title);
+  await watch(u, say("Download data", "下载数据"));
+  const visits = await download(u);
   u.run.steps = steps;
-  assert.ok(estimate > 0 && estimate < 270, String(estimate));
+  assert.ok(visits.some((visit) => Number(visit.hba1c) > 6) && !visits[0].sex);
+  const patients = new Set(visits.map((visit) => visit.patient_id)).size;
+  assert.ok(patients < 200 && Math.abs(patients - estimate) < 70, `${patients}, ${estimate}`);
 });
-
-// The demo's contract needs `sex`, which this cohort is too small to keep. The release fails, and
-// the form gives no warning beforehand.
-test.todo("a researcher downloads the release of a cohort");
 
 task("10-errors", "a rejected form keeps its text and its files", async ({ actAs }) => {
   const u = await actAs("researcher", { phone: true });
@@ -128,6 +128,10 @@ task("10-errors", "a rejected form keeps its text and its files", async ({ actAs
   await u.page.reload();
   await u.see("批件 #1.txt");
   assert.equal(await u.scope.getByLabel(/^(Aim|研究目的)/).inputValue(), AIM);
+  await u.fill(["Value", "取值"], "");
+  await u.check("sex");
+  await u.click(REVIEW);
+  await u.see([/already has: age, .*sex/, /完全相同的变量：age、.*sex/]);
   await u.upload(others, file("large.pdf", Buffer.alloc(9 << 20)));
   const field = u.scope.getByLabel(/Protocol and other|研究方案/);
   assert.match(await field.evaluate((input) => Reflect.get(input, "validationMessage")), /8 MiB/);

@@ -38,11 +38,12 @@ export const ELSEWHERE = { extraHTTPHeaders: { "x-forwarded-for": "203.0.113.7" 
 export async function faults(page) {
   const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   const found = wide > 0 ? [`${wide} pixels too wide`] : [];
-  await page.evaluate(AXE);
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(AXE);
   /** @type {{id: string, impact: string, nodes: {html: string}[]}[]} */
   const violations = await page.evaluate(async () => {
+    // Every rule runs, but the elements that pass are not described.
     // @ts-expect-error: `axe` comes with the script above.
-    return (await axe.run()).violations;
+    return (await axe.run({ resultTypes: ["violations"] })).violations;
   });
   for (const { id, impact, nodes } of violations) {
     if (impact === "serious" || impact === "critical") found.push(`${id}: ${nodes[0]?.html}`);
