@@ -242,7 +242,7 @@ task(5, "a patient scans a QR code, and is signed in after one prompt", async ({
   Object.assign(stories[lang], { cookies, credential: credentials[0], home });
 });
 
-task("5c", "only staff whom an administrator allows issue codes", async ({ actAs }) => {
+task("5c", "only staff whom an administrator allows issue codes", async ({ actAs, lang }) => {
   const [administrator, clerk] = [await actAs("operator"), await actAs("front-desk")];
   await administrator.menu(["Front desk", "服务台"]);
   await administrator.click(["Who may issue", "发放权限"]);
@@ -253,6 +253,11 @@ task("5c", "only staff whom an administrator allows issue codes", async ({ actAs
     await administrator.within(/receptionist|接待员/).click(change);
     await administrator.sign();
     await administrator.click(CONTINUE);
+    // Another member's note on the clerk's account changes nothing.
+    const session = async () => (await fetch("/api/v1/sessions/current")).json();
+    const { account } = await clerk.page.evaluate(session);
+    run(lang, ["audit", "notarise", `account/${account}`, "--step", "capture",
+      "--reason", "operations", "--details", "0".repeat(64)], OWNER);
     await findPatient(clerk, "P00000002");
     await clerk.click(["Issue a QR code", "生成二维码"]);
     await clerk.see(outcome);
@@ -317,7 +322,22 @@ task(6, "a patient sees a study by its title and aim", async (tools) => {
   execFileSync(MEDVEIL, ["verify", proof, "--genesis", `${MEDVEIL_DEMO}/genesis.toml`]);
 });
 
+/** Gets the applicant a download link, and returns a probe of its status. @param {Tools} tools */
+async function downloadLink({ actAs, lang }) {
+  const { applicant, request } = stories[lang];
+  const url = `${NODE.replace("127.0.0.1", "localhost")}/sign-in?next=/requests/${request}`;
+  const u = await actAs("visitor", { url });
+  await u.upload(["key file", "密钥文件"], key(applicant));
+  await u.click(["Download data", "下载数据"]);
+  await u.upload(["key file", "密钥文件"], key(applicant));
+  const zip = await u.scope.getByRole("link", { name: /ZIP|压缩包/ }).getAttribute("href");
+  u.run.steps = 0;
+  return () => u.page.evaluate(async (zip) => (await fetch(zip)).status, zip ?? "");
+}
+
 task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
+  const linkStatus = await downloadLink(tools);
+  assert.equal(await linkStatus(), 200);
   const [patient, story] = [await returningPatient(tools), stories[tools.lang]];
   await patient.click(["Withdraw", "撤回"]);
   await patient.see([/^Done$/, /^已完成$/]);
@@ -325,6 +345,7 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
   await patient.sign();
   await patient.menu(MY_DATA);
   await patient.see(["Sharing is stopped", "已停止共享"]);
+  assert.equal(await linkStatus(), 403);
   await patient.within(story.study).eventually(["since removed", "新版已移除"]);
   await patient.shot("stopped");
 });
