@@ -20,8 +20,8 @@ impl<'a> LocalRecoding<'a> {
              number would identify a visit, so comorbidities are undercounted. The stated chance \
              of a right guess is too low for a recipient who weighs all dates of a patient. \
              Bands can overlap: 80+ beside 80-89 means any age from 80. A mean birth date is \
-             moved back where a visit or death in its class would precede it, which overstates \
-             ages.",
+             moved back where a death in its class would precede it, which overstates ages. \
+             It can still follow a patient's early visits.",
         zh: "局部重编码将相似的患者归入等价类并逐类泛化，因此同一列中可能既有精确值也有较粗的值。\
              类内均值不是患者本人的取值，且会低估方差。罕见值最先被泛化，其计数会偏低。\
              被抑制的单元格写作星号；在数值列和含缺失值的等价类中则留空，\
@@ -29,7 +29,8 @@ impl<'a> LocalRecoding<'a> {
              若其他诊断或手术的个数足以识别某次就诊，则将其省略，因此合并症计数会偏低。\
              若接收方综合利用患者的所有日期，实际猜中的概率高于所列数值。\
              区间可能重叠：与 80-89 并存的 80+ 表示 80 岁及以上的任何年龄。\
-             出生日期的均值若晚于类内的就诊或死亡日期，则相应提前，年龄因此偏大。",
+             出生日期的均值若晚于类内的死亡日期，则相应提前，年龄因此偏大；\
+             它仍可能晚于患者早年的就诊。",
     };
 
     /// `None` if the search generalised whole columns.

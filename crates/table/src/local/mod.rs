@@ -21,7 +21,7 @@
 //! | `finish`, `column`, `labels` | label each table, check its classes, and write the labels |
 //! | `lists`, `names` | find the tables of diagnoses and procedures, whose rows may be omitted |
 //! | `omissions` | hide which visits had an entry omitted |
-//! | `births` | keep mean birth dates before visits and deaths |
+//! | `births` | keep mean birth dates before deaths |
 //! | `dates` | measure what shifted dates give away |
 //! | `check` | tell an auditor whether a label can stand for a value |
 //! | `need` | advise when a needed column is lost |
