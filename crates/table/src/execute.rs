@@ -142,7 +142,7 @@ impl Transformed {
     }
 
     /// The released text of a cell. It is empty if nothing is released.
-    #[inline]
+    #[inline(always)]
     pub(super) fn released<'a>(
         &'a self,
         binding: &Binding,

@@ -17,44 +17,11 @@ use super::tally::{FingerprintMap, under};
 /// The highest number of distinct values that is counted. A class with this number may have more.
 pub(crate) const COUNTED: usize = 8;
 
-/// A class, one of its values, and a patient with this value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Pair {
-    class: u64,
-    value: u32,
-    /// 0 if each record is a person.
-    patient: u32,
-}
-
-impl Pair {
-    /// Notes that `class` has `value`. Both are fingerprints. `patient` is given if patients are
-    /// known.
-    #[inline]
-    pub(crate) fn new(class: u64, value: u64, patient: Option<u64>) -> Self {
-        Pair {
-            class,
-            value: (value >> 32) as u32,
-            patient: patient.map_or(0, |patient| (patient >> 32) as u32),
-        }
-    }
-
-    /// Notes a record of `class` without a known value.
-    #[inline]
-    pub(crate) fn unknown(class: u64) -> Self {
-        Pair { class, value: UNKNOWN, patient: 0 }
-    }
-}
-
-/// Stands for an unknown value, which doesn't count beside a known one.
-const UNKNOWN: u32 = 0;
-
 /// The distinct values of each class.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Diversity {
     classes: FingerprintMap<Values>,
     by_patient: bool,
-    cap: usize,
-    level: u32,
 }
 
 /// The values of one class.
@@ -75,34 +42,23 @@ enum Values {
 const FEW: usize = COUNTED / 2;
 
 impl Diversity {
-    /// Follows at most `cap` classes. Beyond that, it follows a sample of them, as
-    /// [`Tally`](super::tally::Tally) does.
-    pub(crate) fn new(cap: usize, by_patient: bool) -> Self {
-        Diversity { classes: FingerprintMap::default(), by_patient, cap: cap.max(1), level: 0 }
+    pub(crate) fn new(by_patient: bool) -> Self {
+        Diversity { classes: FingerprintMap::default(), by_patient }
     }
 
-    /// Adds the pairs of a part. A repeated pair changes nothing.
-    pub(crate) fn absorb(&mut self, pairs: &[Pair]) {
-        let by_patient = self.by_patient;
-        for &Pair { class, value, patient } in pairs {
-            if !under(class, self.level) {
-                continue;
-            }
-            let values = self.classes.entry(class).or_insert_with(|| Values::none(by_patient));
-            if value != UNKNOWN {
-                values.add(patient, value);
-            }
-            while self.classes.len() > self.cap {
-                self.level += 1;
-                let level = self.level;
-                self.classes.retain(|class, _| under(*class, level));
-            }
-        }
+    /// Notes that a patient of `class` has `value`. Repeating that changes nothing.
+    pub(crate) fn add(&mut self, class: u64, patient: u32, value: u32) {
+        let values = self.classes.entry(class).or_insert_with(|| Values::none(self.by_patient));
+        values.add(patient, value);
+    }
+
+    /// Forgets the classes that are not followed at this sampling level.
+    pub(crate) fn sample(&mut self, level: u32) {
+        self.classes.retain(|class, _| under(*class, level));
     }
 
     /// Adds the values of another part of the table.
     pub(crate) fn join(&mut self, part: Diversity) {
-        self.level = self.level.max(part.level);
         self.classes.reserve(part.classes.len());
         for (class, theirs) in part.classes {
             let values = self.classes.entry(class).or_insert_with(|| Values::none(part.by_patient));
@@ -119,26 +75,14 @@ impl Diversity {
                 Values::Enough => *values = Values::Enough,
             }
         }
-        loop {
-            self.classes.retain(|class, _| under(*class, self.level));
-            if self.classes.len() <= self.cap {
-                break;
-            }
-            self.level += 1;
-        }
     }
 
-    /// The sampling level: a class is followed with probability `2^-level`.
-    pub(crate) fn level(&self) -> u32 {
-        self.level
-    }
-
-    /// The lowest number of values in a followed class. It is 1 if no value of the class is known,
+    /// The lowest number of values in one of `classes`. It is 1 if no value of the class is known,
     /// because its records are then all alike.
-    pub(crate) fn min(&self) -> Option<u64> {
+    pub(crate) fn min(&self, classes: impl Iterator<Item = u64>) -> Option<u64> {
         let mut least = None;
-        for values in self.classes.values() {
-            let count = values.count().max(1) as u64;
+        for class in classes {
+            let count = self.classes.get(&class).map_or(1, Values::count) as u64;
             if count == 1 {
                 return Some(1);
             }
@@ -252,14 +196,9 @@ mod tests {
     use super::*;
 
     fn min(patient_values: &[(u32, u32)], by_patient: bool) -> u64 {
-        let mut diversity = Diversity::new(9, by_patient);
-        let pair = |(patient, value): &(u32, u32)| Pair {
-            class: 1,
-            value: *value + 1,
-            patient: *patient + 1,
-        };
-        diversity.absorb(&patient_values.iter().map(pair).collect::<Vec<_>>());
-        diversity.min().unwrap_or(0)
+        let mut diversity = Diversity::new(by_patient);
+        patient_values.iter().for_each(|(patient, value)| diversity.add(1, *patient, *value));
+        diversity.min([1].into_iter()).unwrap()
     }
 
     #[test]

@@ -16,6 +16,8 @@ pub struct Followed {
     /// The thresholds for the search for persons. They apply to persons instead of classes, and to
     /// looks instead of pairs.
     search: Arc<Side>,
+    /// The level of the sample of records for the utility figures.
+    sample: Arc<AtomicU32>,
 }
 
 #[derive(Debug, Default)]
@@ -45,6 +47,14 @@ impl Followed {
     pub(super) fn search(&self) -> (u32, u32) {
         let levels = self.search.levels();
         (levels.classes, levels.pairs)
+    }
+
+    pub(super) fn sample(&self) -> u32 {
+        self.sample.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_sample(&self, level: u32) {
+        self.sample.store(level, Ordering::Relaxed);
     }
 
     pub(super) fn set_search(&self, (classes, pairs): (u32, u32)) {

@@ -41,7 +41,7 @@ use std::borrow::Cow;
 use borsh::{BorshDeserialize, BorshSerialize};
 
 use crate::action::Change;
-use crate::cell::{identity, is_same, meaning, text};
+use crate::cell::{identity, is_same, text};
 use crate::code::calendar::Order;
 use crate::hierarchy::days_in;
 use crate::kind::Kind;
@@ -53,11 +53,13 @@ mod followed;
 mod found;
 mod identified;
 mod joined;
+mod numbers;
 mod overall;
 mod population;
 mod recipient;
 mod risk;
 mod sample;
+mod sensitive;
 mod share;
 mod threshold;
 mod utility;
@@ -67,7 +69,6 @@ pub use assessment::Assessment;
 pub use check::{Breach, Evaluation, check, evaluate};
 #[doc(hidden)]
 pub use check::{level, measured_in_one_pass};
-use diversity::{Diversity, Pair};
 pub use followed::Followed;
 use followed::Levels;
 pub use found::{Found, Known};
@@ -88,6 +89,7 @@ pub use recipient::{Context, Rating};
 pub use recipient::{Recipient, RecipientError};
 pub use risk::{AtRisk, Bucket, Diverse, Risk};
 use sample::{Choice, Row, Sample};
+use sensitive::{Meanings, Records, Sensitive};
 #[doc(hidden)]
 pub use share::Share;
 pub use threshold::{BENCHMARKS, Benchmark, Level, convention};
@@ -229,6 +231,9 @@ pub struct Part {
     suppressed: u64,
     before: SidePart,
     after: SidePart,
+    meanings: Meanings,
+    /// The meanings of the sensitive values of the current record.
+    values: Vec<u32>,
     seen: Option<Seen>,
     sample: Vec<Row>,
 }
@@ -288,33 +293,7 @@ struct SidePart {
     /// neighbours have one entry. The entries are counted only when the part is absorbed. A map in
     /// each part would be slower, because most classes have one record.
     classes: Vec<(u64, u64)>,
-    /// One entry for each sensitive column.
-    pairs: Vec<Vec<Pair>>,
-    present: Vec<bool>,
-    meanings: Meanings,
-}
-
-/// Maps the fingerprint of each spelling to the fingerprint of its meaning. A column has few
-/// spellings, which repeat.
-#[derive(Debug, Default)]
-struct Meanings(Vec<(u64, Option<u64>)>);
-
-impl Meanings {
-    /// The fingerprint of a value's meaning; `None` if the value says that nothing is known.
-    #[inline]
-    fn of(&mut self, value: &str) -> Option<u64> {
-        const SEEN: usize = 256;
-        let spelling = push(SEED, value);
-        if self.0.is_empty() {
-            self.0 = vec![(push(SEED, ""), None); SEEN];
-        }
-        let place = &mut self.0[spelling as usize % SEEN];
-        if place.0 != spelling {
-            let meaning = meaning(value);
-            *place = (spelling, (!meaning.is_empty()).then(|| push(SEED, &meaning)));
-        }
-        place.1
-    }
+    sensitive: Records,
 }
 
 impl std::fmt::Debug for Part {
@@ -335,12 +314,10 @@ impl Part {
     /// An empty part that leaves out the classes that the [assessor](Assessor::followed) no longer
     /// follows. The figures are the same.
     pub fn of(spec: &Spec, followed: &Followed) -> Part {
-        let side = |levels| SidePart {
+        let side = |levels: Levels| SidePart {
             levels,
             classes: Vec::new(),
-            pairs: vec![Vec::new(); spec.sensitive.len()],
-            present: vec![false; spec.sensitive.len()],
-            meanings: Meanings::default(),
+            sensitive: Records::new(spec.sensitive.len(), levels.pairs),
         };
         Part {
             quasi_identifiers: spec.quasi_identifiers.clone(),
@@ -348,13 +325,15 @@ impl Part {
             whose: spec.whose,
             is_release: spec.is_release,
             columns: spec.columns.len(),
-            choice: Choice::every(spec.utility_stride),
+            choice: Choice::every(spec.utility_stride).within(followed.sample()),
             records: 0,
             released: 0,
             empty: 0,
             suppressed: 0,
             before: side(followed.before()),
             after: side(followed.after()),
+            meanings: Meanings::default(),
+            values: vec![0; spec.sensitive.len()],
             seen: spec.known.clone().map(|known| Seen {
                 known,
                 orders: Vec::new(),
@@ -434,9 +413,19 @@ impl Part {
             self.suppressed += 1;
         } else {
             let patient = (self.whose != Whose::Unknown).then_some(patient);
-            self.before.record(before, &self.sensitive, patient, &raw);
+            for (value, column) in self.values.iter_mut().zip(&self.sensitive) {
+                *value = self.meanings.of(raw(*column));
+            }
+            self.before.record(before, patient, &self.values);
             if let Some(released) = released.as_ref().filter(|_| !self.is_release) {
-                self.after.record(after, &self.sensitive, patient, released);
+                for (value, column) in self.values.iter_mut().zip(&self.sensitive) {
+                    let new = released(*column);
+                    // A kept cell is the same slice of the input.
+                    if !std::ptr::eq(new, raw(*column)) {
+                        *value = self.meanings.of(new);
+                    }
+                }
+                self.after.record(after, patient, &self.values);
             }
         }
         if let Some(seen) = &mut self.seen {
@@ -455,13 +444,7 @@ impl Part {
 
 impl SidePart {
     #[inline]
-    fn record<'a>(
-        &mut self,
-        class: u64,
-        sensitive: &[usize],
-        patient: Option<u64>,
-        cell: &impl Fn(usize) -> &'a str,
-    ) {
+    fn record(&mut self, class: u64, patient: Option<u64>, values: &[u32]) {
         if under(class, self.levels.classes) {
             match (patient, self.classes.last_mut()) {
                 (None, Some((last, records))) if *last == class => *records += 1,
@@ -476,19 +459,7 @@ impl SidePart {
                 }
             }
         }
-        for (i, c) in sensitive.iter().enumerate() {
-            let value = self.meanings.of(cell(*c));
-            self.present[i] |= value.is_some();
-            if under(class, self.levels.pairs) {
-                let pair = match value {
-                    None => Pair::unknown(class),
-                    Some(value) => Pair::new(class, value, patient),
-                };
-                if self.pairs[i].last() != Some(&pair) {
-                    self.pairs[i].push(pair);
-                }
-            }
-        }
+        self.sensitive.push(class, patient, values);
     }
 }
 
@@ -511,8 +482,7 @@ pub struct Assessor {
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Side {
     classes: Count,
-    diversity: Vec<Diversity>,
-    present: Vec<bool>,
+    sensitive: Sensitive,
 }
 
 /// The counts of the classes.
@@ -603,8 +573,7 @@ impl Assessor {
             classes: Count::new(&spec),
             // An entry here is four times as large as one of `classes`, and there is a map for each
             // sensitive attribute.
-            diversity: vec![Diversity::new(spec.max_classes / 8, by_patient); spec.sensitive.len()],
-            present: vec![false; spec.sensitive.len()],
+            sensitive: Sensitive::new(spec.sensitive.len(), spec.max_classes / 8, by_patient),
         };
         let (before, after) = (side(), side());
         let sample = Sample::new(spec.columns.len());
@@ -661,6 +630,7 @@ impl Assessor {
             self.followed.set_search(search.levels());
         }
         self.sample.extend(part.sample);
+        self.followed.set_sample(self.sample.level());
     }
 
     /// Computes the figures.
@@ -741,16 +711,11 @@ impl ColumnSpec {
 impl Side {
     fn absorb(&mut self, part: SidePart) {
         self.classes.absorb(part.classes);
-        for (i, pairs) in part.pairs.into_iter().enumerate() {
-            self.present[i] |= part.present[i];
-            self.diversity[i].absorb(&pairs);
-        }
+        self.sensitive.absorb(part.sensitive);
     }
 
     fn levels(&self) -> Levels {
-        // All attributes follow the same classes.
-        let pairs = self.diversity.iter().map(Diversity::level).min().unwrap_or(0);
-        Levels { classes: self.classes.level(), pairs }
+        Levels { classes: self.classes.level(), pairs: self.sensitive.level() }
     }
 
     /// The risk figures, and the counts behind them.
@@ -764,13 +729,10 @@ impl Side {
         let Some(classes) = Classes::sampled(&tally.sizes(), tally.level(), persons) else {
             return (None, tally);
         };
-        let diverse = spec
-            .sensitive
-            .iter()
-            .enumerate()
-            // A sensitive attribute that is not released cannot be learnt.
-            .filter(|(i, _)| self.present[*i])
-            .filter_map(|(i, c)| Diverse::new(&spec.columns[*c].name, &self.diversity[i]))
+        let exact = self.sensitive.level() == 0;
+        let lowest = spec.sensitive.iter().zip(self.sensitive.lowest());
+        let diverse = lowest
+            .filter_map(|(c, min)| Some(Diverse::new(&spec.columns[*c].name, min?, exact)))
             .collect();
         (Some(Risk { records, ..Risk::new(classes, diverse) }), tally)
     }

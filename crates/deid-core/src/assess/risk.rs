@@ -3,7 +3,7 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
-use super::diversity::{COUNTED, Diversity};
+use super::diversity::COUNTED;
 use super::population::{Counted, InPopulation};
 use super::threshold::BENCHMARKS;
 use super::{Attack, Classes, Estimate};
@@ -143,13 +143,7 @@ impl Risk {
 }
 
 impl Diverse {
-    pub(crate) fn new(column: &str, diversity: &Diversity) -> Option<Diverse> {
-        let min = diversity.min()?;
-        Some(Diverse {
-            column: column.to_owned(),
-            min,
-            or_more: min == COUNTED as u64,
-            exact: diversity.level() == 0,
-        })
+    pub(crate) fn new(column: &str, min: u64, exact: bool) -> Diverse {
+        Diverse { column: column.to_owned(), min, or_more: min == COUNTED as u64, exact }
     }
 }

@@ -38,6 +38,32 @@ pub(crate) struct Row {
     pub(crate) released: Option<Box<[SampledValue]>>,
 }
 
+/// One column of the sample, in source order.
+#[derive(Default)]
+pub(super) struct Cells {
+    /// The raw value of each record.
+    pub(super) raw: Vec<SampledValue>,
+    /// The raw and the released value of each record that was not dropped.
+    pub(super) pairs: Vec<(SampledValue, SampledValue)>,
+}
+
+impl Cells {
+    /// Replaces the cells with those of a column.
+    pub(super) fn gather(&mut self, rows: &[Row], column: usize) {
+        self.raw.clear();
+        self.pairs.clear();
+        for row in rows {
+            let raw = row.raw[column];
+            self.raw.push(raw);
+            self.pairs.extend(row.released.as_ref().map(|released| (raw, released[column])));
+        }
+    }
+
+    pub(super) fn released(&self) -> impl Iterator<Item = SampledValue> {
+        self.pairs.iter().map(|(_, released)| *released)
+    }
+}
+
 /// The sample so far, in source order.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Sample {
@@ -58,6 +84,11 @@ impl Choice {
         Choice { limit: u64::MAX / stride.max(1) }
     }
 
+    /// Leaves out the records that a sample at this [level](Sample::level) would discard.
+    pub(super) fn within(self, level: u32) -> Choice {
+        Choice { limit: self.limit.min(u64::MAX.unbounded_shr(level)) }
+    }
+
     /// The record of number `index` for the sample, if it belongs there.
     pub(crate) fn take<'a>(
         self,
@@ -67,12 +98,12 @@ impl Choice {
         released: Option<impl Fn(usize) -> &'a str>,
     ) -> Option<Row> {
         let rank = spread(index);
-        (rank <= self.limit).then(|| Row {
-            rank,
-            raw: (0..columns).map(|c| SampledValue::raw(raw(c))).collect(),
-            released: released.map(|released| {
-                (0..columns).map(|c| SampledValue::released(released(c))).collect()
-            }),
+        (rank <= self.limit).then(|| {
+            let before: Box<[_]> = (0..columns).map(|c| SampledValue::raw(raw(c))).collect();
+            let released = released.map(|released| {
+                before.iter().enumerate().map(|(c, raw)| raw.released_as(released(c))).collect()
+            });
+            Row { rank, raw: before, released }
         })
     }
 }
@@ -85,6 +116,11 @@ impl Sample {
             cap: (CELLS / columns.max(1)).clamp(FEWEST, RECORDS),
             limit: u64::MAX,
         }
+    }
+
+    /// How often the sample has been halved.
+    pub(super) fn level(&self) -> u32 {
+        self.limit.leading_zeros()
     }
 
     /// Adds the sample of the next part of the table.
@@ -118,8 +154,12 @@ impl SampledValue {
         SampledValue { fingerprint: mark(text), number: plain(text).unwrap_or(f64::NAN) }
     }
 
-    fn released(text: &str) -> SampledValue {
-        SampledValue { fingerprint: mark(text), number: number(text).unwrap_or(f64::NAN) }
+    fn released_as(self, text: &str) -> SampledValue {
+        let fingerprint = mark(text);
+        if fingerprint == self.fingerprint && !self.number.is_nan() {
+            return self;
+        }
+        SampledValue { fingerprint, number: number(text).unwrap_or(f64::NAN) }
     }
 
     pub(crate) fn is_empty(self) -> bool {

@@ -29,6 +29,7 @@ impl Assessor {
     #[doc(hidden)]
     pub fn into_share(mut self) -> Share {
         for side in [&mut self.before, &mut self.after] {
+            side.sensitive.flush();
             if let Count::Patients(groups) = &mut side.classes {
                 groups.settle();
             }
@@ -63,7 +64,6 @@ impl Side {
             (Count::Patients(groups), Count::Patients(theirs)) => groups.absorb(theirs),
             _ => unreachable!("one specification counts in one way"),
         }
-        self.diversity.iter_mut().zip(part.diversity).for_each(|(all, theirs)| all.join(theirs));
-        self.present.iter_mut().zip(part.present).for_each(|(all, theirs)| *all |= theirs);
+        self.sensitive.join(part.sensitive);
     }
 }

@@ -15,11 +15,12 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 
-use super::Spec;
-use super::sample::{Row, SampledValue};
+use super::numbers::{Numbers, correlation};
+use super::sample::{Cells, Row, SampledValue};
+use super::{ColumnSpec, Spec};
 use crate::action::Change;
 use crate::as_json;
-use crate::kind::{Class, Kind, Text};
+use crate::kind::{Kind, Text};
 
 /// The utility figures of a table.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, BorshSerialize, BorshDeserialize)]
@@ -117,64 +118,34 @@ pub struct Correlation {
     pub max_difference: f64,
 }
 
-/// The highest number of numeric columns whose correlation is shown.
-const MATRIX: usize = 12;
-/// The lowest number of values for a distribution. Fewer values describe persons.
-const FEWEST: usize = 20;
 /// The share of values that must be numbers in a numeric column. In a column that keeps its domain,
 /// the same share must be raw values.
-const MOST: f64 = 0.95;
+pub(super) const MOST: f64 = 0.95;
 
-/// Computes the utility figures.
+/// Computes the utility figures. Each column is gathered from the rows once.
 pub(crate) fn measure(spec: &Spec, rows: &[Row], records: u64) -> Utility {
-    let exact = figures(spec, rows, records);
-    Utility { robust: Some(Box::new(robust(spec, rows, &exact))), ..exact }
-}
-
-/// The same figures with clipped numbers. The figures for distinct values stay exact.
-fn robust(spec: &Spec, rows: &[Row], exact: &Utility) -> Utility {
-    let rows = clipped(spec, rows);
-    let columns = exact.columns.iter().enumerate().map(|(c, column)| ColumnUtility {
-        numeric: distances(spec, &rows, c),
-        self_correlation: self_correlation(&rows, c, column.treatment),
-        ..column.clone()
-    });
-    Utility { columns: columns.collect(), correlation: correlation(spec, &rows), ..exact.clone() }
-}
-
-fn figures(spec: &Spec, rows: &[Row], records: u64) -> Utility {
-    let columns = (0..spec.columns.len()).map(|c| column(spec, rows, c)).collect();
-    Utility {
-        sampled: rows.len() as u64,
-        complete: rows.len() as u64 == records,
-        columns,
-        correlation: correlation(spec, rows),
-        robust: None,
+    let (mut columns, mut numbers) = (Vec::new(), Vec::new());
+    let mut cells = Cells::default();
+    for (c, spec) in spec.columns.iter().enumerate() {
+        cells.gather(rows, c);
+        let column = column(spec, &cells);
+        numbers.push(Numbers::of(spec, column.treatment, &cells));
+        columns.push(column);
     }
+    let sampled = rows.len() as u64;
+    let counted = Utility { sampled, complete: sampled == records, columns, ..Utility::default() };
+    let exact = with_numbers(counted.clone(), &numbers);
+    numbers.iter_mut().flatten().for_each(Numbers::clip);
+    Utility { robust: Some(Box::new(with_numbers(counted, &numbers))), ..exact }
 }
 
-/// The rows with clipped numbers. In each column, numbers are limited to the range between the
-/// first and the last percent of the released ones.
-fn clipped(spec: &Spec, rows: &[Row]) -> Vec<Row> {
-    let mut rows = rows.to_vec();
-    for c in 0..spec.columns.len() {
-        let released = rows.iter().filter_map(|row| Some(row.released.as_ref()?[c].number));
-        let mut numbers: Vec<f64> = released.filter(|x| !x.is_nan()).collect();
-        numbers.sort_unstable_by(f64::total_cmp);
-        let outer = numbers.len() / 100;
-        let (Some(low), Some(high)) = (numbers.get(outer), numbers.iter().nth_back(outer)) else {
-            continue;
-        };
-        for row in &mut rows {
-            let values = [Some(&mut row.raw), row.released.as_mut()];
-            // A value that is no number stays as it is.
-            values
-                .into_iter()
-                .flatten()
-                .for_each(|values| values[c].number = values[c].number.clamp(*low, *high));
-        }
+/// Adds the figures that depend on the numbers of each column.
+fn with_numbers(mut utility: Utility, numbers: &[Option<Numbers<'_>>]) -> Utility {
+    for (column, numbers) in utility.columns.iter_mut().zip(numbers) {
+        column.numeric = numbers.as_ref().and_then(Numbers::distances);
+        column.self_correlation = numbers.as_ref().and_then(Numbers::self_correlation);
     }
-    rows
+    Utility { correlation: correlation(numbers.iter().flatten()), ..utility }
 }
 
 impl ColumnUtility {
@@ -212,13 +183,15 @@ impl Treatment {
     }
 }
 
-fn column(spec: &Spec, rows: &[Row], c: usize) -> ColumnUtility {
-    let before = Frequencies::of(rows.iter().map(|row| row.raw[c]));
-    let after = Frequencies::of(rows.iter().filter_map(|row| Some(row.released.as_ref()?[c])));
+/// The figures of a column that depend only on which values are equal.
+fn column(column: &ColumnSpec, cells: &Cells) -> ColumnUtility {
+    let before = Frequencies::of(cells.raw.iter().copied());
+    let is_unchanged = cells.pairs.len() == cells.raw.len()
+        && cells.pairs.iter().all(|(raw, new)| raw.fingerprint == new.fingerprint);
+    let after = (!is_unchanged).then(|| Frequencies::of(cells.released()));
+    let after = after.as_ref().unwrap_or(&before);
     let (mut present, mut changed, mut removed) = (0_u64, 0_u64, 0_u64);
-    for row in rows {
-        let raw = row.raw[c];
-        let Some(new) = row.released.as_ref().map(|released| released[c]) else { continue };
+    for (raw, new) in &cells.pairs {
         if !raw.is_empty() {
             present += 1;
             removed += u64::from(new.is_empty());
@@ -226,7 +199,6 @@ fn column(spec: &Spec, rows: &[Row], c: usize) -> ColumnUtility {
         }
     }
     let share = |n: u64| if present == 0 { 0.0 } else { n as f64 / present as f64 };
-    let column = &spec.columns[c];
     let treatment =
         if column.released { Treatment::of(&column.action) } else { Treatment::Removed };
     let entropy = before.entropy();
@@ -239,19 +211,10 @@ fn column(spec: &Spec, rows: &[Row], c: usize) -> ColumnUtility {
         distinct_before: before.counts.len() as u64,
         distinct_after: after.counts.len() as u64,
         entropy_kept: (entropy > 0.0).then(|| after.entropy() / entropy),
-        numeric: distances(spec, rows, c),
-        total_variation: before.total_variation(&after),
-        self_correlation: self_correlation(rows, c, treatment),
+        numeric: None,
+        total_variation: before.total_variation(after),
+        self_correlation: None,
     }
-}
-
-fn self_correlation(rows: &[Row], c: usize, treatment: Treatment) -> Option<f64> {
-    if treatment != Treatment::Noised {
-        return None;
-    }
-    pearson(
-        rows.iter().filter_map(|row| Some((row.raw[c].number, row.released.as_ref()?[c].number))),
-    )
 }
 
 /// The frequency of each value.
@@ -273,13 +236,17 @@ impl Frequencies {
         Frequencies { counts, total: values.len() as u64 }
     }
 
-    fn count(&self, fingerprint: u64) -> Option<u64> {
-        let at = self.counts.binary_search_by_key(&fingerprint, |(value, _)| *value).ok()?;
-        Some(self.counts[at].1)
+    /// The count of each value here, with its count in `other`.
+    fn beside(&self, other: &Frequencies) -> impl Iterator<Item = (u64, u64)> {
+        let mut theirs = other.counts.iter().peekable();
+        self.counts.iter().map(move |(value, count)| {
+            while theirs.next_if(|(other, _)| other < value).is_some() {}
+            (*count, theirs.next_if(|(other, _)| other == value).map_or(0, |(_, count)| *count))
+        })
     }
 
-    fn share(&self, fingerprint: u64) -> f64 {
-        self.count(fingerprint).map_or(0.0, |n| n as f64 / self.total as f64)
+    fn share(&self, count: u64) -> f64 {
+        count as f64 / self.total as f64
     }
 
     /// Shannon entropy in bits.
@@ -295,174 +262,18 @@ impl Frequencies {
         if self.total == 0 || after.total == 0 {
             return None;
         }
-        let known: u64 =
-            after.counts.iter().filter(|(v, _)| self.count(*v).is_some()).map(|(_, n)| *n).sum();
+        let known: u64 = self.beside(after).map(|(_, new)| new).sum();
         if (known as f64) < MOST * after.total as f64 {
             return None;
         }
-        let lost: f64 =
-            self.counts.iter().map(|(v, _)| (self.share(*v) - after.share(*v)).max(0.0)).sum();
-        Some(lost)
+        let lost = |(old, new)| (self.share(old) - after.share(new)).max(0.0);
+        Some(self.beside(after).map(lost).sum())
     }
-}
-
-/// Whether the column has numbers that measure something.
-fn is_numeric(spec: &Spec, rows: &[Row], c: usize) -> bool {
-    let column = &spec.columns[c];
-    let identifies = column.kind.is_some_and(|kind| {
-        kind.class() == Class::DirectIdentifier
-            || matches!(kind, Kind::DivisionCode | Kind::Postcode)
-    });
-    if identifies || !column.released {
-        return false;
-    }
-    let numbers = |values: &mut dyn Iterator<Item = SampledValue>| {
-        let (mut present, mut numeric) = (0_usize, 0_usize);
-        for value in values {
-            present += usize::from(!value.is_empty());
-            numeric += usize::from(!value.number.is_nan());
-        }
-        present >= FEWEST && numeric as f64 >= MOST * present as f64
-    };
-    numbers(&mut rows.iter().map(|row| row.raw[c]))
-        && numbers(
-            &mut rows.iter().filter_map(|row| row.released.as_ref().map(|released| released[c])),
-        )
-}
-
-fn distances(spec: &Spec, rows: &[Row], c: usize) -> Option<Numeric> {
-    if !is_numeric(spec, rows, c) {
-        return None;
-    }
-    let mut before: Vec<f64> =
-        rows.iter().map(|row| row.raw[c].number).filter(|x| !x.is_nan()).collect();
-    let mut after: Vec<f64> = rows
-        .iter()
-        .filter_map(|row| Some(row.released.as_ref()?[c].number))
-        .filter(|x| !x.is_nan())
-        .collect();
-    let (mean, sd) = mean_and_sd(&before)?;
-    let (new_mean, new_sd) = mean_and_sd(&after)?;
-    if sd <= 0.0 || !sd.is_finite() || !new_sd.is_finite() {
-        return None;
-    }
-    before.sort_by(f64::total_cmp);
-    after.sort_by(f64::total_cmp);
-    let (kolmogorov_smirnov, area) = between(&before, &after);
-    Some(Numeric {
-        mean_shift: (new_mean - mean) / sd,
-        sd_ratio: new_sd / sd,
-        kolmogorov_smirnov,
-        wasserstein: area / sd,
-    })
-}
-
-fn mean_and_sd(values: &[f64]) -> Option<(f64, f64)> {
-    let n = values.len() as f64;
-    let mean = values.iter().sum::<f64>() / n;
-    let squares: f64 = values.iter().map(|x| (x - mean).powi(2)).sum();
-    (!values.is_empty() && mean.is_finite()).then(|| (mean, (squares / n).sqrt()))
-}
-
-/// The largest difference of two distribution functions, and the area between them. Both samples
-/// must be sorted and not empty.
-fn between(a: &[f64], b: &[f64]) -> (f64, f64) {
-    let (mut i, mut j) = (0, 0);
-    let (mut largest, mut area) = (0.0_f64, 0.0);
-    let mut last = a[0].min(b[0]);
-    while i < a.len() || j < b.len() {
-        let next = match (a.get(i), b.get(j)) {
-            (Some(x), Some(y)) => x.min(*y),
-            (Some(x), None) => *x,
-            (_, y) => *y.expect("one of the samples has values left"),
-        };
-        let difference = (i as f64 / a.len() as f64 - j as f64 / b.len() as f64).abs();
-        area += difference * (next - last);
-        while a.get(i).is_some_and(|x| *x <= next) {
-            i += 1;
-        }
-        while b.get(j).is_some_and(|y| *y <= next) {
-            j += 1;
-        }
-        largest = largest.max((i as f64 / a.len() as f64 - j as f64 / b.len() as f64).abs());
-        last = next;
-    }
-    (largest, area)
-}
-
-fn correlation(spec: &Spec, rows: &[Row]) -> Option<Correlation> {
-    let columns: Vec<usize> =
-        (0..spec.columns.len()).filter(|c| is_numeric(spec, rows, *c)).take(MATRIX).collect();
-    if columns.len() < 2 {
-        return None;
-    }
-    // The same records before and after. Otherwise, dropped records would look like lost
-    // correlation.
-    let (mut raw, mut released) = (Vec::new(), Vec::new());
-    for row in rows {
-        if let Some(new) = row.released.as_deref() {
-            raw.push(row.raw.as_ref());
-            released.push(new);
-        }
-    }
-    let (before, after) = (matrix(&raw, &columns), matrix(&released, &columns));
-    let pairs = before.iter().flatten().zip(after.iter().flatten());
-    let max_difference =
-        pairs.filter_map(|(a, b)| Some((a.as_ref()? - b.as_ref()?).abs())).fold(0.0, f64::max);
-    let columns = columns.iter().map(|c| spec.columns[*c].name.clone()).collect();
-    Some(Correlation { columns, before, after, max_difference })
-}
-
-fn matrix(rows: &[&[SampledValue]], columns: &[usize]) -> Vec<Vec<Option<f64>>> {
-    let entry = |x: usize, y: usize| pearson(rows.iter().map(|row| (row[x].number, row[y].number)));
-    columns.iter().map(|x| columns.iter().map(|y| entry(*x, *y)).collect()).collect()
-}
-
-/// Pearson's coefficient, in two passes over the pairs in which both are numbers.
-fn pearson(pairs: impl Iterator<Item = (f64, f64)> + Clone) -> Option<f64> {
-    let pairs = pairs.filter(|(x, y)| !x.is_nan() && !y.is_nan());
-    let (mut n, mut sum_x, mut sum_y) = (0.0, 0.0, 0.0);
-    for (x, y) in pairs.clone() {
-        n += 1.0;
-        sum_x += x;
-        sum_y += y;
-    }
-    let (mean_x, mean_y) = (sum_x / n, sum_y / n);
-    let (mut xx, mut yy, mut xy) = (0.0, 0.0, 0.0);
-    for (x, y) in pairs {
-        xx += (x - mean_x).powi(2);
-        yy += (y - mean_y).powi(2);
-        xy += (x - mean_x) * (y - mean_y);
-    }
-    let scale = (xx * yy).sqrt();
-    (n >= FEWEST as f64 && scale > 0.0 && scale.is_finite()).then(|| (xy / scale).clamp(-1.0, 1.0))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn distances_of_known_distributions() {
-        // If all values move by one, the functions move by one everywhere.
-        let a: Vec<f64> = (0..100).map(f64::from).collect();
-        let b: Vec<f64> = (1..101).map(f64::from).collect();
-        let (ks, area) = between(&a, &b);
-        assert!((ks - 0.01).abs() < 1e-12 && (area - 1.0).abs() < 1e-12, "{ks} {area}");
-        assert_eq!(between(&a, &a), (0.0, 0.0));
-        assert_eq!(between(&[0.0, 0.0], &[1.0]), (1.0, 1.0));
-        // Half of the values move by two.
-        let (ks, area) = between(&[0.0, 0.0], &[0.0, 2.0]);
-        assert_eq!((ks, area), (0.5, 1.0));
-    }
-
-    #[test]
-    fn correlation_of_a_line_is_one_and_of_a_constant_nothing() {
-        let line = (0..30).map(|i| (f64::from(i), 3.0 - 2.0 * f64::from(i)));
-        assert!((pearson(line).unwrap() + 1.0).abs() < 1e-12);
-        assert_eq!(pearson((0..30).map(|i| (f64::from(i), 1.0))), None);
-        assert_eq!(pearson((0..10).map(|i| (f64::from(i), f64::from(i)))), None);
-    }
 
     #[test]
     fn entropy_and_total_variation_of_small_examples() {
