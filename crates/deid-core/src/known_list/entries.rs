@@ -29,7 +29,7 @@ pub(super) struct Entries<'a> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Content {
     Unknown,
-    Work,
+    Attribute,
     Names,
 }
 
@@ -101,7 +101,7 @@ impl<'a> Entries<'a> {
     /// Returns `false` if the cell has words that may be a name, and are not looked for.
     fn add_cell(&mut self, cell: &str, content: Content) -> bool {
         // A row with a missing cell may have its name in this column.
-        if content == Content::Work && (has_number(cell) || is_one_word(cell)) {
+        if content == Content::Attribute && (has_number(cell) || is_one_word(cell)) {
             return true;
         }
         let is_address = has_number(cell) && is_address(cell);
@@ -153,6 +153,11 @@ impl<'a> Entries<'a> {
     }
 }
 
+/// Whether a column describes people without naming them. Black and White are surnames too.
+fn is_attribute(kind: Kind) -> bool {
+    WORK.contains(&kind) || matches!(kind, Kind::Sex | Kind::Ethnicity | Kind::MaritalStatus)
+}
+
 /// The content of each column: by its header, or else by the majority of its cells.
 fn classify(rows: &[Row]) -> BTreeMap<usize, Content> {
     let mut columns: BTreeMap<usize, (Content, isize)> = BTreeMap::new();
@@ -160,8 +165,8 @@ fn classify(rows: &[Row]) -> BTreeMap<usize, Content> {
         let is_header = is_header(row);
         for (column, cell) in row {
             let (stated, votes) = columns.entry(*column).or_insert((Content::Unknown, 0));
-            if is_header && detect::header_kind(cell).is_some_and(|kind| WORK.contains(&kind)) {
-                *stated = Content::Work.max(*stated);
+            if is_header && detect::header_kind(cell).is_some_and(is_attribute) {
+                *stated = Content::Attribute.max(*stated);
             } else if is_header && (is_name_header(cell) || is_role_header(cell)) {
                 *stated = Content::Names;
             } else {

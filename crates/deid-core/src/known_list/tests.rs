@@ -47,6 +47,12 @@ fn english_lists_give_names_and_not_departments() {
 }
 
 #[test]
+fn a_column_of_ethnicity_gives_no_names() {
+    let list = "Name,Race\nMary Bell,White\nChidi Okonkwo,Black";
+    check(&[list], &["Mary Bell", "Chidi Okonkwo"], &["White", "Black"]);
+}
+
+#[test]
 fn numbers_addresses_and_short_names_stay_whole() {
     let list = "12 Main St, Springfield\n(617) 555-0100\n10.0.0.1\nLi,Wu";
     check(&[list], &["12 Main St", "617-555-0100", "10.0.0.1", "Wu Li"], &["Main"]);
