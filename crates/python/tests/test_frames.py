@@ -181,7 +181,7 @@ def test_queries_of_one_connection_are_released_together_even_if_empty(visits, p
 
 def test_what_is_no_table_is_refused(visits, plan):
     for data, name in [(7, "int"), (visits.to_pandas()["sex"], "Series")]:
-        with pytest.raises(medveil.DataError, match=f"{name} is no table"):
+        with pytest.raises(medveil.DataError, match=f"{name} is not a table"):
             plan.apply(data)
     with pytest.raises(medveil.DataError, match="has no table"):
         plan.apply({})

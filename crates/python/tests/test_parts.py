@@ -114,11 +114,20 @@ def test_side_files_reveal_a_missing_last_part(write, refusal, witness):
     assert f"`{witness}`" in refusal()
 
 
-def test_a_gap_that_may_be_an_empty_partition_is_a_warning(plan, key, write):
-    path = write(SPARK)[1]
-    path.unlink()
+@pytest.mark.parametrize("name", [SPARK, "{:08x}.parquet", "site=1/part-{}.parquet"])
+def test_a_gap_that_may_be_an_empty_partition_is_a_warning(plan, key, write, tmp_path, name):
+    write(name)[1].unlink()
     with pytest.warns(UserWarning, match="part number 1 is missing"):
-        plan.apply(path.parent, key=key)
+        plan.apply(tmp_path / "extract/visits", key=key)
+
+
+def test_a_partition_key_keeps_its_time_zone(key, tmp_path):
+    born = pandas.Timestamp("1990-01-01", tz="Europe/Berlin")
+    frame = pandas.DataFrame({"glucose": [5.5, 6.5], "birth_date": born})
+    frame.to_parquet(tmp_path / "table", partition_cols=["birth_date"])
+    release = medveil.Plan("hipaa-safe-harbor").apply(tmp_path / "table", key=key)
+    births = pyarrow.table(release.table)["birth_date"].to_pylist()
+    assert [str(birth) for birth in births] == ["1990", "1990"]
 
 
 @pytest.mark.parametrize("log", ["_delta_log/0.json", "metadata/v1.metadata.json"])

@@ -153,8 +153,10 @@ def _is_column(data: object) -> bool:
 
 
 def _no_table(name: str, data: object) -> str:
+    if type(data).__name__ == "LazyFrame":
+        return f"{name}: LazyFrame is not a table; call collect() first"
     return (
-        f"{name}: {type(data).__name__} is no table; give a data frame (of pandas 2.2 or newer, "
+        f"{name}: {type(data).__name__} is not a table; pass a data frame (pandas 2.2 or newer, "
         "Polars, PyArrow or DuckDB), a dictionary of them, or paths of files"
     )
 
@@ -230,7 +232,7 @@ def _refuse_objects(name: str, table: Any) -> None:
 
 
 def _fault_of(table: Any) -> str:
-    """The reason why a data frame is no table of Arrow."""
+    """The reason why a data frame cannot be converted to Arrow."""
     columns = list(table.columns) if library_of(table) == "pandas" else []
     for at, column in enumerate(columns):
         place = f"column {at + 1} `{column}`"

@@ -102,6 +102,8 @@ pub(super) fn convert(array: &ArrayRef, to: &DataType) -> Option<ArrayRef> {
             let scaled: Int64Array = scaled.ok()?;
             exact(&scaled, to)?
         }
+        // A partition key in UTC. Arrow cannot parse into a named zone.
+        (Utf8, Timestamp(unit, Some(_))) => convert(&exact(array, &Timestamp(*unit, None))?, to)?,
         // By way of text, 5.1 stays 5.1 and a rounded integer is noticed.
         (_, Float64) => text::restore(&text::read(array).ok()?, to)?,
         _ => exact(array, to)?,

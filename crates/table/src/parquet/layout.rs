@@ -5,7 +5,6 @@ use std::io;
 use std::sync::Arc;
 
 use arrow_schema::{DataType, Field, SchemaRef};
-use chrono::NaiveDate;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_errors::{Coded, message};
 use parquet::basic::Compression;
@@ -72,6 +71,12 @@ impl PartLayout {
         let file = part.read_footer()?;
         let mut columns = logical::columns(&file.footer, file.schema())?;
         columns.retain(|column| is_release || !column.is_row_label());
+        for (key, value) in &part.keys {
+            // Polars also stores the keys in the files.
+            if columns.iter().all(|column| column.name != *key) {
+                columns.push(logical::partition_key(&file.footer, key, value.as_deref()));
+            }
+        }
         for (at, column) in columns.iter_mut().enumerate() {
             let DataType::Timestamp(_, own) = &mut column.of else { continue };
             let named = own.as_deref().map(str::parse::<TimeZone>).transpose();
@@ -79,13 +84,6 @@ impl PartLayout {
                 .map_err(|error| TableError::at_column(at + 1, &column.name, invalid(&error)))?;
             let is_utc = column.lacks_zone || named.as_ref().is_some_and(|it| &**it.name() == UTC);
             *own = zone.filter(|_| is_utc).or(named.as_ref()).map(|zone| zone.name().clone());
-        }
-        for (key, value) in &part.keys {
-            // Polars also stores the keys in the files.
-            if columns.iter().all(|column| column.name != *key) {
-                let of = value.as_deref().map_or(DataType::Null, key_type);
-                columns.push(LogicalColumn::new(key, of, Content::Constant(value.clone())));
-            }
         }
         Ok(PartLayout {
             part: part.clone(),
@@ -138,19 +136,6 @@ fn field(parts: &[PartLayout], at: usize) -> Result<Field, TableError> {
         })?;
     }
     Ok(Field::new(name, of, true))
-}
-
-/// The type of a partition value. It is text unless another type spells it the same way.
-fn key_type(value: &str) -> DataType {
-    if value.parse::<i64>().is_ok_and(|number| number.to_string() == value) {
-        DataType::Int64
-    } else if value.parse::<NaiveDate>().is_ok_and(|day| day.to_string() == value) {
-        DataType::Date32
-    } else if value.parse::<bool>().is_ok() {
-        DataType::Boolean
-    } else {
-        DataType::Utf8
-    }
 }
 
 fn table_zone(fields: &[Field], stated: Option<&TimeZone>) -> Option<Arc<str>> {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use arrow_schema::{DataType, Field, Schema, TimeUnit};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use chrono::{NaiveDate, NaiveDateTime, Timelike as _};
 use medveil_deid_core::error::TableError;
 use medveil_errors::term;
 use parquet::arrow::ARROW_SCHEMA_META_KEY;
@@ -92,6 +93,46 @@ pub(super) fn columns(
     }
     columns.extend(range_index(footer).filter(|index| plain.index_of(&index.name).is_err()));
     Ok(columns)
+}
+
+/// The column of a partition key. A folder names an instant in UTC; only pandas records its zone.
+pub(super) fn partition_key(
+    footer: &ParquetMetaData,
+    name: &str,
+    value: Option<&str>,
+) -> LogicalColumn {
+    let content = Content::Constant(value.map(str::to_owned));
+    let Some(instant) = value.and_then(utc_instant) else {
+        return LogicalColumn::new(name, value.map_or(DataType::Null, key_type), content);
+    };
+    let pandas = json(entry(footer, "pandas"));
+    let column = pandas["columns"].as_array().into_iter().flatten().find(|it| it["name"] == name);
+    let zone = column.and_then(|column| column["metadata"]["timezone"].as_str());
+    let unit = match instant.nanosecond() % 1000 {
+        0 => TimeUnit::Microsecond,
+        _ => TimeUnit::Nanosecond,
+    };
+    let of = DataType::Timestamp(unit, Some(zone.unwrap_or(UTC).into()));
+    LogicalColumn { lacks_zone: zone.is_none(), ..LogicalColumn::new(name, of, content) }
+}
+
+/// An instant that is spelled in UTC. With another offset, the text already has the local day.
+fn utc_instant(value: &str) -> Option<NaiveDateTime> {
+    let time = value.strip_suffix('Z').or_else(|| value.strip_suffix("+00"))?;
+    NaiveDateTime::parse_from_str(time, "%Y-%m-%d %H:%M:%S%.f").ok()
+}
+
+/// The type of a partition value. It is text unless another type spells it the same way.
+fn key_type(value: &str) -> DataType {
+    if value.parse::<i64>().is_ok_and(|number| number.to_string() == value) {
+        DataType::Int64
+    } else if value.parse::<NaiveDate>().is_ok_and(|day| day.to_string() == value) {
+        DataType::Date32
+    } else if value.parse::<bool>().is_ok() {
+        DataType::Boolean
+    } else {
+        DataType::Utf8
+    }
 }
 
 fn logical_type(

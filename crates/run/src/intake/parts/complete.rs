@@ -24,25 +24,32 @@ pub(super) enum Incomplete {
     Unfinished,
 }
 
-/// Fails if a part is missing. Returns a gap in Spark's numbers, which may be an empty partition.
+/// Fails if a part is missing. Returns a gap in the numbers that may have another cause.
 pub(super) fn check(table: &Folder) -> Result<Option<u32>, Incomplete> {
     check_lists(table)?;
-    let (mut consecutive, mut jobs) = (BTreeSet::new(), BTreeMap::<_, BTreeSet<u32>>::new());
-    let paths = table.parts.iter().map(|part| PartPath::new(&part.name));
-    for path in paths.filter(|path| path.keys.is_empty()) {
-        match path.numbering() {
-            Some(Numbering::Counted(_, total)) if table.parts.len() < total as usize => {
+    let (mut consecutive, mut series) = (BTreeSet::new(), BTreeMap::<_, BTreeSet<u32>>::new());
+    for path in table.parts.iter().map(|part| PartPath::new(&part.name)) {
+        let is_flat = path.keys.is_empty();
+        let (number, job) = match path.numbering() {
+            Some(Numbering::Counted(_, total)) if is_flat && table.parts.len() < total as usize => {
                 return Err(Incomplete::Count(table.parts.len(), total));
             }
-            Some(Numbering::Consecutive(number)) => consecutive.insert(number),
-            Some(Numbering::Spark(number, job)) => jobs.entry(job).or_default().insert(number),
-            _ => false,
+            Some(Numbering::Consecutive(number)) if is_flat => {
+                consecutive.insert(number);
+                continue;
+            }
+            // PyArrow counts anew in each partition. Dask and Spark skip numbers there.
+            Some(Numbering::Consecutive(number)) if path.file.starts_with("part-") => (number, ""),
+            Some(Numbering::Polars(number)) => (number, ""),
+            Some(Numbering::Spark(number, job)) if is_flat => (number, job),
+            _ => continue,
         };
+        series.entry((path.keys, job)).or_default().insert(number);
     }
     if let Some(number) = gap(&consecutive) {
         return Err(Incomplete::Gap(number));
     }
-    Ok(jobs.values().find_map(gap))
+    Ok(series.values().find_map(gap))
 }
 
 fn check_lists(table: &Folder) -> Result<(), Incomplete> {

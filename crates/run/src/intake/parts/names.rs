@@ -21,12 +21,14 @@ pub(super) struct PartPath<'a> {
 /// How a writer numbers its parts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Numbering<'a> {
-    /// `part-3`, `part.3`, `data_3` or `00000003`.
+    /// `part-3`, `part.3` or `data_3`.
     Consecutive(u32),
     /// `visits-00003-of-00008`, with the name and the total.
     Counted(&'a str, u32),
     /// The number and the job of Spark, which writes no file for an empty partition.
     Spark(u32, &'a str),
+    /// `0000000a`. Polars counts in hexadecimal, but another writer of such names may not.
+    Polars(u32),
     /// A random name, or one of Hive.
     Other,
 }
@@ -81,9 +83,8 @@ impl<'a> PartPath<'a> {
             Some(number) if word == "part" && tail.len() > 32 => {
                 Some(Numbering::Spark(number, tail.get(..32)?))
             }
-            // Polars counts in hexadecimal.
             _ if stem.len() == 8 && stem.starts_with("0000") && is_random(stem) => {
-                Some(Numbering::Other)
+                Some(u32::from_str_radix(stem, 16).map_or(Numbering::Other, Numbering::Polars))
             }
             Some(number) if tail.is_empty() => Some(Numbering::Consecutive(number)),
             Some(_) if digits.len() >= 5 => Some(Numbering::Other),
