@@ -9,6 +9,7 @@ use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_protocol::Variable;
 use serde::Serialize;
 
+use crate::classes::columns::classify;
 use crate::classes::corrections::Corrections;
 use crate::conversion::Conversion;
 use crate::error::{CustodianError, JobError, file_fault};
@@ -36,6 +37,8 @@ pub struct Contents {
     pub variables: Vec<Variable>,
     /// The number of columns that the draft omits, since their headers may be patient data.
     pub omitted_variables: usize,
+    /// The columns without a data class, by file. Only a grant of every class covers them.
+    pub unclassified: BTreeMap<String, Vec<String>>,
 }
 
 /// What one file of a source contains.
@@ -124,7 +127,25 @@ fn read(settings: &Settings, dataset: &DatasetSettings) -> Result<Contents, JobE
         return Err(Reason::Source { fault: "no record names a patient".into() }.into());
     }
     let (variables, omitted_variables) = crate::variables::draft(&source.schema, &ids, &patient);
-    Ok(Contents { files: files.collect(), patients, patient, variables, omitted_variables })
+    let unclassified = unclassified(&source.schema, &patient);
+    Ok(Contents {
+        files: files.collect(),
+        patients,
+        patient,
+        variables,
+        omitted_variables,
+        unclassified,
+    })
+}
+
+fn unclassified(files: &[SchemaFile], patient: &str) -> BTreeMap<String, Vec<String>> {
+    let mut found = BTreeMap::<String, Vec<String>>::new();
+    for file in files.iter().filter(|file| is_table(file)) {
+        for name in file.column_names().filter(|name| classify(file, name, patient).is_none()) {
+            found.entry(file.path.clone()).or_default().push(name.to_owned());
+        }
+    }
+    found
 }
 
 /// `named`, or else the most common inferred column that means the patient wherever it occurs. In

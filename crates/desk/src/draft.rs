@@ -33,6 +33,8 @@ pub(crate) struct Draft {
     /// By input file name.
     pub(crate) images: BTreeMap<String, ImageChoice>,
     pub(crate) study: Option<String>,
+    /// Makes the default study name unique, so that two recipients get different pseudonyms.
+    pub(crate) created: String,
     pub(crate) key: PathBuf,
     pub(crate) earlier: Vec<PathBuf>,
 }
@@ -54,7 +56,8 @@ impl Draft {
     }
 
     pub(crate) fn study(&self) -> String {
-        self.study.clone().or_else(|| self.base.as_deref().map(Plan::name)).unwrap_or_default()
+        let default = |plan: &Plan| format!("{}-{}", plan.name(), self.created);
+        self.study.clone().or_else(|| self.base.as_deref().map(default)).unwrap_or_default()
     }
 
     pub(crate) fn kept_phrases(&self) -> impl Iterator<Item = &String> {

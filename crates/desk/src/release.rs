@@ -115,7 +115,14 @@ fn ready(look: &Look, work: &Work, run: &Run, output: &Output, files: &[Item]) -
         }
         h2 { (look.say("Files to share", "待交付的文件")) }
         (links(look, files, &at))
+        p { a .button.quiet href=(work.url("/publish")) {
+            (look.say("Publish to the consortium", "登记到联盟"))
+        } }
         h2 { (look.say("For your records", "本院留存")) }
+        p {
+            (look.say("Name to reuse for follow-up releases: ", "追加数据时须沿用的名称："))
+            code .name { (run.scope.study) }
+        }
         p { (look.say("Key file: ", "密钥文件：")) code .name { (run.draft.key.display()) } }
         p .note { (key_advice(look)) }
         details {
@@ -156,8 +163,9 @@ fn fields(look: &Look, run: &Run) -> Markup {
             input name="study" required maxlength="200" value=(run.scope.study);
             small { (look.say(
                 "A patient has the same pseudonym throughout a study. Use a different name for \
-                 each recipient. A new name also changes date shifts, so figures can vary.",
-                "同一研究中，患者的假名保持不变，因此不同接收方应使用不同名称。\
+                 each recipient, and the earlier name for a follow-up. A new name also \
+                 changes date shifts, so figures can vary.",
+                "同一研究中，患者的假名保持不变。不同接收方应使用不同名称，追加数据则沿用原名称。\
                  更换名称后日期平移量也会改变，各项指标可能略有出入。"
             )) }
         }

@@ -23,6 +23,7 @@ use super::{
     files::{files_under, size},
     job::Job,
     parts::{Tone, mark},
+    publication::Publication,
     release::place,
     tools::Failed,
     work::{self, Folder, Work},
@@ -129,7 +130,7 @@ fn status(look: &Look, work: &Work) -> (&'static str, Tone, &'static str) {
     let (run, has_plan) = (work.current_run(), work.draft().1.base.is_some());
     let state = work.state();
     let release = run.as_ref().and_then(|run| run.release.get()).map(Job::succeeded);
-    let publication = state.publication.as_ref().map(|it| it.job.succeeded());
+    let publication = state.publication.as_deref().map(Publication::succeeded);
     let draft = look.say("Draft", "草稿");
     let (page, succeeded, done) = match (release, publication) {
         (Some(succeeded), _) => ("/release", succeeded, look.say("Release ready", "已生成")),

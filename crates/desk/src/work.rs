@@ -61,7 +61,8 @@ pub(super) struct Scanning {
 
 impl State {
     pub(super) fn new(key: PathBuf) -> Self {
-        Self { draft: Arc::new(Draft { key, ..Draft::default() }), ..Self::default() }
+        let created = chrono::Utc::now().format("%Y%m%d-%H%M%S-%3f").to_string();
+        Self { draft: Arc::new(Draft { created, key, ..Draft::default() }), ..Self::default() }
     }
 
     fn discard_run(&mut self) {

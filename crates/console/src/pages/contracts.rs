@@ -241,7 +241,7 @@ fn protection(look: &Look, terms: &Terms) -> Vec<Term> {
         ],
     };
     let risk = decimal(u64::from(terms.max_risk_ppm) * 100);
-    all.push(("Maximum re-identification risk", "重识别风险上限", html! { (risk) " %" }));
+    all.push(("Maximum re-identification risk", "重标识风险上限", html! { (risk) " %" }));
     all.push(("Minimum number of patients", "最少患者数", html! { (terms.min_cohort) }));
     if terms.epsilon.total > 0 {
         let [each, total] = [terms.epsilon.per_request, terms.epsilon.total].map(decimal);

@@ -219,7 +219,7 @@ const TASKS: &[Task] = &[
         role: "steward",
         path: "/releases",
         name: ("Track shared data", "查看数据去向"),
-        about: ("See who received what, and at what risk.", "了解接收方和重识别风险。"),
+        about: ("See who received what, and at what risk.", "了解接收方和重标识风险。"),
     },
     Task {
         role: "steward",

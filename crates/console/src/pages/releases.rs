@@ -199,7 +199,7 @@ async fn citation(visit: &Visit, names: &Names, found: &Record<Release>) -> Resu
 fn figures(look: &Look, figures: &Figures) -> Markup {
     let noun = parts::noun(look, figures.records, "record", "records", "条记录");
     let records = html! { (parts::number(figures.records)) " " (noun) };
-    let risk = html! { (look.say("of re-identifying a patient", "患者被重识别的概率")) };
+    let risk = html! { (look.say("of re-identifying a patient", "患者被重标识的概率")) };
     let utility = html! { (look.say("of the information is retained", "信息保留比例")) };
     parts::figures([
         (look.say("Patients", "患者数"), parts::number(figures.patients), records),

@@ -195,7 +195,7 @@ fn facts(look: &Look, names: &Names, request: &Request) -> Markup {
         let risk = fields::decimal(u64::from(grant.max_risk_ppm) * 100);
         facts.extend([
             ("Access until", "使用期限至", parts::time(grant.until_ms)),
-            ("Maximum re-identification risk", "重识别风险上限", html! { (risk) " %" }),
+            ("Maximum re-identification risk", "重标识风险上限", html! { (risk) " %" }),
             ("Minimum number of patients", "最少患者数", html! { (grant.min_cohort) }),
         ]);
     }

@@ -117,9 +117,21 @@ task(14, "a workbook is published without an address or a key", async ({ actAs, 
   await u.click(["Publish to the consortium", "登记到联盟"]);
   await u.fill(["Title", "标题"], title);
   await u.click(["Publish", "登记"]);
+  await u.see(["Choose data classes", "选择数据类别"]);
+  await u.select(["Class of these columns", "以上各列的类别"], ["encounters", "就诊"]);
+  await u.click(["Publish", "登记"]);
   await u.see(["Patients: 300", "患者人数：300"]);
-  const search = ["dataset", "search", unique, "--json", "--node", MEDVEIL_URL];
-  assert.ok(execFileSync(MEDVEIL, search, { encoding: "utf8" }).includes(title));
+  const dataset = (/** @type {string[]} */ ...words) => {
+    const command = ["dataset", ...words, "--json", "--node", MEDVEIL_URL];
+    return JSON.parse(execFileSync(MEDVEIL, command, { encoding: "utf8" }));
+  };
+  /** @type {{ dataset: string }[]} */
+  const entries = dataset("search", unique).items;
+  const entry = entries.find((it) => JSON.stringify(it).includes(title));
+  assert.ok(entry);
+  /** @type {{ name: string, classes: string[] }[]} */
+  const variables = dataset("describe", entry.dataset).description.variables;
+  assert.deepEqual(variables.find(({ name }) => name === "X1")?.classes, ["encounters"]);
 });
 
 task("links", "a corrected link gives the command line's release", async ({ actAs }) => {

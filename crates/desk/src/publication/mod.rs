@@ -3,6 +3,7 @@
 //! A desk that knows its node's folder copies the data there and runs `dataset add`. Otherwise it
 //! can only `register` a fingerprint.
 
+mod classes;
 mod register;
 mod snapshot;
 
@@ -13,7 +14,7 @@ use maud::{Markup, html};
 use medveil_web::Look;
 use serde_json::Value;
 
-use self::snapshot::Snapshot;
+use self::{classes::Unclassified, snapshot::Snapshot};
 use crate::{
     Desk, Visitor,
     backend::library::spawn,
@@ -37,6 +38,26 @@ pub(super) struct Publication {
     /// Kept for another attempt.
     fields: Fields,
     pub(super) job: Job<Value>,
+    /// The columns that the submitted form asked about.
+    asked: Arc<Unclassified>,
+}
+
+impl Publication {
+    /// `None` while it is running; false if it failed or needs classes.
+    pub(super) fn succeeded(&self) -> Option<bool> {
+        self.job.peek().map(|outcome| outcome.is_ok_and(|done| !is_dry_run(&done)))
+    }
+
+    fn unclassified(&self) -> Arc<Unclassified> {
+        match self.job.peek() {
+            Some(Ok(done)) => Arc::new(Unclassified::from_json(&done)),
+            _ => Arc::clone(&self.asked),
+        }
+    }
+}
+
+fn is_dry_run(output: &Value) -> bool {
+    output.get("dataset").is_some_and(Value::is_null)
 }
 
 async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, FailurePage> {
@@ -46,14 +67,18 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     let (status, title, content) = match publication.as_deref() {
         None => {
             let title = look.say("Publish to the consortium", "登记到联盟");
-            (200, title, form(&visitor, &work, &scan, &Fields::default()))
+            (200, title, form(&visitor, &work, &scan, &Fields::default(), &Unclassified::default()))
         }
-        Some(Publication { fields, job }) => match job.outcome(PATIENCE).await {
+        Some(Publication { fields, job, asked }) => match job.outcome(PATIENCE).await {
             None => return Ok(visitor.wait(&work, look.say("Publishing", "正在登记"), job)),
             Some(Err(failed)) => {
-                let form = form(&visitor, &work, &scan, fields);
+                let form = form(&visitor, &work, &scan, fields, asked);
                 let content = html! { (failure::explained(look, &failed)) (form) };
                 (422, look.say("The dataset is not published", "数据集未登记"), content)
+            }
+            Some(Ok(done)) if is_dry_run(&done) => {
+                let form = form(&visitor, &work, &scan, fields, &Unclassified::from_json(&done));
+                (200, look.say("Choose data classes", "选择数据类别"), form)
             }
             Some(Ok(done)) => {
                 let content = match fields.find("node") {
@@ -71,7 +96,13 @@ async fn show(visitor: Visitor, Path(id): Path<u64>) -> Result<Response, Failure
     }))
 }
 
-fn form(visitor: &Visitor, work: &Work, scan: &Scan, typed: &Fields) -> Markup {
+fn form(
+    visitor: &Visitor,
+    work: &Work,
+    scan: &Scan,
+    typed: &Fields,
+    unclassified: &Unclassified,
+) -> Markup {
     let look = &visitor.look;
     if visitor.desk.0.options.node_folder.is_none() {
         return register::form(look, work, typed);
@@ -83,6 +114,7 @@ fn form(visitor: &Visitor, work: &Work, scan: &Scan, typed: &Fields) -> Markup {
                 pattern=[pattern] placeholder=(example);
         } }
     };
+    let classes = unclassified.fields(look, &work.draft().1, typed);
     let year = Some("[0-9]{4}");
     html! {
         p .lead { (look.say(
@@ -93,6 +125,7 @@ fn form(visitor: &Visitor, work: &Work, scan: &Scan, typed: &Fields) -> Markup {
         )) }
         (caveats(look, work, scan))
         form method="post" action=(work.url("/publish")) data-draft {
+            (classes)
             (input("title", look.say("Title", "标题"), None, ""))
             label .field {
                 (look.say("Description", "简介"))
@@ -165,6 +198,10 @@ fn result(visitor: &Visitor, scan: &Scan, done: &Value) -> Markup {
     html! {
         p { (look.say("Patients: ", "患者人数：")) (parts::count(&contents["patients"])) }
         (parts::table(look, look.say("Published files", "已登记的文件"), &heads, rows))
+        (parts::notices(
+            look.say("Withheld unless every class is granted", "暂不提供（获批全部类别时除外）"),
+            &Unclassified::from_json(done).names(), 10
+        ))
         @if files.len() < scan.tables.len() {
             p .notice { (look.say(
                 "Only the files above were published. A node cannot release the others' format.",
@@ -203,12 +240,13 @@ async fn begin(
     let input = work.input(&draft.reading);
     let mut state = work.state();
     // A form that is sent twice must not register twice.
-    if state.publication.as_ref().is_none_or(|earlier| earlier.job.has_failed()) {
+    if state.publication.as_ref().is_none_or(|earlier| earlier.succeeded() == Some(false)) {
+        let asked = state.publication.as_deref().map(Publication::unclassified).unwrap_or_default();
         let job = match node {
             Some(node) => add(&visitor, &fields, node, Snapshot { scan, draft, input }),
             None => register::start(visitor.desk.0.backend.clone(), &fields, input),
         };
-        state.publication = Some(Arc::new(Publication { fields, job }));
+        state.publication = Some(Arc::new(Publication { fields, job, asked }));
     }
     Ok(work.redirect("/publish"))
 }
@@ -223,11 +261,21 @@ fn add(visitor: &Visitor, fields: &Fields, node: PathBuf, snapshot: Snapshot) ->
     let tables = snapshot.draft.corrections.tables.values();
     let patients: BTreeSet<_> = tables.filter_map(|table| table.patient.as_ref()).collect();
     arguments.extend(patients.first().map(|column| option("patient", column)));
+    let fields = fields.clone();
     Job::tracked(Arc::clone(&snapshot.input.progress), async move {
         let folder = snapshot.input.owner.clone();
         let copy = spawn(move |cancelled| snapshot.write(&node.join("sources"), cancelled)).await?;
         arguments.push(copy.path().into());
-        tools.run(&folder.aside(), [arguments.clone(), words(&["--dry-run"])].concat()).await?;
+        let dry_run = [arguments.clone(), words(&["--dry-run"])].concat();
+        let checked = json(&tools.run(&folder.aside(), dry_run).await?)?;
+        let Some(classes) = Unclassified::from_json(&checked).corrections(&fields) else {
+            return Ok(checked);
+        };
+        if !classes.is_empty() {
+            let file = folder.aside().join("classes.toml");
+            tokio::fs::write(&file, classes).await?;
+            arguments.push(option("classes", file));
+        }
         // From here on the node may refer to the copy, even if the command fails.
         drop(copy.keep());
         json(&tools.run(&folder.aside(), arguments).await?)

@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_custodian::source_check::{Contents, check, registration};
 use medveil_custodian::{Place, Settings};
+use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
+use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};
 use medveil_node::Folder;
 use medveil_node::control::{self, Request};
@@ -36,6 +38,9 @@ pub struct AddArgs {
     /// The column with the patient ids that consents use [default: inferred]
     #[arg(long, value_name = "COLUMN")]
     patient: Option<String>,
+    /// Data classes of columns; the file replaces plans/classes/LABEL.toml
+    #[arg(long, value_name = "FILE")]
+    classes: Option<PathBuf>,
     /// For a database: an SQL file, or a folder of them
     #[arg(long, value_name = "PATH")]
     queries: Option<PathBuf>,
@@ -109,24 +114,19 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
             "存储桶需要访问密钥：请在 node.toml 的 [s3] 和 [releases] 中配置",
         )));
     }
-    let contents = check(&settings, dataset)
-        .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))?;
+    let contents = check_source(args, &settings)?;
     if !args.dry_run {
         entry.patient.clone_from(&contents.patient);
         if args.key.is_none() && !dataset.key.exists() {
             key::write(&dataset.key, false)?;
         }
         read_key(&dataset.key)?;
+        copy_classes(args, &settings.plans)?;
         let file = folder.dataset_file(label);
         file.parent().map(std::fs::create_dir_all).transpose().map_err(Failure::unusable)?;
         write_new(&file, entry.to_toml()?.as_bytes(), false, true)?;
         await_registration(&settings, (chain, owner, label), &file, console)?;
-        let columns = medveil_custodian::classes::list(&settings, chain, owner, label)
-            .map_err(Failure::unusable)?;
-        note_unmapped(
-            columns.iter().flatten().filter(|column| column.classes.is_none()).count(),
-            console,
-        );
+        note_unmapped(contents.unclassified.values().map(Vec::len).sum(), console);
         if let Some(mut publication) = publication {
             redraft(&mut publication.description, &contents, console);
             let advice = console.text(
@@ -139,12 +139,37 @@ pub(super) fn run(args: &AddArgs, console: &Console) -> Result<(), Failure> {
     }
     if args.json {
         let dataset = (!args.dry_run).then(|| DatasetId::derive(chain, owner, label));
-        return console.json(&json!({ "dataset": dataset, "contents": contents }));
+        let classes: Vec<_> = DataClass::ALL.iter().map(|it| [it.name(), it.chinese()]).collect();
+        return console
+            .json(&json!({ "dataset": dataset, "contents": contents, "classes": classes }));
     }
     print(&contents, console)?;
     let patients = console.count(contents.patients, ["patient", "patients", "名患者"]);
     let outcome = if args.dry_run { ("checked", "已检查") } else { ("registered", "已登记") };
     console.print(format!("{owner}/{label} {}: {patients}", console.text(outcome.0, outcome.1)))
+}
+
+/// Checks the only dataset in `settings`. `--classes` is tried in a temporary folder.
+fn check_source(args: &AddArgs, settings: &Settings) -> Result<Contents, Failure> {
+    let mut settings = settings.clone();
+    let trial = args.classes.is_some().then(tempfile::tempdir);
+    let trial = trial.transpose().map_err(Failure::unusable)?;
+    if let Some(trial) = &trial {
+        settings.plans = trial.path().into();
+        copy_classes(args, &settings.plans)?;
+    }
+    check(&settings, &settings.datasets[0])
+        .map_err(|reason| Failure::Refused(format!("{reason} ({})", reason.name())))
+}
+
+/// Puts `--classes` where the custodian reads it for every version.
+fn copy_classes(args: &AddArgs, plans: &Path) -> Result<(), Failure> {
+    let Some(path) = &args.classes else { return Ok(()) };
+    let text = read_text(path, MAX_TEXT_BYTES)
+        .map_err(|error| Failure::unusable(format!("{}: {error}", path.display())))?;
+    let folder = plans.join("classes");
+    std::fs::create_dir_all(&folder).map_err(Failure::unusable)?;
+    write_new(&folder.join(format!("{}.toml", args.label)), text.as_bytes(), true, false)
 }
 
 impl Entry {

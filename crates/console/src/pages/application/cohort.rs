@@ -203,6 +203,7 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
                     "筛选针对去标识化后的取值：年龄段 45–49 按 45 计，日期可能已作偏移。"
                 )) }
             } @else { (variables::missing(look)) }
+            (variables.unavailable(look))
         }
     }
 }
@@ -212,8 +213,8 @@ pub(crate) fn is_count(criteria: &str) -> bool {
     criteria.starts_with(COUNT_ONLY)
 }
 
-/// A selection for reviewers. The applicant names each criterion, so its SQL is shown too.
-pub(crate) fn describe(look: &Look, criteria: &str) -> Markup {
+/// A selection in words. The applicant names each criterion, so a reviewer sees its SQL too.
+pub(crate) fn describe(look: &Look, criteria: &str, is_reviewer: bool) -> Markup {
     let source = html! { pre .said { (criteria) } };
     let is_simple = |set: &AnalysisSet| {
         let has_filters = set.tables.values().any(|view| view.filters().next().is_some());
@@ -225,7 +226,10 @@ pub(crate) fn describe(look: &Look, criteria: &str) -> Markup {
     };
     html! {
         @for criterion in selection.analysis_set.iter().flat_map(|set| &set.include) {
-            p .name { bdi { (criterion.name) } br; small { code { (criterion.sql) } } }
+            p .name {
+                bdi { (criterion.name) }
+                @if is_reviewer { br; small { code { (criterion.sql) } } }
+            }
         }
         (parts::facts(selection.release.iter().map(|(table, part)| {
             (format!("{}{table}", look.say("Variables of ", "所需变量：")), html! {
@@ -252,7 +256,10 @@ pub(super) mod tests {
     pub(in super::super) fn variables() -> Variables {
         let variable = |(table, name)| Variable::deserialize(json!({"table": table, "name": name}));
         let names = ["code", "age", "died", "days"].map(|name| ("visits", name));
-        Variables(names.into_iter().chain([("labs", "item")]).flat_map(variable).collect())
+        Variables(
+            names.into_iter().chain([("labs", "item")]).flat_map(variable).collect(),
+            Vec::new(),
+        )
     }
 
     fn read(fields: &str) -> Option<Selection> {

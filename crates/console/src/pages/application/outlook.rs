@@ -14,13 +14,14 @@ use medveil_deid::{
 use medveil_ledger::{
     OrganisationId,
     state::request::{Ask, Request, Subject},
+    vocabulary::DataClass,
 };
 use medveil_protocol::{
     CatalogueEntry, ContractPlan, Dossier, Record, Variable, document::DocumentKind,
 };
 use serde::Deserialize;
 
-use super::Offer;
+use super::{Offer, variables::is_unclassified};
 use crate::{
     pages::catalogue::kind,
     visit::{Fault, Look, Visit},
@@ -128,6 +129,7 @@ impl<'a> Outlook<'a> {
     fn demographics(&self, all: &[Variable], ask: &Ask, columns: &Columns) -> BTreeSet<String> {
         let is_released = |it: &&Variable| {
             kind(it).is_some_and(|kind| Knows::Demographics.of(kind))
+                && (!is_unclassified(it) || ask.classes.len() == DataClass::ALL.len())
                 && it.classes.iter().all(|class| ask.classes.contains(class))
                 && columns.has(it)
                 && !self.plan.as_ref().is_some_and(|plan| removes(plan, it))

@@ -29,6 +29,7 @@ pub(super) fn section(look: &Look, offer: &Offer, checked: &Checked<'_>) -> Mark
             (select(look, checked, "analysis", look.say("Analysis", "分析方法"), &analyses))
             @if offer.has_variables() { (variable_fields(look, offer, checked)) }
             @else { (variables::missing(look)) }
+            (offer.variables.unavailable(look))
             div data-analyses="custom" {
                 (text_area(checked, "source", look.say("Query (TOML)", "查询定义（TOML）")))
             }

@@ -152,7 +152,8 @@ async fn bind(visit: &Visit, ask: &mut Ask, selection: &str) -> Result<Markup, F
     let document = Document::new(DocumentKind::Selection, selection.as_bytes());
     let document = document.map_err(|error| documents::invalid(visit, error))?;
     ask.query = documents::store(visit, &document).await?;
-    Ok(html! { h3 { (visit.say("Cohort", "研究队列")) } (cohort::describe(visit, selection)) })
+    let summary = cohort::describe(visit, selection, false);
+    Ok(html! { h3 { (visit.say("Cohort", "研究队列")) } (summary) })
 }
 
 fn study_summary(look: &Look, form: &Form) -> Markup {

@@ -14,7 +14,8 @@ use crate::{
     visit::Look,
 };
 
-pub(super) struct Variables(pub(super) Vec<Variable>);
+/// The variables on offer, and the names of those that are unavailable for lack of a class.
+pub(super) struct Variables(pub(super) Vec<Variable>, pub(super) Vec<String>);
 
 impl Variables {
     /// The variables of the requested data classes that all datasets have, without identifiers. The
@@ -25,6 +26,11 @@ impl Variables {
         form: &Form,
         is_query: bool,
     ) -> Self {
+        // A description that was written by hand may state no classes at all.
+        let is_drafted = |it: &Variable| !it.classes.is_empty() || kind(it).is_some();
+        let drafted = descriptions.iter().filter(|it| it.variables.iter().any(is_drafted));
+        let drafted = drafted.flat_map(|it| &it.variables);
+        let unclassified: BTreeSet<_> = drafted.filter(|it| is_unclassified(it)).map(key).collect();
         let mut lists = descriptions.into_iter().map(|description| description.variables);
         let mut common = lists.next().unwrap_or_default();
         for list in lists {
@@ -40,14 +46,31 @@ impl Variables {
             let is_excluded = is_text || has_class(variable, Class::DirectIdentifier);
             !is_excluded && variable.classes.iter().all(is_requested)
         });
-        Self(common)
+        let has_every_class = DataClass::ALL.iter().all(is_requested);
+        let (offered, withheld): (Vec<_>, Vec<_>) =
+            common.into_iter().partition(|it| has_every_class || !unclassified.contains(&key(it)));
+        Self(offered, withheld.iter().map(key).collect())
+    }
+
+    pub(super) fn unavailable(&self, look: &Look) -> Markup {
+        html! {
+            @if !self.1.is_empty() {
+                p .notice.name {
+                    (look.say(
+                        "Unavailable until the owner assigns a data class: ",
+                        "以下变量须由提供方指定数据类别后才能申请："
+                    ))
+                    bdi { (self.1.join(", ")) }
+                }
+            }
+        }
     }
 
     /// The variables that may have a mean.
     pub(super) fn numeric(&self) -> Self {
         let kinds = [Kind::Age, Kind::Amount, Kind::LaboratoryValue, Kind::Measure];
         let may_be_numeric = |it: &&Variable| kind(it).is_none_or(|kind| kinds.contains(&kind));
-        Self(self.0.iter().filter(may_be_numeric).cloned().collect())
+        Self(self.0.iter().filter(may_be_numeric).cloned().collect(), Vec::new())
     }
 
     pub(super) fn tables(&self) -> BTreeSet<&str> {
@@ -112,6 +135,13 @@ impl Variables {
             (key(variable), text)
         })
     }
+}
+
+/// Whether only a grant of every class covers a variable. Fields of other formats than tables are
+/// listed under the format's name, and are classified record by record.
+pub(super) fn is_unclassified(variable: &Variable) -> bool {
+    let is_field = ["fhir", "hl7", "dicom"].iter().any(|it| variable.table.starts_with(it));
+    variable.classes.is_empty() && !is_field
 }
 
 /// Explains an empty list.

@@ -204,7 +204,7 @@ impl TermsForm<'_> {
         let numbers = [
             (
                 "risk",
-                ("Maximum re-identification risk (%)", "重识别风险上限（%）"),
+                ("Maximum re-identification risk (%)", "重标识风险上限（%）"),
                 u64::from(terms.max_risk_ppm) * 100,
             ),
             (
