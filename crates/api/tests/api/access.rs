@@ -420,3 +420,19 @@ fn pages_show_what_their_visitor_may_read() {
         assert_eq!(page(&path, Some(&researcher)).0, 403, "{path}");
     }
 }
+
+#[test]
+fn a_challenge_with_a_late_body_keeps_the_connection_open() {
+    use std::io::{Read as _, Write as _};
+
+    let address = Server::shared().base.trim_start_matches("http://");
+    let mut stream = std::net::TcpStream::connect(address).unwrap();
+    let head = "POST /api/v1/sessions/challenges HTTP/1.1\r\nhost: localhost\r\n\
+                content-type: application/json\r\ncontent-length: 2\r\n";
+    write!(stream, "{head}\r\n").unwrap();
+    std::thread::sleep(std::time::Duration::from_millis(300));
+    write!(stream, "{{}}{head}connection: close\r\n\r\n{{}}").unwrap();
+    let mut answers = String::new();
+    stream.read_to_string(&mut answers).unwrap();
+    assert_eq!(answers.matches("HTTP/1.1 200").count(), 2, "{answers}");
+}
