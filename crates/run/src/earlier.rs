@@ -204,7 +204,13 @@ fn read(
         let difference = failed.difference.clone().unwrap_or_default();
         return Err(fault(
             folder,
-            phrase!("{}: {}", "未通过核验“{}”：{}", failed.title(), recall(&difference)).into(),
+            phrase!(
+                "check `{}` failed: {}",
+                "未通过核验“{}”：{}",
+                failed.title(),
+                recall(&difference)
+            )
+            .into(),
         ));
     }
     let shown = path.display().to_string();

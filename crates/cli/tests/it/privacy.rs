@@ -48,7 +48,7 @@ fn the_built_in_plans_release_a_hospital_of_a_thousand_and_verify() {
             let receipt = format!("{out}/receipt.json");
             let said =
                 home.ok(&["verify", &receipt, "--raw", &raw, "--key", "k.key", "--threads", "1"]);
-            assert!(said.stdout.contains("the recoding is the one that the plan gives"));
+            assert!(said.stdout.contains("the recoding is reproduced"));
         }
     }
     // The receipt also covers the result of the search, so a changed level is detected.
@@ -204,7 +204,7 @@ fn a_release_is_checked_together_with_the_earlier_ones() {
         let verify = ["verify", "again/receipt.json", "--raw", "t.csv", "--key", "k.key"];
         home.ok(&verify);
         let said = home.ok(&[&verify[..], &["--earlier", "january"]].concat());
-        assert!(said.stdout.contains("the figures of earlier releases are those of the run"));
+        assert!(said.stdout.contains("the figures of earlier releases are reproduced"));
 
         // Now there are five women and three men. Each class is large enough by itself, but the
         // earlier release reveals who is new.
@@ -248,11 +248,8 @@ fn an_earlier_release_that_was_changed_or_is_of_another_key_is_an_error() {
     let (table, receipt) = (home.text("january/t.csv"), home.text("january/receipt.json"));
     home.write("january/t.csv", table.replacen(",F,", ",M,", 1));
     let said = again("a");
-    assert!(
-        said.code == Some(1) && said.stderr.contains("earlier release january: t.csv is the file"),
-        "{}",
-        said.all()
-    );
+    let wanted = "earlier release january: check `t.csv matches the receipt` failed";
+    assert!(said.code == Some(1) && said.stderr.contains(wanted), "{}", said.all());
     home.write("january/t.csv", &table);
     home.write(
         "january/receipt.json",
