@@ -117,7 +117,7 @@ fn a_value_with_noise_does_not_stand_exactly_in_another_table() {
         sodium.map(|row| row[3].parse::<u32>().unwrap()).all(|value| (130..150).contains(&value))
     );
     assert!(
-        run.notes("labs.csv").contains("column value: numbers of visits.csv glucose"),
+        run.notes("labs.csv").contains("column value: repeats numbers from visits.csv glucose"),
         "{}",
         run.notes("labs.csv")
     );

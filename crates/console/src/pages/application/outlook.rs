@@ -188,7 +188,7 @@ mod tests {
         let names = |columns: Columns| {
             Vec::from_iter(variables().0.into_iter().filter(|it| columns.has(it)).map(|it| it.name))
         };
-        let text = "release.'Visits.csv' = { columns = ['AGE'], required = true }\n[release.labs]";
+        let text = "release.'Visits.csv' = { columns = ['age'], required = true }\n[release.labs]";
         assert_eq!(names(Columns::parse(text).unwrap()), ["age", "item"]);
         assert_eq!(names(Columns::default()).len(), 5);
     }
