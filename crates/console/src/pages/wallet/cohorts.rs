@@ -227,6 +227,9 @@ async fn card(
             p {
                 (mark(visit, used)) " "
                 @if presence.is_possible() == matches!(used, Used::Yes | Used::Possibly) {
+                    @if matches!(used, Used::Formerly) {
+                        (visit.say("For the new version: ", "生成新版时："))
+                    }
                     (basis(visit, patient, presence))
                 }
             }
