@@ -7,17 +7,20 @@ use medveil_ledger::{Digest, ObjectRef};
 use crate::{
     access::token,
     fixture::{Actor, Server, external, note, private_actor},
-    life::Life,
+    site::Site,
 };
 
 /// The number of transactions in a batch.
 const BATCH: u64 = 4_000;
 
-/// The accounts that fill the ledger. `Life` has the first one of the hospital.
-const WRITERS: std::ops::RangeInclusive<u8> = 2..=8;
+/// The accounts that fill the ledger. `Site` uses the hospital's first two.
+const WRITERS: std::ops::RangeInclusive<u8> = 3..=8;
 
 /// The number of times that each address is asked for.
 const TIMES: usize = 200;
+
+/// The number of slowest pages that are printed.
+const SLOWEST: usize = 50;
 
 #[test]
 #[ignore = "measures: MEDVEIL_TRANSACTIONS=1000000 cargo test --release --workspace --test api -- \
@@ -28,18 +31,16 @@ fn explorer_answers_on_a_long_ledger() {
     let server = Server::start(folder.path().to_owned(), |config| {
         config.pacing.busy = Some(Duration::from_millis(100));
     });
-    let life = Life::on(server);
+    let alerts = tempfile::tempdir().unwrap();
+    let site = Site::on(server, alerts.path());
+    let life = &site.life;
     let (dataset, release) = (ObjectRef::dataset(life.dataset), ObjectRef::release(life.release));
     fill(&life.server, wanted, &[dataset, release]);
-    let page = life.server.ok("/api/v1/audits?limit=1");
     let height = life.server.node.index().height();
-    println!(
-        "{wanted} transactions, {height} blocks; the newest entry: {}",
-        page["items"][0]["id"]
-    );
-    println!("| address | median | slowest but one in a hundred |");
+    println!("{wanted} transactions, {height} blocks");
+    println!("| address | median | p99 |");
     println!("|---|---|---|");
-    let account = private_actor(2).id;
+    let account = private_actor(*WRITERS.start()).id;
     let middle = height / 2;
     // Answers for an account are worked out each time, not taken from this block's cached answers.
     let bearer = format!("Bearer {}", token(&life.server, &life.hospital));
@@ -76,7 +77,31 @@ fn explorer_answers_on_a_long_ledger() {
         let [median, most] = times(&life.server, &path, &bearer);
         println!("| `{path}` | {median:.1} ms | {most:.1} ms |");
     }
-    life.server.stop();
+    print_slowest_pages(&site);
+}
+
+/// Opens every page as every role, and prints the slowest. Each time is the median of five.
+fn print_slowest_pages(site: &Site) {
+    let mut views = Vec::new();
+    for path in site.pages() {
+        for (role, token) in &site.visitors {
+            let bearer = token.as_ref().map(|token| format!("Bearer {token}"));
+            let header = bearer.as_deref().map(|bearer| ("authorization", bearer));
+            let open = || site.life.server.ask("GET", &path, header.as_slice(), b"").status;
+            if open() == 200 {
+                let times = sorted_times(5, || assert_eq!(open(), 200, "{path}"));
+                views.push((times[2], role, path.clone()));
+            }
+        }
+    }
+    for (role, _) in &site.visitors {
+        assert!(views.iter().any(|view| view.1 == role), "no page opened for {role}");
+    }
+    views.sort_by(|a, b| b.0.total_cmp(&a.0));
+    println!("\n{} pairs of page and role: median {:.1} ms", views.len(), views[views.len() / 2].0);
+    for (time, role, path) in views.iter().take(SLOWEST) {
+        println!("| `{path}` | {role} | {time:.1} ms |");
+    }
 }
 
 /// Adds notes until the ledger has so many, each tenth of them about one of the objects.
@@ -110,17 +135,24 @@ fn fill(server: &Server, wanted: u64, objects: &[ObjectRef]) {
     }
 }
 
-/// The median of the times that an answer takes, and the time that one in a hundred exceeds, in
-/// milliseconds.
+/// The median and the 99th percentile of the response time, in milliseconds.
 fn times(server: &Server, path: &str, bearer: &str) -> [f64; 2] {
-    let mut times: Vec<f64> = (0..TIMES)
+    let times = sorted_times(TIMES, || {
+        let answer = server.ask("GET", path, &[("authorization", bearer)], b"");
+        assert_eq!(answer.status, 200, "{path}");
+    });
+    [times[TIMES / 2], times[TIMES * 99 / 100]]
+}
+
+/// The durations of `count` requests in milliseconds, the shortest first.
+fn sorted_times(count: usize, request: impl Fn()) -> Vec<f64> {
+    let mut times: Vec<f64> = (0..count)
         .map(|_| {
             let started = Instant::now();
-            let answer = server.ask("GET", path, &[("authorization", bearer)], b"");
-            assert_eq!(answer.status, 200, "{path}");
+            request();
             started.elapsed().as_secs_f64() * 1000.0
         })
         .collect();
     times.sort_by(f64::total_cmp);
-    [times[TIMES / 2], times[TIMES * 99 / 100]]
+    times
 }

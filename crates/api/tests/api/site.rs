@@ -52,11 +52,13 @@ pub const QUIET: usize = 2;
 impl Site {
     pub fn shared() -> &'static Site {
         static SHARED: OnceLock<Site> = OnceLock::new();
-        SHARED.get_or_init(Site::new)
+        SHARED
+            .get_or_init(|| Site::on(Server::start_closed(folder("site")), &folder("site-alerts")))
     }
 
-    fn new() -> Self {
-        let life = Life::on(Server::start_closed(folder("site")));
+    /// Populates a node, which stores its alerts in `alerts`.
+    pub fn on(server: Server, alerts: &Path) -> Self {
+        let life = Life::on(server);
         let (server, hospital) = (&life.server, &life.hospital);
         let admit = |seed, name: &str, role| {
             let organisation = OrganisationId::new(name).unwrap();
@@ -82,7 +84,7 @@ impl Site {
         server.act(hospital, challenge(life.release));
         // Asking again in other words raises an alert. The watch lasts as long as the node.
         let (own, rules) = (OrganisationId::new("hospital-1").unwrap(), Rules::built_in());
-        let watch = Alerts::watch(&server.node, own, rules, &folder("site-alerts"), None).unwrap();
+        let watch = Alerts::watch(&server.node, own, rules, alerts, None).unwrap();
         Box::leak(Box::new(watch));
         use Purpose::{AncestryResearch, GeneralResearch, MethodDevelopment, NoRestriction};
         for purpose in [GeneralResearch, MethodDevelopment, AncestryResearch, NoRestriction] {
