@@ -24,10 +24,6 @@ const MIN_RATE: usize = 64 << 10;
 /// The time that a client may pause in addition.
 const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 
-/// The number of excess bytes that are still read from a body that is too large. A client that is
-/// still sending would not see the answer.
-const MAX_DISCARDED: usize = 16 << 20;
-
 /// A complete body. A large one also holds its turn, so that the next one is read when this is
 /// dropped.
 pub(crate) struct RequestBody {
@@ -54,30 +50,32 @@ pub(crate) async fn read(
 
 async fn collect(length: usize, body: Body, most: usize) -> Result<Bytes, Problem> {
     let mut bytes = Vec::with_capacity(length.min(most));
-    let (start, mut count) = (Instant::now(), 0usize);
+    let start = Instant::now();
     let mut chunks = body.into_data_stream();
     loop {
-        let chunk = timeout_at(start + time_allowed(count), chunks.next()).await;
-        let Some(chunk) = chunk.map_err(|_| Problem::of("request.too_slow"))? else { break };
+        let chunk = timeout_at(start + time_allowed(bytes.len()), chunks.next()).await;
+        let Some(chunk) = chunk.map_err(|_| Problem::of("request.too_slow"))? else {
+            return Ok(bytes.into());
+        };
         let chunk = chunk.map_err(|_| {
             Problem::of("request.malformed").detail("the request body is truncated")
         })?;
-        count += chunk.len();
-        if count <= most {
-            bytes.extend_from_slice(&chunk);
-        } else if count > MAX_DISCARDED {
-            break;
+        if bytes.len() + chunk.len() > most {
+            let limit = format!("at most {most} bytes are allowed");
+            return Err(Problem::of("request.too_large").detail(limit));
         }
+        bytes.extend_from_slice(&chunk);
     }
-    if count <= most {
-        return Ok(bytes.into());
-    }
-    Err(Problem::of("request.too_large").detail(format!("at most {most} bytes are allowed")))
 }
 
 /// The time for the bytes that have arrived and for the next ones.
 fn time_allowed(count: usize) -> Duration {
-    LONGEST_PAUSE + Duration::from_secs_f64(count as f64 / MIN_RATE as f64)
+    LONGEST_PAUSE + transfer_time(count)
+}
+
+/// The time that the slowest accepted client takes to send `count` bytes.
+pub(crate) fn transfer_time(count: usize) -> Duration {
+    Duration::from_secs_f64(count as f64 / MIN_RATE as f64)
 }
 
 #[cfg(test)]
@@ -85,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_sends_steadily_has_time_and_who_stops_has_little() {
+    fn the_deadline_grows_with_the_bytes_received() {
         assert_eq!(time_allowed(0), LONGEST_PAUSE);
         assert_eq!(time_allowed(4 << 20), LONGEST_PAUSE + Duration::from_secs(64));
     }

@@ -21,7 +21,7 @@ use std::{
     time::Duration,
 };
 
-use axum::{Extension, Router};
+use axum::{Extension, Router, body::Body};
 use hyper::{
     Request,
     body::Incoming,
@@ -43,6 +43,7 @@ use tokio_rustls::server::TlsStream;
 use crate::{
     access::origin::{FromHere, Peer, WithoutTls},
     tls::Tls,
+    unread_body::DrainOnDrop,
 };
 
 /// The maximum number of connections.
@@ -155,6 +156,7 @@ async fn answer(
         if let Some(peer) = peer {
             request.extensions_mut().insert(peer);
         }
+        let request = request.map(|body| DrainOnDrop(Body::new(body)));
         let (turn, answer) = (turn.clone(), service.call(request));
         turn.answering.store(true, Relaxed);
         async move {
@@ -429,7 +431,27 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn connections_that_say_nothing_give_way() {
+    async fn a_connection_stays_usable_after_a_refusal_that_ignores_the_body() {
+        let (address, _close, _serving) =
+            start(Router::new().route("/", get(|| async { "here" })), 3).await;
+        let large = "x".repeat(1 << 20);
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        for (framing, body) in [
+            ("content-length: 2", "{}"),
+            ("content-length: 1048576", &large),
+            ("transfer-encoding: chunked", "2\r\n{}\r\n0\r\n\r\n"),
+        ] {
+            let head = format!("POST / HTTP/1.1\r\nhost: x\r\n{framing}\r\n\r\n");
+            stream.write_all(head.as_bytes()).await.unwrap();
+            assert!(answer(&mut stream).await.starts_with("HTTP/1.1 405"), "{framing}");
+            stream.write_all(body.as_bytes()).await.unwrap();
+            stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+            assert!(answer(&mut stream).await.ends_with("here"), "{framing}");
+        }
+    }
+
+    #[tokio::test]
+    async fn idle_connections_are_evicted() {
         let (address, _close, _serving) =
             start(Router::new().route("/", get(|| async { "here" })), 3).await;
         let mut silent = Vec::new();
@@ -441,7 +463,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_begins_a_request_and_does_not_end_it_gives_way() {
+    async fn connections_with_an_incomplete_request_are_evicted() {
         let (address, _close, _serving) =
             start(Router::new().route("/", get(|| async { "here" })), 3).await;
         let mut halves = Vec::new();
@@ -458,7 +480,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_being_answered_stays_until_then() {
+    async fn a_request_in_progress_survives_eviction_and_shutdown() {
         let (go, waiting) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
         let (going, begun) = (go.clone(), waiting.clone());
         let slow = get(move || async move {

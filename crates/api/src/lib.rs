@@ -21,7 +21,7 @@
 //! | `app`, `limits`, `counters` | the state that all handlers share; limits; metrics |
 //! | `node_reads`, `recent` | reads from the node; answers that hold until the next block |
 //! | `monotonic_reads` | `?after=HEIGHT`: no answer is older than what the client has seen |
-//! | `query`, `body`, `frames` | parameters, bodies, and batches of transactions |
+//! | `query`, `body`, `unread_body`, `frames` | parameters, bodies, and batches of transactions |
 //! | `reply`, `problem`, `proof` | answers in JSON, errors, and evidence |
 //! | `lookup`, `block_times` | records by version or height, for the endpoints below; their times |
 //! | `objects`, `patients`, `budgets`, `destructions` | endpoints that read the state |
@@ -112,6 +112,7 @@ mod studies;
 mod submit;
 mod tls;
 mod transactions;
+mod unread_body;
 
 use std::{future::Future, io, pin::pin, time::Duration};
 

@@ -230,8 +230,6 @@ impl Client {
         self.json(self.authorised(|base, token| {
             let request = with_bearer(self.agent.post(format!("{base}{path}")), token);
             let request = request.header("content-type", "application/json");
-            // A node closes the connection if it refuses without reading the body.
-            let request = request.header("connection", "close");
             request.config().timeout_global(Some(TIMEOUT)).build().send(body.to_string())
         })?)
     }

@@ -37,13 +37,7 @@ use crate::{access::origin::WithoutTls, app::App, body, problem::Problem, query:
 const MAX_BODY: usize = 8 << 10;
 
 /// Returns a challenge.
-pub(crate) async fn challenge(
-    State(app): State<App>,
-    request: Request,
-) -> Result<Response, Problem> {
-    // The body is ignored. Left unread, it would close the connection just as the client reuses it.
-    let (parts, body) = request.into_parts();
-    drop(body::read(&app, false, &parts.headers, body, MAX_BODY).await);
+pub(crate) async fn challenge(State(app): State<App>) -> Result<Response, Problem> {
     let challenge = app.sessions().challenge()?;
     let lasts = CHALLENGE_LASTS.as_millis() as u64;
     Ok(reply::json(&build!(SessionChallenge {

@@ -251,9 +251,6 @@ impl Server {
 
     /// A request with these headers.
     pub fn ask(&self, method: &str, path: &str, headers: &[(&str, &str)], body: &[u8]) -> Answer {
-        // A node closes the connection if it refuses without reading the body.
-        let close = (!body.is_empty()).then_some(("connection", "close"));
-        let headers = &[headers, close.as_slice()].concat();
         let request =
             ureq::http::Request::builder().method(method).uri(format!("{}{path}", self.base));
         let request =
