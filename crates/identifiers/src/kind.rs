@@ -125,7 +125,7 @@ kinds! {
     Institution, "institution", Other, "institution", "Hospital or other institution", "医疗机构";
     Amount, "amount", Other, "amount", "Amount of money", "金额";
     Measure,
-        "measure", Other, "measure", "Unit, flag or other low-risk measure", "单位或其他低风险项";
+        "measure", Other, "measure", "Unit, flag or other low-risk measure", "计量单位、标志等";
     FreeText, "free-text", FreeText, "free-text", "Free text", "自由文本";
 }
 

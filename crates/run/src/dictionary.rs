@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use medveil_deid_core::action::labels;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::kind::Text;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_report::LocalRecoding;
-use medveil_schema::{Schema, Table};
+use medveil_schema::{Schema, Table, ValueType};
 
 /// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
 pub(super) const FILE: &str = "data-dictionary.md";
@@ -43,7 +44,6 @@ impl<'a> Dictionary<'a> {
         let changed = file.search.as_ref().filter(|search| search.changed());
         let local = changed.and_then(LocalRecoding::new);
         for (column, done) in table.columns.iter().zip(&file.rules) {
-            let value_type = serde_json::json!(column.value_type);
             let kind = column.kind.map_or(CONTENT, |kind| kind.title()).in_language(language);
             let parent = self.parents.get(&column.key).filter(|_| !column.primary);
             let search = file.search.iter().flat_map(|search| &search.columns);
@@ -54,7 +54,7 @@ impl<'a> Dictionary<'a> {
                 .map(|text| [SEPARATOR, text].map(|part| part.in_language(language)).concat());
             let cells = [
                 column.name.as_str(),
-                value_type.as_str().unwrap_or_default(),
+                type_label(column.value_type, language),
                 kind,
                 &(treatment(plan, done, language) + &coarser.unwrap_or_default()),
                 parent.map_or("", String::as_str),
@@ -103,18 +103,31 @@ fn treatment(plan: &Plan, done: &RuleReceipt, language: Language) -> String {
     let action = done.rule.map(|rule| &plan.rules[rule - 1].action);
     let own = action.filter(|action| action.method().name == done.action);
     let parameters = own.map(|action| action.parameters()).unwrap_or_default();
-    let mut text = done.action.clone();
-    for (name, value) in parameters.as_object().into_iter().flatten() {
-        // A map's keys are values of the source.
-        if !value.is_object() && !value.is_array() {
-            let _ = write!(text, ", {name} = {value}");
-        }
-    }
+    let mut text = labels::describe(language, &done.action, &parameters);
     let removes = matches!(&*done.action, "redact" | "drop");
     if !removes && done.counts.removed + done.counts.invalid > 0 {
         text.push_str(Text { en: "; cells removed", zh: "；有单元格被删除" }.in_language(language));
     }
     text
+}
+
+fn type_label(value_type: ValueType, language: Language) -> &'static str {
+    match value_type {
+        ValueType::Number => language.say("number", "数值"),
+        ValueType::Code => language.say("code", "编码"),
+        ValueType::Category => language.say("category", "分类"),
+        ValueType::Text => language.say("text", "文本"),
+        ValueType::Date => language.say("date", "日期"),
+        ValueType::ShortDate => language.say("six-digit date", "六位日期"),
+        ValueType::Month => language.say("month", "年月"),
+        ValueType::Year => language.say("year", "年份"),
+        ValueType::DatePart => language.say("month or day", "月或日"),
+        ValueType::DayNumber => language.say("day number", "日序号"),
+        ValueType::UnixTime => language.say("Unix time", "Unix 时间戳"),
+        ValueType::Time => language.say("time of day", "时刻"),
+        ValueType::Public => language.say("public data", "公开数据"),
+        _ => language.say("mixed", "混合"),
+    }
 }
 
 /// Keeps a text from being read as Markdown or HTML.

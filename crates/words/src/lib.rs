@@ -35,6 +35,36 @@ impl Language {
             _ => None,
         }
     }
+
+    /// The one of two texts that is in this language.
+    pub const fn say<'a>(self, en: &'a str, zh: &'a str) -> &'a str {
+        match self {
+            Language::En => en,
+            Language::Zh => zh,
+        }
+    }
+
+    /// This language's part of a bilingual name. Any other name is returned whole.
+    ///
+    /// ```
+    /// use medveil_words::Language;
+    ///
+    /// assert_eq!(Language::Zh.part_of("第一医院 First Hospital"), "第一医院");
+    /// assert_eq!(Language::En.part_of("First Hospital 第一医院"), "First Hospital");
+    /// ```
+    pub fn part_of(self, name: &str) -> &str {
+        let is_chinese = |text: &str| text.chars().any(|c| matches!(c, '\u{3400}'..='\u{9fff}'));
+        for (at, _) in name.match_indices(' ') {
+            let (first, rest) = (&name[..at], name[at..].trim_start());
+            if is_chinese(first) && !is_chinese(rest) {
+                return self.say(rest, first);
+            }
+            if !is_chinese(first) && rest.split(' ').next().is_some_and(is_chinese) {
+                return self.say(first, rest);
+            }
+        }
+        name
+    }
 }
 
 /// A sentence in both languages. `Text<String>` is a sentence that is made at run time.

@@ -139,7 +139,9 @@ fn table_reaches_its_patient_through_a_visit() {
     assert_eq!(folder.out("visits.id"), folder.out("labs.visit_id"));
     assert_eq!(folder.shifts("labs.drawn"), folder.shifts("patients.born"));
     assert!(folder.is_kept("labs.ferritin") && !folder.shifts("labs.drawn").contains(&0));
-    assert!(folder.text("out/data-dictionary.md").contains("| pseudonymize | visits.id |"));
+    assert!(
+        folder.text("out/data-dictionary.md").contains("| Replace with a pseudonym | visits.id |")
+    );
 }
 
 #[test]

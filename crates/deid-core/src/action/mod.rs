@@ -39,6 +39,8 @@ pub(crate) mod generalize;
 mod hash;
 pub(crate) mod infer;
 mod keep;
+#[doc(hidden)]
+pub mod labels;
 mod laplace;
 pub(crate) mod lookup;
 mod mask;

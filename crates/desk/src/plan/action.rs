@@ -1,11 +1,11 @@
 //! An action as a form: its name, and its settings with what they mean.
 
 use maud::{Markup, html};
-use medveil_deid::action::{CLASSES, METHODS, Method, Parameter, Shape, method};
+use medveil_deid::action::{CLASSES, METHODS, Method, Parameter, Shape, labels, method};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
 
-use super::{Column, INFER, labels, name_of, same, settings_of};
+use super::{Column, INFER, name_of, same, settings_of};
 use crate::parts;
 
 const NOT_FOR_COLUMNS: [&str; 3] = [INFER, "clean-pixels", "review-pixels"];
@@ -27,7 +27,7 @@ pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup
     let (common, others): (Vec<&Method>, Vec<&Method>) =
         offered.partition(|it| it.title.is_some() || it.name == "round");
     let option = |name: &str| {
-        let label = labels::action(look, name);
+        let label = labels::action(look.language, name);
         html! { option value=(name) selected[name == chosen] { (label) } }
     };
     // Settings that are set or required are shown at once. The rest are one step away.
@@ -41,7 +41,7 @@ pub fn fields(look: &Look, at: usize, column: &Column, action: &Value) -> Markup
             span .unseen { (look.say("Action for ", "处理方式：")) (column.name) }
             select id={ "c" (at) } name={ (at) ".action" } {
                 @if chosen.is_empty() {
-                    option value="" selected { (look.say("Leave the column out", "不纳入该列")) }
+                    option value="" selected { (labels::action(look.language, "drop")) }
                 }
                 @for method in common { (option(method.name)) }
                 optgroup label=(look.say("Advanced", "高级")) {
@@ -84,13 +84,14 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
         Shape::Choice(words) => words,
         _ => &[],
     };
-    let text_or_label = if parameter.name == "to" { labels::class(look, &text) } else { &text };
+    let text_or_label =
+        if parameter.name == "to" { labels::class(look.language, &text) } else { &text };
     let is_number = matches!(parameter.shape, Shape::Integer(..) | Shape::Number(..));
     // Those that few people know are explained.
     let is_explained = !is_required && value.is_none();
     html! {
         label title=(look.text(&parameter.doc)) {
-            span { (labels::setting(look, parameter.name)) }
+            span { (labels::setting(look.language, parameter.name)) }
             @if choices.is_empty() {
                 input name=(name) id=(name) value=(text_or_label) placeholder=(usual) size="8"
                     inputmode=[is_number.then_some("decimal")]
@@ -98,11 +99,13 @@ fn field(look: &Look, at: usize, setting: &Setting) -> Markup {
                     aria-required=[is_required.then_some("true")];
             } @else {
                 select name=(name) id=(name) {
-                    @if !is_required { option value="" { (labels::choice(look, &usual)) } }
+                    @if !is_required {
+                        option value="" { (labels::choice(look.language, &usual)) }
+                    }
                     @for choice in choices.iter()
                         .filter(|choice| **choice != usual || **choice == text) {
                         option value=(choice) selected[*choice == text] {
-                            (labels::choice(look, choice))
+                            (labels::choice(look.language, choice))
                         }
                     }
                 }
@@ -117,7 +120,7 @@ pub fn classes(look: &Look) -> Markup {
     html! {
         datalist #classes {
             @for class in CLASSES.iter().chain(&["5", "10", "100"]) {
-                option value=(labels::class(look, class)) {}
+                option value=(labels::class(look.language, class)) {}
             }
         }
     }

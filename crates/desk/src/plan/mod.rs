@@ -14,7 +14,6 @@
 
 pub mod action;
 pub mod effect;
-mod labels;
 pub mod made_up;
 mod privacy;
 pub mod trial;
