@@ -14,6 +14,7 @@ use medveil_ledger::{
     state::{
         dataset::Dataset,
         job::{Job, JobEnd},
+        organisation::Organisation,
         request::{self, Ask},
     },
 };
@@ -101,7 +102,11 @@ async fn open(
         ParcelError::Sealed => Problem::of("download.other_key"),
         ParcelError::NotRecorded => Problem::of("custody.failed").detail(error.to_string()),
     })?;
-    Ok(parcel.files(id, job.height, &job.value, language))
+    let mut names = Vec::new();
+    for member in job.value.hospitals.keys().chain(job.value.dropped.keys()) {
+        names.push((*member, require::<Organisation>(app, member).await?.name.to_string()));
+    }
+    Ok(parcel.files(id, job.height, &job.value, &names, language))
 }
 
 async fn owners(app: &App, ask: &Ask) -> Result<Vec<OrganisationId>, Problem> {

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use medveil_ledger::{OrganisationId, state::organisation::Organisation};
 use medveil_protocol::Record;
 
-use crate::visit::{Fault, Language, Look, Visit, part};
+use crate::visit::{Fault, Look, Visit, part};
 
 /// The names of all members by their ids.
 #[derive(Default)]
@@ -58,16 +58,5 @@ impl Names {
 /// The part of a name in the language of the page. Many organisations have a name in both, one
 /// after the other: `第一医院 First Hospital`.
 pub(crate) fn in_language<'a>(look: &Look, name: &'a str) -> &'a str {
-    let is_chinese = |text: &str| text.chars().any(|c| matches!(c, '\u{3400}'..='\u{9fff}'));
-    let halves = name.char_indices().filter(|(_, c)| *c == ' ').map(|(at, _)| name.split_at(at));
-    for (first, rest) in halves {
-        let rest = rest.trim_start();
-        let (chinese, other) = match (is_chinese(first), is_chinese(rest)) {
-            (true, false) => (first, rest),
-            (false, true) => (rest, first),
-            _ => continue,
-        };
-        return if look.language == Language::Zh { chinese } else { other };
-    }
-    name
+    look.language.part_of(name)
 }

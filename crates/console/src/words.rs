@@ -111,10 +111,15 @@ pub(crate) fn job_fault(look: &Look, name: &str) -> String {
 
 /// A circumstance for which an answer needs larger groups.
 pub(crate) fn circumstance(look: &Look, name: &str) -> String {
-    match name {
-        "has-records" if !look.is_chinese() => "the recipient already has records".to_owned(),
-        _ => named(look, name, Circumstance::ALL, |it| it.name(), |it| it.chinese()),
+    match Circumstance::ALL.iter().find(|it| it.name() == name) {
+        Some(it) if look.is_chinese() => it.chinese(),
+        Some(Circumstance::Commercial) => "the use is commercial",
+        Some(Circumstance::Abroad) => "the answer leaves the country",
+        Some(Circumstance::Sensitive) => "the data are highly sensitive",
+        Some(Circumstance::HasRecords) => "the recipient already has records",
+        _ => name,
     }
+    .to_owned()
 }
 
 fn named<T: Copy>(

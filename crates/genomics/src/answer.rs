@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::html;
-use medveil_deid::report::html::{document, name, say};
+use medveil_deid::report::html::{name, responsive_document, say};
 use medveil_jobs::{Rules, Strength};
 use medveil_words::Language;
 use serde::Serialize;
@@ -70,8 +70,7 @@ impl Answer {
     pub fn to_html(&self, question: &AssociationQuestion, first: Language) -> String {
         let hidden = |why| self.variants.iter().filter(|row| row.hidden == Some(why)).count();
         let (few, untyped) = (hidden(Hidden::FewPatients), hidden(Hidden::NotTyped));
-        let (Rules { name: preset, fewest, round, source, .. }, asks) =
-            (self.rules, question.in_words());
+        let (Rules { name: preset, fewest, round, .. }, asks) = (self.rules, question.in_words());
         let body = html! {
             header {
                 p .kicker { (say("Genomic association", "基因关联分析")) }
@@ -86,12 +85,12 @@ impl Answer {
                 "各医院用成员为本任务生成的密钥加密其计数，并附范围证明。\
                  达到法定数的成员只解密全部医院的合计，且仅交给执行披露规则的汇总方。",
             )) }
-            h2 { (say("Rules of disclosure", "披露规则")) }
+            h2 { (say("Disclosure control", "披露控制")) }
             p { (say(
-                &format!("Rules `{preset}`: each count is of at least {fewest} patients, taken as \
-                          two alleles each. Variants hidden for that reason: {few}. Not decrypted, \
-                          since a hospital has no calls: {untyped}."),
-                &format!("规则 `{preset}`：每个计数至少对应 {fewest} \
+                &format!("Under the {preset} rules, each count covers at least {fewest} patients, \
+                          at two alleles each. Variants hidden for that reason: {few}. Not \
+                          decrypted because a hospital has no calls: {untyped}."),
+                &format!("按 {preset} 规则，每个计数至少对应 {fewest} \
                           名患者（按每人两个等位基因计）。因此隐藏的变异：{few} 个。\
                           因有医院无分型结果而未解密的变异：{untyped} 个。"),
             )) }
@@ -119,9 +118,9 @@ impl Answer {
                     "计数未加噪声。结合某人的基因组，大量变异的计数可推断其是否参与。",
                 )) },
             }
-            p .note { (source) }
+            p .note { (say(self.rules.citation().en, self.rules.citation().zh)) }
         };
-        document(&self.title, &body, first)
+        responsive_document(&self.title, &body, first)
     }
 }
 
@@ -150,7 +149,7 @@ mod tests {
         assert_eq!(shown("cms"), [[21, 179, 43, 157], [0, 200, 41, 159]]);
         assert_eq!(shown("opensafely"), [[20, 180, 45, 155], [20, 180, 40, 160]]);
         let page = answer("cms").to_html(&question, Language::En);
-        assert!(page.contains("that reason: 2. Not decrypted, since a hospital has no calls: 2"));
+        assert!(page.contains("that reason: 2. Not decrypted because a hospital has no calls: 2"));
         assert!(!(serde_json::to_string(&answer("cms")).unwrap() + &page).contains("199"));
     }
 

@@ -116,7 +116,7 @@ impl<'a> Results<'a> {
                 "各变异的 −log10 p，按清单顺序排列；横线为界值。",
             )) }
             h2 { (say("The smallest p-values", "p 值最小的变异")) }
-            table {
+            div .scroll tabindex="0" { table {
                 tr {
                     th { (say("variant", "变异")) }
                     th .n { (say("hospitals", "医院数")) }
@@ -145,7 +145,7 @@ impl<'a> Results<'a> {
                         }
                     }
                 }
-            }
+            } }
             h2 { (say("Method", "方法")) }
             p { (say(
                 "Pearson's test of allele counts, with Woolf's interval. The counts of all \

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use medveil_deid::detect::Language;
 use medveil_deid::report::Words;
-use medveil_deid::report::html::{document, name, say};
+use medveil_deid::report::html::{members, name, responsive_document, say};
 
 use crate::answer::{Answer, Found};
 use crate::inference::Inference;
@@ -22,7 +22,7 @@ use crate::{cell_key, charts};
 impl Answer {
     /// The answer as a page that loads nothing from elsewhere.
     pub fn to_html(&self, question: &Question, first: Language) -> String {
-        let words = question.in_words();
+        let words = question.for_page(question.in_words());
         let body = html! {
             header {
                 p .kicker { (say("Query answer", "统计查询结果")) }
@@ -58,7 +58,7 @@ impl Answer {
                 ),
                 &format!("加噪后的人数少于 {} 的数字不予公开。", self.rules.fewest),
             )) } }
-            p .note { (name(self.rules.source)) }
+            p .note { (say(self.rules.citation().en, self.rules.citation().zh)) }
             (self.case())
             h2 { (say("Digests", "摘要值")) }
             p {
@@ -70,7 +70,7 @@ impl Answer {
                 span .hash { (self.digest()) }
             }
         };
-        document(&self.title, &body, first)
+        responsive_document(&self.title, &body, first)
     }
 
     /// The main results as text for a terminal. It is empty for an ordinary table.
@@ -105,7 +105,7 @@ impl Answer {
             }
             @if let Some(strength) = &self.strength { (strength.to_html()) }
             @if earlier > 0 { p { (say(
-                &format!("Figures that are hidden because of the recipient's earlier answers: \
+                &format!("Figures hidden because of the recipient's earlier answers: \
                           {earlier}."),
                 &format!("因接收方此前已获得的结果而不予公开的数字：{earlier} 项。"),
             )) } }
@@ -146,12 +146,22 @@ impl Answer {
     }
 }
 
+impl Question {
+    /// This query's description without the backticks that terminals and JSON put around a model.
+    #[doc(hidden)]
+    pub fn for_page(&self, description: Words) -> Words {
+        let model = self.learning.clone().unwrap_or_default().model;
+        let plain = |text: String| text.replacen(&format!("`{model}`"), &model, 1);
+        Words { en: plain(description.en), zh: plain(description.zh) }
+    }
+}
+
 impl Joint {
     fn to_html(&self, question: &Question) -> Markup {
         let (all, rounds) = (self.hospitals.len(), self.rounds);
         html! { @if all > 1 || !self.left.is_empty() {
             h2 { (say("Hospitals", "参与医院")) }
-            p { (name(&self.hospitals.join(", "))) }
+            p { (members(self.hospitals.iter().map(String::as_str))) }
             p { (say(
                 &format!("{all} hospitals sent masked sums in {rounds} rounds. No record left a \
                           hospital. A patient of two hospitals counts twice."),
@@ -159,7 +169,10 @@ impl Joint {
                           在两家医院就诊的患者计两次。"),
             )) }
             @if !self.left.is_empty() {
-                p { (say("Dropped out:", "中途退出：")) " " (name(&self.left.join(", "))) }
+                p {
+                    (say("Dropped out: ", "中途退出："))
+                    (members(self.left.iter().map(String::as_str)))
+                }
             }
             @if question.baseline == Some(Baseline::Hospital) { p { (say(
                 "The Cox regression is stratified: each hospital has its own baseline hazard.",
@@ -173,6 +186,11 @@ impl Noise {
     fn to_html(&self, question: &Question) -> Markup {
         let (epsilon, delta, sd) = (self.epsilon, self.delta, short(self.count_sd));
         let records = question.privacy.as_ref().and_then(|privacy| privacy.records).unwrap_or(1);
+        let distribution = match self.mechanism {
+            "discrete Gaussian" => "离散高斯",
+            "discrete Laplace" => "离散拉普拉斯",
+            other => other,
+        };
         html! {
             h2 { (say("Noise", "噪声")) }
             p { (say(
@@ -180,7 +198,10 @@ impl Noise {
                           with epsilon = {epsilon} and delta = {delta}."),
                 &format!("本结果对每家医院的每名患者满足差分隐私，epsilon = {epsilon}，\
                           delta = {delta}。"),
-            )) " " (name(self.mechanism)) }
+            )) (say(
+                &format!(" It uses {} noise.", self.mechanism),
+                &format!("噪声服从{distribution}分布。"),
+            )) }
             p { @if question.outcome.is_none() { (say(
                 &format!("The noise in the patients of a cell has a standard deviation of {sd}. \
                           Totals add up the noise of their cells. A patient counts in one cell, \
@@ -202,7 +223,7 @@ impl Model {
         let is_listed =
             |at: &usize| (at + 1).is_multiple_of(rounds.div_ceil(10)) || at + 1 == rounds;
         html! {
-            p { (name(&self.model)) ": " (say(
+            p { (name(&self.model)) (say(": ", "：")) (say(
                 &format!("{parameters} parameters, trained in {rounds} rounds on {} patients. The \
                           weights are in answer.json.", self.patients),
                 &format!(
@@ -306,7 +327,7 @@ fn reasons(all: impl Iterator<Item = Hidden>) -> Markup {
     let occurs = |reason: &Hidden| all.contains(reason);
     let reasons = [Hidden::Few, Hidden::Total, Hidden::Earlier, Hidden::Dominated];
     html! { @for hidden in reasons.into_iter().filter(occurs) {
-        p .note { (reason(hidden)) ": " (match hidden {
+        p .note { (reason(hidden)) (say(": ", "：")) (match hidden {
             Hidden::Few => say("too few patients", "患者人数过少"),
             Hidden::Total => say(
                 "subtracting it from a total would reveal another hidden cell",
@@ -329,7 +350,7 @@ impl Regression {
         html! {
             p { (say(
                 &format!(
-                    "{} regression of {} records of {} patients", self.model, self.records,
+                    "A {} regression on {} records from {} patients", self.model, self.records,
                     self.patients
                 ),
                 &format!(

@@ -1,5 +1,6 @@
 //! Disclosure rules for groups of patients.
 
+use medveil_deid::kind::Text;
 use serde::Serialize;
 
 /// The rules for one answer.
@@ -75,6 +76,26 @@ impl Rules {
     /// The rules with this name.
     pub fn named(name: &str) -> Option<Rules> {
         PRESETS.into_iter().chain([CELL_KEY]).find(|rules| rules.name == name)
+    }
+
+    /// Their [source](Self::source) in both languages.
+    pub fn citation(&self) -> Text {
+        let zh = match self.name {
+            "cell-key" => "参照单元格密钥法（cell-key）和 Diffix：固定扰动、阈值加噪、极端值缩尾",
+            "opensafely" => "依据 OpenSAFELY 披露控制规则：隐藏不超过 7 的计数，其余按 5 取整",
+            "cms" => "依据美国 CMS 小单元格抑制政策：不公开 1 至 10 的计数及可反推出它的数字",
+            "essnet" => "依据 ESSnet 微观数据研究结果审查指南：至少 10 个个体，单个占比不超过 50%",
+            "datashield" => "依据 DataSHIELD 规则：每个单元格至少 3 人（nfilter.tab = 3）",
+            _ => self.source,
+        };
+        // `source` is part of answer.json, so it cannot be reworded.
+        let en = if self.is_noisy() {
+            "Based on the cell-key method and Diffix: repeatable noise, a noisy threshold and \
+             flattened outliers"
+        } else {
+            self.source
+        };
+        Text { en, zh }
     }
 
     /// Whether figures get [cell-key noise](CELL_KEY).

@@ -47,6 +47,17 @@ impl Strength {
         self.rules
     }
 
+    /// The reason for a step. `why` is part of answer.json, so it cannot be reworded.
+    fn label(&self, step: &Raise) -> Markup {
+        let name = self.rules.name;
+        match step.reason {
+            "preset" => {
+                say(&format!("Required by the {name} rules."), &format!("{name} 规则的基本要求。"))
+            }
+            _ => say(&step.why.en, &step.why.zh),
+        }
+    }
+
     /// The steps as a table. It does not say how many figures a step has hidden: that would tell
     /// the sizes of their cells.
     pub fn to_html(&self) -> Markup {
@@ -58,7 +69,7 @@ impl Strength {
                     th .n scope="col" { (say("Minimum patients", "最少患者数")) }
                 } }
                 tbody { @for (at, step) in self.steps.iter().enumerate() { tr {
-                    th scope="row" { (say(&step.why.en, &step.why.zh)) }
+                    th scope="row" { (self.label(step)) }
                     td .n { @match before(at) {
                         None => (step.fewest),
                         Some(before) if before == step.fewest => (say("no change", "不变")),
@@ -66,6 +77,22 @@ impl Strength {
                     } }
                 } } }
             } }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rules::{CELL_KEY, PRESETS};
+
+    #[test]
+    fn every_preset_is_explained_in_prose_while_its_json_is_unchanged() {
+        for rules in PRESETS.into_iter().chain([CELL_KEY]) {
+            let strength = Strength::of(rules);
+            assert!(!rules.citation().zh.is_ascii(), "{}", rules.name);
+            assert!(!strength.to_html().into_string().contains('`'));
+            assert!(serde_json::to_string(&strength).unwrap().contains("` ask for this."));
         }
     }
 }

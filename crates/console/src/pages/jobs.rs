@@ -9,7 +9,7 @@ use axum::{
 };
 use maud::{Markup, html};
 use medveil_genomics::AssociationQuestion;
-use medveil_jobs::Query;
+use medveil_jobs::{Query, Rules};
 use medveil_ledger::{
     answer_rules::AnswerPlan,
     state::{
@@ -39,7 +39,7 @@ pub(crate) fn in_words(look: &Look, question: &str) -> Markup {
     let words = if AssociationQuestion::is_meant(question) {
         AssociationQuestion::parse(question).ok().map(|question| question.in_words())
     } else {
-        Query::parse(question).ok().map(|query| query.in_words())
+        Query::parse(question).ok().map(|query| query.question.for_page(query.in_words()))
     };
     html! {
         @if let Some(words) = &words {
@@ -215,6 +215,8 @@ async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<
         AnswerPlan::CELL_KEY => look.say("Repeatable noise", "固定扰动"),
         _ => look.say("Small cells are hidden", "隐藏小样本单元格"),
     };
+    let by_preset = Rules::named(preset).map_or(0, |rules| rules.fewest);
+    let fewest = by_preset.max(u64::from(job.fewest));
     let raised = job.circumstances.iter().map(|it| words::circumstance(look, it.name()));
     let raised = Vec::from_iter(raised).join(look.say(", ", "、"));
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);
@@ -225,8 +227,10 @@ async fn rules(visit: &Visit, found: &Record<Job>, request: &Request) -> Result<
             "Minimum patients per figure",
             "每项统计量的最少患者数",
             html! {
-                (parts::number(job.fewest))
-                @if !raised.is_empty() { (look.say("; raised for: ", "；提高原因：")) (raised) }
+                (parts::number(fewest))
+                @if fewest > by_preset && !raised.is_empty() {
+                    (look.say("; raised because ", "；提高原因：")) (raised)
+                }
             },
         ),
     ]))

@@ -1,8 +1,7 @@
 //! The files that a requester keeps of an answer.
 
 use medveil_deid::detect::Language;
-use medveil_deid::report::html::say;
-use medveil_ledger::answer_rules::Circumstance;
+use medveil_deid::report::html::{member, members, say};
 use medveil_ledger::state::job::Job;
 use medveil_ledger::{OrganisationId, RequestId};
 use serde_json::json;
@@ -10,12 +9,14 @@ use serde_json::json;
 use super::Parcel;
 
 impl Parcel {
-    /// The name and content of each file. `height` is that of the job's last record.
+    /// The name and content of each file. `height` is that of the job's last record. The
+    /// report shows each hospital in `names` by its name instead of its id.
     pub fn files(
         &self,
         id: RequestId,
         height: u64,
         job: &Job,
+        names: &[(OrganisationId, String)],
         language: Language,
     ) -> Vec<(&'static str, String)> {
         let (output, check) = (self.output(), self.check_digest());
@@ -34,7 +35,7 @@ impl Parcel {
         vec![
             ("answer.json", self.answer.clone()),
             ("answer.csv", self.csv.clone()),
-            ("answer.html", [before, &section, after].concat()),
+            ("answer.html", with_names([before, &section, after].concat(), names)),
             ("check.json", self.check.clone()),
             ("digests.json", format!("{digests:#}\n")),
         ]
@@ -42,33 +43,43 @@ impl Parcel {
 }
 
 fn participants(job: &Job) -> String {
-    let hospitals = names(job.hospitals.keys());
-    let mut html = paragraph(
-        &format!("Answered by {hospitals}, from patients whose consents permit this use."),
-        &format!("由 {hospitals} 联合计算，仅纳入授权范围涵盖本用途的患者。"),
+    let mut html = list("Answered by: ", "参与计算的医院：", job.hospitals.keys());
+    if !job.dropped.is_empty() {
+        html += &list("Dropped out: ", "中途退出：", job.dropped.keys());
+    }
+    html += &paragraph(
+        "Only patients whose consent covers this use are included.",
+        "仅纳入授权范围涵盖本用途的患者。",
     );
-    if !job.circumstances.is_empty() {
-        let list = |word: fn(Circumstance) -> &'static str| {
-            Vec::from_iter(job.circumstances.iter().copied().map(word)).join(", ")
-        };
-        let (fewest, en, zh) = (job.fewest, list(Circumstance::name), list(Circumstance::chinese));
-        html += &paragraph(
-            &format!("The risk limit alone needs {fewest} patients per figure, given: {en}."),
-            &format!("仅按风险上限计，每项统计量至少需 {fewest} 名患者，已计入：{zh}。"),
-        );
-    }
-    let dropped = names(job.dropped.keys());
-    if !dropped.is_empty() {
-        html += &paragraph(&format!("Dropped out: {dropped}."), &format!("已退出：{dropped}。"));
-    }
     html
 }
 
-fn names<'a>(ids: impl Iterator<Item = &'a OrganisationId>) -> String {
-    Vec::from_iter(ids.map(OrganisationId::as_str)).join(", ")
+fn list<'a>(en: &str, zh: &str, ids: impl Iterator<Item = &'a OrganisationId>) -> String {
+    let ids = members(ids.map(OrganisationId::as_str));
+    format!("<p>{}{}</p>", say(en, zh).into_string(), ids.into_string())
+}
+
+fn with_names(html: String, names: &[(OrganisationId, String)]) -> String {
+    names.iter().fold(html, |html, (id, name)| {
+        let name = say(Language::En.part_of(name), Language::Zh.part_of(name)).into_string();
+        html.replace(&member(id.as_str()).into_string(), &format!("<bdi>{name}</bdi>"))
+    })
 }
 
 /// `say` escapes the texts.
 fn paragraph(en: &str, zh: &str) -> String {
     format!("<p>{}</p>", say(en, zh).into_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn known_members_are_shown_by_their_escaped_names() {
+        let html = members(["hospital-1", "hospital-10"].into_iter()).into_string();
+        let html = with_names(html, &[("hospital-1".parse().unwrap(), "一院 <First>".to_owned())]);
+        assert!(html.contains(">一院<") && html.contains(">&lt;First&gt;<"), "{html}");
+        assert!(html.contains(">hospital-10<") && !html.contains(">hospital-1<"), "{html}");
+    }
 }

@@ -37,6 +37,7 @@ use sha2::{Digest, Sha256};
 use crate::{Document, SearchReport};
 
 const STYLE: &str = include_str!("style.css");
+const NARROW: &str = include_str!("narrow.css");
 const SCRIPT: &str = include_str!("language.js");
 
 /// The page of a run.
@@ -68,10 +69,21 @@ pub(super) fn search_page(report: &SearchReport<'_>, first: Language) -> String 
 
 /// A page with this body, which opens in the language `first`. It loads nothing from elsewhere.
 pub fn document(title: &str, body: &Markup, first: Language) -> String {
+    styled(title, body, first, STYLE)
+}
+
+/// A [`document`] whose tables wrap on a phone. The style of `document` itself is frozen, because
+/// stored incident reports must re-render byte for byte.
+#[doc(hidden)]
+pub fn responsive_document(title: &str, body: &Markup, first: Language) -> String {
+    styled(title, body, first, &[STYLE, NARROW].concat())
+}
+
+fn styled(title: &str, body: &Markup, first: Language, css: &str) -> String {
     let allowed = |text: &str| format!("'sha256-{}'", STANDARD.encode(Sha256::digest(text)));
     let policy = format!(
         "default-src 'none'; style-src {}; script-src {}; base-uri 'none'; form-action 'none'",
-        allowed(STYLE),
+        allowed(css),
         allowed(SCRIPT)
     );
     let chinese = first == Language::Zh;
@@ -84,7 +96,7 @@ pub fn document(title: &str, body: &Markup, first: Language) -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta name="referrer" content="no-referrer";
                 title { "Medveil · " (title) }
-                style { (PreEscaped(STYLE)) }
+                style { (PreEscaped(css)) }
             }
             body {
                 input .toggle #lang-zh type="radio" name="language" value="zh-Hans"
@@ -114,6 +126,18 @@ fn text(text: Text) -> Markup {
 
 fn words(words: &Words) -> Markup {
     say(&words.en, &words.zh)
+}
+
+/// A member's id, marked so that a reader with the ledger can replace it with the member's name.
+#[doc(hidden)]
+pub fn member(id: &str) -> Markup {
+    html! { span .member { (name(id)) } }
+}
+
+/// A list of [`member`]s.
+#[doc(hidden)]
+pub fn members<'a>(ids: impl Iterator<Item = &'a str>) -> Markup {
+    html! { @for (at, id) in ids.enumerate() { @if at > 0 { (say(", ", "、")) } (member(id)) } }
 }
 
 /// A name or a code, the same in both languages.

@@ -9,6 +9,7 @@ use medveil_clinical::dataset::Stage;
 use medveil_custodian::joint::{Parcel, ParcelError};
 use medveil_ledger::RequestId;
 use medveil_ledger::state::job::{Answered, Job, JobEnd};
+use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::Record;
 use serde_json::json;
@@ -142,7 +143,13 @@ pub fn fetch(
     })?;
     let evidence = client.get_evidence(&format!("/api/v1/jobs/{id}"));
     let evidence = evidence.map_err(|error| error.failure(console))?;
-    let files = parcel.files(id, found.height, &found.value, console.language());
+    let mut hospitals = Vec::new();
+    for member in found.value.hospitals.keys().chain(found.value.dropped.keys()) {
+        let path = format!("/api/v1/members/{member}");
+        let record = get::<Record<Organisation>>(client, &path, console)?;
+        hospitals.push((*member, record.value.name.to_string()));
+    }
+    let files = parcel.files(id, found.height, &found.value, &hospitals, console.language());
     let files = files.into_iter().map(|(name, text)| (name, text.into_bytes()));
     let stage = Stage::new(out, &[secret.to_owned()], overwrite).map_err(Failure::unusable)?;
     for (name, bytes) in files.chain([("job.evidence", evidence)]) {
