@@ -126,12 +126,17 @@ pub(crate) fn fault(look: Look, problem: &Problem) -> Response {
                 }
             }
         }
-        p .note {
-            code { (problem.code) }
-            @if !problem.detail.is_empty() && problem.detail != problem.title.en {
-                " · " bdi { (problem.detail) }
-            }
+        @if !problem.detail.is_empty() && problem.detail != problem.title.en {
+            p .note { bdi { (problem.detail) } }
         }
+        (error_code(&look, &problem.code))
     };
     Page::new(&SITE, look, title).status(problem.status).body(content)
+}
+
+/// An error's code, folded away until a help desk asks for it.
+pub(crate) fn error_code(look: &Look, name: &str) -> Markup {
+    html! {
+        details .technical { summary { (look.say("Error code", "错误代码")) } code { (name) } }
+    }
 }

@@ -311,7 +311,8 @@ async fn signed(visit: Visit, form: Form) -> Result<Response, Fault> {
                 }
                 p { (look.say("Nothing has changed.", "未发生任何更改。")) }
                 p { a .button href=(back) { (look.say("Go back and try again", "返回重试")) } }
-                p .note { code { (fault.problem.code) } " · " bdi { (fault.problem.detail) } }
+                p .note { bdi { (fault.problem.detail) } }
+                (crate::page::error_code(look, &fault.problem.code))
             }))
         }
         Err(fault) => Err(fault),

@@ -17,6 +17,7 @@ use std::{
     time::Duration,
 };
 
+use medveil_errors::{Language, Message, term};
 use rusqlite::{Connection, OpenFlags};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -76,7 +77,13 @@ impl Folder {
             .flat_map(|(path, _)| path.canonicalize())
             .any(|path| parent.starts_with(path))
         {
-            return Err(Refusal::file(out, "a backup cannot be inside a folder that it saves"));
+            return Err(Refusal::file(
+                out,
+                term(
+                    "a backup cannot be inside a folder that it saves",
+                    "备份不能保存在被备份的文件夹内",
+                ),
+            ));
         }
         let temporary = tempfile::tempdir_in(&parent).map_err(fault(out))?;
         let work = temporary.path().join("backup");
@@ -154,8 +161,13 @@ impl Folder {
                 copied.and(fs::remove_file(&path)).map_err(fault(&path))?;
                 Ok(Some(height))
             }
-            Response::Refused(reason) => Err(Refusal::file(self.root(), reason.english)),
-            Response::Status { .. } => Err(Refusal::file(self.root(), "unexpected answer")),
+            Response::Refused(reason) => {
+                let message = Message::new(medveil_errors::OTHER, reason.english, reason.chinese);
+                Err(Refusal::file(self.root(), message.into_string(Language::En)))
+            }
+            Response::Status { .. } => {
+                Err(Refusal::file(self.root(), term("unexpected answer", "节点响应异常")))
+            }
         }
     }
 }
@@ -179,7 +191,10 @@ fn pause(custodian: &Path) -> Result<File, Refusal> {
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    Err(Refusal::file(custodian, "timed out waiting for the custodian"))
+    Err(Refusal::file(
+        custodian,
+        term("timed out waiting for the custodian", "等待数据托管服务超时"),
+    ))
 }
 
 /// The paths to save, with their names in a backup. The order is part of the format.
@@ -263,11 +278,20 @@ fn verify(backup: &Path) -> Result<Manifest, Refusal> {
     let text = fs::read(&path).map_err(fault(&path))?;
     let manifest: Manifest = serde_json::from_slice(&text).map_err(fault(&path))?;
     if manifest.format != FORMAT {
-        return Err(Refusal::file(&path, "unknown backup format; use a newer version"));
+        return Err(Refusal::file(
+            &path,
+            term(
+                "unknown backup format; use a newer version",
+                "无法识别备份格式，请使用更新的版本",
+            ),
+        ));
     }
     let (found, listed) = (checksums(backup)?, &manifest.files);
     match listed.keys().chain(found.keys()).find(|name| listed.get(*name) != found.get(*name)) {
-        Some(name) => Err(Refusal::file(&backup.join(name), "damaged backup: checksum mismatch")),
+        Some(name) => Err(Refusal::file(
+            &backup.join(name),
+            term("damaged backup: checksum mismatch", "备份已损坏：校验和不符"),
+        )),
         None => Ok(manifest),
     }
 }

@@ -2,6 +2,7 @@
 
 use std::{os::unix::fs::MetadataExt as _, path::Path};
 
+use medveil_errors::{Language, recall};
 use medveil_protocol::{Backup, Notice, build};
 
 use crate::{Node, Refusal, clock::now_ms, json_file};
@@ -76,7 +77,8 @@ fn failure(refusal: &Refusal) -> Notice {
             ("the destination already exists".into(), "目标位置已存在".into())
         }
         Refusal::File { error, .. } if !error.contains('/') => {
-            (format!("cannot copy the files: {error}"), format!("无法复制文件：{error}"))
+            let zh = recall(error).in_language(Language::Zh).to_owned();
+            (format!("cannot copy the files: {error}"), format!("无法复制文件：{zh}"))
         }
         _ => ("see the output of the backup command".into(), "请查看备份命令的输出".into()),
     };
@@ -86,6 +88,13 @@ fn failure(refusal: &Refusal) -> Notice {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_cause_of_a_failure_is_translated() {
+        let refusal = Refusal::file(Path::new("data"), medveil_errors::term("too slow", "超时"));
+        assert_eq!(refusal.chinese(), "data：超时");
+        assert_eq!(failure(&refusal).detail_zh, "无法复制文件：超时");
+    }
 
     #[test]
     fn the_last_complete_backup_outlasts_failures_that_name_no_file() {

@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 
+use medveil_errors::{Language, phrase, recall};
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 use tokio::{
@@ -160,13 +161,20 @@ async fn snapshot(node: &Node, path: &Path) -> Response {
         }
         Err(error) => refused(&Refusal::Snapshot {
             path: path.display().to_string(),
-            error: error.to_string(),
+            error: match error {
+                medveil_engine::SnapshotError::State(cause) => {
+                    phrase!("the state cannot be read: {}", "无法读取账本状态：{}", recall(&cause))
+                        .into_string(Language::En)
+                }
+                other => other.to_string(),
+            },
         }),
     }
 }
 
 fn refused(refusal: &Refusal) -> Response {
-    Response::Refused(Reason::new(refusal.name(), refusal.words()))
+    let words = Words { en: refusal.english(), zh: refusal.chinese() };
+    Response::Refused(Reason::new(refusal.name(), words))
 }
 
 /// Sends a request to the node that runs on a folder.

@@ -3,7 +3,8 @@
 
 use std::fmt;
 
-use medveil_words::reasons;
+use medveil_errors::recall;
+use medveil_words::{Language, reasons};
 
 reasons! {
     /// The reason why a folder cannot be made, or why its node does not start.
@@ -404,7 +405,11 @@ impl Refusal {
 
     /// The message in Chinese.
     pub fn chinese(&self) -> String {
-        self.words().zh
+        let mut translated = self.clone();
+        if let Refusal::File { error, .. } | Refusal::Snapshot { error, .. } = &mut translated {
+            *error = recall(error).in_language(Language::Zh).to_owned();
+        }
+        translated.words().zh
     }
 
     /// The refusal for a fault of a file or folder.

@@ -7,6 +7,7 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
+use medveil_alerts::Period;
 use medveil_ledger::measure::Cause;
 use medveil_protocol::{Alert, AlertDetail, Dismissal, List};
 use serde::de::IgnoredAny;
@@ -160,7 +161,7 @@ async fn alert(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> 
 /// The facts of an alert, each with its label.
 fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
     let fact = |en, zh, value| (look.say(en, zh).to_owned(), value);
-    let within = alert.within.as_deref().unwrap_or_default();
+    let within = alert.within.as_deref().and_then(|text| text.parse::<Period>().ok());
     let mut facts = vec![
         fact("Subject", "涉及对象", parts::object(&alert.about.to_string())),
         fact("Severity", "级别", html! { (level(look, &alert.level)) }),
@@ -170,7 +171,9 @@ fn facts(look: &Look, alert: &Alert) -> Vec<(String, Markup)> {
             "发生次数",
             html! {
                 (parts::number(alert.found))
-                @if !within.is_empty() { (look.say(" within ", "，统计时段 ")) (within) }
+                @if let Some(period) = within {
+                    (look.say(" within ", "，统计时段 ")) (parts::span(look, period.ms()))
+                }
                 (look.say("; threshold ", "；预警阈值 ")) (parts::number(alert.limit))
             },
         ),
