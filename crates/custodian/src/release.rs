@@ -317,7 +317,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let Some(path) = &self.settings.known else { return Ok(None) };
         let file = path.display().to_string();
         let unusable = |fault: String| Reason::KnownList { file: file.clone(), fault };
-        let list = KnownList::open(path).map_err(|error| unusable(error.to_string()))?;
+        let list = medveil_clinical::dataset::open_known_list(path)
+            .map_err(|error| unusable(error.to_string()))?;
         for note in list.report().notes() {
             tracing::info!(%note, "read the staff list");
         }

@@ -79,6 +79,8 @@ pub use intake::converted::Converted;
 #[doc(hidden)]
 pub use intake::declared::declare_hints;
 pub use intake::declared::{FormatRule, UnknownFormat, declare_formats, declare_reading};
+#[doc(hidden)]
+pub use intake::known::open_known_list;
 pub use intake::parts::names::table_of_part;
 #[doc(hidden)]
 pub use linked::compare_patients;

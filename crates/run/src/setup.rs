@@ -11,7 +11,7 @@ use medveil_deid_core::decisions::Decisions;
 use medveil_deid_core::detect::Language;
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::identity::Crosswalk;
-use medveil_deid_core::known_list::{KnownList, KnownListError};
+use medveil_deid_core::known_list::KnownListError;
 use medveil_deid_core::plan::{Plan, PlanError};
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_deid_core::utility::Task;
@@ -81,7 +81,7 @@ impl RunOptions {
         let key = key_file::with_patients(key, self.patients.as_deref())?;
         let Some(path) = &self.known else { return Ok(key) };
         let unreadable = |error| SetupError::KnownList { path: path.clone(), error };
-        Ok(key.with_known(KnownList::open(path).map_err(unreadable)?))
+        Ok(key.with_known(crate::open_known_list(path).map_err(unreadable)?))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::failure::Failure;
 
 /// Reads a list of known people.
 pub(super) fn open(path: &Path) -> Result<KnownList, Failure> {
-    KnownList::open(path).map_err(|error| {
+    medveil_clinical::dataset::open_known_list(path).map_err(|error| {
         Failure::invalid(message!(
             error,
             "cannot read the known names, `{}`: {error}",

@@ -59,13 +59,39 @@ impl KnownList {
     pub fn open(path: &Path) -> Result<KnownList, KnownListError> {
         let (sheets, bytes) = read_bytes(File::open(path)?, MOST_MIB << 20)
             .and_then(|bytes| Ok((List::sheets(path, &bytes, MOST_MIB << 20, true)?, bytes)))
-            .map_err(|error| match error.kind() {
-                io::ErrorKind::FileTooLarge => KnownListError::Large,
-                _ => error.into(),
-            })?;
+            .map_err(read_error)?;
+        Ok(KnownList::from_sheets(path, &sheets, ReadReport::default())?.with_detected(&bytes))
+    }
+
+    /// The size limit of a list's text.
+    #[doc(hidden)]
+    pub const MAX_BYTES: u64 = MOST_MIB << 20;
+
+    /// Reads text that was extracted from `path`: a table if it has a `delimiter`, or else lines.
+    /// `report` holds the notes on the extraction.
+    #[doc(hidden)]
+    pub fn from_extracted(
+        path: &Path,
+        text: impl io::Read,
+        delimiter: Option<u8>,
+        report: ReadReport,
+    ) -> Result<KnownList, KnownListError> {
+        let text = decode(&read_bytes(text, KnownList::MAX_BYTES).map_err(read_error)?)?;
+        let sheet = match delimiter {
+            Some(delimiter) => List { text, delimiter, sheet: Some(1) },
+            None => List::from_text(text),
+        };
+        KnownList::from_sheets(path, &[sheet], report)
+    }
+
+    fn from_sheets(
+        path: &Path,
+        sheets: &[List],
+        report: ReadReport,
+    ) -> Result<KnownList, KnownListError> {
         let mut pages: Vec<Page> = Vec::new();
         let mut room = (MOST_MIB as usize) << 22;
-        for sheet in &sheets {
+        for sheet in sheets {
             let page = Page::new(sheet, pages.last().map_or(0, |last| last.columns.end), room)?;
             if let Some(error) = SiteRules::parse(&page.text).1.first() {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, error.to_message()).into());
@@ -75,10 +101,11 @@ impl KnownList {
         }
         let text: String = pages.iter().flat_map(|page| [&page.text, "\n"]).collect();
         let (mut list, entries) = KnownList::parse(&text);
+        list.report = report;
         for page in &pages {
             page.report(&entries, path, &mut list.report);
         }
-        Ok(list.with_detected(&bytes))
+        Ok(list)
     }
 
     /// Reads a file with one entry a line. Its encoding and the order of its lines do not matter.
@@ -136,6 +163,13 @@ impl KnownList {
     /// A hash of the entries. It is never published: anybody could test a guess against it.
     pub(crate) fn digest(&self) -> &[u8; 32] {
         &self.digest
+    }
+}
+
+fn read_error(error: io::Error) -> KnownListError {
+    match error.kind() {
+        io::ErrorKind::FileTooLarge => KnownListError::Large,
+        _ => error.into(),
     }
 }
 

@@ -15,7 +15,6 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use medveil_deid::code::calendar::Order;
-use medveil_deid::known_list::KnownList;
 use medveil_deid::study::MasterKey;
 use medveil_deid::table::{Encoding, Hints, Job};
 use medveil_errors::Coded;
@@ -125,7 +124,7 @@ fn seed(text: &str) -> Result<[u8; 32], Fault> {
 fn with_known(key: MasterKey, list: Option<&Path>) -> Result<MasterKey, Fault> {
     let Some(path) = list else { return Ok(key) };
     let failed = |error| Fault::coded(Coded::located(&error, path.display()));
-    Ok(key.with_known(KnownList::open(path).map_err(failed)?))
+    Ok(key.with_known(medveil_clinical::dataset::open_known_list(path).map_err(failed)?))
 }
 
 /// The time for reports.

@@ -9,6 +9,7 @@
 //! | `table_logs` | Delta, Iceberg and Hudi tables, which are refused |
 //! | `parts` | folders that hold one table |
 //! | `converted` | such tables as single files, for registration |
+//! | `known` | the list of `--known` in any table format |
 //! | `declared` | formats that the user states |
 
 use std::fs::{self, File};
@@ -32,6 +33,7 @@ pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
 mod entry;
+pub(super) mod known;
 pub(super) mod parts;
 mod side_files;
 mod table_logs;

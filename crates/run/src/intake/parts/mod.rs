@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use medveil_deid_core::csv::encoding::Encoding;
 use medveil_deid_core::error::Trouble;
-use medveil_errors::phrase;
+use medveil_errors::{Message, phrase};
 use medveil_report::Warning;
 use medveil_table::ParquetTable;
 
@@ -100,14 +100,8 @@ impl Folder {
 
 /// What the steward should check about the way a table was read.
 pub(crate) fn warnings(source: &Source) -> impl Iterator<Item = Warning> {
-    let gap = source.missing_part.map(|number| {
-        let words = phrase!(
-            "part number {number} is missing; unless that partition was empty, the table is \
-             incomplete",
-            "缺少编号为 {number} 的分片；除非该分区本来为空，否则表不完整"
-        );
-        Warning { code: "part-missing", words: words.into() }
-    });
+    let gap = source.missing_part.map(missing_part);
+    let gap = gap.map(|words| Warning { code: "part-missing", words: words.into() });
     let columns = source.parquet.as_ref().map(ParquetTable::columns_without_zone);
     let zone = columns.filter(|columns| !columns.is_empty()).map(|columns| {
         let columns = columns.join("`, `");
@@ -119,6 +113,14 @@ pub(crate) fn warnings(source: &Source) -> impl Iterator<Item = Warning> {
         Warning { code: "time-zone", words: words.into() }
     });
     gap.into_iter().chain(zone)
+}
+
+pub(super) fn missing_part(number: u32) -> Message {
+    phrase!(
+        "part number {number} is missing; unless the writer skipped that number, the table is \
+         incomplete",
+        "缺少编号为 {number} 的分片；除非写入时本就跳过了该编号，否则表不完整"
+    )
 }
 
 fn folder_of(entry: &Entry) -> &Path {
