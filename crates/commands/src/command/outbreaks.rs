@@ -163,7 +163,7 @@ fn print(watch: &Watch, console: &Console) -> Result<(), Failure> {
         ]);
         for found in Found::of(&signals) {
             let syndrome = found.cell.syndrome.as_str();
-            let syndrome = Syndrome::named(syndrome)
+            let syndrome = Syndrome::named(&medveil_deid::cell::meaning(syndrome))
                 .map_or(syndrome, |definition| definition.title.in_language(console.language()));
             let newest = found.newest;
             table.add_row([

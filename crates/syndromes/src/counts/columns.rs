@@ -53,6 +53,7 @@ const NOT_COUNT: &str = "id code no fips index unnamed column1 year month week w
                          年龄 年份 月份 周次";
 
 /// The columns of one table.
+#[derive(Clone)]
 pub(super) struct Layout<'a> {
     pub(super) date: &'a ColumnFinding,
     pub(super) district: Option<&'a ColumnFinding>,
@@ -61,6 +62,8 @@ pub(super) struct Layout<'a> {
     counts: Vec<&'a ColumnFinding>,
     /// Columns whose values must show whether they are counts.
     candidates: Vec<&'a ColumnFinding>,
+    /// Whether `syndrome` may hold counts instead, as in `date,wounds,disease`.
+    syndrome_may_count: bool,
 }
 
 impl<'a> Layout<'a> {
@@ -106,10 +109,16 @@ impl<'a> Layout<'a> {
         let places = [Kind::Geography, Kind::DivisionCode, Kind::Postcode];
         let district = district.or_else(|| take(&mut free, DISTRICT, &places));
         candidates.extend(free.iter().filter(|column| may_count(column)));
-        if count.is_some() || free.iter().any(|column| identifies_a_case(column)) {
+        let is_line_list = free.iter().any(|column| identifies_a_case(column));
+        let syndrome_may_count = named.syndrome.is_none()
+            && !is_line_list
+            && !count.is_some_and(has_count_header)
+            && syndrome.is_some_and(|it| is_one_of(&it.name, SYNDROME) && has_amounts(it));
+        if count.is_some() || is_line_list {
             candidates.clear();
         }
-        Ok(Layout { date, district, syndrome, counts: Vec::from_iter(count), candidates })
+        let counts = Vec::from_iter(count);
+        Ok(Layout { date, district, syndrome, counts, candidates, syndrome_may_count })
     }
 
     /// The headers of the columns to read.
@@ -124,6 +133,9 @@ impl<'a> Layout<'a> {
         table: &TableColumns,
         report: &mut ReadReport,
     ) -> Result<Self, CountsError> {
+        if let Some(wide) = self.without_syndrome(table) {
+            self = wide;
+        }
         if self.counts.is_empty() {
             self.counts = self.find_counts(table)?;
         }
@@ -158,6 +170,16 @@ impl<'a> Layout<'a> {
 
     fn keys(&self) -> impl Iterator<Item = &'a ColumnFinding> + use<'a> {
         [Some(self.date), self.district, self.syndrome].into_iter().flatten()
+    }
+
+    /// The layout in which the numbers under `disease` are counts. If they were codes, days would
+    /// repeat, or another header would name the counts.
+    fn without_syndrome(&self, table: &TableColumns) -> Option<Self> {
+        let column = self.syndrome.filter(|_| self.syndrome_may_count)?;
+        let mut wide = Layout { syndrome: None, ..self.clone() };
+        wide.candidates.push(column);
+        let is_counted = wide.find_counts(table).ok()?.iter().any(|it| it.name == column.name);
+        is_counted.then_some(wide)
     }
 
     fn find_counts(&self, table: &TableColumns) -> Result<Vec<&'a ColumnFinding>, CountsError> {
@@ -234,6 +256,18 @@ fn take<'a>(
     Some(found)
 }
 
+fn has_count_header(column: &ColumnFinding) -> bool {
+    [COUNT, VAGUE_COUNT, TOTAL].concat().iter().any(|word| has_word(&column.name, word))
+}
+
+/// Whether the values are numbers, other than one constant or a few codes such as `487`.
+fn has_amounts(column: &ColumnFinding) -> bool {
+    let values = &column.statistics;
+    let is_code =
+        values.min_len >= 3 && values.min_len == values.max_len && values.uniqueness() < 0.25;
+    values.numeric_share > 0.5 && values.distinct_estimate > 1 && !is_code
+}
+
 fn may_count(column: &ColumnFinding) -> bool {
     // `No. of cases` and `Cases per day` are counts.
     let is_counted = COUNT.iter().any(|word| has_word(&column.name, word));
@@ -255,4 +289,50 @@ fn identifies_a_case(column: &ColumnFinding) -> bool {
         column.kind,
         Some(BirthDate | CnResidentId | InpatientNumber | MedicalRecordNumber | PatientId)
     ) && !is_one_of(&column.name, VAGUE_COUNT)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::num::NonZeroUsize;
+    use std::sync::atomic::AtomicBool;
+
+    use medveil_deid::table::{Hints, Job};
+
+    use crate::counts::{Counts, Named};
+
+    /// Each syndrome with its total. A row begins with a day in March.
+    fn totals(header: &str, rows: &str, count: Option<&str>) -> Vec<String> {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("counts.csv");
+        let rows = rows.replace(' ', "\n2024-03-");
+        std::fs::write(&path, format!("date,{header}\n2024-03-{rows}\n")).unwrap();
+        let job = Job {
+            threads: NonZeroUsize::MIN,
+            memory: 64 << 20,
+            max_record: 1 << 20,
+            hints: Hints::default(),
+            cancelled: &AtomicBool::new(false),
+            progress: &|_| (),
+        };
+        let named = Named { count: count.map(str::to_owned), ..Named::default() };
+        let found = Counts::read(&[path], &named, &job).unwrap();
+        let sums = found.cells().map(|(cell, days)| (&cell.syndrome, days.values().sum::<f64>()));
+        sums.map(|(syndrome, sum)| format!("{syndrome}={sum}")).collect()
+    }
+
+    #[test]
+    fn one_number_a_day_under_disease_is_a_count() {
+        let rows = "01,2,30 02,1,7 03,4,12";
+        assert_eq!(totals("wounds,disease", rows, None), ["disease=49", "wounds=7"]);
+        assert_eq!(totals("wounds,disease", rows, Some("wounds")), ["=7"]);
+        assert_eq!(totals("disease", "01,30 02,7 03,12", None), ["=49"]);
+    }
+
+    #[test]
+    fn numeric_disease_codes_stay_labels() {
+        assert_eq!(totals("disease", "01,1 01,2 02,1", None), ["1=2", "2=1"]);
+        for header in ["disease,cases", "disease,n"] {
+            assert_eq!(totals(header, "01,1,9 02,2,4 03,1,6", None), ["1=15", "2=4"]);
+        }
+    }
 }

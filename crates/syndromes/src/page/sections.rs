@@ -76,7 +76,7 @@ pub(super) fn noise(noise: &Noise) -> Markup {
 
 /// The name of a syndrome: that of its definition, or what the table says.
 pub(super) fn syndrome(text: &str) -> Markup {
-    match Syndrome::named(text) {
+    match Syndrome::named(&medveil_deid::cell::meaning(text)) {
         Some(definition) => say(definition.title.en, definition.title.zh),
         None if text.is_empty() => say("All cases", "全部病例"),
         None => name(text),
