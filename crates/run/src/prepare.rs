@@ -79,7 +79,10 @@ pub(super) fn for_receipt(
         }
         // It was readable then, so a fault is reported.
         source.in_folder = false;
-        if let Some(dialect) = Dialect::of_source(&file.format).filter(|_| plan.infers_schema()) {
+        let Some(dialect) = Dialect::of_source(&file.format) else { continue };
+        intake::quote_as_recorded(source, dialect.delimiter, file.input.bytes)
+            .map_err(|error| read_error(&source.path, error))?;
+        if plan.infers_schema() {
             sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });
         }
     }

@@ -38,6 +38,8 @@ pub struct Source {
     pub size: u64,
     /// The text, if it was extracted from another file.
     pub(super) text: Option<Spool>,
+    /// The original `text` and `size` of an export whose fields had to be quoted.
+    pub(super) before_quoting: Option<(Option<Spool>, u64)>,
     /// The images, if the source consists of images.
     pub(super) images: Arc<[Image]>,
     /// The container in which it is released.
@@ -109,6 +111,7 @@ impl Source {
             parquet: None,
             is_joined: false,
             missing_part: None,
+            before_quoting: None,
             delimiter: b',',
             kinds: None,
             in_parts: false,

@@ -43,8 +43,8 @@ pub fn declare_formats(input: PathBuf, rules: Vec<FormatRule>) {
     DECLARED.lock().unwrap_or_else(PoisonError::into_inner).insert(input, rules);
 }
 
-/// States how inputs are read in all later operations of this thread. `hints` apply to the parts of
-/// CSV tables, and `zone` to Parquet timestamps that are stored in UTC.
+/// States how inputs are read in all later operations of this thread. `hints` apply to the parts
+/// and quoting of CSV tables, and `zone` to Parquet timestamps that are stored in UTC.
 pub fn declare_reading(hints: Hints, zone: Option<TimeZone>) {
     READING.set((hints, zone));
 }

@@ -138,7 +138,7 @@ impl Entry {
             source.packing = Packing::of_name(Path::new(&source.name));
         }
         if format == Format::Csv && scope >= Scope::ByName {
-            quote_fields(&mut source, &head).map_err(fail)?;
+            quote_fields(&mut source, super::declared::reading().0.delimiter).map_err(fail)?;
         }
         sources.files.push(source);
         Ok(())
@@ -169,13 +169,60 @@ pub(crate) fn head(content: impl Read) -> io::Result<Vec<u8>> {
 }
 
 /// Replaces the text of an export without quoting by one that a CSV reader understands.
-fn quote_fields(source: &mut Source, head: &[u8]) -> io::Result<()> {
+fn quote_fields(source: &mut Source, delimiter: Option<u8>) -> io::Result<()> {
+    let start = head(source.open()?)?;
     let file = source.open()?;
-    let Some(unquoted) = Unquoted::detect(head, &file) else { return Ok(()) };
+    let Some(unquoted) = Unquoted::detect(&start, &file, delimiter) else { return Ok(()) };
     let quoted = tempfile::tempfile()?;
     unquoted.quote(&file, &quoted)?;
+    source.before_quoting = Some((source.text.take(), source.size));
     source.size = quoted.metadata()?.len();
     source.text = Some(Spool::new(quoted));
     source.encoding = unquoted.is_converted().then_some(Encoding::Utf8);
     Ok(())
+}
+
+/// Decides on quoting again, for a receipt whose run read `size` bytes with this `delimiter`.
+pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8, size: u64) -> io::Result<()> {
+    if source.format != Format::Csv || source.is_converted || source.size == size {
+        return Ok(());
+    }
+    if let Some(original) = source.before_quoting.take() {
+        (source.text, source.size) = original;
+        source.encoding = None;
+    }
+    // Quoting adds bytes, so an equal size shows that the run read the file as it is.
+    if source.size == size { Ok(()) } else { quote_fields(source, Some(delimiter)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use medveil_table::Hints;
+
+    use super::*;
+
+    #[test]
+    fn quoting_follows_the_stated_or_recorded_delimiter() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("a.csv");
+        let open = |delimiter| {
+            crate::declare_hints(Hints { delimiter, ..Hints::default() });
+            crate::source::only(&path).unwrap()
+        };
+        let text = |source: &Source| io::read_to_string(source.open().unwrap()).unwrap();
+        let commas = "a|b|c,size\n\"x|y|z\",1\n\"u|v|w\",2\n";
+        for (delimiter, raw, expected) in [
+            (b'^', "id^size\n1^\"big\n", "id^size\n1^\"\"\"big\"\n"),
+            (b'|', "id|a,b,c\n1|\"d,e,f\n", "id|a,b,c\n1|\"\"\"d,e,f\"\n"),
+            (b',', commas, commas),
+        ] {
+            std::fs::write(&path, raw).unwrap();
+            assert_eq!(text(&open(Some(delimiter))), expected);
+            for recorded in [expected, raw] {
+                let mut source = open(None);
+                quote_as_recorded(&mut source, delimiter, recorded.len() as u64).unwrap();
+                assert_eq!(text(&source), recorded);
+            }
+        }
+    }
 }

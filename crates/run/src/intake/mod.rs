@@ -22,7 +22,7 @@ use medveil_words::Words;
 
 use self::declared::Declaration;
 use self::entry::Entry;
-pub(super) use self::entry::head;
+pub(super) use self::entry::{head, quote_as_recorded};
 use crate::formats::{images, sheets};
 use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;

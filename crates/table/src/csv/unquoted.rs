@@ -1,4 +1,4 @@
-//! Exports with tabs or bars that never quote their fields, such as those of bcp and Epic.
+//! Exports that never quote their fields, such as those of bcp and Epic.
 //!
 //! A quotation mark is an ordinary character there, even at the start of a field. Only the whole
 //! file shows this, so such a file is rewritten with RFC 4180 quoting before it is read.
@@ -22,15 +22,17 @@ pub struct Unquoted {
 
 impl Unquoted {
     /// Examines a file that begins with `head`. Returns `None` if it can be read as it is, or has
-    /// faults that missing quoting does not explain.
-    pub fn detect(head: &[u8], file: &File) -> Option<Unquoted> {
+    /// faults that missing quoting does not explain. Without a `delimiter`, it is detected.
+    pub fn detect(head: &[u8], file: &File, delimiter: Option<u8>) -> Option<Unquoted> {
         let utf16 = memchr(0, head).and_then(|_| Encoding::detect(head, false).ok());
         let utf16 = utf16.filter(|found| [UTF_16LE, UTF_16BE].map(Encoding::Other).contains(found));
         let lines = head.split_inclusive(|byte| *byte == b'\n').take(50).flatten();
         let marks: Vec<u8> = lines.copied().filter(|byte| !matches!(*byte, 0 | QUOTE)).collect();
-        let dialect = Dialect::of_text(&marks, false, Encoding::Utf8, Hints::default()).ok()?;
+        let hints = Hints { delimiter, ..Hints::default() };
+        let dialect = Dialect::of_text(&marks, false, Encoding::Utf8, hints).ok()?;
         let candidate = Unquoted { delimiter: dialect.delimiter, utf16 };
-        (matches!(dialect.delimiter, b'\t' | b'|') && candidate.fits(file).ok()?)
+        // These are so common in values that their writers must quote.
+        (!matches!(dialect.delimiter, b',' | b';' | b' ') && candidate.fits(file).ok()?)
             .then_some(candidate)
     }
 
