@@ -49,7 +49,11 @@ pub(super) fn check(table: &Folder) -> Result<Option<u32>, Incomplete> {
     if let Some(number) = gap(&consecutive) {
         return Err(Incomplete::Gap(number));
     }
-    Ok(series.values().find_map(gap))
+    // Spark writes part 0 of a flat folder even if it is empty, and PyArrow counts from 0. But
+    // people count from 1, and bucketed or partitioned output may start anywhere.
+    let flat = series.iter().filter(|((keys, _), _)| keys.is_empty()).map(|(_, numbers)| numbers);
+    let lacks_first = flat.chain([&consecutive]).any(|it| !it.is_empty() && !it.contains(&0));
+    Ok(lacks_first.then_some(0).or_else(|| series.values().find_map(gap)))
 }
 
 fn check_lists(table: &Folder) -> Result<(), Incomplete> {
@@ -91,4 +95,27 @@ fn checksummed(file: &str) -> Option<&str> {
 /// The first number that is skipped. Counting may start at 0 or 1.
 fn gap(numbers: &BTreeSet<u32>) -> Option<u32> {
     (1..*numbers.last()?).find(|number| !numbers.contains(number))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn warning(pattern: &str, numbers: [&str; 2]) -> Option<u32> {
+        let names = numbers.map(|number| pattern.replace('#', number));
+        let parts = names.map(|name| Entry::new(name.clone().into(), name)).to_vec();
+        check(&Folder { parts, ..Folder::default() }).unwrap()
+    }
+
+    #[test]
+    fn a_lost_first_part_is_a_warning_where_writers_start_at_zero() {
+        let spark = "part-0000#-3f2b8c1e-1111-4222-8333-444455556666-c000.parquet";
+        for pattern in [spark, "part-#.parquet", "0000000#.parquet"] {
+            assert_eq!(warning(pattern, ["0", "1"]), None);
+            assert_eq!(warning(pattern, ["1", "2"]), Some(0));
+            assert_eq!(warning(&format!("site=a/{pattern}"), ["1", "2"]), None);
+        }
+        // Hive on Tez writes no file for a task without rows.
+        assert_eq!(warning("00000#_0", ["1", "2"]), None);
+    }
 }

@@ -86,9 +86,19 @@ impl Joined {
 
     /// Where a part has the table's columns. The error names none: a header may be a record.
     fn places(&self, names: &[String]) -> io::Result<Vec<usize>> {
-        let place = |wanted| names.iter().position(|name| name == wanted);
+        // Equal headers match by position, even if a name is repeated.
+        if names == self.names {
+            return Ok((0..names.len()).collect());
+        }
+        let place = |wanted: &String| {
+            let exact = names.iter().position(|name| name == wanted);
+            exact.or_else(|| names.iter().position(|name| name.eq_ignore_ascii_case(wanted)))
+        };
+        let is_complete = |places: &Vec<usize>| {
+            places.len() == names.len() && (0..names.len()).all(|at| places.contains(&at))
+        };
         let places: Option<Vec<usize>> = self.names.iter().map(place).collect();
-        places.filter(|places| places.len() == names.len()).ok_or_else(|| {
+        places.filter(is_complete).ok_or_else(|| {
             invalid(message!(
                 "input.parts_differ",
                 "this part and the first have different columns",
@@ -110,5 +120,22 @@ impl Joined {
             }
         }
         self.output.write_all(b"\n")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn headers_match_in_any_case_but_never_twice() {
+        let places = |first: [&str; 2], other: [&str; 2]| {
+            let output = BufWriter::new(tempfile::tempfile().unwrap());
+            let names = first.map(String::from).to_vec();
+            Joined { output, names, delimiter: b',' }.places(&other.map(String::from)).ok()
+        };
+        assert_eq!(places(["id", "ward"], ["WARD", "Id"]), Some(vec![1, 0]));
+        assert_eq!(places(["id", "id"], ["id", "id"]), Some(vec![0, 1]));
+        assert_eq!(places(["id", "ID"], ["id", "ward"]), None);
     }
 }
