@@ -80,7 +80,7 @@ pub(super) fn for_receipt(
         // It was readable then, so a fault is reported.
         source.in_folder = false;
         let Some(dialect) = Dialect::of_source(&file.format) else { continue };
-        intake::quote_as_recorded(source, dialect.delimiter, file.input.bytes)
+        intake::quote_as_recorded(source, dialect.delimiter)
             .map_err(|error| read_error(&source.path, error))?;
         if plan.infers_schema() {
             sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });

@@ -182,17 +182,16 @@ fn quote_fields(source: &mut Source, delimiter: Option<u8>) -> io::Result<()> {
     Ok(())
 }
 
-/// Decides on quoting again, for a receipt whose run read `size` bytes with this `delimiter`.
-pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8, size: u64) -> io::Result<()> {
-    if source.format != Format::Csv || source.is_converted || source.size == size {
+/// Decides on quoting again, with the `delimiter` of a receipt. Legacy runs never used it.
+pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Result<()> {
+    if source.format != Format::Csv || source.is_converted || source.is_legacy {
         return Ok(());
     }
     if let Some(original) = source.before_quoting.take() {
         (source.text, source.size) = original;
         source.encoding = None;
     }
-    // Quoting adds bytes, so an equal size shows that the run read the file as it is.
-    if source.size == size { Ok(()) } else { quote_fields(source, Some(delimiter)) }
+    quote_fields(source, Some(delimiter))
 }
 
 #[cfg(test)]
@@ -218,11 +217,9 @@ mod tests {
         ] {
             std::fs::write(&path, raw).unwrap();
             assert_eq!(text(&open(Some(delimiter))), expected);
-            for recorded in [expected, raw] {
-                let mut source = open(None);
-                quote_as_recorded(&mut source, delimiter, recorded.len() as u64).unwrap();
-                assert_eq!(text(&source), recorded);
-            }
+            let mut source = open(None);
+            quote_as_recorded(&mut source, delimiter).unwrap();
+            assert_eq!(text(&source), expected);
         }
     }
 }

@@ -61,7 +61,9 @@ fn only_table(path: &Path) -> io::Result<Source> {
             if matches!(source.format, Format::Csv | Format::Parquet | Format::Text)
                 && source.container.is_none()
                 && source.hidden.sheets.is_empty()
-                && skipped.iter().all(|name| side_files::by_name(name)) =>
+                && skipped
+                    .iter()
+                    .all(|name| side_files::by_name(name) || name.ends_with(".DS_Store")) =>
         {
             Ok(source.clone())
         }
