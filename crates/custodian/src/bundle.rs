@@ -248,16 +248,31 @@ pub fn lost_columns(folder: &Path) -> std::io::Result<BTreeMap<String, Vec<Strin
 /// # Errors
 /// The release's report cannot be read.
 pub fn omitted_tables(folder: &Path) -> std::io::Result<Vec<Message>> {
-    let report: serde_json::Value = serde_json::from_slice(&fs::read(folder.join("report.json"))?)?;
-    let files = report["files"].as_array().into_iter().flatten();
-    let warnings = files.filter_map(|file| file["warnings"].as_array()).flatten();
+    #[derive(serde::Deserialize)]
+    struct Report {
+        #[serde(default)]
+        files: Vec<FileReport>,
+    }
+    #[derive(serde::Deserialize)]
+    struct FileReport {
+        #[serde(default)]
+        warnings: Vec<Note>,
+    }
+    #[derive(Default, serde::Deserialize)]
+    #[serde(default)]
+    struct Note {
+        code: String,
+        en: String,
+        zh: String,
+    }
+    let report: Report = serde_json::from_slice(&fs::read(folder.join("report.json"))?)?;
+    let warnings = report.files.into_iter().flat_map(|file| file.warnings);
     let code = Warning::TABLES_OMITTED;
-    let messages = warnings.filter(|warning| warning["code"] == code).filter_map(|warning| {
-        // Another member wrote the text, and it goes to a terminal.
-        let text =
-            |language: &str| Some(warning[language].as_str()?.replace(char::is_control, " "));
-        Some(Message::new(code, text("en")?, text("zh")?))
-    });
+    // Another member wrote the text, and it goes to a terminal.
+    let clean = |text: &str| text.replace(char::is_control, " ");
+    let messages = warnings
+        .filter(|it| it.code == code)
+        .map(|it| Message::new(code, clean(&it.en), clean(&it.zh)));
     Ok(messages.collect())
 }
 

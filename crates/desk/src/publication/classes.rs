@@ -22,12 +22,24 @@ pub(super) struct Unclassified {
     classes: Vec<(String, String)>,
 }
 
+/// The output of `dataset add --json`. That of `dataset register` has neither field.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Output {
+    contents: Contents,
+    classes: Vec<(String, String)>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Contents {
+    unclassified: BTreeMap<String, Vec<String>>,
+}
+
 impl Unclassified {
     pub(super) fn from_json(output: &Value) -> Self {
-        Self {
-            files: BTreeMap::deserialize(&output["contents"]["unclassified"]).unwrap_or_default(),
-            classes: Vec::deserialize(&output["classes"]).unwrap_or_default(),
-        }
+        let Output { contents, classes } = Output::deserialize(output).unwrap_or_default();
+        Self { files: contents.unclassified, classes }
     }
 
     fn columns(&self) -> impl Iterator<Item = (&String, &String)> {
