@@ -237,6 +237,9 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         None
     };
     let oversight = freezes::actions(&visit, ObjectRef::dataset(id)).await?;
+    let member = visit.session().await?.and_then(|it| it.organisation);
+    let is_owner = member.is_some_and(|it| it.as_str() == value.organisation.as_str());
+    let may_correct = visit.viewer.trusted || (supervises && is_owner);
     let citation = Citation {
         authors: vec![names.of(value.organisation.as_str())],
         title: title.to_owned(),
@@ -270,6 +273,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         h2 { (look.say("Access", "获取方式")) }
         (offers(look, &names, &contracts))
         @if let Some(it) = described { (catalogue::variables(look, &it.variables)) }
+        @if may_correct { (class_correction(look, value.label.as_str())) }
         @if let Some(picture) = picture { h2 { (look.say("Data flow", "数据去向")) } (picture) }
         (citation)
         details {
@@ -281,6 +285,42 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         }
         (evidence(look, &format!("/api/v1/datasets/{id}")))
     }))
+}
+
+/// Classes are part of the fingerprint, which only the node that holds the data can compute.
+fn class_correction(look: &Look, label: &str) -> Markup {
+    html! {
+        details {
+            summary { (look.say("Correct the data classes", "更正数据类别")) }
+            p { (look.say(
+                "Classes are set on the node that holds the data. Send these steps to its \
+                 operator. Earlier releases do not change.",
+                "数据类别在存放数据的节点上设置，请将以下步骤发给运维人员。已有的发布包不受影响。"
+            )) }
+            ol {
+                li {
+                    (look.say("List the current classes: ", "查看现有类别："))
+                    code {
+                        "medveil dataset classes " (label) " --dir "
+                        (look.say("NODE_FOLDER", "节点目录"))
+                    }
+                }
+                li {
+                    (look.say("In that folder, add corrections to ", "将更正写入该目录下的 "))
+                    code { "plans/classes/" (label) ".toml" }
+                    (look.say(
+                        ". The node then registers a new version. For example:",
+                        "，节点会自动登记新版本。例如："
+                    ))
+                    pre .said { "[\"visits.csv\"]\nstage = [\"pathology\"]" }
+                }
+                li {
+                    (look.say("Update the catalogue: ", "更新数据目录："))
+                    code { "medveil dataset describe" }
+                }
+            }
+        }
+    }
 }
 
 /// Open contracts, each with the link to its form.

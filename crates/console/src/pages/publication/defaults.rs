@@ -7,7 +7,7 @@ use medveil_ledger::{
     bounded::BoundedSet,
     template::{Particulars, Template},
     terms::{ReleaseModel, Terms},
-    vocabulary::StudyId,
+    vocabulary::{DataClass, StudyId},
 };
 
 use super::Draft;
@@ -40,6 +40,7 @@ fn of_template(draft: &Draft) -> Terms {
     let study = StudyId::derive(draft.chain, draft.publisher, draft.label);
     let study = (draft.template == Template::MultiCentreStudy).then_some(study);
     let terms = Terms { study, ..terms };
+    let terms = with_research_classes(terms);
     if draft.is_for_queries {
         return Terms { plan: plans(draft)[0], release: ReleaseModel::Enclave, ..terms };
     }
@@ -48,6 +49,20 @@ fn of_template(draft: &Draft) -> Terms {
     let promised = (promised * 1_000_000.0).ceil() as u32;
     let fitting = Terms { max_risk_ppm: terms.max_risk_ppm.max(promised), ..terms.clone() };
     if fitting.template.check(&fitting).is_ok() { fitting } else { terms }
+}
+
+/// Most studies need procedures and pathology. The ledger's templates leave them out, because
+/// adding them there would widen the contracts that existing scripts publish.
+fn with_research_classes(mut terms: Terms) -> Terms {
+    if matches!(
+        terms.template,
+        Template::ClinicalResearch | Template::DiabetesStudy | Template::MultiCentreStudy
+    ) {
+        let added = [DataClass::Procedures, DataClass::Pathology];
+        let classes = BoundedSet::new(terms.classes.iter().copied().chain(added));
+        terms.classes = classes.expect("a contract may have every class");
+    }
+    terms
 }
 
 pub(super) fn datasets(draft: &Draft) -> BoundedSet<DatasetId, 1, 32> {
