@@ -152,13 +152,18 @@ async fn vote(visit: &Visit, id: &str, sent: &Form, approve: bool) -> Result<Res
     let reason = documents::store_content(visit, reason).await?;
     let (names, action) = (Names::ask(visit).await?, RequestVote { request, approve });
     let forecast = forecast(visit, &names, &actor, &action).await?;
+    let outlook = if approve {
+        super::application::before_approval(visit, id, &value).await
+    } else {
+        html! {}
+    };
     let asked = Asked {
         title,
         words: html! {
             (subject)
             p { (names.link(value.organisation)) " · " (purposes(look, &value)) }
             @if has_reason { p .said.authored { bdi { (text) } } }
-            (forecast)
+            (outlook) (forecast)
             p .note {
                 (look.say(
                     "You are voting for ",

@@ -77,7 +77,7 @@ pub(super) async fn section(visit: &Visit, names: &Names, id: &str) -> Markup {
         }
         @if let Some(criteria) = &dossier.criteria {
             h2 { (look.say("Cohort criteria", "入组条件")) }
-            (super::application::cohort::describe(look, criteria, true))
+            (super::application::cohort::describe(look, criteria))
             @if !are_criteria_enforced(visit).await {
                 p .notice { (look.say(
                     "Until the members adopt rules 3, an older node may ignore these criteria.",

@@ -78,8 +78,11 @@ pub(super) async fn panel(
 ) -> Result<Markup, Fault> {
     let (look, id, value) = (&**visit, &request.id, &request.value);
     let counts = application::counts(visit, id).await?;
-    if !counts.0.is_empty() || matches!(value.status, RequestStatus::Cancelled { .. }) {
+    if !counts.0.is_empty() {
         return Ok(counts);
+    }
+    if matches!(value.status, RequestStatus::Cancelled { .. }) {
+        return Ok(apply_again(look, request));
     }
     if let RequestStatus::Refused { reason, .. } | RequestStatus::Ended { reason, .. } =
         &value.status
@@ -89,9 +92,7 @@ pub(super) async fn panel(
         return Ok(html! { section .panel {
             p { (explain(look, names, Reason { name: reason, facts })) }
             (remedies(look, request))
-            a .button href={ "/contracts/" (value.ask.contract) "/apply" } {
-                (look.say("Apply again", "重新申请"))
-            }
+            (apply_again(look, request))
         } });
     }
     let is_applicant = visit.session().await?.is_none_or(|it| it.account == Some(value.requester));
@@ -104,6 +105,7 @@ pub(super) async fn panel(
             (stages(look, stage))
             @if stage > 1 { (releases(look, id, value, is_applicant)) }
             (remedies)
+            @if !remedies.0.is_empty() { (apply_again(look, request)) }
             @if is_waiting && remedies.0.is_empty() {
                 p { (look.say(
                     "Nothing more is needed from you. This page updates by itself.",
@@ -117,6 +119,12 @@ pub(super) async fn panel(
             }
         }
     })
+}
+
+/// Opens the form with this application's content.
+fn apply_again(look: &Look, request: &RequestRecord) -> Markup {
+    let href = format!("/contracts/{}/apply?copy={}", request.value.ask.contract, request.id);
+    html! { p { a .button href=(href) { (look.say("Apply again", "重新申请")) } } }
 }
 
 /// What the applicant can do about each release that has failed.

@@ -132,6 +132,10 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         html! {}
     };
     let dossier = dossier::section(&visit, &names, id).await;
+    let outlook = super::application::before_approval(&visit, id, value).await;
+    // These hold only digests. The status above says what they mean.
+    let (notes, history): (Vec<_>, Vec<_>) =
+        history.into_iter().partition(|event| event.kind == "audit.notarised");
     let question = dossier::question(&visit, id).await?;
     let object = ObjectRef::request(id.parse().map_err(|_| unreadable(&visit))?);
     let oversight = super::freezes::actions(&visit, object).await?;
@@ -147,7 +151,7 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
             None => p { (status(look, &found)) },
         }
         (progress)
-        @if is_staff { (dossier) (question) }
+        @if is_staff { (dossier) (outlook) (question) }
         h2 { (look.say("Requested data", "申请内容")) }
         (datasets)
         (facts(look, &names, value))
@@ -157,6 +161,12 @@ async fn request(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         @if !history.is_empty() {
             h2 { (look.say("History", "办理记录")) }
             (entries(look, &history, None))
+        }
+        @if !notes.is_empty() {
+            details {
+                summary { (look.say("Processing records", "处理过程存证")) " (" (notes.len()) ")" }
+                (entries(look, &notes, None))
+            }
         }
         (oversight)
         (evidence(look, &format!("/api/v1/requests/{id}")))

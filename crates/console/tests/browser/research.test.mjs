@@ -43,6 +43,7 @@ async function approve(u, title) {
   assert.ok((await u.text()).includes(AIM));
   assert.equal(fs.readFileSync(await u.download("批件 #1.txt"), "utf8"), title);
   await u.click(["Approve", "批准"]);
+  if (title.startsWith("Cohort")) await u.see(["Latest count in", "最近一次计数"]);
   await u.sign();
   u.run.steps = steps;
 }
@@ -100,6 +101,8 @@ task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, s
   await u.scope.getByRole("link", { name: /^(Stop|停止)/ }).waitFor({ state: "hidden", ...LONG });
   await u.click(REVIEW);
   await u.see(["stay usable: diagnosis_code.", "保留以下变量：diagnosis_code。"]);
+  await u.see(["Latest count in", "最近一次计数"]);
+  await u.see(["starts with E11 or I10", "开头为 E11 或 I10"]);
   await u.see(["will go to the committee", "将提交委员会审批"]);
   await u.sign();
   await u.see(["updates by itself", "自动更新"]);

@@ -12,10 +12,12 @@ use serde_json::{Map, json};
 use super::{
     Offer,
     criteria::{self, Criterion, Scope},
+    rows::{self, Row},
     variables::{self, Variables},
 };
 use crate::{
     fields::{Checked, Field},
+    form::Form,
     parts,
     visit::Look,
 };
@@ -32,7 +34,7 @@ pub(super) struct Selection {
     analysis_set: Option<AnalysisSet>,
 }
 
-#[derive(Deserialize, Serialize)]
+#[derive(PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 struct Period {
     from: String,
@@ -76,6 +78,42 @@ impl Selection {
         Self { period, release, analysis_set: analysis_set.ok().flatten() }
     }
 
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        toml::from_str(text.trim_start_matches(COUNT_ONLY)).ok()
+    }
+
+    fn criteria(&self, look: &Look) -> Option<Vec<(Criterion, Vec<Row>)>> {
+        self.analysis_set.as_ref().map_or(Some(Vec::new()), |set| rows::recover(look, set))
+    }
+
+    /// The inverse of [`Self::read`]. Returns whether the form can hold all criteria.
+    pub(super) fn fill(&self, look: &Look, form: &mut Form) -> bool {
+        for (table, part) in &self.release {
+            for column in part.columns.iter().flatten() {
+                form.push("column", &format!("{table}/{column}"));
+            }
+            if let (Some(date), Some(period)) = (&part.date, &self.period) {
+                form.push("date", &format!("{table}/{date}"));
+                form.push("from", &period.from);
+                form.push("to", &period.to);
+            }
+        }
+        let Some(found) = self.criteria(look) else { return false };
+        let mut number = 0;
+        for (criterion, rows) in found {
+            let rule = if criterion.scope == Scope::Exclude { "exclude" } else { "include" };
+            for (at, row) in rows.iter().enumerate() {
+                number += 1;
+                let [scope, variable, test, value] = criteria::names(number);
+                form.push(&scope, if at == 0 { rule } else { "same" });
+                form.push(&variable, &format!("{}/{}", criterion.table, row.column));
+                form.push(&test, row.test.0);
+                form.push(&value, &row.value);
+            }
+        }
+        number <= criteria::MAX_ROWS
+    }
+
     /// Whether it leaves anything out.
     pub(super) fn is_partial(&self) -> bool {
         let has_columns = self.release.values().any(|part| part.columns.is_some());
@@ -110,7 +148,7 @@ fn period<'v>(
 
 /// Gives each criterion a view of its own, since hospitals refuse an expression whose table mixes a
 /// quasi-identifier with other columns.
-fn analysis_set(
+pub(super) fn analysis_set(
     look: &Look,
     criteria: &[Criterion],
     released_tables: usize,
@@ -155,7 +193,7 @@ fn analysis_set(
 }
 
 /// The type as which a condition reads its column, and its SQL.
-fn sql(condition: &Condition) -> (&'static str, String) {
+pub(super) fn sql(condition: &Condition) -> (&'static str, String) {
     let column = format!("\"{}\"", condition.column.replace('"', "\"\""));
     let quote = |text: &String| format!("'{}'", text.replace('\'', "''"));
     let among = |values: &[String]| Vec::from_iter(values.iter().map(quote)).join(", ");
@@ -213,28 +251,48 @@ pub(crate) fn is_count(criteria: &str) -> bool {
     criteria.starts_with(COUNT_ONLY)
 }
 
-/// A selection in words. The applicant names each criterion, so a reviewer sees its SQL too.
-pub(crate) fn describe(look: &Look, criteria: &str, is_reviewer: bool) -> Markup {
-    let source = html! { pre .said { (criteria) } };
-    let is_simple = |set: &AnalysisSet| {
-        let has_filters = set.tables.values().any(|view| view.filters().next().is_some());
-        set.index_date.is_none() && set.variables.is_empty() && !has_filters
+/// Whether `count` counts the patients of `selection`, whichever variables they release.
+pub(super) fn is_count_of(count: &str, selection: &str) -> bool {
+    let patients = |text: &str| {
+        let Selection { period, release, analysis_set } = Selection::parse(text)?;
+        let dates = release.into_iter().filter_map(|(table, part)| Some((table, part.date?)));
+        Some((period, Vec::from_iter(dates), analysis_set.as_ref().map(rows::unnamed)))
     };
-    let selection = toml::from_str::<Selection>(criteria.trim_start_matches(COUNT_ONLY)).ok();
-    let Some(selection) = selection.filter(|it| it.analysis_set.iter().all(is_simple)) else {
-        return source;
-    };
+    count.strip_prefix(COUNT_ONLY).is_some_and(|count| {
+        count == selection || patients(count).is_some_and(|it| Some(it) == patients(selection))
+    })
+}
+
+/// A selection in words, or its source if the builder could not have written it.
+pub(crate) fn describe(look: &Look, text: &str) -> Markup {
+    let source = html! { pre .said { (text) } };
+    let Some(selection) = Selection::parse(text) else { return source };
+    let Some(criteria) = selection.criteria(look) else { return source };
     html! {
-        @for criterion in selection.analysis_set.iter().flat_map(|set| &set.include) {
+        @for (criterion, rows) in &criteria {
             p .name {
-                bdi { (criterion.name) }
-                @if is_reviewer { br; small { code { (criterion.sql) } } }
+                strong {
+                    @if criterion.scope == Scope::Exclude { (look.say("Exclude", "排除")) }
+                    @else { (look.say("Include", "纳入")) }
+                }
+                (look.say(" patients with a record in ", "：")) bdi { (criterion.table) }
+                (look.say(" where ", " 表中 "))
+                @for (at, row) in rows.iter().enumerate() {
+                    @if at > 0 { (look.say(" and ", "，且 ")) }
+                    bdi { (row.column) } " " (look.say(row.test.1, row.test.2)) " "
+                    @for (at, value) in criteria::list(&row.value).iter().enumerate() {
+                        @if at > 0 { (look.say(" or ", " 或 ")) }
+                        code { bdi { (value) } }
+                    }
+                }
+                (look.say(".", " 的患者。"))
             }
         }
         (parts::facts(selection.release.iter().map(|(table, part)| {
-            (format!("{}{table}", look.say("Variables of ", "所需变量：")), html! {
+            let (en, zh) = (format!("Variables from {table}"), format!("{table} 表的变量"));
+            (look.say(&en, &zh).to_owned(), html! {
                 @match &part.columns {
-                    Some(columns) => bdi { (columns.join(", ")) },
+                    Some(columns) => bdi { (columns.join(look.say(", ", "、"))) },
                     None => (look.say("all", "全部")),
                 }
                 @if let (Some(date), Some(period)) = (&part.date, &selection.period) {
@@ -251,7 +309,7 @@ pub(super) mod tests {
     use medveil_cohort::{Column, SourceColumn, SourceTable};
 
     use super::*;
-    use crate::{form::Form, visit::part};
+    use crate::visit::part;
 
     pub(in super::super) fn variables() -> Variables {
         let variable = |(table, name)| Variable::deserialize(json!({"table": table, "name": name}));
@@ -289,6 +347,33 @@ pub(super) mod tests {
         assert_eq!(included(&format!("{old}&scope-2=same")), "b");
         let except = "scope-2=exclude&variable-2=visits/code&value-2=I10";
         assert_eq!(included(&format!("{diabetes}&{except}")), "b");
+    }
+
+    #[test]
+    fn a_selection_fills_the_form_that_wrote_it() {
+        let fields = format!(
+            "column=visits/died&variable-1=visits/code&test-1=starts-with&value-1={}\
+             &scope-2=same&variable-2=visits/age&test-2=below&value-2=-6.5\
+             &scope-3=exclude&variable-3=labs/item&test-3=from&value-3=2024-01-31\
+             &date=visits/days&from=2024-01-01&to=2024-02-01",
+            part("a' AND \"b, c; 糖;")
+        );
+        let (selection, mut form) = (read(&fields).unwrap(), Form::read(""));
+        assert!(selection.fill(&Look::default(), &mut form));
+        assert_eq!(read(&form.query_without("")).unwrap().to_toml(), selection.to_toml());
+    }
+
+    #[test]
+    fn descriptions_and_counts_follow_the_sql_and_not_its_name() {
+        let text = read("variable-1=visits/code&value-1=E11").unwrap().to_toml();
+        let other = text.replace("'E11'", "'B20'");
+        let page = describe(&Look::default(), &other).into_string();
+        let (words, _) = page.split_once("<details").unwrap();
+        assert!(words.contains("B20") && !words.contains("E11") && !words.contains("SELECT"));
+        let widened = text.replace(" WHERE ", " WHERE 1 OR ");
+        assert!(describe(&Look::default(), &widened).0.starts_with("<pre"));
+        let count = format!("{COUNT_ONLY}{}", text.replace("1. ", "First. "));
+        assert!(is_count_of(&count, &text) && !is_count_of(&count, &other));
     }
 
     #[test]

@@ -75,7 +75,7 @@ pub(super) fn read(
     criteria
 }
 
-fn condition(column: &str, test: &str, value: &str) -> Option<Condition> {
+pub(super) fn condition(column: &str, test: &str, value: &str) -> Option<Condition> {
     let mut condition = Condition { column: column.to_owned(), ..Condition::default() };
     let values = Some(list(value)).filter(|values| !values.is_empty())?;
     let bound = || number(value).map(Bound::Number).or_else(|| day(value).map(Bound::Day));
@@ -158,12 +158,12 @@ pub(super) fn select(
     checked.select(&Field { name, label, ..Field::default() }, choices)
 }
 
-fn names(row: usize) -> [String; 4] {
+pub(super) fn names(row: usize) -> [String; 4] {
     ["scope", "variable", "test", "value"].map(|name| format!("{name}-{row}"))
 }
 
 /// An analysis set has 16 tables, one of which lists the candidates.
-const MAX_ROWS: usize = 15;
+pub(super) const MAX_ROWS: usize = 15;
 
 const SCOPES: [Choice; 4] = [
     ("records", "Use only records where", "仅分析符合条件的记录"),
@@ -172,7 +172,7 @@ const SCOPES: [Choice; 4] = [
     ("same", "and, in the same record,", "且同一条记录中"),
 ];
 
-const TESTS: [Choice; 5] = [
+pub(super) const TESTS: [Choice; 5] = [
     ("is", "is", "等于"),
     ("is-not", "is not", "不等于"),
     ("starts-with", "starts with", "开头为"),

@@ -115,11 +115,11 @@ pub(crate) async fn results(visit: &Visit, request: &str) -> Result<Markup, Faul
     })
 }
 
-async fn read(visit: &Visit, request: &str) -> Result<Option<List<CohortCount>>, Fault> {
+pub(super) async fn read(visit: &Visit, request: &str) -> Result<Option<List<CohortCount>>, Fault> {
     visit.allowed(format!("requests/{}/counts", part(request))).await
 }
 
-fn answer(look: &Look, count: &CohortCount) -> Option<String> {
+pub(super) fn answer(look: &Look, count: &CohortCount) -> Option<String> {
     let (en, zh) = match (count.about.map(parts::number), count.below, &count.refused) {
         (Some(n), ..) => (format!("about {n} patients"), format!("约 {n} 名患者")),
         (_, Some(n), _) => {

@@ -9,6 +9,7 @@
 //! overwrite each other. Where documents cannot be stored, a short form sends its fields by GET.
 
 pub(super) mod cohort;
+mod copy;
 mod criteria;
 mod draft;
 mod feasibility;
@@ -17,6 +18,8 @@ mod outlook;
 mod query;
 mod query_fields;
 mod review;
+mod rows;
+mod size;
 mod study;
 mod usage;
 mod variables;
@@ -40,6 +43,7 @@ use crate::{
     visit::{Fault, Look, Visit, part},
 };
 pub(crate) use feasibility::{counted, results as counts};
+pub(crate) use size::before_approval;
 
 pub(super) fn routes() -> Router<Console> {
     let limit = DefaultBodyLimit::max(draft::MAX_UPLOAD);
@@ -53,6 +57,9 @@ async fn show(visit: Visit, Path(id): Path<String>, query: Form) -> Result<Respo
     let step = if query.has(FILLED) { "review".to_owned() } else { query.get("step").to_owned() };
     let (back, form) = match query.get("draft").parse() {
         Ok(digest) => (format!("draft={digest}"), draft::load(&visit, digest).await?),
+        Err(_) if query.has(copy::SOURCE) => {
+            (query.query_without("step"), copy::fill(&visit, query).await?)
+        }
         Err(_) => (query.without(|_| false).query_without(FILLED), query),
     };
     let offer = Offer::find(&visit, &id, &form).await?;
@@ -132,6 +139,13 @@ async fn page(visit: &Visit, offer: &Offer, checked: &Checked<'_>) -> Result<Res
                 "Draft saved for 30 days. Bookmark this page to continue later, or send its \
                  address to a colleague.",
                 "草稿已保存，保留 30 天。收藏本页即可稍后继续填写，也可将网址发给本机构同事。"
+            )) }
+        }
+        @if checked.form.has(copy::INCOMPLETE) {
+            p .notice { (look.say(
+                "Some documents or criteria of the earlier application could not be copied. \
+                 Add them again.",
+                "原申请的部分材料或入组条件未能复制，请重新添加。"
             )) }
         }
         (counts)

@@ -107,18 +107,18 @@ impl<'a> Outlook<'a> {
                     bdi { (needed) }
                     (look.say(
                         ". If the cohort is too small to keep them safely, the release fails even \
-                         after approval. Leave out any that you do not need.",
+                         after approval. Only those that the study needs should be requested.",
                         "。队列过小、无法安全保留时，即使获批也无法交付。研究用不到的请勿申请。"
                     ))
                 }
             }
             @if has_criteria {
                 p .note {
-                    (look.say("Your criteria must include at least ", "纳入和排除的患者均须至少 "))
+                    (look.say("The criteria must include at least ", "纳入和排除的患者均须至少 "))
                     (offer.terms().min_cohort)
                     (look.say(
                         " patients and exclude at least as many. A cohort that differs only \
-                         slightly from one you have received is refused.",
+                         slightly from one already received is refused.",
                         " 名。与已获得的队列仅有少量差异的，不予交付。"
                     ))
                 }

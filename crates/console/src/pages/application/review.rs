@@ -19,7 +19,7 @@ use super::{
     cohort::{self, Selection},
     draft, feasibility,
     outlook::Outlook,
-    query, study, usage,
+    query, size, study, usage,
 };
 use crate::{
     actor::Actor,
@@ -63,7 +63,9 @@ pub(super) async fn application(
         (JobSubmit { ask: ask.clone(), question, reader }.into(), content)
     } else {
         let content = match selection {
-            Some(selection) => cohort(visit, offer, checked, &mut ask, &selection, false).await?,
+            Some(selection) => {
+                cohort(visit, offer, checked, &mut ask, &selection, Some(back.as_str())).await?
+            }
             None => Some(html! {}),
         };
         let Some(content) = content else { return Ok(None) };
@@ -104,7 +106,7 @@ pub(super) async fn count(
         return feasibility::close(visit, actor, count, back, "count").await.map(Some);
     }
     ask.epsilon = 0;
-    let content = cohort(visit, offer, checked, &mut ask, &selection, true).await?;
+    let content = cohort(visit, offer, checked, &mut ask, &selection, None).await?;
     let Some(content) = content else { return Ok(None) };
     let words = html! {
         p { (look.say(
@@ -122,15 +124,17 @@ pub(super) async fn count(
     signing::ask_with(visit, RequestSubmit { ask }, close, asked).await.map(Some)
 }
 
-/// Binds and describes the cohort, unless the hospital would refuse its variables.
+/// Binds and describes the cohort, unless the hospital would refuse its variables. An application
+/// passes the address of its `draft`; a count has none.
 async fn cohort(
     visit: &Visit,
     offer: &Offer,
     checked: &mut Checked<'_>,
     ask: &mut Ask,
     selection: &Selection,
-    is_count: bool,
+    draft: Option<&str>,
 ) -> Result<Option<Markup>, Fault> {
+    let is_count = draft.is_none();
     let prefix = if is_count { cohort::COUNT_ONLY } else { "" };
     let text =
         (is_count || selection.is_partial()).then(|| format!("{prefix}{}", selection.to_toml()));
@@ -144,7 +148,13 @@ async fn cohort(
     let conditions = outlook.conditions(visit, offer, selection.has_criteria());
     let Some(text) = text else { return Ok(Some(conditions)) };
     let description = bind(visit, ask, &text).await?;
-    Ok(Some(html! { (description) (conditions) }))
+    let size = match &offer.actor {
+        Some(actor) if !is_count && selection.has_criteria() => {
+            size::notice(visit, offer, actor.organisation, ask, &text, draft).await
+        }
+        _ => html! {},
+    };
+    Ok(Some(html! { (description) (size) (conditions) }))
 }
 
 /// Stores a selection, makes it the request's query, and describes it.
@@ -152,7 +162,7 @@ async fn bind(visit: &Visit, ask: &mut Ask, selection: &str) -> Result<Markup, F
     let document = Document::new(DocumentKind::Selection, selection.as_bytes());
     let document = document.map_err(|error| documents::invalid(visit, error))?;
     ask.query = documents::store(visit, &document).await?;
-    let summary = cohort::describe(visit, selection, false);
+    let summary = cohort::describe(visit, selection);
     Ok(html! { h3 { (visit.say("Cohort", "研究队列")) } (summary) })
 }
 
