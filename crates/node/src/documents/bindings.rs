@@ -112,7 +112,7 @@ impl Bindings {
         owner: OrganisationId,
         kind: DocumentKind,
     ) -> Result<(), DocumentError> {
-        for number in (1..=notes).rev() {
+        for number in candidates(node, self.object, vec![owner], notes).await.rev() {
             if let Some(note) = node.version::<TrailEntry>(&self.object, number).await?
                 && note.value.organisation == owner
                 && kind.matches(note.value.details)
@@ -142,7 +142,8 @@ impl Bindings {
             let (digest, author) = (request.ask.query, request.organisation);
             self.documents.push(Binding { digest, author, height });
         }
-        for number in 1..=notes {
+        let authors = voters.iter().copied().chain([request.organisation]).collect();
+        for number in candidates(node, self.object, authors, notes).await {
             let Some(note) = node.version::<TrailEntry>(&self.object, number).await? else { break };
             let counts = match DocumentKind::from_digest(note.value.details) {
                 Some(kind @ DocumentKind::Application) => {
@@ -162,4 +163,17 @@ impl Bindings {
         let (digest, author) = (note.value.details, note.value.organisation);
         self.documents.push(Binding { digest, author, height: note.height });
     }
+}
+
+/// The numbers of the notes in which one of `authors` may name a document. The index only narrows
+/// the search; the state decides.
+async fn candidates(
+    node: &Node,
+    object: ObjectRef,
+    authors: Vec<OrganisationId>,
+    notes: u64,
+) -> impl DoubleEndedIterator<Item = u64> + use<> {
+    let indexed = node.ask_index(move |index| index.document_entries(object, &authors)).await;
+    let indexed = indexed.inspect_err(|error| tracing::warn!(%error, "reading a whole audit log"));
+    indexed.unwrap_or_default().candidates(notes)
 }

@@ -20,12 +20,14 @@
 //! | [`schema`] | the tables, and when they are rebuilt |
 //! | `writer`, `bulk` | the entries for a block; inserts of many rows |
 //! | `query`, `list`, `rows` | lists and searches; their SQL statements; their rows and filters |
+//! | `documents` | audit entries that bind documents |
 //! | `follower` | the task that follows the chain |
 //! | `runs`, `names`, `place` | places by digest; names as numbers; places in the chain |
 //! | `facts`, `mention` | facts of events in compact form; objects that events mention |
 //! | `waiters` | requests that wait for a transaction |
 
 mod bulk;
+mod documents;
 mod facts;
 mod follower;
 mod list;

@@ -13,7 +13,7 @@ use medveil_ledger::{ChainId, ObjectRef};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension as _, params};
 
 use super::{
-    IndexError, Progress,
+    IndexError, Progress, documents,
     list::unsigned,
     writer::{hash, integer},
 };
@@ -150,7 +150,10 @@ fn open_as_is(path: &Path, expected: ChainId) -> Result<Option<Connection>, Inde
     };
     match chain.map(ChainId) {
         Some(found) if found != expected => Err(IndexError::OtherChain { found, expected }),
-        Some(_) if version == VERSION => Ok(Some(connection)),
+        Some(_) if version == VERSION => {
+            documents::create_index(&connection)?;
+            Ok(Some(connection))
+        }
         _ => {
             tracing::info!(version, expected = VERSION, "rebuilding the index from the chain");
             Ok(None)
@@ -181,6 +184,7 @@ fn create(
     let genesis = rules.genesis();
     let transaction = connection.transaction()?;
     transaction.execute_batch(TABLES)?;
+    documents::create_index(&transaction)?;
     transaction.execute(
         "INSERT INTO block (height, time, digest, transactions, events) VALUES (0, ?, ?, 0, 0)",
         params![integer(genesis.time_ms), chain.header().digest().as_ref()],

@@ -16,6 +16,7 @@ use medveil_ledger::{
         trail::{Reason, Step},
     },
 };
+use medveil_protocol::document::DocumentKind;
 
 use super::list::{EVENT, MENTION_EVENT, TRANSACTION};
 use super::*;
@@ -331,6 +332,44 @@ fn filters_are_those_of_a_plain_search() {
     assert_eq!(heights, [4, 3]);
     let between = Times { from: Some(time(3) + 1), to: Some(time(4) - 1) };
     assert!(index.blocks(between, Page { before: None, limit: 9 }).unwrap().is_empty());
+}
+
+#[test]
+fn only_documents_and_unindexed_entries_are_candidates_for_bindings() {
+    let (mut chain, folder) = (Chain::new(1), tempfile::tempdir().unwrap());
+    let (author, other) = ("hospital-1".parse().unwrap(), "research-9".parse().unwrap());
+    let object = ObjectRef::organisation(author);
+    let mut document = note(object, 0);
+    document.details.0[..4].copy_from_slice(b"mvdd");
+    assert!(DocumentKind::Description.matches(document.details));
+    // Entries 2, 5 and 8 name documents.
+    let blocks = [(); 3].map(|()| {
+        let notes = [note(object, 1), document.clone(), note(object, 2)];
+        let transactions = notes.map(|note| chain.sign(0, note));
+        chain.block(transactions.into())
+    });
+    let candidates = |index: &Index, author, last| {
+        Vec::from_iter(index.document_entries(object, &[author]).unwrap().candidates(last))
+    };
+
+    let path = folder.path().join("index.sqlite");
+    let (index, mut writer) = chain.open(path.clone()).unwrap();
+    assert_eq!(candidates(&index, author, 3), [1, 2, 3]);
+    writer.apply(&blocks[..2]).unwrap();
+    assert_eq!(candidates(&index, author, 9), [2, 5, 7, 8, 9]);
+    assert_eq!(candidates(&index, author, 4), [2]);
+    assert_eq!(candidates(&index, other, 7), [7]);
+
+    // A file of version 0.2 gains the SQLite index without being rebuilt.
+    writer.connection.execute_batch("DROP INDEX event_document").unwrap();
+    drop((index, writer));
+    assert_eq!(candidates(&chain.open(path).unwrap().0, author, 6), [2, 5]);
+
+    let (index, mut writer) = chain.open(folder.path().join("synced.sqlite")).unwrap();
+    writer.apply(&blocks[..1]).unwrap();
+    writer.skip_to(3).unwrap();
+    writer.apply(&blocks[2..]).unwrap();
+    assert_eq!(candidates(&index, author, 9), [1, 2, 3, 4, 5, 6, 8]);
 }
 
 #[test]
