@@ -1,10 +1,11 @@
 //! Block heights as times.
 
 use maud::{Markup, html};
-use medveil_ledger::state::parameters::Parameters;
-use medveil_protocol::{Block, Record};
+use medveil_ledger::{Text, state::parameters::Parameters};
+use medveil_protocol::{BlockSummary, List, Record};
 
 use crate::{
+    node::Problem,
     parts,
     visit::{Fault, Visit},
 };
@@ -14,7 +15,16 @@ const SAMPLE: u64 = 1000;
 
 /// The time of a past block, if the node has it.
 pub(super) async fn past(visit: &Visit, height: u64) -> Option<u64> {
-    Some(visit.get::<Block>(format!("blocks/{height}")).await.ok()?.time_ms)
+    of(visit, height).await.ok()
+}
+
+/// The time of a block. It is taken from the list, since the block itself may be megabytes long.
+pub(super) async fn of(visit: &Visit, height: u64) -> Result<u64, Fault> {
+    let path = format!("blocks?limit=1&cursor={}", height.saturating_add(1));
+    let block = visit.get::<List<BlockSummary>>(path).await?.items.pop();
+    let block = block.filter(|block| block.height == height);
+    let title = Text { en: "This node does not have the block", zh: "本节点没有该区块" };
+    Ok(block.ok_or_else(|| visit.fault(Problem::new(404, "block.not_found", title)))?.time_ms)
 }
 
 /// A deadline as a time. A future one is estimated, since a busy chain makes blocks faster.

@@ -223,9 +223,13 @@ fn result(
 async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.get::<Record<Dataset>>(format!("datasets/{}", part(&id))).await?;
     let id: DatasetId = id.parse().map_err(|_| unreadable(&visit))?;
-    let (mut contracts, names) = (open_contracts(&visit).await?, Names::ask(&visit).await?);
+    let (mut contracts, names, entry, oversight) = futures::try_join!(
+        open_contracts(&visit),
+        Names::ask(&visit),
+        visit.allowed::<CatalogueEntry>(format!("catalogue/{id}")),
+        freezes::actions(&visit, ObjectRef::dataset(id)),
+    )?;
     contracts.retain(|contract| contract.value.terms.datasets.contains(&id));
-    let entry = visit.allowed::<CatalogueEntry>(format!("catalogue/{id}")).await?;
     let described = entry.as_ref().and_then(|entry| entry.description.as_ref());
     let (look, value, print) = (&*visit, &found.value, &found.value.fingerprint);
     let title = described.map_or(value.label.as_str(), |it| it.title_in(look.language));
@@ -236,7 +240,6 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     } else {
         None
     };
-    let oversight = freezes::actions(&visit, ObjectRef::dataset(id)).await?;
     let member = visit.session().await?.and_then(|it| it.organisation);
     let is_owner = member.is_some_and(|it| it.as_str() == value.organisation.as_str());
     let may_correct = visit.viewer.trusted || (supervises && is_owner);

@@ -130,9 +130,12 @@ async fn release(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     )?;
     let (look, id, value) = (&*visit, &found.id, &found.value);
     let object = ObjectRef::release(id.parse().map_err(|_| unreadable(&visit))?);
-    let context = Context::of(&visit, &found, visit.tip().await?.1.time_ms).await?;
-    let oversight = freezes::actions(&visit, object).await?;
-    let citation = citation(&visit, &names, &found).await?;
+    let now_ms = visit.tip().await?.1.time_ms;
+    let (context, oversight, citation) = futures::try_join!(
+        Context::of(&visit, &found, now_ms),
+        freezes::actions(&visit, object),
+        citation(&visit, &names, &found),
+    )?;
     let applicant = context.request.as_ref().map(|request| request.requester);
     let is_applicant = visit.session().await?.is_none_or(|session| session.account == applicant);
     let fact = |en, zh, value: Markup| (look.say(en, zh).to_owned(), value);

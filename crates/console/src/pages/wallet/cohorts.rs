@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
+use futures::future::try_join_all;
 use maud::{Markup, html};
 use medveil_ledger::{
     OrganisationId,
@@ -73,25 +74,36 @@ pub(super) async fn section(
     patient: &Patient,
     names: &Names,
 ) -> Result<Markup, Fault> {
-    let (look, mut sections) = (&**visit, Vec::new());
-    for (kind, path) in [(Kind::Release, "studies"), (Kind::Job, "questions")] {
-        let list = list(visit, patient, kind, None).await?;
-        if matches!(kind, Kind::Job) && list.items.is_empty() {
-            continue;
-        }
-        let (cards, is_whole) = cards(visit, patient, names, &list, NEWEST).await?;
-        sections.push(html! {
-            h2 { (kind.title(look)) }
-            p { (kind.explained(look)) }
-            (cards)
-            @if !is_whole || list.next.is_some() {
-                p .links {
-                    a href={ (patient.path()) "/" (path) } { (look.say("Show all", "查看全部")) }
-                }
-            }
-        });
+    let (studies, queries) = futures::try_join!(
+        newest(visit, patient, names, Kind::Release, "studies"),
+        newest(visit, patient, names, Kind::Job, "questions"),
+    )?;
+    Ok(html! { (studies) (queries) })
+}
+
+/// The newest uses of one kind. `path` names the page that has them all.
+async fn newest(
+    visit: &Visit,
+    patient: &Patient,
+    names: &Names,
+    kind: Kind,
+    path: &str,
+) -> Result<Markup, Fault> {
+    let list = list(visit, patient, kind, None).await?;
+    if matches!(kind, Kind::Job) && list.items.is_empty() {
+        return Ok(html! {});
     }
-    Ok(html! { @for section in sections { (section) } })
+    let (cards, is_whole) = cards(visit, patient, names, &list, NEWEST).await?;
+    Ok(html! {
+        h2 { (kind.title(visit)) }
+        p { (kind.explained(visit)) }
+        (cards)
+        @if !is_whole || list.next.is_some() {
+            p .links {
+                a href={ (patient.path()) "/" (path) } { (visit.say("Show all", "查看全部")) }
+            }
+        }
+    })
 }
 
 /// All uses of one kind, a page at a time.
@@ -176,20 +188,21 @@ async fn cards(
     list: &List<Cohort>,
     limit: usize,
 ) -> Result<(Markup, bool), Fault> {
-    let (mut cards, mut shown, mut items) = (Vec::new(), BTreeSet::new(), list.items.iter());
-    while cards.len() < limit
-        && let Some(item) = items.next()
-    {
-        // A hospital joins a job once for each attempt.
-        if shown.insert(&item.resource) {
-            cards.extend(card(visit, patient, names, item).await?);
-        }
+    // A hospital joins a job once for each attempt.
+    let mut seen = BTreeSet::new();
+    let items: Vec<_> = list.items.iter().filter(|item| seen.insert(&item.resource)).collect();
+    let (mut cards, mut rest) = (Vec::new(), items.as_slice());
+    while cards.len() < limit && !rest.is_empty() {
+        let batch;
+        (batch, rest) = rest.split_at(rest.len().min(limit - cards.len()).min(NEWEST));
+        let batch = Vec::from_iter(batch.iter().map(|item| card(visit, patient, names, item)));
+        cards.extend(try_join_all(batch).await?.into_iter().flatten());
     }
     let markup = html! {
         @if cards.is_empty() { p .empty { (visit.say("None so far.", "暂无记录。")) } }
         @for card in cards { (card) }
     };
-    Ok((markup, items.next().is_none()))
+    Ok((markup, rest.is_empty()))
 }
 
 /// One study; `None` for a request about a single patient.

@@ -112,12 +112,14 @@ impl Patient {
             .find::<Record<patient::Patient>>(format!("patients/{handle}"))
             .await?
             .ok_or_else(unknown)?;
-        let list = visit.get::<PatientConsents>(format!("patients/{handle}/consents")).await?;
-        let mut consents: Vec<Given> = list.items.into_iter().map(Given::from).collect();
+        let (list, recorded, inclusions) = futures::join!(
+            visit.get::<PatientConsents>(format!("patients/{handle}/consents")),
+            // These two may fail: a patient must be able to withdraw without the register.
+            visit.get::<RecordedDecisions>(format!("patients/{handle}/recorded")),
+            visit.get::<List<Inclusion>>(format!("patients/{handle}/releases")),
+        );
+        let mut consents: Vec<Given> = list?.items.into_iter().map(Given::from).collect();
         consents.sort_by_key(|given| std::cmp::Reverse(given.consent.number));
-        // A patient must be able to withdraw while the register cannot be read.
-        let recorded = visit.get::<RecordedDecisions>(format!("patients/{handle}/recorded")).await;
-        let inclusions = visit.get::<List<Inclusion>>(format!("patients/{handle}/releases")).await;
         let visitor = visit.session().await?.and_then(|session| session.account);
         Ok(Self {
             handle,
@@ -192,13 +194,13 @@ async fn wallet(visit: Visit, Path(handle): Path<String>) -> Result<Response, Fa
             p { a .button href="/wallet?new=1" { (look.say("Enter the code", "输入登记码")) } }
         }));
     }
-    let notices = notices::section(&visit, &patient, &names).await?;
-    let uses = uses::section(&visit, &patient, &names).await?;
-    let cohorts = cohorts::section(&visit, &patient, &names).await?;
-    let earnings = earnings::section(&visit, &patient).await?;
-    let log = visit
-        .get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle))
-        .await?;
+    let (notices, uses, cohorts, earnings, log) = futures::try_join!(
+        notices::section(&visit, &patient, &names),
+        uses::section(&visit, &patient, &names),
+        cohorts::section(&visit, &patient, &names),
+        earnings::section(&visit, &patient),
+        visit.get::<List<Event>>(format!("events?about=account/{}&limit=50", patient.handle)),
+    )?;
     Ok(visit.page(title).script("wallet.js").body(html! {
         p .kicker { (hospital) }
         h1 { (title) }

@@ -14,13 +14,16 @@ use medveil_ledger::{
     terms::ConsentMode,
     vocabulary::{Effect, Provision, Provisions},
 };
-use medveil_protocol::{Block, Record};
+use medveil_protocol::Record;
 
 use super::{
     Patient,
     uses::{Asked, number},
 };
-use crate::visit::{Fault, Look, Visit, part};
+use crate::{
+    pages::block_time,
+    visit::{Fault, Look, Visit, part},
+};
 
 /// A release with more versions is assumed to have possibly included the patient.
 const MAX_VERSIONS: u64 = 20;
@@ -95,15 +98,16 @@ pub(super) async fn presence(
     request: &Request,
 ) -> Result<Presence, Fault> {
     let asked = Asked::new(request);
-    let block = visit.get::<Block>(format!("blocks/{cohort_at}")).await?;
-    let from_ms = block.time_ms;
+    let path = format!("contracts/{}?at={cohort_at}", request.ask.contract);
+    let (from_ms, contract, consents) = futures::try_join!(
+        block_time::of(visit, cohort_at),
+        visit.get::<Record<Contract>>(path),
+        in_force(visit, patient, cohort_at),
+    )?;
     let until_ms = match &request.status {
         RequestStatus::Granted(grant) => grant.until_ms,
         _ => from_ms + 1,
     };
-    let path = format!("contracts/{}?at={cohort_at}", request.ask.contract);
-    let contract = visit.get::<Record<Contract>>(path).await?;
-    let consents = in_force(visit, patient, cohort_at).await?;
     let used = asked.used(from_ms, until_ms);
     let mode = &contract.value.terms.consent;
     let recorded =
