@@ -325,6 +325,17 @@ pub(crate) async fn listed<R: Record + Serialize>(
     id: impl Fn(&ObjectRef) -> Option<R::Id>,
 ) -> Result<(Vec<Item<R>>, Option<i64>), Problem> {
     let params = Params::read(uri, &["organisation", "from", "to", "limit", "cursor"])?;
+    listed_if(app, &params, kind, id, |_| true).await
+}
+
+/// Like [`listed`], but only the records of the page that `keep` accepts.
+pub(crate) async fn listed_if<R: Record + Serialize>(
+    app: &App,
+    params: &Params,
+    kind: ObjectKind,
+    id: impl Fn(&ObjectRef) -> Option<R::Id>,
+    keep: impl Fn(&R) -> bool,
+) -> Result<(Vec<Item<R>>, Option<i64>), Problem> {
     let organisation = params.parse::<OrganisationId>("organisation", "an organisation's name")?;
     let filter = ObjectFilter { kind, organisation, times: params.times()? };
     let page = params.page::<i64>()?;
@@ -344,7 +355,7 @@ pub(crate) async fn listed<R: Record + Serialize>(
     for ((row, _), value) in rows.into_iter().zip(values) {
         // The read model knows the administrators of a proposed organisation, but their accounts
         // exist only after it is admitted.
-        let Some(head) = decode::<R>(value)? else { continue };
+        let Some(head) = decode::<R>(value)?.filter(|head| keep(&head.value)) else { continue };
         let mut value = head_item(app, id_text(&row.object), head).await?;
         value.organisation = Some(row.organisation);
         value.created = Some(build!(Created { height: row.height, time_ms: row.time_ms }));

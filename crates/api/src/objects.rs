@@ -26,10 +26,13 @@ use medveil_protocol::{Delivery, WithDelivery, WithNonce, WithStatus, build};
 use crate::{
     access::visitor::Reader,
     app::App,
-    lookup::{VersionQuery, answer, get, get_with, key_of, list, listed, look_up, read, versions},
+    lookup::{
+        VersionQuery, answer, get, get_with, key_of, list, listed, listed_if, look_up, read,
+        versions,
+    },
     problem::Problem,
     proof::Wanted,
-    query::{Params, bad_path, hex_id},
+    query::{Params, bad, bad_path, hex_id},
     reply,
 };
 
@@ -90,13 +93,22 @@ lists! {
     issuers: Issuer, IssuerId;
 }
 
+pub(crate) const REQUEST_STATUSES: [&str; 5] =
+    ["pending", "granted", "refused", "ended", "cancelled"];
+
 pub(crate) async fn requests(
     State(app): State<App>,
     uri: Uri,
     reader: Option<Extension<Reader>>,
 ) -> Result<Response, Problem> {
     let id = |object: &ObjectRef| Some(RequestId(object.id));
-    let (items, next) = listed::<Request>(&app, &uri, ObjectKind::Request, id).await?;
+    let params = Params::read(&uri, &["status", "organisation", "from", "to", "limit", "cursor"])?;
+    let status = params.get("status");
+    if status.is_some_and(|status| !REQUEST_STATUSES.contains(&status)) {
+        return Err(bad("status", "`pending`, `granted`, `refused`, `ended` or `cancelled`"));
+    }
+    let keep = |request: &Request| status.is_none_or(|status| status == request.status.name());
+    let (items, next) = listed_if::<Request>(&app, &params, ObjectKind::Request, id, keep).await?;
     let mut visible = Vec::with_capacity(items.len());
     for item in items {
         let id = hex_id(&item.id)?;

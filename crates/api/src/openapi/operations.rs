@@ -28,6 +28,7 @@ use super::{
 const LIST: Query = &["organisation", "from", "to", "limit", "cursor"];
 /// Those of lists of events, which have another cursor.
 const PLACES: Query = &["organisation", "from", "to", "limit", "cursor-place"];
+const REQUESTS: Query = &["request-status", "organisation", "from", "to", "limit", "cursor"];
 
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 const BATCH: &str = "For each transaction its length in 4 bytes, little-endian, then its bytes";
@@ -95,7 +96,7 @@ pub(super) fn operations() -> Vec<(&'static str, Op)> {
         ("GET /api/v1/contracts/{id}/title", Op::json::<ContractTitle>()),
         ("GET /api/v1/contracts/{id}/plan", Op::json::<ContractPlan>()),
         ("POST /api/v1/plans/{id}", Op::json::<Empty>().takes::<ContractPlan>()),
-        ("GET /api/v1/requests", Op::list::<RequestRecord>(LIST)),
+        ("GET /api/v1/requests", Op::list::<RequestRecord>(REQUESTS)),
         ("GET /api/v1/requests/{id}", Op::versioned::<RequestRecord>()),
         ("POST /api/v1/forecasts", Op::json::<Forecast>().takes::<ForecastRequest>()),
         ("GET /api/v1/releases", Op::list::<Record<Release>>(LIST)),

@@ -78,6 +78,13 @@ fn all() -> Vec<Parameter> {
             "The alert's status",
             "预警状态",
         ),
+        parameter(
+            "request-status",
+            "status",
+            one_of(&crate::objects::REQUEST_STATUSES),
+            "The request's status; a page may be empty although more follow",
+            "申请状态；某页为空时，后续页仍可能有结果",
+        ),
         parameter("rule", "rule", name(), "The rule that raised the alert", "触发预警的规则"),
         parameter("alert-about", "about", any_object(), "The alert's subject", "预警对象"),
         parameter("object", "object", any_object(), "The object of the event", "事件对象"),

@@ -2,12 +2,17 @@
 
 use std::time::{Duration, Instant};
 
-use medveil_ledger::{Digest, ObjectRef};
+use medveil_ledger::{
+    DatasetId, Digest, ObjectRef, OrganisationId, RequestId, Slug,
+    action::{Action, BudgetSet, RequestCancel, RequestSubmit},
+    template::Template,
+};
 
 use crate::{
     access::token,
-    fixture::{Actor, Server, external, note, private_actor},
-    site::Site,
+    fixture::{Actor, Server, external, note, private_actor, register},
+    life::{Life, ask, id_of, set},
+    site::{Site, publish, terms},
 };
 
 /// The number of transactions in a batch.
@@ -35,6 +40,7 @@ fn explorer_answers_on_a_long_ledger() {
     let site = Site::on(server, alerts.path());
     let life = &site.life;
     let (dataset, release) = (ObjectRef::dataset(life.dataset), ObjectRef::release(life.release));
+    add_applications(life, wanted / 1_000);
     fill(&life.server, wanted, &[dataset, release]);
     let height = life.server.node.index().height();
     println!("{wanted} transactions, {height} blocks");
@@ -101,6 +107,30 @@ fn print_slowest_pages(site: &Site) {
     println!("\n{} pairs of page and role: median {:.1} ms", views.len(), views[views.len() / 2].0);
     for (time, role, path) in views.iter().take(SLOWEST) {
         println!("| `{path}` | {role} | {time:.1} ms |");
+    }
+}
+
+/// Files applications and withdraws them, since most applications of a long ledger are closed.
+fn add_applications(life: &Life, count: u64) {
+    let (server, applicant) = (&life.server, &life.researcher);
+    // The applicant can have one open application per dataset, so these use another dataset.
+    let owner = OrganisationId::new("hospital-1").unwrap();
+    let dataset = DatasetId::derive(server.node.rules().chain(), owner, Slug::new("old").unwrap());
+    server.act(&life.hospital, register("old", 1, 2));
+    server.act(&life.hospital, BudgetSet { dataset, ceiling: 5_000_000 });
+    let mut terms = terms(life, Template::ClinicalResearch, &[owner]);
+    terms.datasets = set([dataset]);
+    terms.min_cohort = 5;
+    (terms.rate.per_account, terms.rate.per_organisation) = (u32::MAX, u32::MAX);
+    let contract = publish(life, "busy", terms);
+    for left in (0..count).rev() {
+        let submit = RequestSubmit { ask: ask(contract, dataset) };
+        let send = |action: Action| match left % 100 {
+            0 => server.act(applicant, action),
+            _ => server.submit(&server.sign(applicant, action).encode(), "").json(),
+        };
+        let request = RequestId(id_of(&send(submit.into())).0);
+        send(RequestCancel { request }.into());
     }
 }
 

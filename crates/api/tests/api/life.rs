@@ -111,6 +111,10 @@ impl Life {
         let request = RequestId(id_of(&asked).0);
         let pending = server.ok(&format!("/api/v1/requests/{request}"));
         assert_eq!(pending["value"]["status"], "pending");
+        let with_status = |status: &str| server.get(&format!("/api/v1/requests?status={status}"));
+        assert_eq!(with_status("pending").json()["items"][0]["id"], pending["id"]);
+        assert_eq!(with_status("granted").json()["items"], json!([]));
+        assert_eq!(with_status("open").status, 400);
         server.act(&hospital, RequestVote { request, approve: true });
         let kept = Slug::new("release-1").unwrap();
         let wrapped_key = WrappedKey::new(vec![7; 112]).unwrap();

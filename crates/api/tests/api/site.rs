@@ -17,6 +17,7 @@ use medveil_ledger::{
         request::{Ask, Subject},
     },
     template::{Particulars, Template},
+    terms::Terms,
     vocabulary::{Provisions, Purpose},
 };
 use medveil_node::Alerts;
@@ -77,7 +78,7 @@ impl Site {
         let operator = admit(23, "operator-1", Role::Operator);
         server.act(hospital, AccountCreate { key: key(24).public(), capacity: Capacity::Staff });
         let board = [OrganisationId::new("ethics-board").unwrap()];
-        publish(&life, "reviewed", Template::ClinicalResearch, &board);
+        publish(&life, "reviewed", terms(&life, Template::ClinicalResearch, &board));
         let (consultation, refusal, seen) = consult(&life, &private_actor(2));
         crate::payments::trade(&life, &regulator);
         let job = crate::jobs::ask_and_answer(&life, &admit(25, "hospital-9", Role::Hospital));
@@ -218,24 +219,28 @@ pub fn attributes(html: &str, name: &str) -> Vec<String> {
     values.map(|value| value.replace("&quot;", "\"").replace("&amp;", "&")).collect()
 }
 
-fn publish(life: &Life, label: &str, template: Template, by: &[OrganisationId]) -> ContractId {
+pub fn publish(life: &Life, label: &str, terms: Terms) -> ContractId {
     let (owner, label) = (OrganisationId::new("hospital-1").unwrap(), Slug::new(label).unwrap());
-    let terms = template.terms(&Particulars {
-        owner,
+    life.server.act(&life.hospital, ContractPublish { label, revision: 1, terms });
+    ContractId::derive(life.server.node.rules().chain(), owner, label)
+}
+
+/// A template's terms for the hospital's dataset.
+pub fn terms(life: &Life, template: Template, committee: &[OrganisationId]) -> Terms {
+    template.terms(&Particulars {
+        owner: OrganisationId::new("hospital-1").unwrap(),
         datasets: set([life.dataset]),
         plan: PLAN,
         ethics: Digest([0xe1; 32]),
         now_ms: tip_ms(&life.server),
-        committee: set(by.iter().copied()),
-    });
-    life.server.act(&life.hospital, ContractPublish { label, revision: 1, terms });
-    ContractId::derive(life.server.node.rules().chain(), owner, label)
+        committee: set(committee.iter().copied()),
+    })
 }
 
 /// A doctor asks for the data of one patient, before and after a consent, and looks at them.
 fn consult(life: &Life, doctor: &Actor) -> (RequestId, Digest, String) {
     let (server, patient, dataset) = (&life.server, &life.patients[SEEN], life.dataset);
-    let contract = publish(life, "consultation", Template::TeleConsultation, &[]);
+    let contract = publish(life, "consultation", terms(life, Template::TeleConsultation, &[]));
     let submit = || RequestSubmit {
         ask: Ask {
             purposes: set([Purpose::TeleConsultation]),

@@ -6,7 +6,7 @@ use axum::{Router, response::Response, routing::get};
 use maud::html;
 use medveil_ledger::state::{
     contract::{Contract, Standing},
-    request::{Request, RequestStatus},
+    request::Request,
 };
 use medveil_protocol::Record;
 
@@ -67,9 +67,9 @@ async fn page(visit: Visit) -> Result<Response, Fault> {
 }
 
 async fn applications(visit: &Visit, actor: &Actor) -> Result<Vec<Todo>, Fault> {
-    let is_pending = |request: &Record<Request>| request.value.status == RequestStatus::Pending;
+    let pending = visit.all::<Record<Request>>("requests?status=pending", |_| true).await?;
     let (mut todos, mut contracts) = (Vec::new(), BTreeMap::new());
-    for Record { id, value, created, .. } in visit.all("requests", is_pending).await? {
+    for Record { id, value, created, .. } in pending {
         let contract = value.ask.contract;
         if let Entry::Vacant(entry) = contracts.entry(contract) {
             entry.insert(visit.get::<Record<Contract>>(format!("contracts/{contract}")).await?);
