@@ -117,6 +117,27 @@ task(10, "a researcher counts a cohort, applies, and gets it", async ({ actAs, s
   assert.ok(patients < 200 && Math.abs(patients - estimate) < 70, `${patients}, ${estimate}`);
 });
 
+task("10-again", "a withdrawn application fills the next form", async ({ actAs, unique }) => {
+  const [u, title] = [await actAs("researcher"), `Again <${unique}>`];
+  await openApplication(u);
+  await describeStudy(u, title);
+  await u.check("hba1c");
+  await u.select([/^Variable/, /^变量/], "diagnosis_code");
+  await u.select(["Comparison", "比较方式"], ["starts with", "开头为"]);
+  await u.fill(["Value", "取值"], "J18");
+  await u.click(REVIEW);
+  await u.see(["No count of this cohort", "未找到此队列的计数"]);
+  await u.sign();
+  await u.click(["Withdraw application", "撤回申请"]);
+  await u.sign();
+  await u.click(["Apply again", "重新申请"]);
+  assert.equal(await u.scope.getByLabel(/^(Aim|研究目的)/).inputValue(), AIM);
+  await u.see("批件 #1.txt");
+  await u.click(REVIEW);
+  await u.see(title);
+  await u.see(["starts with J18", "开头为 J18"]);
+});
+
 task("10-errors", "a rejected form keeps its text and its files", async ({ actAs }) => {
   const u = await actAs("researcher", { phone: true });
   await openApplication(u);
