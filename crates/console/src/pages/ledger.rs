@@ -26,6 +26,9 @@ pub(super) fn routes() -> Router<Console> {
 /// The number of rows of a list.
 const ROWS: &str = "50";
 
+/// The number of transactions that a block's page lists.
+const LISTED: usize = 500;
+
 async fn blocks(visit: Visit) -> Result<Response, Fault> {
     let cursor = visit.parameter("cursor").unwrap_or_default().to_owned();
     let (list, status) = futures::try_join!(
@@ -100,9 +103,15 @@ async fn block(visit: Visit, Path(height): Path<String>) -> Result<Response, Fau
             (look.say("Transactions", "交易").to_owned(), html! { (ids.len()) }),
         ]))
         (parts::table(look, look.say("Transactions", "交易"), &columns,
-        ids.iter().take(500).map(|id| {
+        ids.iter().take(LISTED).map(|id| {
             vec![html! { a href={ "/transactions/" (id) } { code { (id) } } }]
         })))
+        @if ids.len() > LISTED {
+            p { (look.say(
+                &format!("Only the first {LISTED} transactions are listed."),
+                &format!("仅列出前 {LISTED} 笔交易。"),
+            )) }
+        }
         (evidence(look, &format!("/api/v1/blocks/{}", part(&height))))
     }))
 }
