@@ -29,7 +29,10 @@ async function keep(form) {
   if (!first) return;
   const action = new URL(form.getAttribute("action") ?? "", location.href).pathname;
   const opening = store.open(`${document.body.dataset.account} ${action} ${first.name}`);
-  const earlier = opening.then((slot) => slot.read());
+  const earlier = opening.then(async (slot) => {
+    if (isNewerThanDraft(form)) await slot.write(values(form));
+    return slot.read();
+  });
   /** @type {Promise<unknown>} */
   let writing = earlier;
   form.addEventListener("input", () => {
@@ -43,6 +46,18 @@ async function keep(form) {
   const differs = ([field, now]) =>
     draft?.[field] !== undefined && String(draft[field]).trim() !== String(now).trim();
   if (draft && Object.entries(values(form)).some(differs)) offer(form, draft, name);
+}
+
+/**
+ * Whether the server has just returned the form with what was typed, here or on a later page.
+ * A reload repeats an old submission, so then the draft is newer.
+ * @param {HTMLFormElement} form
+ */
+function isNewerThanDraft(form) {
+  const [load] = performance.getEntriesByType("navigation");
+  const isFresh = load instanceof PerformanceNavigationTiming && load.type === "navigate";
+  // A field named "dataset" hides `form.dataset`.
+  return isFresh && form.hasAttribute("data-returned");
 }
 
 /** Deletes the submitted draft after success, which the server answers with a redirect. */

@@ -162,6 +162,35 @@ task("15c", "an edited plan reaches the node without a command", async (tools) =
   assert.notDeepEqual(stored(), before);
 });
 
+task("15d", "an edited plan stays in the draft until its text is cleared", async (tools) => {
+  const steward = await startContract(tools, `Plan draft ${tools.unique}`);
+  const { page } = steward;
+  page.setDefaultTimeout(LONG.timeout);
+  await steward.click(["Continue", "下一步"]);
+  await steward.select(["Approval", "审批方式"], ["Automatic", "自动批准"]);
+  const emptyForm = page.url();
+  await steward.click(["Preview or edit the plan", "预览或修改方案"]);
+  await steward.see(["Minimum group size", "最小等价组人数"]);
+  const drafts = await page.evaluate(() => Object.entries(localStorage));
+  await steward.fill(["Minimum group size", "最小等价组人数"], "12");
+  await steward.click(["Use this plan", "使用此方案"]);
+  await steward.see(["Custom plan", "自定义方案"]);
+  // A draft is encrypted and saved after the page has loaded.
+  await page.waitForFunction(
+    (old) => old.some(([name, text]) => localStorage.getItem(name) !== text),
+    drafts,
+  );
+
+  await page.goto(emptyForm);
+  await steward.click(["Restore", "恢复"]);
+  await steward.click(["Preview who gets access", "预览适用机构"]);
+  await steward.see(["Minimum group size (k): 12", "最小等价组人数（k）：12"]);
+  await steward.click(["Advanced", "高级设置"]);
+  await steward.fill(["Plan text", "方案文本"], "");
+  await steward.click(["Preview who gets access", "预览适用机构"]);
+  await steward.see(["Minimum group size (k): 5", "最小等价组人数（k）：5"]);
+});
+
 task(16, "a steward makes a contract for answers, and another countersigns", async (tools) => {
   const titles = [`Joint statistics ${tools.unique}`, `联合统计 ${tools.unique}`];
   const steward = await startContract(tools, titles.join(" | "));

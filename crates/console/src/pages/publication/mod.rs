@@ -57,7 +57,7 @@ async fn begin(visit: Visit, form: Form) -> Result<Response, Fault> {
 async fn submit(visit: Visit, form: Form) -> Result<Response, Fault> {
     // The visitor returns from the plan editor.
     if form.get("step") == "terms" {
-        return step(&visit, &plan::taken(&form), false).await;
+        return step(&visit, &plan::taken(&form).with("step", "terms"), false).await;
     }
     step(&visit, &form, true).await
 }
@@ -123,7 +123,8 @@ impl TermsPage<'_> {
                 )) }
             }
             (result)
-            form #terms .panel method="post" action="/contracts/new" data-again="terms" {
+            form #terms .panel method="post" action="/contracts/new" data-again="terms"
+                data-returned[form.get("step") == "terms"] {
                 // Pressing Enter uses the first button.
                 button hidden name="step" value="sign" {}
                 (checked.summary(look))

@@ -238,6 +238,9 @@ pub(super) fn remarks(look: &Look, form: &Form) -> Markup {
     let plan = chosen(form).and_then(Result::ok);
     html! {
         @if let Some(plan) = &plan {
+            @if let Some(group) = plan.group() {
+                p { (look.say("Minimum group size (k): ", "最小等价组人数（k）：")) (group) }
+            }
             (promise(look, plan, form.get("risk")))
             (identified(look, plan))
         }

@@ -103,6 +103,9 @@ impl TermsForm<'_> {
             @if self.checked.form.get(plan::OWN).is_empty() {
                 (self.checked.select(&field, plans))
             } @else {
+                // This plan applies again if the custom text is cleared.
+                input type="hidden" name="plan"
+                    value=(self.checked.form.all("plan").next().unwrap_or(&initial));
                 div .field {
                     (field.label)
                     strong { (look.say("Custom plan", "自定义方案")) }
