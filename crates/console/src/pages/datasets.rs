@@ -242,7 +242,7 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
     };
     let member = visit.session().await?.and_then(|it| it.organisation);
     let is_owner = member.is_some_and(|it| it.as_str() == value.organisation.as_str());
-    let may_correct = visit.viewer.trusted || (supervises && is_owner);
+    let may_manage = visit.viewer.trusted || (supervises && is_owner);
     let citation = Citation {
         authors: vec![names.of(value.organisation.as_str())],
         title: title.to_owned(),
@@ -275,8 +275,11 @@ async fn dataset(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         ]))
         h2 { (look.say("Access", "获取方式")) }
         (offers(look, &names, &contracts))
+        @if may_manage {
+            p { a .button.quiet href="/contracts/new" { (look.say("New contract", "新建合同")) } }
+        }
         @if let Some(it) = described { (catalogue::variables(look, &it.variables)) }
-        @if may_correct { (class_correction(look, value.label.as_str())) }
+        @if may_manage { (class_correction(look, value.label.as_str())) }
         @if let Some(picture) = picture { h2 { (look.say("Data flow", "数据去向")) } (picture) }
         (citation)
         details {

@@ -129,8 +129,8 @@ pub(super) fn remedy(look: &Look, code: &str) -> Option<&'static str> {
             "人口学变量须与此前获得的相同，或完全不申请。",
         ),
         "selection_size" => (
-            "Count the patients first. Widen narrow criteria, and omit any that nearly all meet.",
-            "请先估算患者数；放宽过严的条件，删去几乎人人满足的条件。",
+            "Widen narrow criteria, and omit any that nearly all patients meet.",
+            "请放宽过严的条件，删去几乎人人满足的条件。",
         ),
         "differencing" => (
             "Use your earlier release, or define a clearly different cohort.",

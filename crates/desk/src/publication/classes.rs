@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{draft::Draft, form::Fields};
 
-const WITHHOLD: &str = "withhold";
+const UNCLASSIFIED: &str = "withhold";
 
 /// The columns that `dataset add --dry-run` found without a class.
 #[derive(Default)]
@@ -57,7 +57,7 @@ impl Unclassified {
         for (file, column) in self.columns() {
             let choices = [typed.find(&field(file, Some(column)))?, typed.get(&field(file, None))];
             let class = choices.into_iter().find(|choice| !choice.is_empty())?;
-            if class != WITHHOLD {
+            if class != UNCLASSIFIED {
                 files.entry(file).or_default().insert(column, [class]);
             }
         }
@@ -69,10 +69,10 @@ impl Unclassified {
             @if !self.files.is_empty() {
                 p .notice { (look.say(
                     "These columns have no data class yet. A column is released only if the \
-                     contract and the application include its class. A withheld column stays \
-                     unclassified, and is released only if every class is granted.",
+                     contract and the application include its class. An unclassified column is \
+                     released only if every class is granted.",
                     "以下各列尚无数据类别。合同和申请都包含某列的类别时，该列才会交付。\
-                     选择“暂不提供”的列保持未归类，仅在获批全部类别时交付。"
+                     未归类的列仅在获批全部类别时交付。"
                 )) }
             }
             @for (file, columns) in &self.files {
@@ -123,8 +123,8 @@ impl Unclassified {
                     (look.say(english.as_str(), chinese.as_str()))
                 }
             }
-            option value=(WITHHOLD) selected[chosen == WITHHOLD] {
-                (look.say("withhold", "暂不提供"))
+            option value=(UNCLASSIFIED) selected[chosen == UNCLASSIFIED] {
+                (look.say("leave unclassified", "暂不归类"))
             }
         }
     }
@@ -158,7 +158,7 @@ mod tests {
     fn every_column_needs_a_decision_and_its_own_overrides_the_tables() {
         let output = json!({ "contents": { "unclassified": { "t.csv": ["a", "b", "c"] } } });
         let open = Unclassified::from_json(&output);
-        let choices = [("a", ""), ("b", "pathology"), ("c", WITHHOLD)];
+        let choices = [("a", ""), ("b", "pathology"), ("c", UNCLASSIFIED)];
         let choices = choices.map(|(name, class)| (field("t.csv", Some(name)), class.to_owned()));
         let mut typed = Fields(choices.into());
         assert_eq!(open.corrections(&typed), None);

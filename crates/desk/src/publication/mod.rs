@@ -171,8 +171,10 @@ fn caveats(look: &Look, work: &Work, scan: &Scan) -> Markup {
         }
         @if draft.base.is_some() {
             p .note { (look.say(
-                "The node uses each contract's plan, not the plan and review decisions made here.",
-                "节点按合同指定的方案处理数据，不沿用此处的方案和审核结果。"
+                "The node uses each contract's plan, not the plan and review decisions made here. \
+                 Set k again in the contract's plan.",
+                "节点按合同指定的方案处理数据，不沿用此处的方案和审核结果。\
+                 请在合同方案中重新设置 k。"
             )) }
         }
         (parts::notices(

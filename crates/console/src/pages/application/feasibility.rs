@@ -98,8 +98,8 @@ pub(crate) async fn results(visit: &Visit, request: &str) -> Result<Markup, Faul
                 }
             }
             p .note { (look.say(
-                "Counts cover consenting patients, include random noise, and are rounded to 10.",
-                "仅统计授权范围内的患者；结果含随机噪声，并取整到十位。"
+                "Counts cover eligible patients, include random noise, and are rounded to 10.",
+                "仅统计合同允许纳入的患者；结果含随机噪声，并取整到十位。"
             )) }
             @if is_open {
                 p .busy {

@@ -317,7 +317,9 @@ impl TermsForm<'_> {
     }
 
     fn date(&self, name: &str, label: Label, ms: u64) -> Markup {
-        self.checked.text(&Field { kind: "date", ..self.field(name, label, &day_of(ms)) })
+        let zone = chrono::Local::now().format("UTC%:z");
+        let about = &format!("{}{zone}", self.look.say("Node's time zone: ", "节点时区："));
+        self.checked.text(&Field { kind: "date", about, ..self.field(name, label, &day_of(ms)) })
     }
 
     /// A drop-down, or plain text if the template leaves only one choice.
