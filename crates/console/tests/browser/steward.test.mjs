@@ -132,6 +132,9 @@ task(14, "a workbook is published without an address or a key", async ({ actAs, 
   /** @type {{ name: string, classes: string[] }[]} */
   const variables = dataset("describe", entry.dataset).description.variables;
   assert.deepEqual(variables.find(({ name }) => name === "X1")?.classes, ["encounters"]);
+  await u.click(["View in the catalogue", "在数据目录中查看"]);
+  await u.click(["New contract", "新建合同"]);
+  await u.see(["Contract name", "合同名称"]);
 });
 
 task("links", "a corrected link gives the command line's release", async ({ actAs }) => {

@@ -58,6 +58,8 @@ impl Lobby {
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         runtime.spawn(async { axum::serve(listener, router).await });
+        #[cfg(unix)]
+        stop_on_sigterm(&runtime)?;
         Ok(Self { server, _runtime: runtime })
     }
 
@@ -65,6 +67,18 @@ impl Lobby {
     pub fn url(&self) -> String {
         self.server.url()
     }
+}
+
+/// Treats SIGTERM like Ctrl-C. Otherwise the desk would outlive the demo, with its uploaded files.
+#[cfg(unix)]
+fn stop_on_sigterm(runtime: &Runtime) -> std::io::Result<()> {
+    use tokio::signal::unix::{SignalKind, signal};
+    let mut terminate = runtime.block_on(async { signal(SignalKind::terminate()) })?;
+    runtime.spawn(async move {
+        terminate.recv().await;
+        medveil_commands::console::interruptible().store(true, std::sync::atomic::Ordering::SeqCst);
+    });
+    Ok(())
 }
 
 struct Server {
@@ -115,7 +129,13 @@ impl Server {
     fn respond(&self, look: &Look, role: &str) -> Result<Response, Failure> {
         match role {
             "" => Ok(page::start(look, &self.url(), &self.demo.people, &self.invitation())),
-            "desk" => Ok(Redirect::to(&self.desk()?).into_response()),
+            "desk" => {
+                // The desk links to the node's pages, where the steward continues. The session's
+                // cookie follows a link only from the same host name.
+                let url = self.desk()?.replacen("127.0.0.1", "localhost", 1);
+                let steward = self.demo.person("steward")?;
+                self.enter(steward.name, Some(steward), &url)
+            }
             "visitor" => self.enter(page::VISITOR, None, &self.pages(HOSPITAL)?),
             "new-patient" => self.enter(page::NEW_PATIENT, None, &self.invitation()?),
             id => {
@@ -130,7 +150,7 @@ impl Server {
         Ok(format!("http://localhost:{}/", self.demo.node(member)?.port()))
     }
 
-    /// Redirects to a node as a person, or signed out. `demo.js` reads the second cookie.
+    /// Signs in as a person, or signs out, and redirects. `demo.js` reads the second cookie.
     fn enter(&self, name: Text, person: Option<&Person>, url: &str) -> Result<Response, Failure> {
         let credentials = person.map(|person| self.sign_in(person)).transpose();
         let (token, key) = credentials.map_err(Failure::unusable)?.unzip();
