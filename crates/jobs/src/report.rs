@@ -34,8 +34,9 @@ impl Answer {
                 }
             }
             @if self.rules.is_noisy() { p .note { (say(
-                "Counts include a little noise to protect patients, so groups may not add up.",
-                "为保护患者隐私，计数含少量噪声，各组之和可能不等于合计。",
+                "Counts and means include noise to protect patients, so groups may disagree with \
+                 their total.",
+                "为保护患者隐私，计数和均值均含噪声，分组结果与合计可能不一致。",
             )) } }
             @for sheet in self.sheets() { (sheet.to_html()) }
             @match (&self.found, &self.inference) {
@@ -306,6 +307,10 @@ impl Table {
             @if !self.groups.is_empty() { p .note { (say(
                 "Groups with too few patients are not listed.",
                 "患者过少的分组（如有）不予列出。",
+            )) } }
+            @if !measures.is_empty() { p .note { (say(
+                "A mean uses only records with a value, which may be fewer than those counted.",
+                "均值仅按有取值的记录计算，其数量可能少于表中的记录数。",
             )) } }
             @if !quantiles.is_empty() { p .note { (say(
                 "p50 is the median. In a quantile each patient counts once, with the mean of their \
