@@ -90,6 +90,18 @@ impl RoundingSteps {
         RoundingSteps { parts, records }
     }
 
+    /// The step of shares that compare the release with the input.
+    #[doc(hidden)]
+    pub fn step(self) -> f64 {
+        1.0 / self.parts as f64
+    }
+
+    /// The step of the shares in [`Found`].
+    #[doc(hidden)]
+    pub fn found_step(self) -> f64 {
+        self.step() / 10.0
+    }
+
     /// Rounds shares of persons in steps that are ten times as fine, because one person changes
     /// them less.
     fn found(self, exact: Found) -> Found {

@@ -39,9 +39,15 @@ pub(super) fn percent(share: f64) -> String {
     }
 }
 
-/// A share that is rounded to a coarse step unless the report is `exact`.
-pub(super) fn stepped(share: f64, exact: bool) -> String {
-    if exact { percent(share) } else { format!("≈ {:.0} %", share.clamp(0.0, 1.0) * 100.0) }
+/// A share, or the range that it stands for if it was rounded to a `step`.
+pub(super) fn stepped(share: f64, step: Option<f64>) -> String {
+    let Some(step) = step else { return percent(share) };
+    let bound = |offset: f64| ((share.clamp(0.0, 1.0) + offset) * 1000.0).round() / 10.0;
+    match (bound(-step / 2.0), bound(step / 2.0)) {
+        (low, high) if low <= 0.0 => format!("< {high} %"),
+        (low, high) if high >= 100.0 => format!("≥ {low} %"),
+        (low, high) => format!("{low}–{high} %"),
+    }
 }
 
 /// A share in percent that may be an estimate.
@@ -88,6 +94,14 @@ pub(super) fn bytes(n: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_rounded_share_is_shown_as_its_range() {
+        let halves = [0.0, 0.5, 1.0].map(|share| stepped(share, Some(0.5)));
+        assert_eq!(halves, ["< 25 %", "25–75 %", "≥ 75 %"]);
+        assert_eq!(stepped(0.07, Some(0.01)), "6.5–7.5 %");
+        assert_eq!(stepped(0.07, None), "7.0 %");
+    }
 
     #[test]
     fn figures_read_well() {

@@ -1,6 +1,7 @@
 //! The section about the search: the level of each column, and the reasons.
 
 use maud::{Markup, html};
+use medveil_deid_core::rounding::RoundingSteps;
 use medveil_deid_core::search::SearchedColumn;
 
 use super::figure::{count, stepped};
@@ -18,9 +19,11 @@ pub(super) fn section(report: &Report) -> Markup {
                     h3 { (name(&file.path)) }
                     ul { @for reason in &search.why { li { (words(reason)) } } }
                     @if search.found.changed() {
+                        @let step = RoundingSteps::of(file.records_in).step();
+                        @let step = (!report.exact).then_some(step);
                         @match LocalRecoding::new(&search.found) {
-                            Some(local) => (recoded(search, local, report.exact)),
-                            None => (levels(search, report.exact)),
+                            Some(local) => (recoded(search, local, step)),
+                            None => (levels(search, step)),
                         }
                     }
                     (models(search, report.exact))
@@ -30,7 +33,7 @@ pub(super) fn section(report: &Report) -> Markup {
     }
 }
 
-fn recoded(search: &Generalised, local: LocalRecoding<'_>, exact: bool) -> Markup {
+fn recoded(search: &Generalised, local: LocalRecoding<'_>, step: Option<f64>) -> Markup {
     html! { div .scroll tabindex="0" { table {
         caption { (say("Recoding after the rules. A loss of 100 % means every cell is suppressed.",
             "规则处理后的重编码。损失 100% 表示全部单元格被抑制。")) }
@@ -42,12 +45,13 @@ fn recoded(search: &Generalised, local: LocalRecoding<'_>, exact: bool) -> Marku
         tbody { @for column in &search.found.columns { tr {
             th scope="row" { (name(&column.column)) }
             td { (local.treatment(&column.column).map_or_else(|| say("unchanged", "未变"), text)) }
-            td .n { (stepped(column.loss, exact)) }
+            td .n { (loss(column, step)) }
         } } }
     } } }
 }
 
-fn levels(search: &Generalised, exact: bool) -> Markup {
+fn levels(search: &Generalised, step: Option<f64>) -> Markup {
+    let exact = step.is_none();
     html! { div .scroll tabindex="0" { table {
         caption { (say(
             "Levels and losses by column. Level 0 is what the rules release; the highest level \
@@ -61,18 +65,24 @@ fn levels(search: &Generalised, exact: bool) -> Markup {
             @if exact { th .n scope="col" { (say("Distinct values", "不同取值数")) } }
             th .n scope="col" { (say("Loss", "损失")) }
         } }
-        tbody { @for column in &search.found.columns { (level(column, exact)) } }
+        tbody { @for column in &search.found.columns { (level(column, step)) } }
     } } }
 }
 
-fn level(column: &SearchedColumn, exact: bool) -> Markup {
+fn level(column: &SearchedColumn, step: Option<f64>) -> Markup {
+    let exact = step.is_none();
     html! { tr {
         th scope="row" { (name(&column.column)) }
         td { @if column.hierarchy.is_empty() { "–" } @else { (name(&column.hierarchy)) } }
         td .n { (column.level) " / " (column.highest) }
         @if exact { td .n { (count(column.values)) " → " (count(column.labels)) } }
-        td .n { (stepped(column.loss, exact)) }
+        td .n { (loss(column, step)) }
     } }
+}
+
+fn loss(column: &SearchedColumn, step: Option<f64>) -> String {
+    let is_unchanged = column.level == 0 && column.loss == 0.0;
+    if is_unchanged && step.is_some() { "–".to_owned() } else { stepped(column.loss, step) }
 }
 
 fn models(search: &Generalised, exact: bool) -> Markup {

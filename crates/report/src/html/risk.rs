@@ -5,6 +5,7 @@ use medveil_deid_core::assess::{
     Assessment, BENCHMARKS, Diverse, Estimate, Evaluation, Risk, convention,
 };
 use medveil_deid_core::plan::ReleaseModel;
+use medveil_deid_core::rounding::RoundingSteps;
 
 use super::figure::{about, count, risk as write_risk, share, stepped};
 use super::{chart, name, say, text};
@@ -46,6 +47,7 @@ fn table_risk(
 ) -> Markup {
     // In a release, the figures about the input are too coarse to be read as counts.
     let before = assessment.before.as_ref().filter(|_| exact);
+    let step = (!exact).then(|| RoundingSteps::of(assessment.records).found_step());
     let Some(after) = assessment.after.as_ref() else {
         return html! {
             h3 { (name(&file.path)) }
@@ -87,9 +89,9 @@ fn table_risk(
             p {
                 (say("A recipient with the knowledge that the plan assumes would identify ",
                     "若接收方具备方案假定的背景知识，可确定识别 "))
-                b { (stepped(found.certain, exact)) }
+                b { (stepped(found.certain, step)) }
                 (say(" of patients with certainty, and ", " 的患者，凭最佳猜测可识别 "))
-                b { (stepped(found.guess, exact)) }
+                b { (stepped(found.guess, step)) }
                 (say(" by a best guess.", " 的患者。"))
                 @if exact { (say(" Patients tested: ", "测试人数：")) (count(found.sought)) }
             }

@@ -23,7 +23,7 @@ pub(super) fn head(report: &Report, level: Option<Level>) -> Markup {
                     (plan.version) (say("", " 版")) }))
                 (fact("Release model", "共享类型", text(release_model(plan.release_model))))
                 (fact("Study", "研究", name(&report.study)))
-                @if let Some(time) = &report.time {
+                @if let Some(time) = report.time.as_ref().filter(|time| !time.is_empty()) {
                     (fact("Created", "运行时间", name(time))) }
                 (fact("Software", "生成软件", name(report.engine)))
                 @if !plan.basis.is_empty() { (fact("Legal and technical basis", "依据",
@@ -303,8 +303,12 @@ fn row(file: &FileReport, item: &Item, exact: bool) -> Markup {
             th scope="row" {
                 (name(&item.place))
                 @if let Some(kind) = item.kind {
-                    small { (text(kind.title())) @if let
-                        Some(confidence) = item.confidence { " · " (confidence) "/100" } }
+                    small {
+                        (text(kind.title()))
+                        @if let Some(confidence) = item.confidence {
+                            (say(" · confidence ", " · 置信度 ")) (confidence) "/100"
+                        }
+                    }
                 }
                 @if !item.recognised.is_empty() {
                     small { @for (i, reason) in item.recognised.iter().enumerate() {

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use medveil_deid_core::assess::{ColumnUtility, Correlation, Treatment};
+use medveil_deid_core::rounding::RoundingSteps;
 
 use super::figure::{count, percent, stepped};
 use super::section::recoding;
@@ -72,6 +73,12 @@ fn utility_row(file: &FileReport, column: &ColumnUtility, exact: bool) -> Markup
         Treatment::Kept if recoding(file, &column.column).is_some() => Treatment::Generalised,
         other => other,
     };
+    let rounded = file.assessment.as_ref().filter(|_| !exact);
+    let step = rounded.map(|assessment| RoundingSteps::of(assessment.records).step());
+    let retained = |share: f64| match treatment {
+        Treatment::Kept if !exact && share >= 1.0 => "≈ 100 %".to_owned(),
+        _ => stepped(share, step),
+    };
     let fixed = |x: f64| if exact { fixed(x) } else { format!("≈ {x:.1}") };
     let signed = |x: f64| if exact { signed(x) } else { fixed(x) };
     html! { tr {
@@ -91,7 +98,7 @@ fn utility_row(file: &FileReport, column: &ColumnUtility, exact: bool) -> Markup
         }
         td .tag {
             @match column.entropy_kept {
-                Some(kept) => { (chart::bar(kept)) " " (stepped(kept, exact)) },
+                Some(kept) => { (chart::bar(kept)) " " (retained(kept)) },
                 None => "–",
             }
         }
