@@ -14,8 +14,27 @@ use medveil_schema::{Schema, Table, ValueType};
 /// Its name in the release. It is no `.csv`, so that scripts which load every table skip it.
 pub(super) const FILE: &str = "data-dictionary.md";
 
-/// The dictionary of the files so far. Files with equal columns share one table.
-pub(super) struct Dictionary<'a> {
+/// The dictionary of the files so far, in both languages: the recipient's is unknown.
+pub(super) struct Dictionary<'a>([Edition<'a>; 2]);
+
+impl<'a> Dictionary<'a> {
+    pub(super) fn new(plan: &'a Plan, schema: &'a Schema, first: Language) -> Self {
+        let second = if first == Language::En { Language::Zh } else { Language::En };
+        Self([first, second].map(|language| Edition::new(plan, schema, language)))
+    }
+
+    pub(super) fn add(&mut self, file: &FileReceipt) {
+        self.0.iter_mut().for_each(|edition| edition.add(file));
+    }
+
+    pub(super) fn markdown(self) -> String {
+        let notice = self.0[1].language.say("English follows below.", "中文版见下文。");
+        format!("{notice}\n\n{}", self.0.map(Edition::markdown).join("\n"))
+    }
+}
+
+/// The dictionary in one language. Files with equal columns share one table.
+struct Edition<'a> {
     plan: &'a Plan,
     schema: &'a Schema,
     language: Language,
@@ -23,20 +42,21 @@ pub(super) struct Dictionary<'a> {
     parents: BTreeMap<&'a Option<String>, String>,
     /// The files of each text.
     sections: BTreeMap<String, Vec<String>>,
+    is_recoded: bool,
 }
 
-impl<'a> Dictionary<'a> {
-    pub(super) fn new(plan: &'a Plan, schema: &'a Schema, language: Language) -> Self {
+impl<'a> Edition<'a> {
+    fn new(plan: &'a Plan, schema: &'a Schema, language: Language) -> Self {
         let mut parents = BTreeMap::new();
         for table in schema.tables().iter().rev() {
             let primaries = table.columns.iter().filter(|column| column.primary);
             parents.extend(primaries.map(|column| (&column.key, table.qualify(&column.name))));
         }
-        Dictionary { plan, schema, language, parents, sections: BTreeMap::new() }
+        Self { plan, schema, language, parents, sections: BTreeMap::new(), is_recoded: false }
     }
 
-    pub(super) fn add(&mut self, file: &FileReceipt) {
-        let Dictionary { plan, schema, language, .. } = *self;
+    fn add(&mut self, file: &FileReceipt) {
+        let Self { plan, schema, language, .. } = *self;
         let Some(table) = schema.table(&file.path) else { return };
         let mut text =
             format!("{}\n\n{}\n", introduction(table, language), HEAD.in_language(language));
@@ -62,19 +82,22 @@ impl<'a> Dictionary<'a> {
             ];
             let _ = writeln!(text, "| {} |", cells.map(escaped).join(" | "));
         }
-        if local.is_some() {
-            let _ = writeln!(text, "\n{}", LocalRecoding::CAVEAT.in_language(language));
-        }
+        self.is_recoded |= local.is_some();
         self.sections.entry(text).or_default().push(escaped(&file.path));
     }
 
-    pub(super) fn markdown(self) -> String {
+    fn markdown(self) -> String {
         let mut sections: Vec<_> =
             self.sections.into_iter().map(|(text, files)| (files, text)).collect();
         sections.sort();
         let mut out = TITLE.in_language(self.language).to_owned();
         for (files, text) in sections {
             let _ = write!(out, "\n## {}\n\n{text}", files.join(", "));
+        }
+        if self.is_recoded {
+            let title = self.language.say("Recoding", "重编码说明");
+            let caveat = LocalRecoding::CAVEAT.in_language(self.language);
+            let _ = writeln!(out, "\n## {title}\n\n{caveat}");
         }
         out
     }
@@ -151,8 +174,8 @@ const TITLE: Text = Text {
          2099-12-31 等占位日期不平移。\n`90+` 等年龄分组以岁为单位。\n",
 };
 const HEAD: Text = Text {
-    en: "| column | type | kind | treatment | references | label |",
-    zh: "| 列 | 类型 | 种类 | 处理方式 | 引用 | 说明 |",
+    en: "| column | source type | kind | treatment | references | label |",
+    zh: "| 列 | 原始类型 | 种类 | 处理方式 | 引用 | 说明 |",
 };
 const CONTENT: Text = Text { en: "Study content", zh: "研究内容" };
 const SEPARATOR: Text = Text { en: "; ", zh: "；" };

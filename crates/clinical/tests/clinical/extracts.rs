@@ -142,6 +142,7 @@ fn table_reaches_its_patient_through_a_visit() {
     assert!(
         folder.text("out/data-dictionary.md").contains("| Replace with a pseudonym | visits.id |")
     );
+    assert!(folder.text("out/data-dictionary.md").contains("| 替换为假名 | visits.id |"));
 }
 
 #[test]
