@@ -44,7 +44,7 @@ const SCRIPT: &str = include_str!("language.js");
 pub(super) fn page(content: &Document, first: Language) -> String {
     let report = &content.report;
     let body = html! {
-        (section::head(report, content.grading.level))
+        (section::head(report, &content.grading))
         (case::section(report))
         (linkage::section(report))
         (section::column_effects(report))

@@ -9,10 +9,10 @@ use medveil_deid_core::plan::{ReleaseModel, Unmatched};
 
 use super::figure::{bytes, count, loss, risk as write_risk};
 use super::{name, say, text, words};
-use crate::{FileReport, Item, LocalRecoding, Report, Verdict};
+use crate::{FileReport, Grading, Item, LocalRecoding, Report, Verdict};
 
 /// The title, the verdict, the key figures and the warnings.
-pub(super) fn head(report: &Report, level: Option<Level>) -> Markup {
+pub(super) fn head(report: &Report, grading: &Grading) -> Markup {
     let plan = &report.plan;
     html! {
         header {
@@ -37,7 +37,7 @@ pub(super) fn head(report: &Report, level: Option<Level>) -> Markup {
             )) }
         }
         (verdict(report))
-        (cards(report, level))
+        (cards(report, grading))
         @let warned = report.files.iter().filter(|file| !file.warnings.is_empty());
         @if warned.clone().next().is_some() {
             h3 { (say("Before you sign", "签署前须知")) }
@@ -167,7 +167,7 @@ fn is_only_identified(report: &Report) -> bool {
         && report.files.iter().all(|file| file.reasons.is_empty())
 }
 
-fn cards(report: &Report, level: Option<Level>) -> Markup {
+fn cards(report: &Report, grading: &Grading) -> Markup {
     // An entry without bytes is no file. The patients of FHIR files are measured together in such
     // an entry, which counts their records.
     let files = || report.files.iter().filter(|file| file.bytes_in > 0);
@@ -210,10 +210,14 @@ fn cards(report: &Report, level: Option<Level>) -> Markup {
             div {
                 dt { (say("Level supported", "可支持的去标识化级别")) }
                 dd {
-                    @match level {
+                    @match grading.level {
                         Some(level) => {
                             (level.number()) " / 4"
                             small { (text(level.title())) " · " (name(Level::SOURCE)) }
+                            @if grading.needs_recipient() { small { (say(
+                                "Assumes the worst recipient; not a requirement of the plan.",
+                                "按最不利的接收方计算，不属于方案的要求。",
+                            )) } }
                         }
                         None => { "–" small { (say("not measured", "未度量")) } }
                     }
