@@ -51,7 +51,7 @@ for (const link of document.querySelectorAll("a[data-keep]")) {
   link.addEventListener("click", (event) => {
     event.preventDefault();
     const step = document.createElement("input");
-    Object.assign(step, { type: "hidden", name: "step", value: typed.dataset.again });
+    Object.assign(step, { type: "hidden", name: "step", value: typed.getAttribute("data-again") });
     typed.append(step);
     typed.action = link.href;
     typed.submit();

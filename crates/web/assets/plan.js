@@ -38,7 +38,8 @@ const isPending = () => document.querySelector("[data-pending]") !== null;
 function showStatus() {
   if (!form) return;
   form.ariaBusy = unsaved > 0 ? "true" : null;
-  const text = unsaved > 0 ? form.dataset.busy : isPending() ? "" : form.dataset.done;
+  const [busy, done] = [form.getAttribute("data-busy"), form.getAttribute("data-done")];
+  const text = unsaved > 0 ? busy : isPending() ? "" : done;
   form.querySelector(".told")?.replaceChildren(text ?? "");
 }
 

@@ -23,14 +23,14 @@ export function guardForms() {
     event.stopImmediatePropagation();
     if (state === "checking") return;
     state = "checking";
-    form.dataset.checking = "";
+    form.setAttribute("data-checking", "");
     warning?.remove();
     warning = await obstacle(account);
     state = "passed";
     if (warning) form.appendChild(warning).scrollIntoView({ block: "center" });
     else form.requestSubmit(event.submitter?.isConnected ? event.submitter : null);
     state = "idle";
-    setTimeout(() => delete form.dataset.checking, 100);
+    setTimeout(() => form.removeAttribute("data-checking"), 100);
   };
   addEventListener("submit", (event) => void check(event), { capture: true });
 }
