@@ -7,8 +7,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use medveil_deid::table::csv::{Block, Blocks, RawBlock, write_field};
-use medveil_deid::table::{Dialect, Encoding, Hints, TableError};
+use medveil_table::csv::{Block, Blocks, RawBlock, write_field};
+use medveil_table::{Dialect, Encoding, Hints, TableError};
 
 const MAX_RECORD: usize = 1 << 20;
 

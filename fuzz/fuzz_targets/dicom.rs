@@ -8,8 +8,8 @@
 use std::cell::RefCell;
 
 use libfuzzer_sys::fuzz_target;
-use medveil_deid::plan::{Plan, builtin};
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_dicom::{Executor, Fault, Outcome, Scratch};
 
 const HEAD: &str = "[plan]\nname = \"fuzz\"\nversion = 1\nrelease-model = \"controlled\"\n";

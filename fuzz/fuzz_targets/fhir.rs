@@ -9,10 +9,10 @@
 use std::cell::RefCell;
 
 use libfuzzer_sys::fuzz_target;
-use medveil_clinical::fhir::{FhirExecutor, RecordOutcome, Scratch};
-use medveil_deid::action;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch};
+use medveil_deid_core::action;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use serde::de::IgnoredAny;
 
 const HEAD: &str = "[plan]\nname = \"fuzz\"\nversion = 1\nrelease-model = \"controlled\"\n";

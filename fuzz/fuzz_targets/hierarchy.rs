@@ -9,8 +9,8 @@
 use std::collections::BTreeSet;
 
 use libfuzzer_sys::fuzz_target;
-use medveil_deid::hierarchy::{Hierarchy, HierarchySpec, ROOT, draft, file};
-use medveil_deid::kind::Kind;
+use medveil_deid_core::hierarchy::{Hierarchy, HierarchySpec, ROOT, draft, file};
+use medveil_deid_core::kind::Kind;
 
 fuzz_target!(|data: &[u8]| {
     if let Ok(hierarchy) = file::read(data) {

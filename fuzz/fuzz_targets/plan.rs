@@ -7,9 +7,9 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use medveil_clinical::fhir::FhirExecutor;
-use medveil_deid::plan::{Plan, microsoft};
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_fhir::FhirExecutor;
+use medveil_deid_core::plan::{Plan, microsoft};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 
 fuzz_target!(|data: &[u8]| {
     let Ok(text) = std::str::from_utf8(data) else { return };

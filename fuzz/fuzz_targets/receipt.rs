@@ -6,8 +6,8 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use medveil_deid::receipt::Receipt;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 
 fuzz_target!(|data: &[u8]| {
     let Ok(text) = std::str::from_utf8(data) else { return };

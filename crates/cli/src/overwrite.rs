@@ -5,9 +5,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::ArgMatches;
-use medveil_clinical::key_file;
 use medveil_commands::failure::Failure;
 use medveil_errors::{message, phrase};
+use medveil_run::key_file;
 
 /// The options that name a file to write.
 const OUTPUTS: [&str; 6] =

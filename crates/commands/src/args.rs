@@ -4,13 +4,13 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use medveil_deid::assess::Recipient;
-use medveil_deid::code::calendar::Order;
-use medveil_deid::metric::Metric;
-use medveil_deid::model::Model;
-use medveil_deid::table::{Encoding, Hints};
-use medveil_deid::utility::Task;
+use medveil_deid_core::assess::Recipient;
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::metric::Metric;
+use medveil_deid_core::model::Model;
+use medveil_deid_core::utility::Task;
 use medveil_errors::term;
+use medveil_table::{Encoding, Hints};
 
 /// Settings of a run that do not change the output.
 #[derive(Args, Debug, Clone)]
@@ -68,11 +68,11 @@ pub struct DatabaseArgs {
     /// The format of all files, or of those that match, as in '*.txt=text': csv, parquet,
     /// fhir-json, fhir-ndjson, hl7, dicom, text, auto (by content) or skip [default: detected]
     #[arg(long = "format", value_name = "[PATTERN=]FORMAT")]
-    pub input_formats: Vec<medveil_clinical::dataset::FormatRule>,
+    pub input_formats: Vec<medveil_run::FormatRule>,
     /// The time zone of Parquet timestamps that are stored in UTC, as Spark and DuckDB write them,
     /// such as Asia/Shanghai
     #[arg(long, value_name = "ZONE")]
-    pub time_zone: Option<medveil_deid::table::TimeZone>,
+    pub time_zone: Option<medveil_table::TimeZone>,
     /// For a database INPUT (odbc:DSN=..): an SQL file, or a folder of them. Each file gives one
     /// table
     #[arg(long, value_name = "FILE.sql")]

@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_errors::{Coded, recall};
 use serde::Serialize;
 
@@ -69,7 +69,7 @@ impl Console {
 
     /// A number with its noun in the user's language. English has one for 1 and one for the rest.
     pub fn count(&self, number: impl std::fmt::Display, [one, many, zh]: [&str; 3]) -> String {
-        medveil_deid::report::counted(number, self.text(one, zh), self.text(many, zh))
+        medveil_report::counted(number, self.text(one, zh), self.text(many, zh))
     }
 
     /// Prints a message to stderr.
@@ -79,7 +79,7 @@ impl Console {
     }
 
     /// Prints how the input was read to stderr.
-    pub fn report(&self, report: &medveil_deid::input::ReadReport) {
+    pub fn report(&self, report: &medveil_deid_core::input::ReadReport) {
         report.notes().iter().for_each(|note| self.note(note.in_language(self.language())));
     }
 

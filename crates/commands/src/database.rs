@@ -6,10 +6,10 @@ use std::fs::File;
 use std::io::{self, Seek as _};
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::{self, Stage};
 use medveil_databases::{Address, AddressError, Database, DatabaseError, Limits, Query, Table};
-use medveil_deid::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
 use medveil_errors::{Coded, message};
+use medveil_run::{self as dataset, Stage};
 use zeroize::Zeroizing;
 
 use crate::args::{DatabaseArgs, RunArgs};

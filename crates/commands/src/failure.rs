@@ -3,9 +3,9 @@
 use std::fmt;
 use std::process::ExitCode;
 
-use medveil_clinical::dataset::DatasetError;
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_errors::{Coded, Message};
+use medveil_run::DatasetError;
 use serde::Serialize;
 
 /// The kinds of failures. The kind determines the exit code.

@@ -3,9 +3,9 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::Stage;
 use medveil_dicomweb::{Address, AddressError, Pacs, PacsError};
 use medveil_errors::{Coded, message};
+use medveil_run::Stage;
 
 use crate::args::{DatabaseArgs, RunArgs};
 use crate::console::{Console, interruptible};

@@ -8,8 +8,8 @@ use std::fs::{self, File};
 use std::io::{BufReader, BufWriter, Read, Write};
 use std::path::{Component, Path, PathBuf};
 
-use medveil_deid::report::Warning;
 use medveil_errors::Message;
+use medveil_report::Warning;
 
 const BLOCK: usize = 512;
 

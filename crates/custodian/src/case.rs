@@ -3,7 +3,7 @@
 //! All of them are on the ledger, and none changes afterwards. So the custodian and an auditor come
 //! to the same plan.
 
-use medveil_deid::plan::{Circumstance, Plan, Strength};
+use medveil_deid_core::plan::{Circumstance, Plan, Strength};
 use medveil_ledger::DatasetId;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::exposure::{self, Exposure};
@@ -51,7 +51,7 @@ pub(crate) fn plan_for(
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::Case;
+    use medveil_deid_core::plan::Case;
     use medveil_ledger::answer_rules::{self, fewest_patients};
 
     use super::*;

@@ -5,16 +5,16 @@ use std::fs;
 use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
-use medveil_deid::merkle::{Hash, Tree};
-use medveil_deid::receipt::Receipt;
-use medveil_deid::study::Prf;
-use medveil_deid::table::Order;
+use medveil_deid_core::merkle::{Hash, Tree};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::study::Prf;
 use medveil_ledger::action::AuditAnswer;
 use medveil_ledger::state::challenge::{Challenge, row};
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Request;
 use medveil_ledger::{ChallengeId, Outcome, ReleaseId, Versioned};
+use medveil_table::Order;
 use rand_core::SeedableRng as _;
 
 use crate::custodian::{Custodian, openings_file};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::dataset::Dataset as Registered;
 use medveil_ledger::state::request::Subject;

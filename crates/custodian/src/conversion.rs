@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use medveil_clinical::dataset::{Converted, Source, table_of_part};
 use medveil_ledger::Digest;
+use medveil_run::{Converted, Source, table_of_part};
 
 use crate::error::{JobError, file_fault};
 use crate::files::make_private;

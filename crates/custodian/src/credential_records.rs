@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, DatasetError, TableColumns};
-use medveil_deid::cell;
-use medveil_deid::code::calendar::Order;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::value::{DateFormat, decimal_mark};
-use medveil_deid::input::{ReadReport, headers};
-use medveil_deid::kind::Kind;
-use medveil_deid::table::{Job, subject_of};
-use medveil_deid::utility::Column;
+use medveil_deid_core::cell;
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::value::{DateFormat, decimal_mark};
+use medveil_deid_core::input::{ReadReport, headers};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::utility::Column;
 use medveil_errors::phrase;
 use medveil_facts::{Day, Record};
 use medveil_identifiers::number::{Dressed, Mark};
+use medveil_run::{self as dataset, DatasetError, TableColumns};
+use medveil_table::{Job, subject_of};
 use serde::Serialize;
 
 /// Headers by which columns are recognised. Of each list, the first that a table has is taken.

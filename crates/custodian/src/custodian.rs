@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use medveil_deid::study::{MasterKey, Study};
+use medveil_deid_core::study::{MasterKey, Study};
 use medveil_ledger::{Action, ChallengeId, DatasetId, Digest, Outcome, ReleaseId};
 
 use crate::error::CustodianError;

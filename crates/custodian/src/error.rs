@@ -35,7 +35,7 @@ pub enum CustodianError {
         /// The file.
         path: String,
         /// The reason.
-        error: medveil_deid::study::KeyError,
+        error: medveil_deid_core::study::KeyError,
     },
     /// The ledger refused an action that it must accept.
     #[error("the ledger refused `{action}`: {name}")]

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::study::MasterKey;
 
 use crate::error::{CustodianError, file_fault};
 

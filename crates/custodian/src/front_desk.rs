@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::state::patient::{Enrolment, Guardians, Patient};
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{AccountId, Outcome, ReleaseId, Slug};

@@ -16,13 +16,13 @@
 
 use std::sync::Arc;
 
-use medveil_deid::known_list::KnownList;
-use medveil_deid::merkle::Hash;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::Order;
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::state::dataset::HashSuite;
 use medveil_ledger::{DatasetId, Digest, ReleaseId, RequestId, Slug};
+use medveil_table::Order;
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
 /// The two secrets of a release.

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 use std::sync::Arc;
 
-pub(crate) use medveil_clinical::dataset::formats::Layout;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::vocabulary::DataClass;
+pub(crate) use medveil_run::formats::Layout;
 use medveil_schema::{Column, Table};
 use serde::Deserialize;
 

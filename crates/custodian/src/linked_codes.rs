@@ -1,7 +1,7 @@
 //! The codes of patients in a study of the consortium, as a run gets them.
 
-use medveil_deid::codes::CodeTable;
-use medveil_deid::linked_codes::LinkedCode;
+use medveil_deid_core::codes::CodeTable;
+use medveil_deid_core::linked_codes::LinkedCode;
 
 /// The linked codes of a run.
 #[derive(Default)]

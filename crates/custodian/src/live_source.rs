@@ -10,8 +10,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use medveil_clinical::dataset::{Source, is_data, is_named_as_image, table_of_part};
 use medveil_ledger::{Digest, Slug};
+use medveil_run::{Source, is_data, is_named_as_image, table_of_part};
 use medveil_vault::store::{Address, Bucket, Buckets, Found, StoreError};
 use tokio::runtime::Runtime;
 

@@ -3,9 +3,9 @@
 //! An auditor repeats single records. So a record's release may depend only on that record and on
 //! the registered schema: nothing is inferred from the cohort, or looked up in another table.
 
-use medveil_deid::extract::Extract;
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::Plan;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Plan;
 use medveil_schema::{Column, Index, Schema, Table, ValueType};
 
 use crate::layout::SchemaFile;

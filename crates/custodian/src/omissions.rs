@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use medveil_clinical::dataset::is_generic_name;
 use medveil_errors::{Message, phrase};
 use medveil_ledger::vocabulary::DataClass;
+use medveil_run::is_generic_name;
 use medveil_schema::table_name;
 
 use crate::classes::columns::{classify, is_key};

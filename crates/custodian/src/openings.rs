@@ -23,7 +23,7 @@
 use std::io::{self, Read, Write};
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::merkle::Hash;
+use medveil_deid_core::merkle::Hash;
 use medveil_ledger::{AccountId, ChallengeId, Digest, ReleaseId};
 use medveil_vault::committee::{BadSealKey, OneTimeSecret, SealKey, Sealed};
 use rand_core::CryptoRng;

@@ -4,8 +4,8 @@
 use std::fmt;
 use std::path::Path;
 
-use medveil_deid::cell::identity;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::PatientInvite;
 use medveil_ledger::state::patient::{Enrolment, Guardians, Patient};
 use medveil_ledger::{AccountId, ChainId, Digest, OrganisationId, Outcome, SigningKey};

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::action::SettlementDistribute;
 use medveil_ledger::state::book::Pool;
 use medveil_ledger::state::settlement::Settlement;

@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::path::PathBuf;
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::Digest;
 
 use crate::error::{CustodianError, file_fault};

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use medveil_deid::hierarchy::HierarchySpec;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::hierarchy::HierarchySpec;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::Digest;
 
 use crate::layout::SchemaFile;
@@ -68,7 +68,7 @@ pub(crate) fn suppression_limit(plan: &Plan, tables: usize, records: u64) -> u64
 /// Whether a file lists the diagnoses or procedures of visits, and the plan may omit entries. Such
 /// rows do not count towards the [`suppression_limit`].
 pub(crate) fn omits_entries(plan: &Plan, file: &SchemaFile) -> bool {
-    file.model(plan).is_some_and(|model| medveil_deid::table::may_omit_rows(plan, model))
+    file.model(plan).is_some_and(|model| medveil_table::may_omit_rows(plan, model))
 }
 
 /// Whether the plan may leave out a row of one of `tables` tables for the sake of other rows.

@@ -1,7 +1,7 @@
 //! The named reasons why a custodian does not fulfil a grant. They contain no value of the data.
 
-use medveil_deid::report::counted;
 use medveil_ledger::{DatasetId, Digest};
+use medveil_report::counted;
 
 /// Begins a fault of [`Reason::PlanRefused`] that has its own code. The enum is exhaustive, so it
 /// cannot gain a variant.

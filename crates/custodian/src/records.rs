@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use medveil_clinical::dataset::formats::RecordIndex;
-pub(crate) use medveil_clinical::dataset::formats::{MAX_RECORD, images};
-use medveil_deid::cell::identity;
-use medveil_deid::merkle::{Hash, Tree, leaf};
-use medveil_deid::study::{Prf, Suite};
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::merkle::{Hash, Tree, leaf};
+use medveil_deid_core::study::{Prf, Suite};
 use medveil_dicom::Image;
+use medveil_run::formats::RecordIndex;
+pub(crate) use medveil_run::formats::{MAX_RECORD, images};
 
 use crate::layout::Layout;
 use crate::reason::Reason;
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn a_part_of_parquet_has_the_leaves_of_the_records_that_were_chosen() {
-        use medveil_deid::table::parquet_record::record;
+        use medveil_table::parquet_record::record;
         let header = record(["id", "text", "age", "int32"].map(|word| Some(word.as_bytes())));
         let rows = [
             (Some("P1"), Some("41")),

@@ -15,8 +15,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use medveil_deid::known_list::KnownList;
-use medveil_deid::plan::{Case, Plan};
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::plan::{Case, Plan};
 use medveil_ledger::action::ReleasePost;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::custody::Custody;
@@ -317,8 +317,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let Some(path) = &self.settings.known else { return Ok(None) };
         let file = path.display().to_string();
         let unusable = |fault: String| Reason::KnownList { file: file.clone(), fault };
-        let list = medveil_clinical::dataset::open_known_list(path)
-            .map_err(|error| unusable(error.to_string()))?;
+        let list =
+            medveil_run::open_known_list(path).map_err(|error| unusable(error.to_string()))?;
         for note in list.report().notes() {
             tracing::info!(%note, "read the staff list");
         }

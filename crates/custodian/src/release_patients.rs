@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, ReleaseId};
 use rusqlite::{Connection, OpenFlags, params};
 

@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, DatasetError, Format, Released, Request, Settled};
-use medveil_deid::assess::Assessment;
-use medveil_deid::detect::Language;
-use medveil_deid::plan::Plan;
-use medveil_deid::receipt::ENGINE;
-use medveil_deid::report::{Report, unmet_needs};
-use medveil_deid::study::Prf;
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::ENGINE;
+use medveil_deid_core::study::Prf;
 use medveil_errors::{Message, recall};
 use medveil_ledger::{Digest, ReleaseId, Slug};
+use medveil_report::{Report, unmet_needs};
+use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Settled};
+use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
 
 use crate::classes::scope::Scope;
@@ -376,6 +376,6 @@ mod tests {
     #[test]
     fn the_engine_s_name_is_a_slug_that_an_auditor_repeats() {
         assert!(engine().as_str().starts_with("medveil-"));
-        assert!(medveil_deid::receipt::repeats(engine().as_str()));
+        assert!(medveil_deid_core::receipt::repeats(engine().as_str()));
     }
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::{Source, discover_plain};
-use medveil_deid::merkle::{Checkpoints, Hash, Tree};
-use medveil_deid::receipt::files_root;
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::Side;
+use medveil_deid_core::merkle::{Checkpoints, Hash, Tree};
+use medveil_deid_core::receipt::files_root;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_run::{Source, discover_plain};
+use medveil_table::Side;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_clinical::dataset::fingerprint;
-use medveil_deid::cell::same_header;
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{ChainId, OrganisationId, Slug};
 use medveil_protocol::Variable;
+use medveil_run::fingerprint;
 use serde::Serialize;
 
 use crate::classes::columns::classify;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::path::Path;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::{AccountId, ChainId, Digest, OrganisationId, ReleaseId, Slug};
 use rusqlite::{Connection, OptionalExtension as _, params};
 use zeroize::Zeroizing;

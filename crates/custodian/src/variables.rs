@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 use medveil_protocol::{Variable, build};
 use medveil_schema::table_name;
 

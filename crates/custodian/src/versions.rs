@@ -12,13 +12,13 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use medveil_clinical::dataset::formats::RecordFault;
-use medveil_clinical::dataset::{Converted, DatasetError, Source, fingerprint};
-use medveil_deid::table::{Hints, Job};
 use medveil_dicom::Image;
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
 use medveil_ledger::{DatasetId, Digest, Outcome, Versioned};
+use medveil_run::formats::RecordFault;
+use medveil_run::{Converted, DatasetError, Source, fingerprint};
+use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
 use crate::conversion::{Conversion, is_partition};
@@ -551,7 +551,7 @@ mod tests {
 
     #[test]
     fn of_parquet_records_are_compared_and_a_file_of_json_is_one() {
-        use medveil_deid::table::parquet_record::record;
+        use medveil_table::parquet_record::record;
         let home = tempfile::tempdir().unwrap();
         let (copy, now) = (home.path().join("copy"), home.path().join("now"));
         let write = |folder: &Path, rows: &[(&str, &str)], of: &str| {

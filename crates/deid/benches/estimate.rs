@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use divan::Bencher;
-use medveil_deid::risk::{Population, Sample, population_risk, uniqueness};
-use medveil_deid::utility::{Column, Table, Workload, workload};
+use medveil_deid_core::risk::{Population, Sample, population_risk, uniqueness};
+use medveil_deid_core::utility::{Column, Table, Workload, workload};
 
 fn main() {
     divan::main();

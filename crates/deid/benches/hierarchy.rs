@@ -3,7 +3,7 @@
 //! `cargo bench -p medveil-deid --bench hierarchy`
 
 use divan::{Bencher, counter::ItemsCount};
-use medveil_deid::hierarchy::{HierarchySpec, file};
+use medveil_deid_core::hierarchy::{HierarchySpec, file};
 
 fn main() {
     divan::main();

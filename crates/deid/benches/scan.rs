@@ -2,7 +2,7 @@
 //! bytes. The speed that the documentation states is for such rows.
 
 use divan::counter::BytesCount;
-use medveil_deid::detect::{Options, TableScanner, Thoroughness, find_spans};
+use medveil_deid_core::detect::{Options, TableScanner, Thoroughness, find_spans};
 
 fn main() {
     divan::main();

@@ -13,9 +13,9 @@ use std::num::NonZeroUsize;
 use std::sync::Arc;
 
 use divan::counter::ItemsCount;
-use medveil_deid::hierarchy::Hierarchy;
-use medveil_deid::metric::Metric;
-use medveil_deid::search::{
+use medveil_deid_core::hierarchy::Hierarchy;
+use medveil_deid_core::metric::Metric;
+use medveil_deid_core::search::{
     Attribute, Counter, Effort, Problem, Sensitive, Tuples, solve, solve_locally,
 };
 

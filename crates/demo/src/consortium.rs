@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use comfy_table::{Table, presets};
-use medveil_clinical::dataset::Stage;
 use medveil_commands::console::{Console, Lang, interruptible};
 use medveil_commands::failure::Failure;
 use medveil_commands::node_args::NodeArgs;
@@ -19,6 +18,7 @@ use medveil_ledger::{Digest, ObjectRef, OrganisationId};
 use medveil_node::folder::read_genesis;
 use medveil_node::{Folder, Members, clock};
 use medveil_protocol::{Block, Included, Transaction};
+use medveil_run::Stage;
 use medveil_synth::{csv, fhir};
 use serde_json::{Value, json};
 

@@ -9,9 +9,9 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_clinical::dataset::{notes_on_format, notes_on_hidden};
 use medveil_errors::recall;
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_run::{notes_on_format, notes_on_hidden};
 use medveil_web::Look;
 use serde_json::Value;
 

@@ -119,7 +119,7 @@ fn merge_map<K: Clone + Ord, V: Clone + PartialEq>(
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::builtin;
+    use medveil_deid_core::plan::builtin;
 
     use super::*;
 

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::{assess::Joined, receipt::FileReceipt, search::SearchedColumn};
+use medveil_deid_core::assess::Joined;
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::search::SearchedColumn;
 use medveil_identifiers::kind::Kind;
 use medveil_web::Look;
 use serde::Deserialize;

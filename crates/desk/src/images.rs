@@ -3,10 +3,8 @@
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
 use maud::{Markup, html};
-use medveil_deid::{
-    image_review::{ImageDecision, PendingImage},
-    report::image_preview,
-};
+use medveil_deid_core::image_review::{ImageDecision, PendingImage};
+use medveil_report::image_preview;
 use medveil_web::Look;
 
 use crate::{

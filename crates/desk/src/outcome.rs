@@ -1,10 +1,8 @@
 //! Shows what a run did: to the whole release, and to each column.
 
 use maud::{Markup, html};
-use medveil_deid::{
-    receipt::FileReceipt,
-    report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning},
-};
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_report::{IDENTIFIERS_REMOVED, LocalRecoding, Warning};
 use medveil_web::Look;
 
 use crate::{

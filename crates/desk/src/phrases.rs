@@ -8,10 +8,8 @@ use std::{
 };
 
 use maud::{Markup, html};
-use medveil_deid::{
-    decisions::{Decisions, TextPlace},
-    receipt::FileReceipt,
-};
+use medveil_deid_core::decisions::{Decisions, TextPlace};
+use medveil_deid_core::receipt::FileReceipt;
 use medveil_identifiers::kind::Kind;
 use medveil_notes::Reason;
 use medveil_web::Look;

@@ -7,7 +7,8 @@ use axum::{
     routing::{get, post},
 };
 use maud::{Markup, html};
-use medveil_deid::{action::Change, plan::builtin};
+use medveil_deid_core::action::Change;
+use medveil_deid_core::plan::builtin;
 use medveil_web::Look;
 use medveil_words::Text;
 

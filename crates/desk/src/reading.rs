@@ -4,11 +4,9 @@ use std::ffi::OsString;
 
 use axum::{Form, Router, extract::Path, response::Response, routing::post};
 use maud::{Markup, html};
-use medveil_deid::{
-    code::calendar::Order,
-    table::{Encoding, Hints},
-};
+use medveil_deid_core::code::calendar::Order;
 use medveil_errors::message;
+use medveil_table::{Encoding, Hints};
 use medveil_web::Look;
 
 use crate::{

@@ -2,7 +2,7 @@
 
 use axum::{Form, Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_deid::report::image_preview;
+use medveil_report::image_preview;
 use medveil_web::Look;
 
 use crate::{

@@ -10,7 +10,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use medveil_deid::image_review::PendingImage;
+use medveil_deid_core::image_review::PendingImage;
 use medveil_errors::phrase;
 use medveil_words::Language;
 

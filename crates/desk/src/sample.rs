@@ -4,8 +4,8 @@ use std::{ffi::OsString, ops::ControlFlow};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_clinical::dataset::{Source, discover};
-use medveil_deid::table::Hints;
+use medveil_run::{Source, discover};
+use medveil_table::Hints;
 use medveil_web::Look;
 
 use crate::{

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_clinical::dataset::{
+use medveil_identifiers::kind::Kind;
+use medveil_run::{
     Source,
     formats::{Format, Structure},
 };
-use medveil_identifiers::kind::Kind;
 use medveil_schema::{Join, Schema, table_name};
 use serde::Deserialize as _;
 use serde_json::Value;

@@ -9,8 +9,8 @@ use std::{
     process::Stdio,
 };
 
-use medveil_clinical::dataset::DatasetError;
 use medveil_errors::{Coded, Message, message, phrase, recall};
+use medveil_run::DatasetError;
 use medveil_words::Words;
 use serde::Deserialize;
 use tokio::process::Command;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use maud::html;
-use medveil_deid::report::html::{name, responsive_document, say};
 use medveil_jobs::{Rules, Strength};
+use medveil_report::html::{name, responsive_document, say};
 use medveil_words::Language;
 use serde::Serialize;
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 
-use medveil_deid::cell;
+use medveil_deid_core::cell;
 
 use crate::error::{Fault, GenomicsError};
 use crate::lines::each_line;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use medveil_clinical::dataset::DatasetError;
+use medveil_run::DatasetError;
 use medveil_words::Language;
 
 use crate::MAX_VARIANTS;

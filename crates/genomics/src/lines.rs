@@ -5,7 +5,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 
 use flate2::bufread::MultiGzDecoder;
-use medveil_deid::table::text_of;
+use medveil_table::text_of;
 
 use crate::error::{Fault, GenomicsError};
 

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::fmt;
 use std::path::Path;
 
-use medveil_clinical::dataset;
-use medveil_deid::cell;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::{ReadReport, headers};
-use medveil_deid::table::Job;
+use medveil_deid_core::cell;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::{ReadReport, headers};
 use medveil_errors::phrase;
+use medveil_run as dataset;
+use medveil_table::Job;
 
 use crate::error::{Fault, GenomicsError};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid::report::Words;
 use medveil_errors::term;
 use medveil_jobs::{Cohort, Condition, JobError, Privacy, Question};
+use medveil_report::Words;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -148,7 +148,7 @@ fn read<T: serde::de::DeserializeOwned>(text: &str) -> Result<T, JobError> {
     if text.len() > LONGEST {
         Err(JobError::Syntax(format!("it is longer than {LONGEST} bytes")))
     } else {
-        medveil_deid::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
+        medveil_deid_core::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The result of a study without a contract: as a table, and as a page in English and Chinese.
 
 use maud::html;
-use medveil_deid::report::html::{name, responsive_document, say};
+use medveil_report::html::{name, responsive_document, say};
 use medveil_words::Language;
 use serde::Serialize;
 

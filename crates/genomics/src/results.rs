@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use medveil_deid::report::html::{name, say};
+use medveil_report::html::{name, say};
 use serde::Serialize;
 
 use crate::{Association, Variant, Variants};

@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use flate2::{Compression, write::GzEncoder};
-use medveil_deid::table::{Hints, Job};
+use medveil_table::{Hints, Job};
 use medveil_words::Language;
 
 use crate::*;
@@ -131,7 +131,7 @@ fn a_carrier_of_an_exchanged_variant_does_not_change_the_alleles_of_others() {
 fn for_noise_the_record_of_one_carrier_moves_no_other_allele_and_causes_no_refusal() {
     let folder = tempfile::tempdir().unwrap();
     let variants = Variants::read(&file(folder.path(), "list.txt", "1 5 . G A")).unwrap();
-    let sample = |at| medveil_deid::cell::identity(&format!("S{at}")).into_owned();
+    let sample = |at| medveil_deid_core::cell::identity(&format!("S{at}")).into_owned();
     let status: Phenotypes = (0..10).map(|at| (sample(at), at < 5)).collect();
     for (record, carried) in [
         ("2 1 A C PASS", 0),

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::path::Path;
 
-use medveil_deid::cell;
+use medveil_deid_core::cell;
 use serde::Serialize;
 
 use crate::MAX_VARIANTS;

@@ -1,8 +1,8 @@
 //! A query's checked answer and its output formats.
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use medveil_errors::term;
+use medveil_run::TableColumns;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 

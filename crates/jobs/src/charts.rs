@@ -1,8 +1,8 @@
 //! The charts of an answer. Each has a title and labelled axes, and repeats figures from a table.
 
 use maud::{Markup, html};
-use medveil_deid::report::Words;
-use medveil_deid::report::html::say;
+use medveil_report::Words;
+use medveil_report::html::say;
 use unicode_width::UnicodeWidthChar as _;
 
 use crate::inference::{Inference, NORMAL_95};

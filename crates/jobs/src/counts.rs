@@ -8,9 +8,9 @@
 
 use std::collections::BTreeMap;
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::utility::Column;
+use medveil_deid_core::utility::Column;
 use medveil_errors::term;
+use medveil_run::TableColumns;
 use rusqlite::Connection;
 
 use crate::cell_key::flatten::Contributions;

@@ -1,8 +1,8 @@
 //! Doubts: reasons why an answer needs the data owners' review before it leaves.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::report::Words;
 use medveil_errors::term;
+use medveil_report::Words;
 use serde::Serialize;
 
 use crate::error::JobError;

@@ -1,10 +1,10 @@
 //! Query errors. They contain no data values.
 
-use medveil_clinical::dataset::DatasetError;
 use medveil_cohort::CohortError;
 use medveil_errors::{Coded, recall, term};
 use medveil_masks::MaskError;
 use medveil_privacy::BudgetError;
+use medveil_run::DatasetError;
 
 /// The reason why a question has no answer.
 #[derive(Debug, thiserror::Error, Coded)]

@@ -6,9 +6,9 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::cell;
-use medveil_deid::study::{Prf, Suite};
+use medveil_deid_core::cell;
+use medveil_deid_core::study::{Prf, Suite};
+use medveil_run::TableColumns;
 use sha2::{Digest, Sha256};
 
 use crate::error::JobError;

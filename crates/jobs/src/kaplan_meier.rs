@@ -3,7 +3,7 @@
 //! A curve drops on the very days of patients' events. So it is shown at round times only, with
 //! enough events between two points, and only while enough patients remain at risk.
 
-use medveil_deid::utility::Lifetime;
+use medveil_deid_core::utility::Lifetime;
 use serde::Serialize;
 
 use crate::census::Census;

@@ -1,8 +1,8 @@
 //! The answer to a regression or a survival analysis.
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::study::Prf;
-use medveil_deid::utility::Lifetime;
+use medveil_deid_core::study::Prf;
+use medveil_deid_core::utility::Lifetime;
+use medveil_run::TableColumns;
 
 use crate::answer::{Answer, Found};
 use crate::census::Census;

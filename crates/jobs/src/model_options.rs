@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::report::Words;
 use medveil_errors::{Message, phrase, recall, term};
+use medveil_report::Words;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::error::JobError;

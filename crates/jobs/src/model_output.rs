@@ -1,6 +1,6 @@
 //! The tables of a regression or a survival analysis: for reading, and as CSV.
 
-use medveil_deid::report::Words;
+use medveil_report::Words;
 
 use crate::answer::line;
 use crate::inference::{Effect, Inference, TermEffect};

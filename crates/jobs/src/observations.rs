@@ -6,9 +6,9 @@
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::study::Prf;
-use medveil_deid::utility::{Column, Lifetime};
+use medveil_deid_core::study::Prf;
+use medveil_deid_core::utility::{Column, Lifetime};
+use medveil_run::TableColumns;
 
 use crate::census::{Census, OutcomeCell, Spread};
 use crate::counts::Numbered;

@@ -9,7 +9,7 @@
 //!   release, or their amounts are all 0, 1 or a limit of the `range`. So the patients *apart* from
 //!   each of these are counted. They must be enough, or none.
 
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use siphasher::sip::SipHasher13;
 
 use crate::sketch::Sketch;
@@ -125,7 +125,7 @@ pub(crate) fn fingerprint(key: &Prf, id: &str) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::study::Suite;
+    use medveil_deid_core::study::Suite;
 
     use super::*;
 

@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use medveil_cohort::value::{self, DateFormat};
-use medveil_deid::cell;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::utility::Column;
+use medveil_deid_core::cell;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::utility::Column;
 use medveil_errors::{phrase, term};
 use medveil_schema::dates::is_placeholder;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use medveil_cohort::{AnalysisSet, ColumnFormat};
-use medveil_deid::report::Words;
 use medveil_errors::{Coded, parser_error, phrase, recall, term};
+use medveil_report::Words;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -159,7 +159,7 @@ pub(crate) fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, JobError
             "超过 {LONGEST} 字节"
         ))));
     }
-    medveil_deid::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
+    medveil_deid_core::input::parse(text).map_err(|error| JobError::Syntax(error.into()))
 }
 
 fn syntax(error: impl std::fmt::Display) -> JobError {

@@ -1,9 +1,9 @@
 //! The answer as a page, in English and Chinese.
 
 use maud::{Markup, html};
-use medveil_deid::detect::Language;
-use medveil_deid::report::Words;
-use medveil_deid::report::html::{members, name, responsive_document, say};
+use medveil_deid_core::detect::Language;
+use medveil_report::Words;
+use medveil_report::html::{members, name, responsive_document, say};
 
 use crate::answer::{Answer, Found};
 use crate::inference::Inference;

@@ -1,6 +1,6 @@
 //! Disclosure rules for groups of patients.
 
-use medveil_deid::kind::Text;
+use medveil_deid_core::kind::Text;
 use serde::Serialize;
 
 /// The rules for one answer.

@@ -8,13 +8,13 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::cell;
-use medveil_deid::detect::ColumnFinding;
-pub(crate) use medveil_deid::input::headers::find;
-use medveil_deid::study::Prf;
-use medveil_deid::table::subject_of;
-use medveil_deid::utility::Column;
+use medveil_deid_core::cell;
+use medveil_deid_core::detect::ColumnFinding;
+pub(crate) use medveil_deid_core::input::headers::find;
+use medveil_deid_core::study::Prf;
+use medveil_deid_core::utility::Column;
+use medveil_run::TableColumns;
+use medveil_table::subject_of;
 
 use crate::error::JobError;
 use crate::people::{self, People, Share, ShareKey, UNRELEASED};

@@ -1,9 +1,9 @@
 //! A bilingual result table, for HTML or a terminal.
 
 use maud::{Markup, html};
-use medveil_deid::detect::Language;
-use medveil_deid::report::Words;
-use medveil_deid::report::html::{name, say};
+use medveil_deid_core::detect::Language;
+use medveil_report::Words;
+use medveil_report::html::{name, say};
 use unicode_width::UnicodeWidthStr;
 
 /// A titled table with notes. Its first column names the rows.

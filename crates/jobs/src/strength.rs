@@ -1,8 +1,8 @@
 //! The minimum cell size of an answer, and the circumstances that raised it.
 
 use maud::{Markup, html};
-use medveil_deid::report::Words;
-use medveil_deid::report::html::say;
+use medveil_report::Words;
+use medveil_report::html::say;
 use serde::Serialize;
 
 use crate::rules::Rules;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::utility::{Lifetime, log_rank};
+use medveil_deid_core::utility::{Lifetime, log_rank};
 use medveil_errors::term;
 use serde::Serialize;
 

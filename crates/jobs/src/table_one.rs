@@ -4,8 +4,8 @@
 //! variable. Each passes disclosure control as if it had been asked alone, and this module only
 //! lays out their checked cells.
 
-use medveil_deid::report::Words;
 use medveil_errors::{Message, phrase, recall};
+use medveil_report::Words;
 use serde::{Deserialize, Serialize};
 
 use crate::answer::{Answer, Found, line};

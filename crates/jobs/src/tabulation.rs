@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
+use medveil_run::TableColumns;
 
 use crate::cell_key::flatten::{Limits, Moments};
 use crate::cell_key::table::TableNoise;

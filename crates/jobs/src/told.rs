@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use medveil_errors::{Coded, recall, term};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -294,7 +294,7 @@ fn fail(path: &Path, problem: &dyn std::fmt::Display) -> JobError {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::study::Suite;
+    use medveil_deid_core::study::Suite;
 
     use super::*;
 

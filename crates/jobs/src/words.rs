@@ -1,7 +1,7 @@
 //! Describes a query in English and Chinese.
 
 use medveil_cohort::{ColumnFormat, Missing};
-use medveil_deid::report::Words;
+use medveil_report::Words;
 
 use crate::learning::Learning;
 use crate::query::Query;

@@ -10,12 +10,12 @@ use std::fs::OpenOptions;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::key_file::{self, KeyFileError};
-use medveil_deid::action::{Action, Cell, Secret, Site};
-use medveil_deid::codes::CODES_HEADER;
-use medveil_deid::linked_codes::{KnownBy, LinkedCode};
-use medveil_deid::plan::Plan;
-use medveil_deid::study::Study;
+use medveil_deid_core::action::{Action, Cell, Secret, Site};
+use medveil_deid_core::codes::CODES_HEADER;
+use medveil_deid_core::linked_codes::{KnownBy, LinkedCode};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
+use medveil_run::key_file::{self, KeyFileError};
 
 use crate::{Link, LinkageError, Patients, Register, Token};
 

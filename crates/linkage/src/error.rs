@@ -1,7 +1,7 @@
 //! Why patients cannot be linked. No variant has a patient's value.
 
-use medveil_clinical::dataset::DatasetError;
-use medveil_clinical::key_file::KeyFileError;
+use medveil_run::DatasetError;
+use medveil_run::key_file::KeyFileError;
 use medveil_words::Language;
 
 /// Why patients cannot be linked.

@@ -3,9 +3,9 @@
 //! These texts are the inputs of the members' function. A change of them changes pseudonyms, so it
 //! needs another number in their prefixes.
 
-use medveil_deid::cell;
-use medveil_deid::code::calendar::{Date, Local, Order, Orders, Precision};
-use medveil_deid::code::resident_id::ResidentId;
+use medveil_deid_core::cell;
+use medveil_deid_core::code::calendar::{Date, Local, Order, Orders, Precision};
+use medveil_deid_core::code::resident_id::ResidentId;
 use medveil_identifiers::{name::is_han, traditional::simplified};
 
 /// A birth date that differs from that in the number by so many years shows somebody else's number:

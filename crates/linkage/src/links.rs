@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use medveil_clinical::dataset;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::headers;
-use medveil_deid::table::Job;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::headers;
+use medveil_run as dataset;
+use medveil_table::Job;
 
 use crate::LinkageError;
 use crate::register::{column, value};

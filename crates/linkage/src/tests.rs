@@ -5,13 +5,13 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, DatasetError, Released, Request};
-use medveil_clinical::key_file;
-use medveil_deid::detect::Language;
-use medveil_deid::linked_codes::LinkedPatients;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::linked_codes::LinkedPatients;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::key_file;
+use medveil_run::{self as dataset, DatasetError, Released, Request};
+use medveil_table::{Hints, Job};
 use sha2::{Digest as _, Sha512};
 
 use crate::*;

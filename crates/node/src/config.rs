@@ -342,7 +342,7 @@ pub(crate) fn api_section(path: &Path) -> Result<Option<ApiSection>, Refusal> {
 
 /// Reads a file that an operator may have edited, in any encoding.
 pub(crate) fn read_text(path: &Path) -> Result<String, Refusal> {
-    let text = medveil_deid::input::read_text(path, medveil_deid::input::MAX_TEXT_BYTES);
+    let text = medveil_deid_core::input::read_text(path, medveil_deid_core::input::MAX_TEXT_BYTES);
     text.map_err(|error| Refusal::file(path, error))
 }
 

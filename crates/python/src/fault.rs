@@ -1,9 +1,9 @@
 //! Exceptions. Their messages give the error's location, and contain no data values.
 
-use medveil_clinical::dataset::{DatasetError, SetupError};
-use medveil_clinical::key_file::KeyFileError;
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_errors::{Coded, Message};
+use medveil_run::key_file::KeyFileError;
+use medveil_run::{DatasetError, SetupError};
 use pyo3::create_exception;
 use pyo3::exceptions::{PyException, PyValueError};
 use pyo3::prelude::*;

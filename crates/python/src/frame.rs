@@ -12,7 +12,7 @@ use arrow_array::{Array, ArrayRef, RecordBatch, RecordBatchOptions, StringArray,
 use arrow_cast::{CastOptions, cast_with_options};
 use arrow_schema::{ArrowError, DataType, Schema, SchemaRef};
 use arrow_select::{concat::concat, take::take};
-use medveil_deid::table::Lender;
+use medveil_table::Lender;
 
 /// The batches of a table, each with the number of its first record.
 #[derive(Default)]

@@ -14,8 +14,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
 use arrow_array::{RecordBatch, RecordBatchReader};
 use arrow_schema::SchemaRef;
-use medveil_clinical::dataset;
-use medveil_deid::table::{Lender, Loan};
+use medveil_run as dataset;
+use medveil_table::{Lender, Loan};
 use parquet::arrow::arrow_writer::{ArrowWriter, ArrowWriterOptions};
 use parquet::basic::Compression;
 use parquet::file::properties::{EnabledStatistics, WriterProperties};
@@ -187,7 +187,7 @@ fn writer(schema: &SchemaRef) -> Result<ArrowWriter<File>, Fault> {
     let file = tempfile::tempfile().map_err(no_file)?;
     let mut properties = WriterProperties::builder()
         .set_compression(Compression::UNCOMPRESSED)
-        .set_key_value_metadata(Some(vec![medveil_deid::table::frame_types(schema)]))
+        .set_key_value_metadata(Some(vec![medveil_table::frame_types(schema)]))
         .set_dictionary_enabled(false)
         .set_max_row_group_row_count(Some(GROUP))
         .set_statistics_enabled(EnabledStatistics::None);

@@ -1,6 +1,6 @@
 //! Symptoms in the reason for a visit, as people write it in Chinese and English.
 
-use medveil_deid::cell;
+use medveil_deid_core::cell;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Symptom {

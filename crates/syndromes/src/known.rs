@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, DatasetError};
-use medveil_deid::cell;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::{ReadReport, headers};
-use medveil_deid::table::Job;
+use medveil_deid_core::cell;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::{ReadReport, headers};
 use medveil_errors::{io_error, message};
+use medveil_run::{self as dataset, DatasetError};
+use medveil_table::Job;
 
 use crate::counts::{Cell, Cells, CountsError, DISTRICT, SYNDROME};
 use crate::visit::one_name;

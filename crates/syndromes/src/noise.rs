@@ -19,7 +19,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::study::NoiseKey;
+use medveil_deid_core::study::NoiseKey;
 use medveil_privacy::{DiscreteLaplace, Epsilon, ParameterError, Scale};
 use sha2::{Digest as _, Sha256};
 

@@ -20,7 +20,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
-use medveil_deid::study::{MasterKey, NoiseKey, Prf, Study, Suite};
+use medveil_deid_core::study::{MasterKey, NoiseKey, Prf, Study, Suite};
 use rusqlite::{Connection, OptionalExtension as _, Transaction, params};
 
 use crate::counts::{Cell, Counts};

@@ -4,7 +4,7 @@ use std::collections::{HashSet, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
 
 use chrono::{DateTime, FixedOffset, TimeDelta};
-use medveil_deid::kind::Text;
+use medveil_deid_core::kind::Text;
 use serde::Serialize;
 
 /// A problem with a stream.

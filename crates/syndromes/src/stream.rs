@@ -14,8 +14,8 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use chrono::TimeDelta;
-use medveil_deid::detect::Language;
-use medveil_deid::report::Words;
+use medveil_deid_core::detect::Language;
+use medveil_report::Words;
 use serde_json::json;
 
 use crate::counts::{Cell, Counts};

@@ -3,8 +3,8 @@
 //! A visit has a syndrome by its diagnoses (ICD-10) or by the reason for it, in Chinese or English.
 //! [`DEFINITIONS`] has all of them with their sources.
 
-use medveil_deid::code::icd10::Category;
-use medveil_deid::kind::Text;
+use medveil_deid_core::code::icd10::Category;
+use medveil_deid_core::kind::Text;
 use serde::Serialize;
 
 use crate::complaint::{Symptom, Symptoms};

@@ -1,7 +1,7 @@
 //! The parts of a message about a visit that are counted. Nothing else of it is kept.
 
 use chrono::{DateTime, FixedOffset, NaiveDate, NaiveDateTime, TimeDelta, Timelike};
-use medveil_deid::code::division;
+use medveil_deid_core::code::division;
 
 use crate::syndrome::Syndrome;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::RangeInclusive;
 
-use medveil_deid::code::calendar::Date;
+use medveil_deid_core::code::calendar::Date;
 use medveil_outbreaks::Verdict;
 use medveil_outbreaks::ears::{self, Ears};
 use medveil_outbreaks::farrington::{Farrington, farrington};

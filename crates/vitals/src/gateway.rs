@@ -9,7 +9,7 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::DatasetId;
 use medveil_words::Words;
 use tokio::sync::oneshot;

@@ -3,9 +3,9 @@
 //! The plan gets an `Observation` that has nothing but the sign and its value. A live stream cannot
 //! hide when it happens, so the time is not the plan's to change.
 
-use medveil_clinical::fhir::{FhirExecutor, RecordOutcome, Scratch};
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, NoiseKey, Study};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, NoiseKey, Study};
+use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch};
 use medveil_ledger::RequestId;
 use serde_json::Value;
 
@@ -63,7 +63,7 @@ impl BoundPlan {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::builtin;
+    use medveil_deid_core::plan::builtin;
 
     use super::*;
 

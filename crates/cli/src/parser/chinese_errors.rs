@@ -4,12 +4,12 @@ use std::error::Error;
 use std::num::ParseIntError;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use medveil_clinical::dataset::UnknownFormat;
-use medveil_deid::assess::RecipientError;
-use medveil_deid::detect::Language;
-use medveil_deid::table::UnknownTimeZone;
-use medveil_deid::utility::WorkloadError;
+use medveil_deid_core::assess::RecipientError;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::utility::WorkloadError;
 use medveil_errors::{Coded, Message, phrase, recall};
+use medveil_run::UnknownFormat;
+use medveil_table::UnknownTimeZone;
 
 /// The fault of the command line in Chinese. `None` for results that are no errors, such as
 /// `--help`.

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use chrono::Datelike as _;
-use medveil_deid::hierarchy::file::read_directory;
+use medveil_deid_core::hierarchy::file::read_directory;
 
 use super::{Home, Said};
 

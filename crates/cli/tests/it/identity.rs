@@ -84,7 +84,7 @@ fn image(id: &str, issuer: &str, other: &str) -> Vec<u8> {
 fn released_image(home: &Home) -> Patient {
     let file = home.path("out/images/0/0").read_dir().unwrap().next().unwrap().unwrap();
     let bytes = std::fs::read(file.path()).unwrap();
-    let all = medveil_clinical::dicom::attributes(&bytes, 1 << 20).unwrap();
+    let all = medveil_dicom::attributes(&bytes, 1 << 20).unwrap();
     let value = |name: &str| {
         let (_, value) = all.iter().find(|(found, _)| found.contains(name)).unwrap();
         String::from_utf8_lossy(value).trim().to_owned()

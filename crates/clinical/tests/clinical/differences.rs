@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 use serde_json::Value;
 
 use crate::common::runs;

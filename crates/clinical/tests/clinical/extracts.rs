@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, DatasetError, Released, Request, Rerun};
-use medveil_deid::code::calendar::Date;
-use medveil_deid::detect::{Language, Options};
-use medveil_deid::extract::Extract;
-use medveil_deid::plan::{Plan, builtin};
-use medveil_deid::study::{MasterKey, Study};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::detect::{Language, Options};
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::{self as dataset, DatasetError, Released, Request, Rerun};
 use medveil_schema::Schema;
+use medveil_table::{Hints, Job};
 
 const LIMITED: &str = "hipaa-limited-data-set";
 const SAFE_HARBOR: &str = "hipaa-safe-harbor";

@@ -3,8 +3,8 @@
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::{Plan, builtin};
-use medveil_deid::report::{Report, Verdict};
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_report::{Report, Verdict};
 use serde_json::{Value, json};
 
 use crate::common::runs;

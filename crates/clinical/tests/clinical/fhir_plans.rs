@@ -1,7 +1,7 @@
 //! Tests on FHIR resources that the built-in plans do what the standards require.
 
-use medveil_clinical::fhir::{FhirExecutor, Tally};
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
+use medveil_fhir::{FhirExecutor, Tally};
 use serde_json::{Value, json};
 
 use crate::common::study;

@@ -1,8 +1,8 @@
 //! Properties of every record: the scanner agrees with `serde_json`, splicing agrees with a slow
 //! second implementation, and no input causes a panic.
 
-use medveil_clinical::fhir::path::Path;
-use medveil_clinical::fhir::{FhirExecutor, RecordOutcome, Scratch, Tally};
+use medveil_fhir::path::Path;
+use medveil_fhir::{FhirExecutor, RecordOutcome, Scratch, Tally};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

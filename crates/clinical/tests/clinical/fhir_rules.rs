@@ -1,6 +1,6 @@
 //! Tests which elements the rules reach, and what is left around removed elements.
 
-use medveil_clinical::fhir::{RecordFault, RecordOutcome, scan::FaultKind};
+use medveil_fhir::{RecordFault, RecordOutcome, scan::FaultKind};
 
 use crate::common::{DROP, KEEP, REDACT, STAY, dropped, kept, run};
 

@@ -1,8 +1,8 @@
 //! Tests the treatment of values: ids and references to them, dates by patient, labels, and values
 //! that an action cannot read.
 
-use medveil_clinical::fhir::{RecordFault, RecordOutcome};
-use medveil_deid::action::Refusal;
+use medveil_deid_core::action::Refusal;
+use medveil_fhir::{RecordFault, RecordOutcome};
 use serde_json::Value;
 
 use crate::common::{KEEP, REDACT, run};

@@ -8,12 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use arrow_array::{ArrayRef, Float64Array, RecordBatch};
-use medveil_clinical::dataset::{
-    Released, Request, declare_formats, deidentify, discover, open_text,
-};
-use medveil_deid::detect::Language;
-use medveil_deid::plan::{Invalid, Plan, builtin};
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::{Invalid, Plan, builtin};
+use medveil_deid_core::study::MasterKey;
+use medveil_run::{Released, Request, declare_formats, deidentify, discover, open_text};
 use parquet::arrow::ArrowWriter;
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook};
 use tempfile::TempDir;
@@ -132,7 +130,7 @@ fn side_files_are_skipped_even_by_a_strict_plan() {
 #[test]
 fn a_registered_folder_skips_the_attribute_files_of_macos() {
     let extract = Extract::new(&[("visits.csv", VISITS), ("._visits.csv", b"\0\x05\x16\x07")]);
-    let found = medveil_clinical::dataset::discover_plain(&[extract.path("in")]).unwrap();
+    let found = medveil_run::discover_plain(&[extract.path("in")]).unwrap();
     assert_eq!(found.skipped, ["._visits.csv"]);
 }
 

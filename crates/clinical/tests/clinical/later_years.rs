@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{Anonymization, count_at};
-use medveil_deid::code::calendar::Date;
-use medveil_deid::metric::Metric;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::metric::Metric;
+use medveil_deid_core::plan::Plan;
+use medveil_run::{Anonymization, count_at};
 
 use crate::common::runs;
 

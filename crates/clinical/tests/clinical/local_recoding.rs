@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::Released;
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_hl7::Reading;
+use medveil_run::Released;
 use serde_json::{Value, json};
 
 use crate::common::runs;

@@ -3,9 +3,9 @@
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::verify;
-use medveil_deid::plan::Plan;
-use medveil_deid::receipt::{MAX_DETAILED_FILES, Receipt};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{MAX_DETAILED_FILES, Receipt};
+use medveil_run::verify;
 
 use crate::common::runs;
 

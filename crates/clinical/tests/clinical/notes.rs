@@ -3,8 +3,8 @@
 
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::action::Document;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::action::Document;
+use medveil_deid_core::plan::Plan;
 use serde_json::Value;
 
 use crate::common::{KEEP, run, runs};

@@ -4,10 +4,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{Rerun, Verification, verify};
-use medveil_deid::plan::Plan;
-use medveil_deid::receipt::Receipt;
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::study::MasterKey;
+use medveil_run::{Rerun, Verification, verify};
 
 use crate::common::runs;
 

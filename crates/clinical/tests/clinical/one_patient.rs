@@ -3,7 +3,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 
 use crate::common::runs;
 

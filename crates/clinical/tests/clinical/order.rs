@@ -6,8 +6,8 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::Plan;
-use medveil_deid::table::{Job, ParquetRecords, parquet_record, write_records};
+use medveil_deid_core::plan::Plan;
+use medveil_table::{Job, ParquetRecords, parquet_record, write_records};
 
 use crate::common::runs;
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::discover;
+use medveil_run::discover;
 
 fn files() -> [PathBuf; 4] {
     let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/statistical/labs");

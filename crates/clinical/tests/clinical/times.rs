@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 
 use crate::common::runs;
 

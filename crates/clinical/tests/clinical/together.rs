@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::Released;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
+use medveil_run::Released;
 
 use crate::common::runs;
 

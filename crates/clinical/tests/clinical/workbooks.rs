@@ -7,9 +7,9 @@ use std::sync::atomic::AtomicBool;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use medveil_clinical::dataset::{Released, discover, open_text, scan, verify};
-use medveil_deid::detect::Options;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::detect::Options;
+use medveil_deid_core::plan::Plan;
+use medveil_run::{Released, discover, open_text, scan, verify};
 use rust_xlsxwriter::{ExcelDateTime, Format, Workbook, Worksheet};
 use tempfile::TempDir;
 

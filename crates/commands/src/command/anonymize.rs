@@ -5,14 +5,14 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use comfy_table::{ContentArrangement, presets};
-use medveil_clinical::dataset::{self, Anonymization, Table, count_at};
-use medveil_deid::report::{SearchReport, workload_lines};
-use medveil_deid::search::{
+use medveil_deid_core::search::{
     Effort, Explanation, FrontierPoint, LocalOutcome, Outcome, Recoding, explain, frontier, solve,
     solve_locally,
 };
-use medveil_deid::table::Recoded;
-use medveil_deid::utility::{Workload, WorkloadReport};
+use medveil_deid_core::utility::{Workload, WorkloadReport};
+use medveil_report::{SearchReport, workload_lines};
+use medveil_run::{self as dataset, Anonymization, Table, count_at};
+use medveil_table::Recoded;
 use serde_json::{Map, Value, json};
 
 use super::{age_day, job, total_size, write_new};
@@ -438,7 +438,7 @@ impl Report<'_> {
             console.text("one level coarser", "粗一级"),
             console.text("loss of the others, with / without it", "其他列的损失：有 / 无此列"),
         ];
-        let neighbour = |neighbour: &Option<medveil_deid::search::Neighbour>| match neighbour {
+        let neighbour = |neighbour: &Option<medveil_deid_core::search::Neighbour>| match neighbour {
             None => "-".to_owned(),
             Some(neighbour) => match neighbour.score {
                 Some(score) => format!("{score:.4}"),
@@ -474,8 +474,8 @@ impl Report<'_> {
     }
 }
 
-fn models(models: &[medveil_deid::search::Achieved], console: &Console) -> Vec<String> {
-    let line = |model: &medveil_deid::search::Achieved| {
+fn models(models: &[medveil_deid_core::search::Achieved], console: &Console) -> Vec<String> {
+    let line = |model: &medveil_deid_core::search::Achieved| {
         let achieved =
             model.achieved.map_or_else(|| "-".to_owned(), |figure| format!("{figure:.6}"));
         let achieved = achieved.trim_end_matches('0').trim_end_matches('.').to_owned();

@@ -2,10 +2,10 @@
 
 use std::time::Instant;
 
-use medveil_clinical::dataset;
-use medveil_deid::plan::ReleaseModel;
-use medveil_deid::risk::Population;
-use medveil_deid::table::Attributes;
+use medveil_deid_core::plan::ReleaseModel;
+use medveil_deid_core::risk::Population;
+use medveil_run as dataset;
+use medveil_table::Attributes;
 use serde_json::json;
 
 use super::{job, total_size};

@@ -4,21 +4,19 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use medveil_clinical::dataset::{
-    self, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
-};
-use medveil_deid::assess::Joined;
-use medveil_deid::decisions::Decisions;
-use medveil_deid::detect::{Strength, detect_value, hidden_identifier};
-use medveil_deid::kind::Kind;
-use medveil_deid::linked_codes::LinkedPatients;
-use medveil_deid::plan::{Match, Plan};
-use medveil_deid::receipt::{FileReceipt, Receipt};
-use medveil_deid::report::{
-    Document, IDENTIFIERS_REMOVED, LocalRecoding, Report, Warning, counted,
-};
-use medveil_deid::study::Study;
+use medveil_deid_core::assess::Joined;
+use medveil_deid_core::decisions::Decisions;
+use medveil_deid_core::detect::{Strength, detect_value, hidden_identifier};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::linked_codes::LinkedPatients;
+use medveil_deid_core::plan::{Match, Plan};
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::study::Study;
 use medveil_errors::{Message, message};
+use medveil_report::{Document, IDENTIFIERS_REMOVED, LocalRecoding, Report, Warning, counted};
+use medveil_run::{
+    self as dataset, DatasetError, Format, Released, Request, Run, RunOptions, Stage,
+};
 use serde_json::json;
 
 use super::explanation::Explanation;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::{Format, resolved};
-use medveil_deid::decisions::{Decided, Decisions};
-use medveil_deid::receipt::Receipt;
+use medveil_deid_core::decisions::{Decided, Decisions};
+use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Coded, Message, message};
 use medveil_notes::{Decision, Reason};
+use medveil_run::{Format, resolved};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 

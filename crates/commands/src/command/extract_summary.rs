@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_clinical::dataset::Released;
-use medveil_deid::report::{Document, Item, LocalRecoding, Report, Warning};
+use medveil_report::{Document, Item, LocalRecoding, Report, Warning};
+use medveil_run::Released;
 
 use crate::console::Console;
 

@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid::plan::Plan;
-use medveil_deid::report::contact_sheet;
-use medveil_deid::study::Study;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
 use medveil_errors::{Coded, message};
+use medveil_report::contact_sheet;
 
 use super::write_new;
 use crate::console::Console;

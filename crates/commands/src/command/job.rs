@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
-use medveil_clinical::dataset::Stage;
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_errors::message;
 use medveil_jobs::{Answer, Kind, Query, TEMPLATES, Told};
+use medveil_run::Stage;
 use serde_json::json;
 
 use super::consortium::job::question::AnyQuestion;

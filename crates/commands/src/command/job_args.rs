@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_custodian::joint::strength;
-use medveil_deid::study::{MasterKey, Prf, Study, Suite};
+use medveil_deid_core::study::{MasterKey, Prf, Study, Suite};
 use medveil_jobs::{CELL_KEY, Doubt, PRESETS, Rules, Strength};
 use medveil_ledger::answer_rules::Circumstance;
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use medveil_jobs::joint::{self, Hospital, MOST_HOSPITALS, Terms};
 use medveil_jobs::{Answer, JobError, Query, Told};
 

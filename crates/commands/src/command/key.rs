@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::study::MasterKey;
 
 use super::{random, write_new};
 use crate::args::{KeyArgs, KeyCommand};

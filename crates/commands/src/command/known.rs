@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use medveil_deid::known_list::KnownList;
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::study::MasterKey;
 use medveil_errors::message;
 
 use crate::console::Console;
@@ -11,7 +11,7 @@ use crate::failure::Failure;
 
 /// Reads a list of known people.
 pub(super) fn open(path: &Path) -> Result<KnownList, Failure> {
-    medveil_clinical::dataset::open_known_list(path).map_err(|error| {
+    medveil_run::open_known_list(path).map_err(|error| {
         Failure::invalid(message!(
             error,
             "cannot read the known names, `{}`: {error}",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_clinical::dataset::{Released, ScannedInputs};
+use medveil_run::{Released, ScannedInputs};
 
 use crate::console::Console;
 

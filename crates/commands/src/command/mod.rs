@@ -5,11 +5,11 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::key_file;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::study::{MasterKey, day_of_run};
-use medveil_deid::table::Job;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::study::{MasterKey, day_of_run};
 use medveil_errors::{Coded, message};
+use medveil_run::key_file;
+use medveil_table::Job;
 use zeroize::Zeroizing;
 
 use crate::args::RunArgs;
@@ -59,7 +59,7 @@ fn job<'a>(
     cancelled: &'a AtomicBool,
     progress: &'a (dyn Fn(u64) + Sync),
 ) -> Job<'a> {
-    medveil_clinical::dataset::declare_hints(args.hints());
+    medveil_run::declare_hints(args.hints());
     Job {
         threads: args.threads.unwrap_or_else(cores),
         memory: args.memory,

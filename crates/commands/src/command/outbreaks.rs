@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use comfy_table::{ContentArrangement, Table, presets};
-use medveil_clinical::dataset::Stage;
-use medveil_deid::input::ReadReport;
+use medveil_deid_core::input::ReadReport;
+use medveil_run::Stage;
 use medveil_syndromes::counts::{Counts, CountsError, Named};
 use medveil_syndromes::known::Known;
 use medveil_syndromes::map::Map;
@@ -163,7 +163,7 @@ fn print(watch: &Watch, console: &Console) -> Result<(), Failure> {
         ]);
         for found in Found::of(&signals) {
             let syndrome = found.cell.syndrome.as_str();
-            let syndrome = Syndrome::named(&medveil_deid::cell::meaning(syndrome))
+            let syndrome = Syndrome::named(&medveil_deid_core::cell::meaning(syndrome))
                 .map_or(syndrome, |definition| definition.title.in_language(console.language()));
             let newest = found.newest;
             table.add_row([

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
-use medveil_clinical::fhir::FhirExecutor;
-use medveil_clinical::{dicom, hl7};
-use medveil_deid::action::{METHODS, Method, method};
-use medveil_deid::codes::CodeTable;
-use medveil_deid::plan::{Plan, builtin, microsoft, schema};
-use medveil_deid::study::{MasterKey, Study};
+use medveil_deid_core::action::{METHODS, Method, method};
+use medveil_deid_core::codes::CodeTable;
+use medveil_deid_core::plan::{Plan, builtin, microsoft, schema};
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_dicom as dicom;
+use medveil_fhir::FhirExecutor;
+use medveil_hl7 as hl7;
 use serde_json::json;
 
 use super::age_day;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_errors::{Coded, message};
 use medveil_schema::Schema;
 

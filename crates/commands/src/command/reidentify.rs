@@ -3,10 +3,10 @@
 use std::io::{BufReader, BufWriter, Write};
 use std::path::Path;
 
-use medveil_clinical::dataset;
-use medveil_deid::receipt::Receipt;
-use medveil_deid::reidentify::{Syntax, restore};
-use medveil_deid::study::{Study, Suite};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::reidentify::{Syntax, restore};
+use medveil_deid_core::study::{Study, Suite};
+use medveil_run as dataset;
 use serde_json::json;
 
 use super::read_key;

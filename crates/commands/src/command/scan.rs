@@ -5,12 +5,12 @@ use std::path::Path;
 use std::time::Instant;
 
 use comfy_table::{ContentArrangement, Table, presets};
-use medveil_clinical::dataset::{self, Scanned};
-use medveil_deid::detect::{Options, Thoroughness, draft_extract_plan};
-use medveil_deid::hierarchy::{self, Hierarchy};
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::ReleaseModel;
+use medveil_deid_core::detect::{Options, Thoroughness, draft_extract_plan};
+use medveil_deid_core::hierarchy::{self, Hierarchy};
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::ReleaseModel;
 use medveil_errors::{Coded, message};
+use medveil_run::{self as dataset, Scanned};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -137,7 +137,7 @@ fn past(args: &SyndromesArgs, console: &Console) -> Result<Counts, Failure> {
     }
     let cancelled = interruptible();
     let job = job(&args.run, &cancelled, &|_| ());
-    let mut report = medveil_deid::input::ReadReport::default();
+    let mut report = medveil_deid_core::input::ReadReport::default();
     let counts = Counts::read_with_report(&args.past, &Named::default(), &job, &mut report);
     console.report(&report);
     let counts = counts.map_err(Failure::invalid)?;

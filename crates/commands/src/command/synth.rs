@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use medveil_clinical::dataset::Stage;
+use medveil_run::Stage;
 use medveil_synth::{Format, csv, dicom, fhir, hl7v2, notes};
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use medveil_deid::input::{self, MAX_TEXT_BYTES};
+use medveil_deid_core::input::{self, MAX_TEXT_BYTES};
 use medveil_errors::Coded;
 
 use crate::failure::Failure;

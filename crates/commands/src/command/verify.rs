@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
-use medveil_clinical::dataset::{self, Check, Rerun, Verification};
-use medveil_clinical::key_file;
 use medveil_errors::{message, recall};
+use medveil_run::key_file;
+use medveil_run::{self as dataset, Check, Rerun, Verification};
 use serde::Serialize;
 use serde_json::json;
 

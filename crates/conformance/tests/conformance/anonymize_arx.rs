@@ -9,10 +9,10 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{Anonymization, Table, count};
-use medveil_deid::model::Model;
-use medveil_deid::search::{Effort, Outcome, solve, solve_locally};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::model::Model;
+use medveil_deid_core::search::{Effort, Outcome, solve, solve_locally};
+use medveil_run::{Anonymization, Table, count};
+use medveil_table::{Hints, Job};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 

@@ -1,9 +1,9 @@
 //! Tests the built-in plans on FHIR: every path is understood, and the output contains nothing that
 //! identifies the patient.
 
-use medveil_clinical::fhir::{FhirExecutor, RecordOutcome};
-use medveil_deid::plan::builtin::{self, Builtin};
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::plan::builtin::{self, Builtin};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_fhir::{FhirExecutor, RecordOutcome};
 use serde_json::Value;
 
 /// Texts that must not be in any output. Each appears once in [`PATIENT`] or [`OBSERVATION`].

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::code::division::{self, Level};
-use medveil_deid::code::icd10;
+use medveil_deid_core::code::division::{self, Level};
+use medveil_deid_core::code::icd10;
 
 use crate::test_data;
 

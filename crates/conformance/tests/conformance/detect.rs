@@ -11,8 +11,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use medveil_deid::detect::{Language, Options, Strength, TableScanner, detect_value, find_spans};
-use medveil_deid::kind::{Class, Kind};
+use medveil_deid_core::detect::{
+    Language, Options, Strength, TableScanner, detect_value, find_spans,
+};
+use medveil_deid_core::kind::{Class, Kind};
 
 use crate::test_data;
 

@@ -15,8 +15,8 @@ use std::fs;
 use std::time::SystemTime;
 
 use common::reference;
-use medveil_clinical::fhir::path::Path as FhirPath;
-use medveil_clinical::fhir::{FhirExecutor, RecordOutcome};
+use medveil_fhir::path::Path as FhirPath;
+use medveil_fhir::{FhirExecutor, RecordOutcome};
 use serde_json::Value;
 
 use crate::test_data;

@@ -2,11 +2,11 @@
 //! ("FHIR Data Anonymization", sections Parameters and Data anonymization algorithms). The
 //! configurations here are Medveil's own.
 
-use medveil_clinical::fhir::FhirExecutor;
-use medveil_deid::action::{Cell, Effect, Secret, Site};
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::microsoft::import;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::action::{Cell, Effect, Secret, Site};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::microsoft::import;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_fhir::FhirExecutor;
 use serde_json::json;
 
 /// Applies the first rule of an imported configuration to the value of an element of this kind.

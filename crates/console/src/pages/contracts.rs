@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::LazyLock};
 
 use axum::{Router, extract::Path, response::Response, routing::get};
 use maud::{Markup, html};
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
 use medveil_ledger::{
     ContractId, Digest, ObjectRef,
     answer_rules::{AnswerPlan, Preset},

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_clinical::dataset::formats::Structure;
-use medveil_deid::action::Change;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::{Match, Plan};
-use medveil_deid::table::LabelCheck;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::{Match, Plan};
 use medveil_ledger::state::challenge::Verdict;
+use medveil_run::formats::Structure;
+use medveil_table::LabelCheck;
 use serde_json::Value;
 
 use super::Fault;

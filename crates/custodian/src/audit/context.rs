@@ -1,8 +1,8 @@
 //! The opened rows, with their proofs checked.
 
-use medveil_deid::merkle::{Hash, head_of_path, leaf};
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{Prf, Suite};
+use medveil_deid_core::merkle::{Hash, head_of_path, leaf};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{Prf, Suite};
 
 use super::compare::{Columns, label_check, names};
 use super::rerun::Rerun;

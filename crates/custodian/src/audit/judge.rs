@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use medveil_deid::known_list::KnownList;
-use medveil_deid::linked_codes::LinkedCode;
-use medveil_deid::plan::{Knows, Plan};
-use medveil_deid::receipt::repeats;
-use medveil_deid::study::day_of_run;
-use medveil_deid::table::Order;
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::linked_codes::LinkedCode;
+use medveil_deid_core::plan::{Knows, Plan};
+use medveil_deid_core::receipt::repeats;
+use medveil_deid_core::study::day_of_run;
 use medveil_ledger::state::challenge::{Challenge, Verdict, row};
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::contract::Contract;
@@ -18,6 +17,7 @@ use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::{Request, RequestStatus, Subject};
 use medveil_ledger::{AccountId, ChallengeId, Digest, Versioned};
 use medveil_protocol::document::Document;
+use medveil_table::Order;
 use medveil_vault::committee::OneTimeSecret;
 
 use super::compare::{Labels, RecordForms, compare, headers_agree, names};

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::linked_codes::LinkedCode;
-use medveil_deid::study::Study as Secrets;
+use medveil_deid_core::linked_codes::LinkedCode;
+use medveil_deid_core::study::Study as Secrets;
 use medveil_ledger::Digest;
 use medveil_ledger::state::study::{Study, batch_digest};
 use medveil_linkage::{Patient, matched_code, unmatched_code};

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use medveil_clinical::dataset::Settled;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::study::day_of_run;
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::study::day_of_run;
+use medveil_run::Settled;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::openings::OpenedFile;

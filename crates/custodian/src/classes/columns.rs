@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid::cell::same_header;
-use medveil_deid::kind::{Class, Kind};
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_ledger::vocabulary::DataClass::{self, *};
 use medveil_schema::{has_word, table_name};
 

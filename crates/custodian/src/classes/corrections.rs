@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::path::Path;
 
-use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::Slug;
 use medveil_ledger::vocabulary::DataClass;
 use serde_json::{Map, Value, json};

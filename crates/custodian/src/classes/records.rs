@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use medveil_clinical::dataset::formats::Structure;
 use medveil_ledger::vocabulary::DataClass::{self, *};
+use medveil_run::formats::Structure;
 use serde_json::Value;
 
 use crate::layout::SchemaFile;

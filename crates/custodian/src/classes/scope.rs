@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::cell::same_header;
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::{Plan, Privacy};
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::{Plan, Privacy};
 use medveil_ledger::vocabulary::{DataClass, DataClasses};
 
 use super::{columns, records};

@@ -1,9 +1,9 @@
 //! The files that a requester keeps of an answer.
 
-use medveil_deid::detect::Language;
-use medveil_deid::report::html::{member, members, say};
+use medveil_deid_core::detect::Language;
 use medveil_ledger::state::job::Job;
 use medveil_ledger::{OrganisationId, RequestId};
+use medveil_report::html::{member, members, say};
 use serde_json::json;
 
 use super::Parcel;

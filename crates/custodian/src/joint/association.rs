@@ -14,7 +14,7 @@ use std::path::PathBuf;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20::ChaCha20Rng;
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_genomics::{Answer, AssociationQuestion, Noise};
 use medveil_jobs::{GenotypedGroups, Rules};
 use medveil_ledger::action::{Combined, JobCombine, JobKey, JobShare};

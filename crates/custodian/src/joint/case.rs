@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid::report::Words;
 use medveil_jobs::{Rules, Strength};
 use medveil_ledger::answer_rules::{Circumstance, fewest_patients};
+use medveil_report::Words;
 
 /// The steps from a preset to the minimum number of patients that a risk and some circumstances ask
 /// for.

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::table::{Hints, Job as Run};
 use medveil_genomics::{
     Absent, AssociationQuestion, Counts, FEWEST_IN_GROUP, Fault, GenomicsError, Phenotypes,
     count_at_least,
 };
 use medveil_ledger::state::job::JobFault;
 use medveil_ledger::state::study::Contribution;
+use medveil_table::{Hints, Job as Run};
 
 use super::{Part, Stop};
 use crate::custodian::Custodian;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 
-use medveil_deid::study::{Prf, Suite};
+use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::Told;
 use medveil_ledger::state::job::{Job, JobEnd, JobFault};
 use medveil_ledger::{Digest, OrganisationId, RequestId};

@@ -3,12 +3,12 @@
 
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::table_of_part;
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::table::{Hints, Job as Run};
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_jobs::{Query, Records, SCHEMA_FILE};
 use medveil_ledger::state::job::JobFault;
 use medveil_ledger::{DatasetId, ReleaseId};
+use medveil_run::table_of_part;
+use medveil_table::{Hints, Job as Run};
 
 use super::folder::{read, write};
 use super::{Part, Stop};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_jobs::joint::{Combiner, Hospital, Member, Progress, Terms};
 use medveil_jobs::{Answer, Query};
 use medveil_ledger::action::{Combined, JobCombine, JobShare};

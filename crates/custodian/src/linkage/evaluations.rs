@@ -9,7 +9,7 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::study::{Prf, Study};
+use medveil_deid_core::study::{Prf, Study};
 use medveil_ledger::state::study::batch_digest;
 use medveil_ledger::{DatasetId, Digest};
 use medveil_quorum::oprf::Output;

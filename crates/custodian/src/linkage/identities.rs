@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_clinical::dataset::formats::Structure;
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 use medveil_linkage::identity::{Inputs, birth_day, inputs};
 use medveil_linkage::{Patient, patients_of_resource};
+use medveil_run::formats::Structure;
 
 use crate::layout::{Layout, SchemaFile};
 use crate::reason::Reason;

@@ -14,10 +14,10 @@ pub(crate) mod identities;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::cell::same_header;
-use medveil_deid::linked_codes::LinkedCode;
-use medveil_deid::plan::{Plan, Rule};
-use medveil_deid::study::Study as Secrets;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::linked_codes::LinkedCode;
+use medveil_deid_core::plan::{Plan, Rule};
+use medveil_deid_core::study::Study as Secrets;
 use medveil_ledger::action::StudyEvaluate;
 use medveil_ledger::state::study::{
     Evaluation, Study, StudyRefusal, batch_digest, evaluation_id, organisation_of,

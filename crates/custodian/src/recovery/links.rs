@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::state::consent::{Answer, Consent};
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::state::register::Register;

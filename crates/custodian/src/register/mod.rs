@@ -20,9 +20,9 @@ mod view;
 
 use std::path::Path;
 
-use medveil_clinical::dataset::DatasetError;
-use medveil_deid::table::Job;
 use medveil_errors::{Coded as _, Message, message};
+use medveil_run::DatasetError;
+use medveil_table::Job;
 pub(crate) use openings::OpenedRegister;
 pub use recorder::{Batch, Recorder, Summary};
 pub use row::{Defaults, Fields, Row};

@@ -1,7 +1,7 @@
 //! Validates the fields of one decision, whatever their source.
 
-use medveil_deid::cell::identity;
-use medveil_deid::input::value::DateFormat;
+use medveil_deid_core::cell::identity;
+use medveil_deid_core::input::value::DateFormat;
 use medveil_ledger::role::Role;
 use medveil_ledger::state::consent::MAX_TERM_MS;
 use medveil_ledger::vocabulary::{

@@ -3,14 +3,14 @@
 use std::borrow::Cow;
 use std::path::Path;
 
-use medveil_clinical::dataset::{self, TableColumns};
-use medveil_deid::cell;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::headers;
-use medveil_deid::input::value::DateFormat;
-use medveil_deid::table::Job;
-use medveil_deid::utility::Column;
+use medveil_deid_core::cell;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::headers;
+use medveil_deid_core::input::value::DateFormat;
+use medveil_deid_core::utility::Column;
 use medveil_errors::message;
+use medveil_run::{self as dataset, TableColumns};
+use medveil_table::Job;
 
 use super::{Defaults, Fields, RegisterError, Sink, invalid};
 

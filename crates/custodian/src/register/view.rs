@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{AccountId, Digest, Versioned};
 use medveil_protocol::build;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use medveil_cohort::{AnalysisSet, CohortError, TableView};
-use medveil_deid::cell::same_header;
-use medveil_deid::code::calendar::Date;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::code::calendar::Date;
 use medveil_errors::{Coded, Message, recall, term};
 use medveil_ledger::state::request::Ask;
 use medveil_protocol::document::{Document, DocumentKind};
@@ -89,7 +89,7 @@ impl Selection {
         let text = str::from_utf8(document.content()).map_err(|_| {
             SelectionError::Invalid(term("save the file as UTF-8", "请将文件保存为 UTF-8"))
         })?;
-        let definition: Definition = medveil_deid::input::parse_toml(text)?;
+        let definition: Definition = medveil_deid_core::input::parse_toml(text)?;
         definition.check()?;
         Ok(Selection { document, definition })
     }

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_cohort::{AnalysisSet, ColumnType};
-use medveil_deid::action::Change;
-use medveil_deid::cell::same_header;
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::plan::{Knows, Plan};
+use medveil_deid_core::action::Change;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::{Knows, Plan};
 use medveil_schema::has_word;
 
 use super::definition::{Part, Selection, is_named};

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use medveil_clinical::dataset::Settled;
 use medveil_cohort::{Column, ColumnType, SourceColumn};
-use medveil_deid::action::Change;
-use medveil_deid::cell::same_header;
-use medveil_deid::plan::Plan;
+use medveil_deid_core::action::Change;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::plan::Plan;
+use medveil_run::Settled;
 
 use super::evaluate::Input;
 use super::guard::{change, header};

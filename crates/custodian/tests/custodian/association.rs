@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use medveil_custodian::joint::{Parcel, SumRequest, message_file};
 use medveil_custodian::*;
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::study::MasterKey;
 use medveil_ledger::action::*;
 use medveil_ledger::answer_rules::{AnswerRules, Preset};
 use medveil_ledger::bounded::OpaqueBytes;

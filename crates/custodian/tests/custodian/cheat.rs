@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use medveil_custodian::*;
-use medveil_deid::merkle::{Builder, leaf};
-use medveil_deid::plan::Plan;
-use medveil_deid::receipt::{Receipt, files_root};
-use medveil_deid::study::Prf;
-use medveil_deid::table::{ParquetRecords, Side, parquet_record, write_records};
+use medveil_deid_core::merkle::{Builder, leaf};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{Receipt, files_root};
+use medveil_deid_core::study::Prf;
 use medveil_ledger::action::*;
 use medveil_ledger::*;
+use medveil_table::{ParquetRecords, Side, parquet_record, write_records};
 
 use crate::world::*;
 
@@ -183,7 +183,7 @@ fn cells(line: &str) -> Vec<String> {
 
 /// The images of a release, in the order of their names.
 pub fn image_files(release: &Path) -> Vec<PathBuf> {
-    let found = medveil_clinical::dataset::discover_plain(&[release.join("images")]).unwrap();
+    let found = medveil_run::discover_plain(&[release.join("images")]).unwrap();
     found.files[0].images().iter().map(|image| image.path.clone()).collect()
 }
 

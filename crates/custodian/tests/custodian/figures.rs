@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::*;
 
 use crate::world::World;

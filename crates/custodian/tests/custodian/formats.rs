@@ -6,11 +6,11 @@ use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
 use medveil_custodian::*;
-use medveil_deid::table::{ParquetRecords, parquet_record};
 use medveil_ledger::action::Action;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Dataset;
 use medveil_ledger::*;
+use medveil_table::{ParquetRecords, parquet_record};
 
 use crate::challenge::*;
 use crate::cheat::cheated;

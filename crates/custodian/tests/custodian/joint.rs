@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use medveil_custodian::joint::{Parcel, ParcelError, held_answer, message_file, small_selections};
 use medveil_custodian::*;
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::study::MasterKey;
 use medveil_jobs::Query;
 use medveil_ledger::action::*;
 use medveil_ledger::answer_rules::{AnswerPlan, AnswerRules, Preset};

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
 use medveil_custodian::*;
-use medveil_deid::code::resident_id::compose;
+use medveil_deid_core::code::resident_id::compose;
 use medveil_ledger::action::*;
 use medveil_ledger::bounded::OpaqueBytes;
 use medveil_ledger::state::Record as _;
@@ -174,7 +174,7 @@ fn second(first: &World, files: impl IntoIterator<Item = (String, String)>) -> W
     world.book = Book { member: 2, ..first.book.clone() };
     world.safe.book = world.book.clone();
     world.dataset = DatasetId::derive(world.book.chain(), name(2), Slug::new(LABEL).unwrap());
-    let key = medveil_deid::study::MasterKey::from_bytes([6; 32]).to_text();
+    let key = medveil_deid_core::study::MasterKey::from_bytes([6; 32]).to_text();
     std::fs::write(world.home.path().join("hospital.key"), key.as_bytes()).unwrap();
     turn(&world);
     world

@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use medveil_clinical::dataset::fingerprint;
-use medveil_deid::plan::builtin;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::plan::builtin;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::Fingerprint;
 use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{Digest, RequestId, Slug};
+use medveil_run::fingerprint;
+use medveil_table::{Hints, Job};
 
 use crate::challenge::audited;
 use crate::common::key;

@@ -3,7 +3,7 @@
 use std::fs;
 
 use medveil_custodian::audit::Fault;
-use medveil_deid::receipt::Receipt;
+use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::RequestId;
 use medveil_ledger::state::challenge::Verdict;
 

@@ -6,7 +6,7 @@ use std::fs;
 use medveil_custodian::audit::Fault;
 use medveil_custodian::preview::{Estimate, preview};
 use medveil_custodian::{Ledger as _, Reason, bundle};
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
 use medveil_ledger::RequestId;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::request::Request;

@@ -32,7 +32,7 @@ fn a_plan_that_is_not_at_hand_is_waited_for() {
     let mut world = World::new(20).consenting(1..=20);
     world.keeper().turn().unwrap();
     let other = PLAN.replace("version = 1", "version = 2");
-    world.plan = medveil_deid::plan::Plan::from_toml(&other).unwrap();
+    world.plan = medveil_deid_core::plan::Plan::from_toml(&other).unwrap();
     let request = world.request("research", |_| {});
     assert_eq!(refused(&world, request), "custodian.plan_unknown");
     std::fs::write(world.home.path().join("plans/second.toml"), other).unwrap();
@@ -44,7 +44,7 @@ fn with_plan(change: impl FnOnce(&str) -> String) -> (World, RequestId) {
     let mut world = World::new(20).consenting(1..=20);
     let text = change(PLAN);
     std::fs::write(world.home.path().join("plans/tumours.toml"), &text).unwrap();
-    world.plan = medveil_deid::plan::Plan::from_toml(&text).unwrap();
+    world.plan = medveil_deid_core::plan::Plan::from_toml(&text).unwrap();
     let request = world.granted();
     (world, request)
 }
@@ -72,7 +72,7 @@ fn too_few_patients_are_waited_for() {
         "column = \"sex\" }\naction = \"redact\"",
     );
     std::fs::write(world.home.path().join("plans/tumours.toml"), &one_class).unwrap();
-    world.plan = medveil_deid::plan::Plan::from_toml(&one_class).unwrap();
+    world.plan = medveil_deid_core::plan::Plan::from_toml(&one_class).unwrap();
     let mut keeper = world.keeper();
     world.enrol(&mut keeper, 6);
     // One of the five consents to another use. The ledger still counts this consent.

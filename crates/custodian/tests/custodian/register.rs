@@ -5,7 +5,6 @@ use std::rc::Rc;
 use medveil_custodian::audit::Fault;
 use medveil_custodian::register::{Defaults, Recorder, RegisterError, Row, Summary, View, read};
 use medveil_custodian::*;
-use medveil_deid::table::Job;
 use medveil_ledger::action::ContractRequireSignatures;
 use medveil_ledger::state::Record as _;
 use medveil_ledger::state::challenge::Verdict;
@@ -15,6 +14,7 @@ use medveil_ledger::terms::ConsentMode;
 use medveil_ledger::vocabulary::{DataClass, Purpose, StudyId, Use};
 use medveil_ledger::{ChainId, Digest, RequestId, role::Role};
 use medveil_protocol::register::{answer, tree};
+use medveil_table::Job;
 use serde_json::{Value, json};
 
 use crate::challenge::{audited, caught};

@@ -25,14 +25,14 @@ fn a_source_is_registered_as_the_command_would_and_additions_become_versions() {
         (first.version, first.value.fingerprint.count, first.value.fingerprint.level.number()),
         (1, 20, 4)
     );
-    let study = medveil_deid::study::Study::new(
-        &medveil_deid::study::MasterKey::from_bytes([5; 32]),
+    let study = medveil_deid_core::study::Study::new(
+        &medveil_deid_core::study::MasterKey::from_bytes([5; 32]),
         LABEL,
-        medveil_deid::study::Suite::International,
+        medveil_deid_core::study::Suite::International,
         None,
     );
     let cancelled = std::sync::atomic::AtomicBool::new(false);
-    let job = medveil_deid::table::Job {
+    let job = medveil_table::Job {
         threads: std::num::NonZeroUsize::MIN,
         memory: 1 << 24,
         max_record: 1 << 20,
@@ -40,9 +40,7 @@ fn a_source_is_registered_as_the_command_would_and_additions_become_versions() {
         cancelled: &cancelled,
         progress: &|_| (),
     };
-    let print =
-        medveil_clinical::dataset::fingerprint(&[world.home.path().join("data")], &study, &job)
-            .unwrap();
+    let print = medveil_run::fingerprint(&[world.home.path().join("data")], &study, &job).unwrap();
     assert_eq!(first.value.fingerprint.root.0, print.root);
     // Without changes nothing is done. Then records are added at the end, and later a file.
     world.keeper().turn().unwrap();

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use medveil_custodian::audit::Fault;
-use medveil_deid::plan::{Case, Circumstance};
-use medveil_deid::receipt::Receipt;
+use medveil_deid_core::plan::{Case, Circumstance};
+use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::Record as _;
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::dataset::{Dataset, Level};

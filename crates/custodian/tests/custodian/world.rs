@@ -6,9 +6,8 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use medveil_custodian::*;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::MasterKey;
-use medveil_deid::table::{parquet_record, write_records};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::MasterKey;
 use medveil_ledger::action::*;
 use medveil_ledger::state::custody::Custody;
 use medveil_ledger::state::release::Release;
@@ -19,6 +18,7 @@ use medveil_ledger::*;
 use medveil_protocol::document::Document;
 use medveil_synth::tumours;
 pub use medveil_synth::tumours::PLAN;
+use medveil_table::{parquet_record, write_records};
 
 use crate::common::{Chain, key, organisation};
 use crate::scene::{permit, set, wallet};

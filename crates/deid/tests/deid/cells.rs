@@ -6,11 +6,11 @@ use std::io::{Seek as _, Write as _};
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::{Plan, builtin};
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::csv::write_field;
-use medveil_deid::table::{
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::csv::write_field;
+use medveil_table::{
     Csv, Dialect, FileKeys, Hidden, Hints, Job, Protection, Sought, TableError, TableFormat,
     TableOutcome, assess_csv, deidentify_csv, kinds_csv, search_csv,
 };

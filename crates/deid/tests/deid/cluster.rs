@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use arrow_array::{ArrayRef, StringArray};
-use medveil_deid::table::{
+use medveil_table::{
     Answers, Beside, Cluster, Job, Parquet, ParquetTable, Partition, Protection, Round, Spread,
     TableError, TableFormat, Terms,
 };

@@ -10,11 +10,11 @@ use std::sync::atomic::AtomicBool;
 
 use arrow_array::{Array, ArrayRef, Int32Array, RecordBatch, StringArray};
 use arrow_schema::DataType;
-use medveil_deid::assess::{Breach, check};
-use medveil_deid::plan::Plan;
-use medveil_deid::search::SearchResult;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{
+use medveil_deid_core::assess::{Breach, check};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::search::SearchResult;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{
     FileKeys, Hints, Job, Protection, TableError, TableOutcome, Trouble, deidentify_csv,
     deidentify_parquet, search_csv, search_parquet,
 };
@@ -253,7 +253,8 @@ fn what_no_generalisation_satisfies_is_refused_with_the_best_that_is_possible() 
     let best = Breach::Unsatisfiable { allowed: 4, records: 40, best: Some(40) };
     assert_eq!(found.last(), Some(&best));
     assert!(
-        best.explain(medveil_deid::detect::Language::En).contains("drops 40 of them (100.00 %)")
+        best.explain(medveil_deid_core::detect::Language::En)
+            .contains("drops 40 of them (100.00 %)")
     );
 
     // The required class is larger than the table.

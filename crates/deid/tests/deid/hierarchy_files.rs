@@ -1,6 +1,6 @@
 //! Reads the hierarchy files that ARX distributes.
 
-use medveil_deid::hierarchy::file::read_directory;
+use medveil_deid_core::hierarchy::file::read_directory;
 
 use crate::adult;
 

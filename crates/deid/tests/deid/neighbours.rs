@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job, Protection, deidentify_csv};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{FileKeys, Hints, Job, Protection, deidentify_csv};
 
 const PLAN: &str = r#"
 [plan]

@@ -12,11 +12,11 @@ use arrow_array::types::{Int8Type, Int32Type};
 use arrow_array::*;
 use arrow_cast::cast;
 use arrow_schema::{DataType, Field, Schema, TimeUnit};
-use medveil_deid::detect::Options;
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{
+use medveil_deid_core::detect::Options;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{
     FileKeys, Hints, Job, Protection, TableError, TableOutcome, Trouble, deidentify_csv,
     deidentify_parquet, hash_parquet, scan_parquet,
 };

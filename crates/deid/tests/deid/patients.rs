@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
-use medveil_deid::hierarchy::Hierarchy;
-use medveil_deid::search::{
+use medveil_deid_core::hierarchy::Hierarchy;
+use medveil_deid_core::search::{
     Attribute, Counter, Effort, Problem, Recoding, Sensitive, solve, solve_locally,
 };
 use proptest::prelude::*;

@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use medveil_deid::risk::{Population, Sample, population_risk};
+use medveil_deid_core::risk::{Population, Sample, population_risk};
 
 use crate::adult::{folder, lines};
 

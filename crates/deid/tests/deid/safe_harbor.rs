@@ -3,9 +3,9 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::{RecordOrder, builtin};
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job, Protection, deidentify_csv};
+use medveil_deid_core::plan::{RecordOrder, builtin};
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{FileKeys, Hints, Job, Protection, deidentify_csv};
 
 /// The table that the plan releases in a run of this year.
 fn release(year: u64, csv: &str) -> Vec<Vec<String>> {

@@ -4,8 +4,8 @@
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
-use medveil_deid::hierarchy::Hierarchy;
-use medveil_deid::search::{
+use medveil_deid_core::hierarchy::Hierarchy;
+use medveil_deid_core::search::{
     Attribute, Counter, Effort, LocalOutcome, Outcome, Problem, Sensitive, solve, solve_locally,
 };
 

@@ -4,10 +4,10 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::code::calendar::Order;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::{FileKeys, Hints, Job, Protection, TableOutcome, deidentify_csv};
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_table::{FileKeys, Hints, Job, Protection, TableOutcome, deidentify_csv};
 
 const HEAD: &str = "[plan]\nname = \"t\"\nversion = 1\nrelease-model = \"controlled\"\nsubject = \
     \"patient_id\"\ninvalid = \"redact\"\n";
@@ -149,7 +149,7 @@ fn one_column_tells_the_order_of_the_others() {
         release(text, &rule("admit_date", "\"shift-date\""), Order::Undeclared).unwrap();
     let days: Vec<&str> = out.lines().skip(1).map(|line| line.split(',').nth(1).unwrap()).collect();
     let day = |text: &str| {
-        medveil_deid::code::calendar::Date::parse_as(text, Order::MonthFirst)
+        medveil_deid_core::code::calendar::Date::parse_as(text, Order::MonthFirst)
             .unwrap()
             .date
             .day_number()

@@ -9,7 +9,7 @@
 use std::collections::HashMap;
 use std::time::Instant;
 
-use medveil_deid::utility::{Classifier, Column, Table, Workload, WorkloadReport, workload};
+use medveil_deid_core::utility::{Classifier, Column, Table, Workload, WorkloadReport, workload};
 
 use crate::adult::{folder, lines};
 

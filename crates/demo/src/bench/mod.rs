@@ -174,7 +174,7 @@ fn generates(name: BenchName) -> bool {
 
 /// Measures how well columns are recognised.
 fn recall(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
-    let schemas = medveil_deid::detect::recall::recall();
+    let schemas = medveil_deid_core::detect::recall::recall();
     if args.json {
         return console.json(&json!({ "benchmark": "scan --recall", "schemas": schemas }));
     }
@@ -197,7 +197,7 @@ fn recall(args: &BenchArgs, console: &Console) -> Result<(), Failure> {
             percent(schema.mistaken, schema.harmless),
         ))?;
         for (column, kind) in &schema.wrong {
-            let kind = kind.map_or("-", medveil_deid::kind::Kind::name);
+            let kind = kind.map_or("-", medveil_deid_core::kind::Kind::name);
             console.print(format!("    {column}: {kind}"))?;
         }
     }
@@ -208,7 +208,7 @@ fn deid(input: &str, plan: &str, folder: &Path, threads: &str) -> Result<Vec<Str
     let key = folder.join("bench.key");
     medveil_commands::command::write_new(
         &key,
-        medveil_deid::study::MasterKey::from_bytes([1; 32]).to_text().as_bytes(),
+        medveil_deid_core::study::MasterKey::from_bytes([1; 32]).to_text().as_bytes(),
         false,
         true,
     )?;

@@ -17,15 +17,15 @@ use medveil_custodian::{
     Custodian, Done, Interrupt, Interrupted, Ledger, LedgerError, Point, Reader, Settings, Tip,
     Vault, VaultError,
 };
-use medveil_deid::merkle::{Builder, leaf};
-use medveil_deid::receipt::{Receipt, files_root};
-use medveil_deid::study::Prf;
-use medveil_deid::table::Side;
+use medveil_deid_core::merkle::{Builder, leaf};
+use medveil_deid_core::receipt::{Receipt, files_root};
+use medveil_deid_core::study::Prf;
 use medveil_ledger::refusal::Refusal;
 use medveil_ledger::{
     Action, ChainId, CustodyId, Digest, Event, Key, OrganisationId, Outcome, ReleaseId, Slug,
 };
 use medveil_node::custodian::deposit_folder;
+use medveil_table::Side;
 
 /// The edits that the changed custodian has made.
 #[derive(Default)]

@@ -10,7 +10,7 @@ use medveil_commands::failure::Failure;
 use medveil_commands::signer::Signer;
 use medveil_custodian::patients::{EnrolmentCode, tie};
 use medveil_custodian::{DatasetSettings, Place, Settings, openings_file};
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::action::{AccessRequest, ContractPublish, RequestSubmit, RequestVote};
 use medveil_ledger::refusal::fact;
 use medveil_ledger::state::challenge::Verdict;

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 
-use medveil_clinical::dataset;
 use medveil_commands::command::consortium::release_files::take;
 use medveil_commands::failure::Failure;
-use medveil_deid::receipt::Receipt;
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::access::Access;
 use medveil_ledger::state::release::Release;
 use medveil_node::custody::CustodyClient as _;
 use medveil_protocol::Record;
+use medveil_run as dataset;
+use medveil_table::{Hints, Job};
 use serde_json::json;
 
 use super::{HOSPITALS, INSTITUTE, INSTITUTE_NODE, Step, Tour, organisation};

@@ -107,7 +107,7 @@ pub(super) fn proven(tour: &mut Tour<'_>) -> Result<Step, Failure> {
 
 fn choose(tour: &Tour<'_>) -> Result<Chosen, Failure> {
     let columns = Columns { measure: vec![("hba1c".into(), "%".into())], ..Columns::default() };
-    let job = medveil_deid::table::Job {
+    let job = medveil_table::Job {
         threads: std::num::NonZeroUsize::MIN,
         memory: 128 << 20,
         max_record: 4 << 20,

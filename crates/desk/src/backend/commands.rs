@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use medveil_clinical::dataset::discover;
+use medveil_run::discover;
 use medveil_schema::Schema;
 use medveil_words::Language;
 use serde_json::Value;

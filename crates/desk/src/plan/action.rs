@@ -1,7 +1,7 @@
 //! An action as a form: its name, and its settings with what they mean.
 
 use maud::{Markup, html};
-use medveil_deid::action::{CLASSES, METHODS, Method, Parameter, Shape, labels, method};
+use medveil_deid_core::action::{CLASSES, METHODS, Method, Parameter, Shape, labels, method};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
 

@@ -12,15 +12,13 @@ use std::{
     time::Duration,
 };
 
-use medveil_clinical::dataset::{Request, deidentify};
-use medveil_deid::{
-    codes::CodeTable,
-    detect::{Language, Options, TableScanner},
-    plan::Plan as Rules,
-    study::{MasterKey, Study},
-    table::{Hints, Job},
-};
+use medveil_deid_core::codes::CodeTable;
+use medveil_deid_core::detect::{Language, Options, TableScanner};
+use medveil_deid_core::plan::Plan as Rules;
+use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::phrase;
+use medveil_run::{Request, deidentify};
+use medveil_table::{Hints, Job};
 use serde_json::{Value, json};
 use tokio::{sync::Semaphore, time::timeout};
 
@@ -158,7 +156,7 @@ fn release(
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::builtin;
+    use medveil_deid_core::plan::builtin;
 
     use super::*;
 

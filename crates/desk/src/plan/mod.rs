@@ -20,7 +20,8 @@ pub mod trial;
 
 use std::collections::BTreeMap;
 
-use medveil_deid::{action::Change, plan::builtin::Builtin};
+use medveil_deid_core::action::Change;
+use medveil_deid_core::plan::builtin::Builtin;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_web::Look;
 use serde_json::{Map, Value, json};
@@ -385,9 +386,9 @@ mod tests {
 
     #[test]
     fn a_plan_in_canonical_json_opens_with_the_same_digest() {
-        for builtin in medveil_deid::plan::builtin::all() {
+        for builtin in medveil_deid_core::plan::builtin::all() {
             let opened = Plan::read(&builtin.plan().to_json().to_string()).unwrap();
-            let again = medveil_deid::plan::Plan::read(opened.text().as_bytes()).unwrap();
+            let again = medveil_deid_core::plan::Plan::read(opened.text().as_bytes()).unwrap();
             assert_eq!(again.digest(), builtin.plan().digest(), "{}", builtin.name);
         }
     }
@@ -405,7 +406,7 @@ mod tests {
     }
 
     fn built_in(name: &str) -> Plan {
-        Plan::read(medveil_deid::plan::builtin::text(name).unwrap()).unwrap()
+        Plan::read(medveil_deid_core::plan::builtin::text(name).unwrap()).unwrap()
     }
 
     #[test]

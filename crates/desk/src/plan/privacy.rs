@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_deid::plan::{LOCAL, Plan as Rules, Privacy};
+use medveil_deid_core::plan::{LOCAL, Plan as Rules, Privacy};
 use serde::Deserialize as _;
 
 use super::{Plan, max_risk};
@@ -66,7 +66,7 @@ impl Plan {
 
 #[cfg(test)]
 mod tests {
-    use medveil_deid::plan::builtin;
+    use medveil_deid_core::plan::builtin;
 
     use super::*;
 

@@ -12,10 +12,10 @@ use std::{
     },
 };
 
-use medveil_clinical::dataset::{Format, Source};
-use medveil_deid::table::Job;
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_run::{Format, Source};
 use medveil_schema::{Column, table_name};
+use medveil_table::Job;
 use tempfile::TempDir;
 
 use crate::{

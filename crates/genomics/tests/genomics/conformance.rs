@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-use medveil_deid::table::{Hints, Job};
 use medveil_genomics::{Absent, Labels, Phenotypes, Row, Variants, count};
+use medveil_table::{Hints, Job};
 use serde_json::{Value, json};
 
 #[test]

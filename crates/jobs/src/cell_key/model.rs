@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::utility::Lifetime;
+use medveil_deid_core::utility::Lifetime;
 
 use super::flatten::RANKS;
 use super::{SD, Seed, round_to};

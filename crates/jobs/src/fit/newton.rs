@@ -4,7 +4,7 @@
 //! steps are those on the pooled records, and so is the result.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::utility::invert_symmetric;
+use medveil_deid_core::utility::invert_symmetric;
 
 use crate::design::{Design, dot};
 use crate::error::JobError;

@@ -2,7 +2,7 @@
 
 use medveil_cohort::Exclusion;
 use medveil_cohort::value::Problem;
-use medveil_deid::report::Words;
+use medveil_report::Words;
 use serde::Serialize;
 
 use super::fields::Role;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use medveil_clinical::dataset::TableColumns;
 use medveil_cohort::value::{self, Problem, Value};
 use medveil_cohort::{
     AnalysisSet, Column, ColumnFormat, ColumnType, ParsedColumn, SourceColumn, SourceTable,
 };
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::study::Prf;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::study::Prf;
 use medveil_errors::term;
+use medveil_run::TableColumns;
 
 use super::codes::CodeDigests;
 use super::fields::{Field, Input, Role};

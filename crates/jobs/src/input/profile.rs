@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_cohort::ColumnType;
 use medveil_cohort::value::Problem;
-use medveil_deid::cell;
+use medveil_deid_core::cell;
 use medveil_errors::term;
 use sha2::{Digest, Sha256};
 

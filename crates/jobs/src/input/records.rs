@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, DatasetError, TableColumns};
 use medveil_cohort::{Column, ColumnType, SourceColumn};
-use medveil_deid::code::calendar::Order;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::table::{Filter, Job, Trouble, subject_of};
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_errors::{Coded, Message, phrase};
+use medveil_run::{self as dataset, DatasetError, TableColumns};
 use medveil_schema::Schema;
+use medveil_table::{Filter, Job, Trouble, subject_of};
 
 use super::fields::{Field, Input};
 use crate::error::JobError;

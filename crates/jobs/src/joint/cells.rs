@@ -4,7 +4,7 @@
 //! powers is at least as large, so it stands in for it: a dominated cell is always hidden, and now
 //! and then one that is nearly so.
 
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use medveil_masks::fixed::{REAL, WIDE};
 
 use super::numbers::{Numbers, PEOPLE, SPREAD, Sums};

@@ -5,7 +5,7 @@ mod parts;
 use std::collections::BTreeMap;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::utility::Column;
+use medveil_deid_core::utility::Column;
 use medveil_errors::term;
 use medveil_masks::{Added, Bag, Finding, Inquiry, Sum};
 use sha2::{Digest, Sha256};

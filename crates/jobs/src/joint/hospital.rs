@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::cell;
-use medveil_deid::study::Prf;
+use medveil_deid_core::cell;
+use medveil_deid_core::study::Prf;
 use medveil_errors::term;
 use medveil_masks::Key;
 use medveil_privacy::{BudgetError, Spend};
+use medveil_run::TableColumns;
 use sha2::{Digest, Sha256};
 
 use super::call::{Ask, Call, keys};

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_clinical::dataset::TableColumns;
+use medveil_run::TableColumns;
 use rand_core::CryptoRng;
 
 use crate::counts::{Amounts, grouped, measured};

@@ -1,6 +1,6 @@
 //! Counts, amounts and groups of patients as whole numbers that can be added, and back.
 
-use medveil_deid::study::Prf;
+use medveil_deid_core::study::Prf;
 use medveil_errors::term;
 use medveil_masks::fixed::{Format, REAL, WIDE};
 use sha2::{Digest, Sha256};

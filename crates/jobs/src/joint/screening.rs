@@ -2,7 +2,7 @@
 //! matrix, so that of a linear regression on its inputs stands in.
 
 use borsh::{BorshDeserialize, BorshSerialize};
-use medveil_deid::utility::invert_symmetric;
+use medveil_deid_core::utility::invert_symmetric;
 use medveil_masks::fixed::REAL;
 
 use super::numbers::{Sums, impossible_sum};

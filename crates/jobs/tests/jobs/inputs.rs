@@ -3,10 +3,10 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::joint::{self, Hospital, Terms};
 use medveil_jobs::{Answer, JobError, Query, Reason, Rules, Told};
+use medveil_table::{Hints, Job};
 use serde_json::Value;
 
 /// Three hospitals, and their pooled records.

@@ -4,11 +4,11 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::{
     Answer, Cell, Figures, Found, Hidden, JobError, Measured, Question, Rules, Shown, Table, Told,
 };
+use medveil_table::{Hints, Job};
 
 /// A table of visits: `patients` persons with two visits each, a quarter of them with diabetes.
 fn visits(patients: u32) -> String {
@@ -229,7 +229,7 @@ fn names_of_groups_stay_text_in_page_and_spreadsheet() {
     let parts = "by = [{ column = \"ward\" }]";
     let answer = data.ask(parts, "cms", tempfile::tempdir().unwrap().path());
     assert!(answer.to_csv().contains("\n'=1+1,20,20,"), "{}", answer.to_csv());
-    let page = answer.to_html(&question(parts), medveil_deid::detect::Language::En);
+    let page = answer.to_html(&question(parts), medveil_deid_core::detect::Language::En);
     assert!(page.contains("&lt;b&gt;x") && !page.contains("<b>x"));
 }
 
@@ -347,7 +347,7 @@ fn survival_counts_each_patient_once_and_compares_groups() {
     let ward = &found.hazards[1];
     assert_eq!(ward.column, "ward");
     assert!(ward.estimate.abs() > 0.5 && found.hazards[0].estimate.abs() < 0.1);
-    let page = answer.to_html(&asked, medveil_deid::detect::Language::En);
+    let page = answer.to_html(&asked, medveil_deid_core::detect::Language::En);
     assert!(page.contains("Hazard ratio") && answer.to_csv().starts_with("group,time,"));
 }
 

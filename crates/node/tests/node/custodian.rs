@@ -6,7 +6,8 @@ use std::path::Path;
 use medveil_custodian::{
     Custodian, DatasetSettings, Ledger as _, Place, Reader as _, Settings, Vault, VaultError,
 };
-use medveil_deid::{plan::Plan, study::MasterKey};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{
     ContractId, CustodyId, DatasetId, Digest, ReleaseId, RequestId, Slug,
     action::{ContractPublish, CustodyRegister, RequestSubmit},

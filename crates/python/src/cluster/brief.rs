@@ -3,13 +3,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::key_file;
-use medveil_deid::code::calendar::Date;
-use medveil_deid::hierarchy::HierarchySpec;
-use medveil_deid::known_list::KnownList;
-use medveil_deid::merkle::Hash;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{FIRST_DAY, MasterKey, Study};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::hierarchy::HierarchySpec;
+use medveil_deid_core::known_list::KnownList;
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{FIRST_DAY, MasterKey, Study};
+use medveil_run::key_file;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 

@@ -7,8 +7,8 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::{fmt, io};
 
 use arrow_schema::SchemaRef;
-use medveil_deid::table::exchange::{Exchange, Step, Tasks};
-use medveil_deid::table::{Answers, Cluster, Round, Spread, TableError, Trouble};
+use medveil_table::exchange::{Exchange, Step, Tasks};
+use medveil_table::{Answers, Cluster, Round, Spread, TableError, Trouble};
 use parquet::arrow::ArrowWriter;
 use pyo3::prelude::*;
 use serde::Deserialize;

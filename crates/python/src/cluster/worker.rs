@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use arrow_array::ffi_stream::ArrowArrayStreamReader;
-use medveil_clinical::dataset::{compare_patients, file_keys};
-use medveil_deid::study::MasterKey;
-use medveil_deid::table::exchange::Executor;
-use medveil_deid::table::{Answers, Beside, Job, Partition, Persons, TableError, Terms};
+use medveil_deid_core::study::MasterKey;
+use medveil_run::{compare_patients, file_keys};
+use medveil_table::exchange::Executor;
+use medveil_table::{Answers, Beside, Job, Partition, Persons, TableError, Terms};
 use serde::Deserialize;
 
 use super::brief::{Brief, Opened};

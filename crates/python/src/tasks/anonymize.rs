@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use medveil_clinical::dataset::{Anonymization, count_at};
-use medveil_deid::detect::Language;
-use medveil_deid::metric::Metric;
-use medveil_deid::model::Model;
-use medveil_deid::report::SearchReport;
-use medveil_deid::search::{Effort, LocalOutcome, Outcome, solve, solve_locally};
-use medveil_deid::study::day_of_run;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::metric::Metric;
+use medveil_deid_core::model::Model;
+use medveil_deid_core::search::{Effort, LocalOutcome, Outcome, solve, solve_locally};
+use medveil_deid_core::study::day_of_run;
+use medveil_report::SearchReport;
+use medveil_run::{Anonymization, count_at};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

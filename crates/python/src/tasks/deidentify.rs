@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, Request, RunOptions};
-use medveil_deid::detect::Language;
-use medveil_deid::plan::Plan;
-use medveil_deid::report::{Document, IDENTIFIERS_REMOVED, Warning};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::Plan;
+use medveil_report::{Document, IDENTIFIERS_REMOVED, Warning};
+use medveil_run::{self as dataset, Request, RunOptions};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

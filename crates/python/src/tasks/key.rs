@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::study::MasterKey;
+use medveil_deid_core::study::MasterKey;
 use medveil_errors::Coded;
 use serde::Deserialize;
 use serde_json::Value;

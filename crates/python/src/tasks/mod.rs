@@ -14,10 +14,10 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::code::calendar::Order;
-use medveil_deid::study::MasterKey;
-use medveil_deid::table::{Encoding, Hints, Job};
+use medveil_deid_core::code::calendar::Order;
+use medveil_deid_core::study::MasterKey;
 use medveil_errors::Coded;
+use medveil_table::{Encoding, Hints, Job};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -87,7 +87,7 @@ impl Reading {
         };
         let zone = self.time_zone.as_deref().map(str::parse).transpose().map_err(Fault::coded)?;
         // Each task has a thread of its own.
-        medveil_clinical::dataset::declare_reading(hints, zone);
+        medveil_run::declare_reading(hints, zone);
         Ok(Job {
             threads: cores(),
             memory: 128 << 20,
@@ -124,7 +124,7 @@ fn seed(text: &str) -> Result<[u8; 32], Fault> {
 fn with_known(key: MasterKey, list: Option<&Path>) -> Result<MasterKey, Fault> {
     let Some(path) = list else { return Ok(key) };
     let failed = |error| Fault::coded(Coded::located(&error, path.display()));
-    Ok(key.with_known(medveil_clinical::dataset::open_known_list(path).map_err(failed)?))
+    Ok(key.with_known(medveil_run::open_known_list(path).map_err(failed)?))
 }
 
 /// The time for reports.

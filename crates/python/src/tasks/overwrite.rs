@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::Stage;
-use medveil_clinical::key_file;
+use medveil_run::Stage;
+use medveil_run::key_file;
 use serde::Deserialize;
 use serde_json::Value;
 

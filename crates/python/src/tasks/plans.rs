@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

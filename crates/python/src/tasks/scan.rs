@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset;
-use medveil_deid::detect::{Options, Thoroughness, draft_extract_plan};
-use medveil_deid::plan::ReleaseModel;
+use medveil_deid_core::detect::{Options, Thoroughness, draft_extract_plan};
+use medveil_deid_core::plan::ReleaseModel;
+use medveil_run as dataset;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

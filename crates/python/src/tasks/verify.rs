@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, Rerun};
-use medveil_clinical::key_file;
-use medveil_deid::receipt::{Receipt, repeats};
-use medveil_deid::table::ParquetDescription;
+use medveil_deid_core::receipt::{Receipt, repeats};
+use medveil_run::key_file;
+use medveil_run::{self as dataset, Rerun};
+use medveil_table::ParquetDescription;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::ReadReport;
-use medveil_deid::input::headers::{find, has_word, is_one_of, recognise};
-use medveil_deid::kind::{Class, Kind};
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::ReadReport;
+use medveil_deid_core::input::headers::{find, has_word, is_one_of, recognise};
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_errors::{phrase, term};
+use medveil_run::TableColumns;
 
 use super::{Cells, CountsError, Named};
 
@@ -296,7 +296,7 @@ mod tests {
     use std::num::NonZeroUsize;
     use std::sync::atomic::AtomicBool;
 
-    use medveil_deid::table::{Hints, Job};
+    use medveil_table::{Hints, Job};
 
     use crate::counts::{Counts, Named};
 

@@ -6,12 +6,12 @@ mod values;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use medveil_clinical::dataset::{self, DatasetError, TableColumns};
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::ReadReport;
-use medveil_deid::input::value::Spellings;
-use medveil_deid::table::Job;
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::ReadReport;
+use medveil_deid_core::input::value::Spellings;
 use medveil_errors::{Coded, phrase, recall};
+use medveil_run::{self as dataset, DatasetError, TableColumns};
+use medveil_table::Job;
 use serde::Serialize;
 
 use self::columns::Layout;

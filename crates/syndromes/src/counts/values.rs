@@ -1,13 +1,13 @@
 //! Days, weeks and counts in the cells of a column.
 
-use medveil_clinical::dataset::{DatasetError, TableColumns};
-use medveil_deid::cell;
-use medveil_deid::code::calendar::{Date, Order};
-use medveil_deid::detect::ColumnFinding;
-use medveil_deid::input::value::{self, DateFormat, Problem};
-use medveil_deid::input::{Mark, ReadReport, records};
-use medveil_deid::utility::Column;
+use medveil_deid_core::cell;
+use medveil_deid_core::code::calendar::{Date, Order};
+use medveil_deid_core::detect::ColumnFinding;
+use medveil_deid_core::input::value::{self, DateFormat, Problem};
+use medveil_deid_core::input::{Mark, ReadReport, records};
+use medveil_deid_core::utility::Column;
 use medveil_errors::{Message, io_error, message, phrase};
+use medveil_run::{DatasetError, TableColumns};
 
 use super::CountsError;
 

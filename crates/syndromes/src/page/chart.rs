@@ -2,7 +2,7 @@
 //! same numbers.
 
 use maud::{Markup, html};
-use medveil_deid::report::html::say;
+use medveil_report::html::say;
 
 use crate::watch::{Line, Method, iso};
 

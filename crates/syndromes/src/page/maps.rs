@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
-use medveil_deid::report::html::{name, say};
+use medveil_report::html::{name, say};
 
 use super::chart::figure;
 use super::sections::{syndrome, weeks};

@@ -10,8 +10,8 @@ mod sections;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use medveil_deid::detect::Language;
-use medveil_deid::report::html::say;
+use medveil_deid_core::detect::Language;
+use medveil_report::html::say;
 use sha2::{Digest as _, Sha256};
 
 use crate::map::Map;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
-use medveil_deid::report::html::{name, say};
+use medveil_report::html::{name, say};
 
 use super::Live;
 use super::chart::{chart, figure};
@@ -76,7 +76,7 @@ pub(super) fn noise(noise: &Noise) -> Markup {
 
 /// The name of a syndrome: that of its definition, or what the table says.
 pub(super) fn syndrome(text: &str) -> Markup {
-    match Syndrome::named(&medveil_deid::cell::meaning(text)) {
+    match Syndrome::named(&medveil_deid_core::cell::meaning(text)) {
         Some(definition) => say(definition.title.en, definition.title.zh),
         None if text.is_empty() => say("All cases", "全部病例"),
         None => name(text),

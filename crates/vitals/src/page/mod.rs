@@ -2,7 +2,7 @@
 //! ticket after the `#` of the address, which browsers do not send to servers or their logs.
 
 use maud::{DOCTYPE, Markup, html};
-use medveil_deid::report::html::say;
+use medveil_report::html::say;
 
 use crate::sign::{SIGNS, Sign};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 
-use medveil_deid::plan::builtin;
+use medveil_deid_core::plan::builtin;
 use medveil_ledger::action::*;
 use medveil_ledger::bounded::BoundedSet;
 use medveil_ledger::state::dataset::{Fingerprint, HashSuite, Level};

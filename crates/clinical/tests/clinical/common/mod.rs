@@ -3,9 +3,9 @@
 #![allow(dead_code, reason = "each test binary uses a part")]
 #![allow(clippy::unwrap_used, reason = "these are tests")]
 
-use medveil_clinical::fhir::{FhirExecutor, RecordError, RecordOutcome, Tally};
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study, Suite};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
+use medveil_fhir::{FhirExecutor, RecordError, RecordOutcome, Tally};
 
 pub mod reference;
 pub mod runs;

@@ -6,8 +6,8 @@
 //! earlier rule has marked them. Then the removed nodes are taken out, and all nodes that become
 //! empty.
 
-use medveil_clinical::fhir::model::{Category, Model, TypeId};
-use medveil_clinical::fhir::path::{Path, Step};
+use medveil_fhir::model::{Category, Model, TypeId};
+use medveil_fhir::path::{Path, Step};
 use serde_json::{Map, Value};
 
 struct Node {

@@ -5,11 +5,11 @@ use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{Released, Request, Rerun, deidentify, verify};
-use medveil_deid::detect::Language;
-use medveil_deid::plan::Plan;
-use medveil_deid::study::{MasterKey, Study};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::{Released, Request, Rerun, deidentify, verify};
+use medveil_table::{Hints, Job};
 
 const KEY: [u8; 32] = [7; 32];
 

@@ -9,10 +9,10 @@ use std::fs::File;
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-use medveil_clinical::dataset::Stage;
-use medveil_deid::known_list::KnownList;
+use medveil_deid_core::known_list::KnownList;
 use medveil_documents::DocumentError;
 use medveil_notes::{Cleaner, Decision, EnglishModel, LanguageModel, Model};
+use medveil_run::Stage;
 use serde_json::json;
 
 use self::inputs::{Inputs, Note};

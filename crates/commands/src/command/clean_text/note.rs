@@ -3,14 +3,14 @@
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, Write};
 
-use medveil_deid::kind::{Class, Kind};
-use medveil_deid::table::{Encoding, note_reader, note_text};
+use medveil_deid_core::kind::{Class, Kind};
 use medveil_documents::cda::Cda;
 use medveil_documents::{
     Container, DocumentError, MAX_SIZE, decode_markup, embedded_text, html_page, json_lines,
     rtf_document,
 };
 use medveil_notes::{Cleaner, Decision, Known, Layer, Reason, StandIns, Tags};
+use medveil_table::{Encoding, note_reader, note_text};
 use serde_json::Value;
 
 use super::inputs::{Form, Note};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use medveil_deid::kind::Kind;
+use medveil_deid_core::kind::Kind;
 use medveil_notes::{Decision, Layer, Reason};
 
 #[derive(Default)]

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_custodian::source_check::{Contents, check};
-use medveil_deid::input;
+use medveil_deid_core::input;
 use medveil_ledger::state::contract::{Contract, Standing};
 use medveil_ledger::{DatasetId, ObjectRef, OrganisationId};
 use medveil_protocol::document::{Content as _, Document, DocumentKind};

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
-use medveil_clinical::dataset::{self, Converted, DatasetError, Fingerprint};
-use medveil_deid::study::{MasterKey, Study, Suite};
-use medveil_deid::table::Job;
+use medveil_deid_core::study::{MasterKey, Study, Suite};
 use medveil_ledger::action::DatasetRegister;
 use medveil_ledger::state::dataset::{Dataset, Fingerprint as OnLedger, HashSuite, Level};
 use medveil_ledger::{DatasetId, Digest, OrganisationId, Slug};
 use medveil_protocol::Record;
+use medveil_run::{self as dataset, Converted, DatasetError, Fingerprint};
+use medveil_table::Job;
 use serde_json::json;
 
 use super::arguments::ListArgs;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_custodian::source_check::{Contents, check, registration};
 use medveil_custodian::{Place, Settings};
-use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_ledger::state::dataset::{HashSuite, Level};
 use medveil_ledger::vocabulary::DataClass;
 use medveil_ledger::{ChainId, DatasetId, OrganisationId, Slug};

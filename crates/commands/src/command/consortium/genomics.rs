@@ -7,7 +7,6 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
-use medveil_clinical::dataset::Stage;
 use medveil_custodian::joint::SumRequest;
 use medveil_genomics::{
     Absent, Contributor, GenomicsError, Labels, Phenotypes, Report, Row, Variants, count,
@@ -19,6 +18,7 @@ use medveil_ledger::state::study::{
 use medveil_ledger::{Canonical as _, Digest, OrganisationId};
 use medveil_node::clock;
 use medveil_quorum::{Checked, Counters, Key, Sum, SumError};
+use medveil_run::Stage;
 use medveil_vault::committee::OneTimeSecret;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use medveil_deid::plan::Plan;
-use medveil_deid::report::counted;
+use medveil_deid_core::plan::Plan;
 use medveil_errors::message;
 use medveil_ledger::Digest;
 use medveil_ledger::action::StudyEvaluate;
@@ -18,6 +17,7 @@ use medveil_linkage::{
 use medveil_protocol::StateValue;
 use medveil_quorum::MAX_BATCH;
 use medveil_quorum::oprf::Blinded;
+use medveil_report::counted;
 use serde_json::json;
 
 use super::arguments::TransactionArgs;

@@ -167,8 +167,8 @@ fn warn_of_generated_keys(members: &Members, console: &Console) {
 
 fn read(path: &Path) -> Result<String, Failure> {
     let text = match path == Path::new("-") {
-        true => medveil_deid::input::read_text_from(std::io::stdin(), MAX_LIST),
-        false => medveil_deid::input::read_text(path, MAX_LIST),
+        true => medveil_deid_core::input::read_text_from(std::io::stdin(), MAX_LIST),
+        false => medveil_deid_core::input::read_text(path, MAX_LIST),
     };
     text.map_err(text_file::invalid(path))
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use medveil_client::HttpLedger;
 use medveil_custodian::selection::{Feasibility, Selection};
-use medveil_deid::input::read_text;
+use medveil_deid_core::input::read_text;
 use medveil_errors::message;
 use medveil_ledger::action::{RequestCancel, RequestSubmit};
 use medveil_ledger::state::dataset::Dataset;

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_clinical::dataset::{self, Format};
-use medveil_deid::receipt::{Receipt, repeats};
-use medveil_deid::report::Warning;
-use medveil_deid::table::Job;
+use medveil_deid_core::receipt::{Receipt, repeats};
 use medveil_dimse::{Address, OutgoingStudy, Pacs};
 use medveil_errors::{Coded, Message, message, phrase};
+use medveil_report::Warning;
+use medveil_run::{self as dataset, Format};
+use medveil_table::Job;
 use serde::{Deserialize, Serialize};
 
 use super::{failure, note, print_json};

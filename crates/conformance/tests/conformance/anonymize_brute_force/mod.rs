@@ -15,8 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::sync::{Arc, OnceLock};
 
-use medveil_deid::hierarchy::Hierarchy;
-use medveil_deid::search::{
+use medveil_deid_core::hierarchy::Hierarchy;
+use medveil_deid_core::search::{
     Attribute, Candidate, Counter, Effort, LocalOutcome, Outcome, Problem, ProblemError, Recoding,
     Sensitive, solve, solve_locally,
 };

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use medveil_deid::risk::{Population, Sample, population_risk};
+use medveil_deid_core::risk::{Population, Sample, population_risk};
 
 /// A quasi-identifier. Its hierarchy has a row of labels for each value, which begins with the
 /// value.

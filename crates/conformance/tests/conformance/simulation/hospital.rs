@@ -7,7 +7,8 @@ use std::{
 };
 
 use medveil_custodian::{DatasetSettings, Ledger as _, Reader as _, Settings, patients};
-use medveil_deid::{plan::Plan, study::MasterKey};
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::MasterKey;
 use medveil_ledger::{Digest, state::dataset::HashSuite};
 
 use super::{

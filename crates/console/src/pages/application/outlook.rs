@@ -6,11 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
-use medveil_deid::{
-    action::Change,
-    cell::same_header,
-    plan::{Knows, Plan, builtin},
-};
+use medveil_deid_core::action::Change;
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::plan::{Knows, Plan, builtin};
 use medveil_ledger::{
     OrganisationId,
     state::request::{Ask, Request, Subject},

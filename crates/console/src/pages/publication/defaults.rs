@@ -1,6 +1,6 @@
 //! The initial terms of a draft, and the choices that its template leaves.
 
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::{
     DatasetId, Digest,
     answer_rules::{AnswerPlan, AnswerRules, FEWEST_TOGETHER, Preset},

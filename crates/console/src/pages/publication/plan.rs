@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use maud::{Markup, html};
-use medveil_deid::plan::{Plan as Rules, builtin};
+use medveil_deid_core::plan::{Plan as Rules, builtin};
 use medveil_ledger::Digest;
 use medveil_protocol::{ContractPlan, Empty, build};
 

@@ -1,7 +1,7 @@
 //! Reads the terms of a contract from their form.
 
 use chrono::{DateTime, Local, NaiveDate, NaiveTime, TimeZone as _, Utc};
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::{
     Digest, OrganisationId, Slug,
     bounded::BoundedSet,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_commands::console::Console;
-use medveil_deid::code::calendar::Date;
+use medveil_deid_core::code::calendar::Date;
 use serde::Serialize;
 
 use super::tables::Table;
@@ -111,7 +111,7 @@ fn days<'a>(
     let mut found: BTreeMap<&str, Vec<(i32, usize)>> = BTreeMap::new();
     for ((patient, date), visit) in patients.zip(dates).zip(visits) {
         let day = Date::parse(date)
-            .filter(|date| date.precision == medveil_deid::code::calendar::Precision::Day);
+            .filter(|date| date.precision == medveil_deid_core::code::calendar::Precision::Day);
         if let Some(day) = day.filter(|_| !patient.is_empty() && patient != "*") {
             found.entry(patient).or_default().push((day.date.day_number(), visit));
         }

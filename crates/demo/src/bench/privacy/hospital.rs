@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::{self, DatasetError, Request};
 use medveil_commands::command::plan_file::{load_plan, plan_folder};
 use medveil_commands::failure::Failure;
-use medveil_deid::action::{Cell, Change, Effect, Secret, Site};
-use medveil_deid::assess::{Found, required_class};
-use medveil_deid::kind::Kind;
-use medveil_deid::plan::builtin;
-use medveil_deid::study::{MasterKey, Study};
+use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site};
+use medveil_deid_core::assess::{Found, required_class};
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::plan::builtin;
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_run::{self as dataset, DatasetError, Request};
 use tempfile::TempDir;
 
 use super::tables::{FILES, Table, Tables, job};
@@ -98,7 +98,7 @@ impl Hospital {
             earlier: &[],
             output_leaf_key: [0; 32],
             time: "",
-            language: medveil_deid::detect::Language::En,
+            language: medveil_deid_core::detect::Language::En,
             settled: &BTreeMap::new(),
         };
         let done = dataset::deidentify(&request, &out, false, &job(&AtomicBool::new(false)));

@@ -1,6 +1,6 @@
 //! Reads generalised values as a recipient would, without the product's hierarchies.
 
-use medveil_deid::code::calendar::{Date, Precision, days_in_month};
+use medveil_deid_core::code::calendar::{Date, Precision, days_in_month};
 
 /// A closed range of days or years. It is empty if its first value is greater than its second.
 pub(super) type Span = (i32, i32);

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use medveil_commands::failure::Failure;
-use medveil_deid::table::{self, Hints, Job};
-use medveil_deid::utility::Column;
+use medveil_deid_core::utility::Column;
+use medveil_table::{self as table, Hints, Job};
 
 /// The files of the hospital. The first is also released on its own.
 pub(super) const FILES: [&str; 5] =

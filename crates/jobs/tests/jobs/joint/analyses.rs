@@ -1,6 +1,6 @@
 //! Queries with a `[model]` or a `[table-one]` section.
 
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_jobs::{Doubt, Query};
 
 use super::*;

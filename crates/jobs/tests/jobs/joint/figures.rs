@@ -1,6 +1,6 @@
 //! Joint figures are the pooled ones, and those of other libraries.
 
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 
 use super::*;
 

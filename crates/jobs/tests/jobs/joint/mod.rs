@@ -18,11 +18,11 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-use medveil_clinical::dataset::TableColumns;
-use medveil_deid::study::{Prf, Suite};
-use medveil_deid::table::{Hints, Job};
+use medveil_deid_core::study::{Prf, Suite};
 use medveil_jobs::joint::{self, Combiner, Hospital, Member, Progress, Terms};
 use medveil_jobs::{Answer, JobError, Query, Question, Records, Rules, Told};
+use medveil_run::TableColumns;
+use medveil_table::{Hints, Job};
 use serde_json::Value;
 
 /// The records for which `reference/compare.py` has asked other libraries.

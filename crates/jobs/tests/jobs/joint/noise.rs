@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 use medveil_jobs::{Found, Network, Step};
 
 use super::*;

@@ -1,6 +1,6 @@
 //! Quantiles at one hospital, over several, and with noise.
 
-use medveil_deid::detect::Language;
+use medveil_deid_core::detect::Language;
 
 use super::*;
 

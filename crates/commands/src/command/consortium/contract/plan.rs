@@ -1,7 +1,7 @@
 //! `medveil contract plan`, and how a plan gets to the owners' nodes.
 
 use clap::Args;
-use medveil_deid::plan::{Plan, builtin};
+use medveil_deid_core::plan::{Plan, builtin};
 use medveil_ledger::answer_rules::AnswerPlan;
 use medveil_ledger::{ContractId, Digest};
 

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use medveil_deid::plan::Plan;
+use medveil_deid_core::plan::Plan;
 use medveil_ledger::answer_rules::{AnswerPlan, AnswerRules, FEWEST_TOGETHER, Preset};
 use medveil_ledger::template::{Particulars, Template};
 use medveil_ledger::terms::{Approvals, ConsentMode, OnWithdrawal, ReleaseModel, Terms};
@@ -344,7 +344,7 @@ fn read(path: &Path) -> Result<Terms, Failure> {
     let fail =
         |error: &dyn std::fmt::Display| Failure::unusable(format!("{}: {error}", path.display()));
     match (is_json, has_policy) {
-        (_, false) => medveil_deid::input::parse(&text).map_err(text_file::invalid(path)),
+        (_, false) => medveil_deid_core::input::parse(&text).map_err(text_file::invalid(path)),
         (true, true) => {
             let mut fields: serde_json::Map<String, serde_json::Value> =
                 serde_json::from_str(&text).map_err(|error| fail(&error))?;

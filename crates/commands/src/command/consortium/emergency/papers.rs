@@ -137,7 +137,7 @@ impl Papers {
 /// # Errors
 /// It cannot be read, is larger, or is not text.
 pub fn read_text(path: &Path, max: usize, console: &Console) -> Result<String, Failure> {
-    let text = medveil_deid::input::read_text(path, max as u64);
+    let text = medveil_deid_core::input::read_text(path, max as u64);
     text.map_err(|error| fail(path, error.to_message().in_language(console.language())))
 }
 

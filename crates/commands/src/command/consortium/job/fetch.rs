@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use medveil_client::Client;
-use medveil_clinical::dataset::Stage;
 use medveil_custodian::joint::{Parcel, ParcelError};
 use medveil_ledger::RequestId;
 use medveil_ledger::state::job::{Answered, Job, JobEnd};
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::Request;
 use medveil_protocol::Record;
+use medveil_run::Stage;
 use serde_json::json;
 
 use super::super::arguments::parse_span;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use medveil_deid::input::{MAX_TEXT_BYTES, read_text};
-use medveil_deid::report::Words;
+use medveil_deid_core::input::{MAX_TEXT_BYTES, read_text};
 use medveil_errors::{Coded as _, phrase};
 use medveil_genomics::AssociationQuestion;
 use medveil_jobs::{JobError, Query};
 use medveil_ledger::Digest;
 use medveil_ledger::action::JobSubmit;
+use medveil_report::Words;
 
 use crate::command::text_file;
 use crate::failure::Failure;

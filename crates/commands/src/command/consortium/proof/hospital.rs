@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use medveil_client::Client;
-use medveil_deid::report::counted;
 use medveil_facts::{Holder, IssueError, Issuer, Record, Revocation};
 use medveil_ledger::action::{CredentialPublishKey, CredentialRevoke};
 use medveil_ledger::bounded::OpaqueBytes;
 use medveil_ledger::state::credential::{CredentialKey, key_context};
 use medveil_ledger::{Digest, OrganisationId};
 use medveil_node::clock;
+use medveil_report::counted;
 use medveil_vault::keys::read_secret;
 use serde_json::{Value, json};
 use zeroize::Zeroizing;

@@ -113,7 +113,7 @@ pub fn say(console: &Console, en: String, zh: String) -> String {
 
 /// A patient's number from the command line, as the cells of tables are compared.
 fn patient_number(text: &str) -> Result<String, String> {
-    let number = medveil_deid::cell::identity(text);
+    let number = medveil_deid_core::cell::identity(text);
     match number.trim().is_empty() {
         true => Err("expected a patient's number".to_owned()),
         false => Ok(number.into_owned()),

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use medveil_custodian::credential_records::{self, Found, ReadError};
-use medveil_deid::table::Job;
+use medveil_table::Job;
 
 use crate::console::{Console, Lang};
 use crate::failure::Failure;

@@ -1,10 +1,10 @@
 //! An offer in words, and the page of a proven one. Neither names the patient.
 
 use maud::html;
-use medveil_deid::detect::Language;
-use medveil_deid::report::html::{document, name, say};
+use medveil_deid_core::detect::Language;
 use medveil_facts::{Comparison, Condition, Fact};
 use medveil_ledger::state::offer::Offer;
+use medveil_report::html::{document, name, say};
 
 use super::super::evidence::time;
 use super::files::OfferFile;

@@ -8,7 +8,7 @@ use clap::Args;
 use medveil_custodian::Reader as _;
 use medveil_custodian::ledger::latest;
 use medveil_custodian::register::{self, Defaults, Fields, Recorder, RegisterError, Row, Summary};
-use medveil_deid::cell::identity;
+use medveil_deid_core::cell::identity;
 use medveil_errors::message;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::organisation::Organisation;
