@@ -27,14 +27,14 @@ package:
 
 # The package for Python, built and tested: needs Python 3.9 or newer.
 python:
-    crates/python/test.sh "${CARGO_TARGET_DIR:-target}/python"
+    crates/apps/python/test.sh "${CARGO_TARGET_DIR:-target}/python"
 
 # Answers over three hospitals beside statsmodels, lifelines and scikit-learn; `--speed` times a large regression too.
 compare-questions *OPTIONS:
     cargo build --release
     python3 -m venv target/compare
-    target/compare/bin/pip install --quiet -r crates/jobs/tests/reference/requirements.txt
-    target/compare/bin/python crates/jobs/tests/reference/compare.py "${CARGO_TARGET_DIR:-target}/release/medveil" {{ OPTIONS }}
+    target/compare/bin/pip install --quiet -r crates/analysis/jobs/tests/reference/requirements.txt
+    target/compare/bin/python crates/analysis/jobs/tests/reference/compare.py "${CARGO_TARGET_DIR:-target}/release/medveil" {{ OPTIONS }}
 
 # Formats the code.
 fmt:
@@ -64,26 +64,26 @@ simulate SEEDS="0..300":
 
 # The tests of buckets against a real server that speaks S3 (s3rver, installed from npm into target/s3): needs node and npm.
 s3:
-    crates/vault/tests/s3.sh target/s3 cargo test --workspace --test vault --test custodian --test it -- --ignored s3:: buckets::
+    crates/chain/vault/tests/s3.sh target/s3 cargo test --workspace --test vault --test custodian --test it -- --ignored s3:: buckets::
 
 # Tests against PostgreSQL, MariaDB and SQLite. `servers.sh packages` names the Debian packages.
 odbc:
-    crates/databases/tests/servers.sh cargo test --workspace --test databases --test custodian --test it -- --ignored odbc:: databases:: --skip rows_a_second
+    crates/deid/databases/tests/servers.sh cargo test --workspace --test databases --test custodian --test it -- --ignored odbc:: databases:: --skip rows_a_second
 
 # Rows a second from PostgreSQL by ODBC.
 odbc-speed:
-    crates/databases/tests/servers.sh cargo test --release --workspace --test databases -- --ignored --nocapture rows_a_second
+    crates/deid/databases/tests/servers.sh cargo test --release --workspace --test databases -- --ignored --nocapture rows_a_second
 
 # The pages in a real browser: needs node, npm and Chromium.
 browser *FILES:
     cargo build
-    crates/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" "${CARGO_TARGET_DIR:-target}/browser" {{ FILES }}
+    crates/apps/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" "${CARGO_TARGET_DIR:-target}/browser" {{ FILES }}
 
 # Retakes the manual's screenshots in both languages: needs the same, and a Chinese font.
 screenshots:
     cargo build
     for lang in en zh; do IMAGES="$PWD/docs/images" LANGS=$lang DEMO_LANG=$lang \
-        crates/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" \
+        crates/apps/console/tests/browser/run.sh "${CARGO_TARGET_DIR:-target}/debug/medveil" \
         "${CARGO_TARGET_DIR:-target}/browser" screenshots.mjs || exit; done
 
 # The pages for a node that runs elsewhere, for work on them: only their crate is compiled.

@@ -6,9 +6,9 @@
 provide() {
   case $1 in
     "test data") [[ -d ${MEDVEIL_TEST_DATA:-../shared/data} ]] ;;
-    "an S3 server") wrap crates/vault/tests/s3.sh "$CARGO_TARGET_DIR/s3" ;;
+    "an S3 server") wrap crates/chain/vault/tests/s3.sh "$CARGO_TARGET_DIR/s3" ;;
     "ODBC databases")
-      local servers=crates/databases/tests/servers.sh packages
+      local servers=crates/deid/databases/tests/servers.sh packages
       wrap "$servers" && return
       # The tests start their own PostgreSQL server.
       mkdir -p /etc/postgresql-common &&

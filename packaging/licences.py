@@ -20,7 +20,7 @@ NAMES = re.compile(r"(licen[cs]e|copying|notice|unlicense)", re.IGNORECASE)
 def metadata(features: str) -> dict[str, Any]:
     host = subprocess.check_output(["rustc", "--print", "host-tuple"], text=True).strip()
     command = ["cargo", "metadata", "--format-version=1", "--locked", f"--filter-platform={host}"]
-    command += ["--manifest-path", "crates/cli/Cargo.toml", "--no-default-features"]
+    command += ["--manifest-path", "crates/apps/cli/Cargo.toml", "--no-default-features"]
     found: dict[str, Any] = json.loads(
         subprocess.check_output([*command, f"--features={features}"], text=True)
     )

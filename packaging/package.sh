@@ -45,7 +45,7 @@ complete fish fish/vendor_completions.d/medveil.fish
 
 install -D -m 644 -t "$share/medveil/plans" plans/*.toml
 install -D -m 644 -t "$share/medveil" packaging/prometheus-alerts.yml
-install -D -m 644 -t "$share/doc/medveil" README.md README.zh-CN.md NOTICE crates/notes/src/words/SCOWL-COPYRIGHT
+install -D -m 644 -t "$share/doc/medveil" README.md README.zh-CN.md NOTICE crates/deid/notes/src/words/SCOWL-COPYRIGHT
 install -m 644 LICENSE "$share/doc/medveil/copyright"
 python3 packaging/licences.py desk,node | gzip -9n >"$share/doc/medveil/licences.gz"
 

@@ -60,7 +60,7 @@ jobs:
       - run: packaging/package.sh
       - run: packaging/try.sh "$PWD/target/dist/medveil"
       - name: Build and test the wheel
-        run: crates/python/test.sh target/python
+        run: crates/apps/python/test.sh target/python
         env:
           CARGO_TARGET_DIR: ${{ github.workspace }}/target
           MEDVEIL: ${{ github.workspace }}/target/dist/medveil

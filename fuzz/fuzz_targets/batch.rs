@@ -8,7 +8,7 @@
 use bytes::Bytes;
 use libfuzzer_sys::fuzz_target;
 
-#[path = "../../crates/api/src/frames.rs"]
+#[path = "../../crates/apps/api/src/frames.rs"]
 mod frames;
 
 fuzz_target!(|data: &[u8]| {

@@ -59,7 +59,7 @@ fn execute(genesis: &Genesis, state: &BTreeMap<Key, Vec<u8>>, action: Action) {
 fn chain() -> &'static (Genesis, BTreeMap<Key, Vec<u8>>) {
     static CHAIN: OnceLock<(Genesis, BTreeMap<Key, Vec<u8>>)> = OnceLock::new();
     CHAIN.get_or_init(|| {
-        let text = include_str!("../../crates/ledger/vectors/genesis.toml");
+        let text = include_str!("../../crates/chain/ledger/vectors/genesis.toml");
         let genesis = Genesis::from_toml(text).expect("the seed is a genesis");
         let state = genesis.writes();
         (genesis, state)

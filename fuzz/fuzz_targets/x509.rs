@@ -44,7 +44,7 @@ const SIGNED: [&str; 2] = [
 ];
 
 fn root() -> X509 {
-    let text = include_str!("../../crates/ledger/vectors/gmt-0015-2012/nrcac-root.pem");
+    let text = include_str!("../../crates/chain/ledger/vectors/gmt-0015-2012/nrcac-root.pem");
     X509::read(&pem::read(pem::CERTIFICATE, text).expect("PEM")).expect("the national root")
 }
 

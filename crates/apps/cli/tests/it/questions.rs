@@ -1,0 +1,116 @@
+//! `medveil job run` and `medveil job joint` on synthetic hospitals.
+
+use serde_json::Value;
+
+use crate::Home;
+
+#[test]
+fn templates_are_answered_over_three_hospitals_within_the_budget() {
+    let home = Home::new();
+    let hospitals = ["north/visits.csv", "south/visits.csv", "east/visits.csv"];
+    for (seed, name) in [("1", "north"), ("2", "south"), ("3", "east")] {
+        home.ok(&["synth", "--patients", "500", "--seed", seed, "--formats", "csv", "--out", name]);
+    }
+    let ask = |template: &str, data: &[&str], out: &str| {
+        home.write("q.toml", home.ok(&["job", "templates", template]).stdout);
+        let options = ["--told", "told", "--key", "k.key", "--budget", "3", "--out", out];
+        home.run(&[&["job", "joint", "q.toml"], data, &options].concat())
+    };
+    for template in ["table", "distribution", "private-table", "learning"] {
+        let said = ask(template, &hospitals, template);
+        assert_eq!(said.code, Some(0), "{template}: {}", said.all());
+        let answer = home.text(&format!("{template}/answer.json"));
+        let answer: Value = serde_json::from_str(&answer).unwrap();
+        assert_eq!(answer["joint"]["hospitals"], serde_json::json!(["east", "north", "south"]));
+        assert_eq!(answer["noise"].is_null(), ["table", "distribution"].contains(&template));
+    }
+    // Epsilon 1 and 2 are spent.
+    let said = ask("private-table", &hospitals, "again");
+    assert!(said.code == Some(1) && said.stderr.contains("budget exhausted"), "{}", said.all());
+    assert!(!home.path("again").exists());
+    let history = ["--told", "told", "--key", "k.key", "--budget", "3", "--out", "again"];
+    let said = home.run(&[&["job", "run", "q.toml", hospitals[0]][..], &history].concat());
+    assert!(said.stderr.contains("budget exhausted"), "{}", said.all());
+    let said = ask("table", &["north", "north/visits.csv"], "twice");
+    assert!(said.code == Some(2) && said.stderr.contains("called `north`"), "{}", said.all());
+
+    // One hospital alone has noise too.
+    home.write("q.toml", home.ok(&["job", "templates", "private-table"]).stdout);
+    home.ok(&["job", "run", "q.toml", hospitals[0], "--out", "alone"]);
+    assert!(home.text("alone/answer.html").contains("differentially private"));
+}
+
+#[test]
+fn a_case_raises_the_fewest_patients_and_the_answer_says_why() {
+    let home = Home::new();
+    let rows = (0..115).map(|n| format!("P{n:07},{}\n", ["甲", "乙", "丙"][n / 50]));
+    home.write("visits.csv", format!("patient_id,ward\n{}", rows.collect::<String>()));
+    // As Notepad saves it in "Unicode".
+    let question =
+        "\u{feff}kind = 'table'\r\ntitle = '病区'\r\nfrom = 'visits'\r\nby = [{ column = 'ward' }]";
+    let bytes: Vec<u8> = question.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    std::fs::write(home.path("q.toml"), bytes).unwrap();
+    let ask = |out: &str, case: &[&str]| {
+        home.ok(&[&["job", "run", "q.toml", "visits.csv", "--out", out], case].concat());
+        serde_json::from_str::<Value>(&home.text(&format!("{out}/answer.json"))).unwrap()
+    };
+    let plain = ask("plain", &[]);
+    assert!(plain["strength"].is_null() && plain["cells"].as_array().unwrap().len() == 4);
+    let strong = ask("strong", &["--case", "abroad,commercial"]);
+    let steps = strong["strength"]["steps"].as_array().unwrap().iter();
+    let steps: Vec<String> = steps.map(|of| format!("{} {}", of["reason"], of["fewest"])).collect();
+    assert_eq!(steps.join(", "), r#""preset" 11, "risk" 11, "commercial" 17, "abroad" 23"#);
+    assert!(strong["rules"]["fewest"] == 23 && strong["cells"].as_array().unwrap().len() == 3);
+    let page = home.text("strong/answer.html");
+    assert!(page.contains("leaves the country") && page.contains("17 → 23"));
+    assert_eq!(ask("lax", &["--max-risk", "0.5"])["rules"]["fewest"], 11);
+}
+
+#[test]
+fn of_two_concurrent_runs_one_is_doubted_until_the_owner_releases_it() {
+    let home = Home::new();
+    let rows = (0..90).map(|n| format!("P{n:07},{n},{}\n", 5 + n % 7));
+    home.write("visits.csv", format!("patient_id,age,cost\n{}", rows.collect::<String>()));
+    let ask = |first: &str, options: &[&str]| {
+        let (file, out) = (format!("{first}.toml"), format!("out{first}"));
+        let model = "kind = 'regression'\ntitle = 't'\nfrom = 'visits'
+            outcome = { column = 'cost' }\npredictors = [{ column = 'age' }]";
+        home.write(&file, format!("{model}\nwhere = [{{ column = 'age', from = {first} }}]"));
+        home.run(&[&["job", "run", &file, "visits.csv", "--out", &out], options].concat())
+    };
+    let history = ["--told", "told", "--key", "k.key"];
+    let runs = std::thread::scope(|scope| {
+        let runs = ["0", "1"].map(|first| scope.spawn(move || (first, ask(first, &history))));
+        runs.map(|run| run.join().unwrap())
+    });
+    let refused: Vec<_> = runs.iter().filter(|(_, said)| said.code != Some(0)).collect();
+    let [(first, said)] = refused[..] else { panic!("{} runs were refused", refused.len()) };
+    assert!(said.code == Some(1) && said.stderr.contains("--release earlier"), "{}", said.all());
+    let said = ask(first, &[&history[..], &["--release", "earlier"]].concat());
+    assert!(said.code == Some(0) && said.stderr.contains("released despite"), "{}", said.all());
+    let said = ask("2", &["--rules", "cell-key"]);
+    assert!(said.code == Some(2) && said.stderr.contains("needs --key"), "{}", said.all());
+}
+
+#[cfg(unix)]
+#[test]
+fn the_worked_example_prints_what_the_manual_shows() {
+    for (language, page) in [
+        ("en", include_str!("../../../../../docs/guides/analyses.md")),
+        ("zh", include_str!("../../../../../docs/guides/analyses.zh-CN.md")),
+    ] {
+        let blocks = |kind| page.split("```").filter_map(move |block| block.strip_prefix(kind));
+        let program = format!("medveil() {{ \"$PROGRAM\" \"$@\" --lang {language}; }}\n");
+        let (home, script) = (Home::new(), program + &blocks("sh\n").collect::<String>());
+        let mut shell = std::process::Command::new("sh");
+        shell.args(["-ec", &script]).env("PROGRAM", env!("CARGO_BIN_EXE_medveil"));
+        let said = crate::Said::from(shell.current_dir(home.path("")).output().unwrap());
+        assert_eq!(said.code, Some(0), "{}", said.all());
+        let printed = blocks("text\n").filter(|shown| said.stderr.contains(shown));
+        assert_eq!(printed.count(), 2, "{}", said.all());
+
+        let answer: Value = serde_json::from_str(&home.text("effect/answer.json")).unwrap();
+        let limit = |side: &str| answer["inference"]["terms"][1][side].as_f64().unwrap();
+        assert!((limit("lower")..limit("upper")).contains(&3.4));
+    }
+}

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Builds the package for Python, and tests it:  test.sh FOLDER [PYTHON]
+#
+# FOLDER keeps the environment with the other packages for the next run. MEDVEIL names the command,
+# beside which some tests put the package. MODULE names the compiled module, if the sources shall be
+# tested with it instead of a wheel. Ends with 75 if the other packages cannot be installed.
+set -euo pipefail
+folder=$(mkdir -p "$1" && realpath "$1")
+python=${2:-python3}
+cd "$(dirname "${BASH_SOURCE[0]}")"
+bin=$folder/bin
+install() {
+  "$bin/pip" install --quiet --disable-pip-version-check "$@"
+}
+
+[[ -x $bin/python ]] || "$python" -m venv "$folder"
+{ install 'pip>=25.1' && install --group test; } || exit 75
+install --group spark || echo "PySpark cannot be installed"
+if [[ -n ${MODULE-} ]]; then
+  rm -rf "$folder/sources"
+  cp -r python "$folder/sources"
+  cp "$MODULE" "$folder/sources/medveil/_native.abi3.so"
+  export PYTHONPATH=$folder/sources
+else
+  rm -rf "$folder/wheels"
+  "$bin/maturin" build --quiet --release --locked --interpreter "$bin/python" --out "$folder/wheels"
+  install --force-reinstall --no-deps "$folder"/wheels/*.whl
+fi
+# From their folder, so that the installed package is tested and not its sources.
+(cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider)
+"$bin/ruff" format --check --no-cache --config pyproject.toml . ../../../packaging
+"$bin/ruff" check --no-cache --config pyproject.toml . ../../../packaging
+"$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches ../../../packaging

@@ -1,0 +1,24 @@
+//! Integration tests of `medveil-run`.
+
+#![allow(clippy::unwrap_used, clippy::print_stderr, reason = "these are tests")]
+
+mod common;
+mod differences;
+mod extracts;
+mod fhir_exports;
+mod fhir_plans;
+mod fhir_properties;
+mod fhir_rules;
+mod fhir_values;
+mod folders;
+mod later_years;
+mod local_recoding;
+mod many_files;
+mod notes;
+mod old_releases;
+mod one_patient;
+mod order;
+mod statistical;
+mod times;
+mod together;
+mod workbooks;

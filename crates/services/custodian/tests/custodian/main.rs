@@ -1,0 +1,48 @@
+//! Tests of the custodian and the auditor with the real rules of the ledger, without a network.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::print_stdout,
+    clippy::print_stderr,
+    dead_code,
+    reason = "these are tests"
+)]
+
+mod association;
+mod audits;
+mod buckets;
+mod challenge;
+mod cheat;
+mod classes;
+mod crashes;
+mod databases;
+mod figures;
+mod formats;
+mod images;
+mod joint;
+mod linkage;
+mod messages;
+mod models;
+mod notes;
+mod pacs;
+mod partitions;
+mod payrolls;
+mod recoding;
+mod refusals;
+mod register;
+mod releases;
+mod restores;
+mod selections;
+mod sources;
+mod strength;
+mod temporary_refusals;
+mod world;
+
+#[path = "../../../../chain/ledger/tests/ledger/common.rs"]
+mod common;
+#[path = "../../../../deid/dicom/tests/dicom/common/mod.rs"]
+mod dicom;
+#[path = "../../../../deid/dicomweb/tests/dicomweb/common/mod.rs"]
+mod mock_pacs;
+#[path = "../../../../chain/ledger/tests/ledger/scene.rs"]
+mod scene;
