@@ -10,7 +10,7 @@ use maud::{Markup, html};
 use medveil_evidence::{Statement, Subject};
 use medveil_ledger::state::incident::{Incident, IncidentCause};
 use medveil_ledger::{AccountId, Action, Digest, OrganisationId, Outcome, PublicKey};
-use medveil_report::html::{document, name, say};
+use medveil_page::{document, name, say};
 use medveil_words::{Language, Text, Words};
 use serde_json::Value;
 

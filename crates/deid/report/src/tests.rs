@@ -226,7 +226,7 @@ fn the_page_needs_nothing_from_elsewhere() {
         html.contains("default-src 'none'; style-src &#39;sha256-")
             || html.contains("default-src 'none'; style-src 'sha256-")
     );
-    let (style, script) = html::style_and_script();
+    let (style, script) = (medveil_page::STYLE, medveil_page::SCRIPT);
     assert!(
         html.contains(&format!("<style>{style}</style>"))
             && html.contains(&format!("<script>{script}</script>"))
