@@ -1,5 +1,7 @@
 //! Analysis sets: which patients a study includes, and one row of variables for each.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Criteria and variables are SQL expressions. SQLite evaluates them on a database that holds
 //! **one patient's records at a time**, without the patient's id. So:
 //!

@@ -1,5 +1,7 @@
 //! Genomic association tests on the allele counts of several hospitals.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A study fixes its [`Variants`]. Each hospital [counts](count) their alleles among its cases and
 //! controls ([`Phenotypes`]), and encrypts the [`Counts`] with the crate `quorum`. From the sums
 //! follows each variant's [`Association`], and the [`Report`].

@@ -1,5 +1,7 @@
 //! Statistical queries with disclosure control, run locally or across hospitals.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! 1. [`Question::parse`] parses a query.
 //! 2. [`read`] reads the columns that the query needs, and no others.
 //! 3. [`Answer::new`] counts or fits, and applies the [rules of disclosure](Rules).

@@ -1,5 +1,7 @@
 //! Privacy-preserving record linkage: one pseudonym per patient across a study's hospitals.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  a hospital's table --> Register --inputs--> the members' oblivious function (crate `quorum`)
 //!                                                     | outputs

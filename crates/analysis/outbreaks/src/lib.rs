@@ -1,5 +1,7 @@
 //! Outbreak detection in count series: EARS, Farrington and Noufaily.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! | method | compares a count with | for |
 //! |---|---|---|
 //! | [`ears`]: C1, C2, C3 | the days just before it | daily counts without a past |

@@ -1,5 +1,7 @@
 //! Secure aggregation: a combiner learns the sum of the parties' vectors, but no single vector.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Each two parties agree on a key (Diffie-Hellman in ristretto255). From it and the [`Round`] both
 //! draw the same stream of numbers (ChaCha20). One adds the stream to its list and the other takes
 //! it away, modulo 2^128. Each list then looks random, and the masks cancel in the sum ([BIK+17],

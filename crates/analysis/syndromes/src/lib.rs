@@ -1,5 +1,7 @@
 //! Syndromic surveillance: counts by district from a message stream, with outbreak detection.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  HL7 v2 (mllp) ─┐                                        ┌─ page    trends, districts, signals
 //!                 ├─ message ─ visit ─ register ─ counts ─ watch

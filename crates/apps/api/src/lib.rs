@@ -1,5 +1,7 @@
 //! A node's HTTP API: JSON resources, structured errors, and proofs that need no trust in the node.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Lists and searches come from the read model ([`medveil_node::Index`]), and current values from
 //! the state. With `?proof=1`, every answer from the ledger contains
 //! [evidence](medveil_chain::Evidence), which needs only the genesis to be checked. The answer's

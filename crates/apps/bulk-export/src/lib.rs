@@ -1,6 +1,8 @@
 //! Serves releases as FHIR Bulk Data
 //! ([Bulk Data Access IG 3.0.0](https://hl7.org/fhir/uv/bulkdata/STU3/export.html)).
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  GET BASE/Group/RELEASE/$export --> 202, address of the export   [a use, decided and recorded]
 //!  GET BASE/exports/N             --> 202 while it is fetched, then 200 with the manifest

@@ -1,5 +1,7 @@
 //! The program `medveil`: parses the command line, and calls `medveil-commands` or `medveil-demo`.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! | module | subject |
 //! |---|---|
 //! | `command_line` | the list of commands |

@@ -1,5 +1,7 @@
 //! The commands of `medveil`: arguments, calls to the libraries, and output in both languages.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! This crate serves the program and `medveil-demo`. It has no stable interface.
 //!
 //! | module | subject |

@@ -1,5 +1,7 @@
 //! The web pages of a node, for patients, researchers, data stewards, regulators and operators.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! The pages show only data from the HTTP API. They read everything through [`Node`],
 //! which answers requests of the API within the same process. So a page shows what its visitor may
 //! read, and the API alone decides that.

@@ -1,6 +1,8 @@
 //! The demo, drills and benchmarks, all on synthetic data. They call the commands' code; no command
 //! depends on them.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! | module | subject |
 //! |---|---|
 //! | `consortium` | `medveil demo`: seven members on this machine |

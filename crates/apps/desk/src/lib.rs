@@ -1,5 +1,7 @@
 //! A local web interface in which a data steward turns files into a de-identified release.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! The pages call the same library as the command line, so both make the same release. Only the
 //! consortium's commands run as a separate program, which keeps the ledger out of this crate.
 //!

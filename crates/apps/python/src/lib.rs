@@ -1,5 +1,7 @@
 //! The compiled part of the Python package `medveil`.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! The package itself is in `python/medveil`: it has the functions and classes that people use. It
 //! calls `run` with the name of a task, and its options and answer as JSON. Tables come and go by
 //! Arrow's C interface.

@@ -1,5 +1,7 @@
 //! Differential privacy for single values, with exact samplers.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A mechanism takes a number on its decimal [`Grid`] and clamps it to the range that the plan
 //! declares. It adds noise from the same grid and clamps again. No computation here uses
 //! floating-point numbers. A float in a sampler changes the probabilities slightly, and an attacker

@@ -1,4 +1,6 @@
 //! The macros of `medveil-errors`, which re-exports and documents them.
+//!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
 
 mod derive;
 mod template;

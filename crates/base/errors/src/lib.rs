@@ -1,5 +1,7 @@
 //! Error messages with stable codes, in English and Chinese.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! An error type derives [`Coded`] beside `thiserror::Error`. An error that needs no type of its
 //! own is a [`message!`]. Both take a code, or a cause whose code they pass on. `docs/errors.md`
 //! lists the codes.

@@ -1,5 +1,7 @@
 //! The two languages of the product, and sentences in both.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```
 //! use medveil_words::{Language, Text};
 //!

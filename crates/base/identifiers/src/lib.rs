@@ -1,5 +1,7 @@
 //! Identifier kinds, their formats, and pattern matching in text.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! # Modules
 //! | module | subject |
 //! |---|---|

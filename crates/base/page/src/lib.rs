@@ -1,5 +1,7 @@
 //! A bilingual HTML page in one file, which loads nothing from elsewhere.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Both languages are in the page. Radio buttons show one of them by CSS alone, so that it works
 //! even if scripts are forbidden. A content security policy allows only the style and the script
 //! whose hashes it names.

@@ -1,6 +1,8 @@
 //! Hashes many messages at once with SHA-256 or SM3, and encrypts many blocks at once with
 //! [SM4](Sm4).
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A run hashes every record twice, all nodes of two trees above the records, and every pseudonym.
 //! These are short, independent messages. A processor without instructions for the hash function
 //! can hash eight of them side by side, one in each lane of its vectors. This is five times as fast

@@ -1,5 +1,7 @@
 //! The TLS configuration of outgoing connections.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! They trust the system's root certificates, or those in the file that `SSL_CERT_FILE` names. The
 //! certificates are loaded once per process.
 

@@ -1,5 +1,7 @@
 //! The page frame, style sheet and scripts shared by the local desk and a node's console.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! This crate is internal to those two: its items may change in any release.
 
 pub mod assets;

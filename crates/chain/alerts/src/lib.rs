@@ -1,5 +1,7 @@
 //! Misuse detection: alert rules over ledger events.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A [`Watch`] reads the events of each block, in order, and raises an [`Alert`] as soon as a rule
 //! of its [`Rules`] applies. The alert names the events that made it. The same blocks and rules
 //! give the same alerts on any machine: there is no clock, no randomness and no I/O.

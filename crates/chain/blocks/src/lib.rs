@@ -1,5 +1,7 @@
 //! Blockchain data structures and the light client that verifies them.
 //!
+//! **For users** who verify proofs with a light client of their own.
+//!
 //! The crate contains the [genesis](Genesis), [blocks](Block) with their [headers](Header), and
 //! [finality](Finality) by Ed25519 certificates of the [validators](ValidatorSet). The [light
 //! client](LightClient) follows the validators from the genesis on. [`Evidence`] is a file

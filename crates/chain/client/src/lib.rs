@@ -1,5 +1,7 @@
 //! A client of a Medveil node: ledger queries, transactions and encrypted storage.
 //!
+//! **For users** who write programs that talk to a node.
+//!
 //! The `medveil` command is built on this crate. All calls block, and nothing is printed. A client
 //! trusts its node, so use the node of your own organisation. [`Client::get_evidence`] returns
 //! proofs that need no such trust. `docs/api.md` lists the paths, and [`protocol`] has the types of

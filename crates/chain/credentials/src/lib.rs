@@ -1,5 +1,7 @@
 //! Zero-knowledge proofs of facts about a patient, from anonymous credentials.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  holder --request--> hospital --credentials--> holder --proof--> asker --proof--> every node
 //!                      hospital --key, revocations--> ledger <--question, hidden name-- asker

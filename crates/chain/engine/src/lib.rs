@@ -1,5 +1,7 @@
 //! BFT consensus, networking and authenticated storage for a deterministic state machine.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! This is the only crate that runs commonware. It receives the rules as an
 //! [`Arc<dyn StateMachine>`](StateMachine), so a change of the rules does not compile it again. It
 //! returns [`Engine`], a running node, whose interface has only plain types.

@@ -1,5 +1,7 @@
 //! Verifies evidence files against a genesis, and describes what they prove.
 //!
+//! **For users** who verify evidence in their own programs.
+//!
 //! [`medveil_chain`] checks that the statements of a file hold on a chain: keys of the state with
 //! or without a value, and entries of a block. [`medveil_ledger`] knows the meaning of keys and
 //! bytes. This crate joins the two: [`read`] returns a [`Reading`] with [`Statement`]s and their

@@ -1,6 +1,8 @@
 //! The steps of an incident response, shared by `medveil emergency` and the web console. This crate
 //! has no stable interface.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A [`Response`] derives each step's state from the ledger, so repeating it signs nothing twice.
 //! An [`Inquiry`] finds the affected data and collects the evidence for the report. Both do their
 //! I/O through a [`Frontend`]: the command signs at once, and the console offers a button.

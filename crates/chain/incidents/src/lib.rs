@@ -1,6 +1,8 @@
 //! Incident response: affected patients, notification duties and deadlines, notices, reports and
 //! drills.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Figures about data come from evidence files, never from a node's plain word. Facts that only
 //! people know, such as the time of discovery, are in a [`Case`], whose digest goes on the ledger.
 //! The crate does no I/O and reads no clock.

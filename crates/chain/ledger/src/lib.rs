@@ -1,6 +1,8 @@
 //! The consortium blockchain's state machine: membership, consents, smart contracts and the audit
 //! log.
 //!
+//! **For users** of `medveil-client`, who build transactions and read state with these types.
+//!
 //! [`execute_block`] takes a block's transactions and the state before it. It returns the changes
 //! of the state, the outcome of each transaction, and the events. The result is the same on every
 //! replica. For this reason, the crate uses no clock, random numbers, floating-point numbers or

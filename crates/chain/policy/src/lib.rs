@@ -1,6 +1,8 @@
 //! Policies of data-use contracts, written in [Cedar](https://www.cedarpolicy.com/). Every node
 //! admits, compiles and evaluates them in the same way.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! The terms of a contract say what is allowed. Its policies are evaluated after the terms and can
 //! only forbid: they never grant what the terms refuse. They are part of consensus, so the same
 //! text must give the same answer on every node. Therefore the version of Cedar is pinned, the

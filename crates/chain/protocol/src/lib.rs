@@ -1,6 +1,8 @@
 //! What a Medveil node and its clients share: the requests and responses of the HTTP API, account
 //! keys, and the interfaces to the ledger and to custody.
 //!
+//! **For users** of `medveil-client`, whose requests and responses are these types.
+//!
 //! The node serialises these types, clients deserialise them, and the OpenAPI description is
 //! derived from them (feature `schema`). A response may gain members in a later version, so
 //! responses are `#[non_exhaustive]` and ignore unknown members.

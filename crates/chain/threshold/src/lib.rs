@@ -1,5 +1,7 @@
 //! Threshold cryptography over ristretto255: key generation, an OPRF and homomorphic sums.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Members make a key in a [`ceremony`] without a dealer: nobody ever has the whole key. Each
 //! member multiplies a [`Batch`] of elements by its [`Share`] and proves that it did so. Whoever
 //! has the [`Answer`]s of a quorum gets the elements multiplied by the key. With blinded elements

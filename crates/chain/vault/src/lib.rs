@@ -1,6 +1,8 @@
 //! Encrypted distributed storage (custody): erasure-coded shards and threshold keys, so that no
 //! single member can read an object.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! An object is sealed under its own key and cut into one shard for each member, and any `k` shards
 //! restore it. The key is wrapped so that only a quorum of the members can open it. Whoever has
 //! fewer shards and fewer key shares than that can read nothing, even with these members' disks and

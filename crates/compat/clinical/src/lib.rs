@@ -1,5 +1,7 @@
 //! De-identification of FHIR, HL7 v2, DICOM and mixed extracts.
 //!
+//! **For users:** with `medveil-deid`, this is the way to de-identify data from Rust.
+//!
 //! This crate is a facade: it re-exports `medveil-run` and the clinical formats under stable paths.
 //!
 //! - [`dataset`]: runs that de-identify, scan and verify files and folders.

@@ -1,5 +1,7 @@
 //! De-identification of tables: detect, plan, transform, assess, prove.
 //!
+//! **For users:** with `medveil-clinical`, this is the way to de-identify data from Rust.
+//!
 //! The result depends only on the data, the [plan], the [key and the study](study), and the seed.
 //! The same inputs give the same bytes on every machine, so that a [receipt] can be proved.
 //!

@@ -1,6 +1,8 @@
 //! k-anonymity and related privacy models: equivalence classes, re-identification risk and optimal
 //! generalisation.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! - [`hierarchy`] has the labels of a column, level by level. [`model`] says what a class must
 //!   satisfy, such as k-anonymity, and [`metric`] what generalising costs. [`search`] finds the
 //!   levels for whole columns, and [`partition`] the classes for local recoding.

@@ -1,5 +1,7 @@
 //! The format-independent core of de-identification: plans, actions, keys, assessment, receipts.
 //!
+//! **Internal:** users reach it through `medveil-deid`.
+//!
 //! Each format has a crate on top of this one, and `medveil-run` runs them over files. Applications
 //! use the stable paths in `medveil-deid`. Items that are hidden from the documentation serve the
 //! other crates of the workspace, and may change.

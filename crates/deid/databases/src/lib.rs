@@ -1,5 +1,7 @@
 //! Reads and writes database tables over ODBC.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Every database that a clinic runs has a driver for ODBC: Oracle, SQL Server, PostgreSQL, MySQL,
 //! MariaDB, Dameng, Kingbase, GaussDB, OceanBase.
 //!

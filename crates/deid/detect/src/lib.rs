@@ -1,5 +1,7 @@
 //! Detects identifiers in data, with their locations and evidence.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! A [`TableScanner`] reads a table as a stream. For each column, it reports the kind of the
 //! values, the confidence, and the evidence. The evidence consists of:
 //!

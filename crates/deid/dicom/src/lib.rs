@@ -1,5 +1,7 @@
 //! De-identification of DICOM images.
 //!
+//! **Internal:** users reach it through `medveil-clinical`.
+//!
 //! A data set is read in place. The [`profile`] of the standard gives the meaning and the treatment
 //! of each attribute, and the rules of the plan override it. The data set is copied with the new
 //! values in place. Pixels are copied as they are, unless text in them must be covered.

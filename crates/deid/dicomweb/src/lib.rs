@@ -1,6 +1,8 @@
 //! A DICOMweb client (DICOM PS3.18): QIDO-RS finds studies, and WADO-RS retrieves them into a
 //! folder.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! # Guarantees
 //! - It only reads, and only from the address that it was given: no redirect, no proxy.
 //! - The same studies give the same files under the same names, and no name identifies a patient.

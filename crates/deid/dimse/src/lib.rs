@@ -1,6 +1,8 @@
 //! DICOM networking (PS3.7): finds and retrieves studies by accession number, receives images, and
 //! sends de-identified ones.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! # Guarantees
 //! - Images stream between socket and disk, and their data sets are never changed.
 //! - A study that is known to lack images never appears in the output folder.

@@ -1,5 +1,7 @@
 //! Document formats of clinical notes: CDA, DOCX, RTF, HTML and PDF.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! DOCX, RTF, HTML and PDF are reduced to their text, so no metadata can survive. [CDA](cda) and
 //! [JSON lines](json_lines) keep their structure, and the caller decides about each value.
 //!

@@ -1,5 +1,7 @@
 //! BERT inference that is bit-identical on every machine.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! BERT (Devlin and others, 2019) gives each piece of a sentence a vector that encodes what the
 //! piece means there. `medveil-notes` finds names by these vectors.
 //!

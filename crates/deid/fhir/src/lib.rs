@@ -1,5 +1,7 @@
 //! De-identification of FHIR R4 (4.0.1) JSON.
 //!
+//! **Internal:** users reach it through `medveil-clinical`.
+//!
 //! Rules name elements by [paths](path) (`match = { fhir = "Patient.name" }`). They are compiled
 //! over the [model] of FHIR into an [automaton]. A record is a resource or a Bundle of resources.
 //! The [walk] reads it once, validates every byte and notes the changes. Then the [splice] computes

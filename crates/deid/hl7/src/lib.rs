@@ -1,5 +1,7 @@
 //! De-identification of HL7 v2 messages.
 //!
+//! **Internal:** users reach it through `medveil-clinical`.
+//!
 //! A message is read in place. The [`model`] gives the meaning of each field, the rules of the plan
 //! decide its treatment, and the message is copied with the new values in place.
 //!

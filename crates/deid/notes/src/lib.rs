@@ -1,5 +1,7 @@
 //! De-identification of Chinese and English clinical text: detection and surrogates.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Three layers look at a text, and what any of them finds is removed:
 //!
 //! | [layer](Layer) | finds | by |

@@ -1,5 +1,7 @@
 //! De-identification reports: the transformations, their reasons and the residual risk.
 //!
+//! **Internal:** users reach it through `medveil-deid`.
+//!
 //! A [`Document`] writes a [`Report`] as `report.json`, and as a self-contained `report.html`
 //! with the same figures in Chinese and English. **Neither contains a value of the data**, only
 //! names of columns and files, counts, shares and distances. This module has no clock, so the

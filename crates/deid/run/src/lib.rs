@@ -1,5 +1,7 @@
 //! The de-identification pipeline over files and folders.
 //!
+//! **Internal:** users reach it through `medveil-clinical`.
+//!
 //! - [`Run::new`] sets up a run from a plan and a user's options.
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
 //! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a

@@ -1,6 +1,8 @@
 //! Infers the schema of an extract: what each column holds, which columns join, and how each table
 //! reaches its patients.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //! tables -> Profile -> Inference -> Schema -> Indexer -> Index
 //!           a sample                no values            patients, identifiers, joins

@@ -1,5 +1,7 @@
 //! Converts each sheet of a workbook to delimited text.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! So every operation on CSV also works for sheets. [`Workbook::open`] lists the sheets, and
 //! [`Workbook::table`] gives the text of one. It is UTF-8 with commas, and each row of the sheet is
 //! one line, so that row 7 of the sheet is row 7 of the text. The text is in a temporary file

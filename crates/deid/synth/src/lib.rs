@@ -1,5 +1,7 @@
 //! A synthetic Chinese hospital with invented but plausible patients.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! Names fit sex and generation. Resident ids follow GB 11643 and agree with birth date, sex and
 //! county. Addresses include the door. Diseases depend on age, sex and each other, laboratory
 //! values depend on the diseases, and drugs on both. Physicians write notes that name people. A

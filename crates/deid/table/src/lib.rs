@@ -1,5 +1,7 @@
 //! Reads tables in CSV and Parquet, and writes them in the same format.
 //!
+//! **Internal:** users reach it through `medveil-deid`.
+//!
 //! [`TableFormat`] is the interface for tables of any format. The functions of this module that
 //! name a format have been public since version 0.1.0.
 //!

@@ -1,5 +1,7 @@
 //! Locates burnt-in text in medical images, without reading it.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! An image is divided into cells of 8 by 8 pixels. A small convolutional network scores each cell
 //! that contains an edge, and neighbouring cells add up their scores. This is repeated at half the
 //! size, and so on, for larger type. Scores depend on local contrast alone, so bit depth, sign and

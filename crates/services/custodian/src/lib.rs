@@ -1,5 +1,7 @@
 //! The custodian: a member's auditable off-chain service that executes the ledger's decisions.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  sources --sync--> registered versions, each with a private copy
 //!                          |

@@ -1,5 +1,7 @@
 //! A member's blockchain node: consensus, indexing, encrypted storage and the custodian.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! It runs the [rules](Rules) of the ledger on the [engine](medveil_engine), with an [index](Index)
 //! of the chain for searches. All files of a member are in one [folder](Folder). A new
 //! [network](Members) has such a folder for each member.

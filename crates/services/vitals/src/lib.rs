@@ -1,5 +1,7 @@
 //! Streams vital signs from devices to authorised doctors, and into encrypted storage.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! ```text
 //!  device --HTTP--+                               +-- permit -- plan --> viewing --> the doctor
 //!                 +-- intake -- message -- store -+      ^

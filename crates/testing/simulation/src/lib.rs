@@ -1,5 +1,7 @@
 //! Deterministic simulation of a blockchain network in one process.
 //!
+//! **Internal:** it serves Medveil's own crates, and is not designed for other programs.
+//!
 //! [`World`] runs for every member what a real process runs: [`medveil_engine::node::start`]. The
 //! runtime derives the order of tasks from a seed, and time passes when no task can continue.
 //! Network and disks are in memory. The same seed gives the same run, to the byte. The caller

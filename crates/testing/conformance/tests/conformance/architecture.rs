@@ -40,6 +40,23 @@ fn de_identification_never_reaches_the_ledger() {
 }
 
 #[test]
+fn the_blockchain_needs_no_de_identification() {
+    for (user, used) in dependencies().iter().filter(|(user, _)| layer(user) == "chain") {
+        assert!(["base", "chain"].contains(&layer(used)), "{user} depends on {used}");
+    }
+}
+
+#[test]
+fn every_front_page_says_whom_the_crate_is_for() {
+    for package in metadata()["packages"].as_array().unwrap() {
+        let mut targets = package["targets"].as_array().unwrap().iter();
+        let front = targets.next().unwrap()["src_path"].as_str().unwrap();
+        let text = std::fs::read_to_string(front).unwrap();
+        assert!(text.contains("//! **For users") || text.contains("//! **Internal"), "{front}");
+    }
+}
+
+#[test]
 fn only_facades_use_facades() {
     for (user, used) in dependencies() {
         assert!(layer(&used) != "compat" || layer(&user) == "compat", "{user} depends on {used}");
