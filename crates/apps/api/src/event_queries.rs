@@ -1,12 +1,17 @@
 //! Filters of events and their form in JSON, for lists and live events.
 
-use medveil_ledger::{AccountId, Event, ObjectRef, OrganisationId};
+use medveil_ledger::state::Record as _;
+use medveil_ledger::state::consent::{Consent, ConsentEffect};
+use medveil_ledger::{AccountId, ConsentId, Event, ObjectRef, OrganisationId};
 use medveil_node::index::{EventFilter, EventRow, Page, Place};
 use medveil_protocol::{Event as EventBody, build};
 
 use crate::{
+    app::App,
+    lookup::{decode, key_of, read},
     node_reads::NodeReads,
     problem::Problem,
+    proof::Wanted,
     query::{Params, bad},
 };
 
@@ -60,6 +65,28 @@ pub(crate) fn value(row: &EventRow) -> EventBody {
     event_value(&row.event, row.place, row.time_ms)
 }
 
+/// Events of the index in JSON. Those about a consent say whether it permits or denies, which the
+/// chain's event does not.
+pub(crate) async fn described(app: &App, rows: &[EventRow]) -> Result<Vec<EventBody>, Problem> {
+    /// The number of consents that are read at once.
+    const BATCH: usize = 32;
+    let mut events: Vec<_> = rows.iter().map(value).collect();
+    let is_wanted = |kind: &str| ["consent.granted", "consent.withdrawn"].contains(&kind);
+    let mut wanted: Vec<_> = events.iter_mut().filter(|event| is_wanted(&event.kind)).collect();
+    for batch in wanted.chunks_mut(BATCH) {
+        let ids = batch.iter().map(|event| ConsentId(event.object.id));
+        let keys = ids.flat_map(|id| [Consent::version_key(&id, 1), Consent::head_key(&id)]);
+        let (_, values, _) = read(app, keys.map(key_of).collect(), Wanted::Nothing).await?;
+        for (event, versions) in batch.iter_mut().zip(values.chunks_exact(2)) {
+            // The first version has a key of its own only once a second one replaces it.
+            let first = versions[0].clone().filter(|_| event.kind == "consent.granted");
+            let consent = decode::<Consent>(first.or_else(|| versions[1].clone()))?;
+            event.consent_effect = consent.map(|found| ConsentEffect::of(&found.value.provisions));
+        }
+    }
+    Ok(events)
+}
+
 /// An event in JSON.
 pub(crate) fn event_value(event: &Event, place: Place, time_ms: u64) -> EventBody {
     build!(EventBody {
@@ -72,6 +99,7 @@ pub(crate) fn event_value(event: &Event, place: Place, time_ms: u64) -> EventBod
         facts: event.facts.as_slice().into(),
         id: place.to_string(),
         index: place.index,
-        time_ms
+        time_ms,
+        consent_effect: None
     })
 }

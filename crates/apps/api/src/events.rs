@@ -13,7 +13,7 @@ use medveil_node::index::{EventFilter, Place};
 use crate::{
     access::{origin::Origin, visitor::Reader},
     app::App,
-    event_queries::{FILTERS, filter, value},
+    event_queries::{FILTERS, described, filter},
     event_stream,
     problem::Problem,
     proof::{self, Wanted},
@@ -43,7 +43,7 @@ pub(crate) async fn list(
     let page = params.page::<Place>()?;
     let rows = app.index(move |index| index.event_list(&filter, page)).await?;
     let last = rows.last().map(|row| row.place);
-    Ok(reply::page(rows.iter().map(value).collect(), page.limit, last))
+    Ok(reply::page(described(&app, &rows).await?, page.limit, last))
 }
 
 /// Returns one event.
@@ -72,5 +72,5 @@ pub(crate) async fn get(
     } else {
         None
     };
-    Ok(proof::answer(value(&row), evidence, wanted))
+    Ok(proof::answer(described(&app, &[row]).await?.remove(0), evidence, wanted))
 }

@@ -114,7 +114,7 @@ pub(crate) async fn get(
     if let Some(block) = block {
         fill(&mut value, &block, row.place);
     }
-    value.events = Some(caused.iter().map(event_queries::value).collect());
+    value.events = Some(event_queries::described(&app, &caused).await?);
     Ok(proof::answer(value, evidence, wanted))
 }
 

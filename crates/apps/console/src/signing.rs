@@ -26,11 +26,14 @@ use medveil_ledger::{
     role::KeyUse,
     signature::{Assertion, webauthn},
     state::{
+        consent::ConsentEffect,
         parameters::Parameters,
         trail::{Reason, Step},
     },
+    vocabulary::Provisions,
 };
 use medveil_protocol::{AccountRecord, Included, Record, Refused, Submission, TransactionState};
+use serde::Deserialize as _;
 use serde::de::IgnoredAny;
 
 use crate::{
@@ -385,6 +388,21 @@ pub(crate) fn leave(look: &Look, path: &str) -> Response {
     response
 }
 
+/// What a transaction did or would have done, from its content.
+fn describe(transaction: &medveil_protocol::Transaction) -> Option<Text> {
+    let action = &transaction.action;
+    let withdrawal =
+        transaction.events.iter().flatten().find(|one| one.kind == "consent.withdrawn");
+    let provisions = action.fields.get("provisions").filter(|_| action.name == "consent.grant");
+    let provisions = provisions.and_then(|list| Provisions::deserialize(list).ok());
+    match (action.name.as_str(), provisions) {
+        (_, Some(provisions)) => Some(ConsentEffect::of(&provisions).action()),
+        ("consent.grant", None) => Some(Text { en: "consents or objects", zh: "授权或拒绝" }),
+        ("consent.withdraw", _) if withdrawal.is_some() => withdrawal?.description(),
+        (name, _) => medveil_ledger::action::action(name).map(|spec| spec.doc),
+    }
+}
+
 /// The page with the outcome of a transaction.
 async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
     let found = visit.transaction(format!("{}?wait=20", part(&id))).await?;
@@ -424,7 +442,7 @@ async fn outcome(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault
         return Ok(leave(look, &actor::with_choice(&place, back)));
     }
     let names = Names::ask(&visit).await?;
-    let doc = medveil_ledger::action::action(action).map(|spec| spec.doc);
+    let doc = found.and_then(describe);
     Ok(visit.page(title).body(html! {
         p { (parts::mark(tone, word)) }
         h1 { (title) }

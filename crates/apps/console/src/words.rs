@@ -12,6 +12,7 @@ use medveil_ledger::{
     state::job::JobFault,
     vocabulary::{Condition, DataClass, Disease, Purpose},
 };
+use medveil_protocol::Event;
 
 use crate::visit::Look;
 
@@ -33,6 +34,11 @@ static REASONS: LazyLock<BTreeMap<&str, Text>> = LazyLock::new(|| {
 /// The description of a kind of event. An unknown kind stands for itself.
 pub(crate) fn event<'a>(look: &Look, kind: &'a str) -> &'a str {
     event::kind(kind).map_or(kind, |kind| kind.doc.in_language(look.language))
+}
+
+/// What happened in an event, from its content.
+pub(crate) fn happened<'a>(look: &Look, event: &'a Event) -> &'a str {
+    event.description().map_or(&event.kind, |text| text.in_language(look.language))
 }
 
 /// Why the ledger has refused something.

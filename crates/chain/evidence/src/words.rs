@@ -36,7 +36,9 @@ impl Statement {
                     said.en += &format!(": account/{} asked for `{}`", body.account, action.name);
                     said.zh += &format!(
                         "：account/{} 请求 `{}`（{}）",
-                        body.account, action.name, action.doc.zh
+                        body.account,
+                        action.name,
+                        body.action.description().zh
                     );
                 }
                 if let Some(outcome) = outcome {

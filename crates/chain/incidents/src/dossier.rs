@@ -17,13 +17,13 @@ pub(crate) const DOSSIER: &str = "data:application/vnd.medveil.dossier+json;base
 pub(crate) const EXHIBIT: &str = "data:application/vnd.medveil.evidence;base64,";
 
 /// The version of the page. It changes with every change of the page's words.
-const PAGE: u32 = 1;
+const PAGE: u32 = 2;
 
 /// All that a report is made of.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct Dossier {
-    page: u32,
+    pub(crate) page: u32,
     /// The digest of the style, which the page shares with the report of a release.
     style: Digest,
     engine: String,
@@ -126,7 +126,7 @@ impl Dossier {
             links(page, EXHIBIT).collect::<Option<_>>().ok_or(DossierError::Damaged {})?;
         let checked = dossier.prove(genesis)?;
         let Dossier { page: version, style, engine, .. } = &checked.dossier;
-        let is_ours = *version == PAGE && *style == page::style();
+        let is_ours = *version <= PAGE && *style == page::style();
         match checked.page() == page {
             true => Ok(checked),
             false if is_ours && engine == env!("CARGO_PKG_VERSION") => {

@@ -329,6 +329,11 @@ fn keys(checked: &Checked) -> BTreeMap<(AccountId, PublicKey), usize> {
     keys
 }
 
+/// Describes an action as the report's version does. Version 1 called an objection a consent.
+fn describe(checked: &Checked, action: &Action) -> Text {
+    if checked.dossier.page == 1 { action.spec().doc } else { action.description() }
+}
+
 fn time_line(checked: &Checked) -> Markup {
     let keys = keys(checked);
     let columns = [
@@ -354,7 +359,7 @@ fn time_line(checked: &Checked) -> Markup {
                 }
             }
             td {
-                (text(act.body.action.spec().doc)) small { (name(&particulars(&act.body.action))) }
+                (text(describe(checked, &act.body.action))) small { (name(&particulars(&act.body.action))) }
             }
             td { @match &act.outcome {
                 Outcome::Applied => span .tag { (say("carried out", "已执行")) },

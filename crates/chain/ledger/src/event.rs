@@ -89,9 +89,9 @@ kinds! {
     "patient.recovery-stopped" "a patient objected to a key replacement" "患者已阻止更换密钥";
     "patient.reenrolled" "a patient's key was replaced" "患者密钥已更换";
     "patient.guardians-set" "a patient named guardians" "患者已指定监护人";
-    "consent.granted" "a consent was given" "已给予授权";
+    "consent.granted" "a patient consented or objected" "患者已作出授权或拒绝";
     "consent.narrowed" "a consent was narrowed" "授权已缩小";
-    "consent.withdrawn" "a consent was withdrawn" "授权已撤回";
+    "consent.withdrawn" "a consent or an objection was withdrawn" "授权或拒绝已撤回";
     "consent.recorded" "a hospital recorded patients' decisions" "医院已代录患者的决定";
     "contract.signatures-required"
         "a contract accepts only consents that patients signed" "合同仅采用患者本人签名的授权";

@@ -1,6 +1,6 @@
 //! Responds to an audit challenge by disclosing the sampled rows to the auditor.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fs;
 use std::time::Instant;
 
@@ -73,6 +73,7 @@ struct Sides {
     output: Vec<Output>,
     private: Private,
     objectors: Objectors,
+    excluded_by_forms: HashSet<String>,
 }
 
 /// The treatment of a source record in a release.
@@ -310,22 +311,31 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let Dataset { files, schema } = source;
         let source = files.into_iter().zip(trees).map(|(records, tree)| Side::new(records, tree));
-        let objectors = match self.grant_of(posted)? {
-            Some(grant) => self.other_objectors(&grant, posted.value.figures.cohort_at)?,
-            None => Objectors::new(),
+        let height = posted.value.figures.cohort_at;
+        let (objectors, excluded_by_forms) = match self.grant_of(posted)? {
+            Some(grant) => {
+                (self.other_objectors(&grant, height)?, self.excluded_by_forms(&grant, height)?)
+            }
+            None => Default::default(),
         };
-        Ok(Sides { source: source.collect(), schema, patients, output, private, objectors })
+        let source = source.collect();
+        Ok(Sides { source, schema, patients, output, private, objectors, excluded_by_forms })
     }
 
     fn open_row(&self, sides: &Sides, row: u64) -> Result<OpenedRow, JobError> {
         let (file, record) = sides.place(row)?;
         let patient = sides.patients[file].get(record as usize).and_then(Option::as_deref);
         let objection = patient.and_then(|patient| sides.objectors.get(patient)).copied();
+        let fate = sides.fate(file, record);
+        // Where the forms explain an absence, the auditor need not learn the patient's handle.
+        // Older auditors would let an earlier consent of that handle beat the forms.
+        let shows_handle = !matches!(fate, RowFate::Outside)
+            || patient.is_none_or(|patient| !sides.excluded_by_forms.contains(patient));
         Ok(OpenedRow {
             row,
             raw: sides.source[file].record(record)?,
-            tie: objection.or(self.tie_of(patient)?),
-            fate: match sides.fate(file, record) {
+            tie: objection.or(self.tie_of(patient)?.filter(|_| shows_handle)),
+            fate: match fate {
                 RowFate::Outside => Fate::Outside,
                 RowFate::Dropped => Fate::Dropped,
                 RowFate::Released { file, record, place } => {

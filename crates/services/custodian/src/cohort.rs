@@ -11,7 +11,7 @@ use medveil_ledger::state::request::Subject;
 use medveil_ledger::{DatasetId, ReleaseId};
 
 use crate::custodian::Custodian;
-use crate::eligibility::{Eligibility, prefetch};
+use crate::eligibility::{Eligibility, Forms, prefetch};
 use crate::error::JobError;
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
@@ -72,21 +72,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
         tip: Tip,
     ) -> Result<BTreeSet<String>, JobError> {
-        let eligibility = Eligibility {
-            request: &grant.request,
-            terms: &grant.terms,
-            obligations: &grant.obligations,
-            owner: self.ledger.organisation(),
-            height: tip.height,
-            time_ms: tip.time_ms,
-        };
+        let eligibility = Eligibility::new(grant, self.ledger.organisation(), tip);
         self.check_denials_linked(grant, tip.height)?;
         let objectors = self.other_objectors(grant, tip.height)?;
-        let recorded = self.recorded_answers(&eligibility)?;
         let ties = self.store.ties()?;
         let mut of: BTreeMap<String, Vec<&Tie>> = BTreeMap::new();
         ties.iter()
             .for_each(|tie| of.entry(identity(&tie.patient).into_owned()).or_default().push(tie));
+        let recorded = self.recorded_forms(&eligibility, |patient| of.contains_key(patient))?;
+        let no_forms = Forms::only(Answer::Silent);
         let mut members = BTreeSet::new();
         let subject = match grant.request.ask.subject {
             Subject::Cohort => None,
@@ -98,7 +92,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let prefetched = prefetch(&self.ledger, handles)?;
         for patient in people {
             let ties = of.get(patient).map_or(&[][..], Vec::as_slice);
-            let recorded = recorded.get(patient).copied().unwrap_or(Answer::Silent);
+            let recorded = recorded.get(patient).unwrap_or(&no_forms);
             let asked = subject.is_none_or(|subject| ties.iter().any(|tie| tie.handle == subject));
             // One id may have been typed in two ways, each with its own handle. Then a refusal by
             // either of them counts.
@@ -132,7 +126,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let since = Instant::now();
         let tip = self.ledger.tip()?;
         let draft = Draft { request, dataset, version, source: &source, grant, selection, tip };
+        // The review follows the choice of the height, so it has seen every refusal up to there.
+        self.review_refusals()?;
         let mut members = self.checked_members(&draft)?;
+        self.check_holds(grant, tip, &members)?;
         let is_cohort = grant.request.ask.subject == Subject::Cohort;
         if !is_cohort && members.is_empty() {
             return Err(Reason::HandleUnknown.into());

@@ -31,6 +31,7 @@ pub struct Custodian<L, V, I = Never> {
     pub(crate) live_sources: LiveSources,
     pub(crate) joint: Memory,
     pub(crate) recovery: crate::recovery::Attempts,
+    pub(crate) review: crate::register::Review,
     pub(crate) turn: Turn,
 }
 
@@ -114,6 +115,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             live_sources,
             joint,
             recovery: Default::default(),
+            review: Default::default(),
             turn,
         })
     }

@@ -87,6 +87,11 @@ const WAITING: &[(&str, &str, &str)] = &[
         "部分拒绝声明尚未关联到病历",
     ),
     (
+        "custodian.unresolved_refusals",
+        "the hospital must resolve refusals that it could not apply",
+        "医院须先处理未能生效的拒绝或撤回记录",
+    ),
+    (
         "custodian.history_missing",
         "the hospital's node lacks part of the ledger's history",
         "医院节点缺少部分账本历史",
@@ -115,7 +120,11 @@ const FAILED: &[(&str, &str, &str)] = &[
         "protecting these patients would lose a column that the contract marks as needed",
         "保护这些患者所需的处理会使合同规定的必需列无法保留",
     ),
-    ("custodian.handle_unknown", "no record matches the request", "没有与申请对应的记录"),
+    (
+        "custodian.handle_unknown",
+        "no record matches the request, or the patient has refused on a form",
+        "没有与申请对应的记录，或患者已书面拒绝",
+    ),
     (
         "custodian.differencing",
         "the cohort is too similar to an earlier release",

@@ -11,9 +11,10 @@ use medveil_ledger::terms::{ConsentMode, Terms};
 use medveil_ledger::vocabulary::provision::study_tag;
 use medveil_ledger::vocabulary::{Effect, Provision, Purpose, Use};
 use medveil_ledger::{AccountId, ConsentId, Digest, OrganisationId, Versioned};
-use medveil_protocol::register::{self, RecordedDecision};
+use medveil_protocol::register::{self, RecordedDecision, signed_consent_stands};
 
-use crate::ledger::{LedgerError, Prefetched, Reader, at, latest, version};
+use crate::grant::Grant;
+use crate::ledger::{LedgerError, Prefetched, Reader, Tip, at, latest, version};
 
 /// The conditions for patients of a release: a granted request, and the height at which consents
 /// are read.
@@ -29,20 +30,51 @@ pub(crate) struct Eligibility<'a> {
     pub(crate) time_ms: u64,
 }
 
+/// What a patient's recorded forms say about a use.
+pub(crate) struct Forms {
+    pub(crate) answer: Answer,
+    /// The decisions. They may be left out for a patient without a handle.
+    pub(crate) decisions: Vec<RecordedDecision>,
+    pub(crate) arrival: Arrival,
+}
+
+/// When forms were recorded. This orders a form and a signed consent of the same day.
+pub(crate) enum Arrival {
+    /// The batch of each decision.
+    Batches(Vec<u64>),
+    /// An auditor sees no batches, and assumes that they came before every signed consent.
+    Before,
+    /// The same, assuming that they came after.
+    After,
+}
+
+impl Forms {
+    /// An answer without the decisions behind it.
+    pub(crate) const fn only(answer: Answer) -> Self {
+        Self { answer, decisions: Vec::new(), arrival: Arrival::After }
+    }
+}
+
 /// Whether the release also has the records without a patient, for which nobody can consent.
 pub(crate) fn includes_everyone(request: &Request, terms: &Terms) -> bool {
     request.ask.subject == Subject::Cohort && matches!(terms.consent, ConsentMode::Waiver { .. })
 }
 
-impl Eligibility<'_> {
+impl<'a> Eligibility<'a> {
+    /// The conditions of a grant in the state after a block.
+    pub(crate) fn new(grant: &'a Grant, owner: OrganisationId, tip: Tip) -> Self {
+        let Grant { request, terms, obligations, .. } = grant;
+        Self { request, terms, obligations, owner, height: tip.height, time_ms: tip.time_ms }
+    }
+
     /// Whether a patient may be in the release. A patient has no consents without a handle, or if
-    /// the handle was not on the ledger at that height. `recorded` is the answer of the
-    /// hospital's register, which counts only where the patient has signed nothing (REG-5).
+    /// the handle was not on the ledger at that height. Their forms count where no signed consent
+    /// decides, and they overrule an earlier signed permission (REG-5).
     pub(crate) fn admits(
         &self,
         ledger: &dyn Reader,
         tie: Option<(AccountId, Digest)>,
-        recorded: Answer,
+        forms: &Forms,
     ) -> Result<bool, LedgerError> {
         let (mut consents, mut tag) = (Vec::new(), None);
         if let Some((handle, salt)) = tie {
@@ -59,22 +91,65 @@ impl Eligibility<'_> {
                 }
             }
         }
+        let mut signed = self.with_use(tag, |used| answer(&consents, used));
+        if signed == Answer::Permitted && !self.any_stands(ledger, &consents, tag, forms)? {
+            (signed, consents) = (Answer::Silent, Vec::new());
+        }
         let admitted =
             is_in_cohort(self.request, self.terms, self.obligations, &consents, self.time_ms, tag);
-        if recorded == Answer::Silent
-            || self.with_use(tag, |used| answer(&consents, used)) != Answer::Silent
-        {
+        if forms.answer == Answer::Silent || signed != Answer::Silent {
             return Ok(admitted);
         }
         match tie {
-            _ if recorded == Answer::Denied => Ok(false),
+            _ if forms.answer == Answer::Denied => Ok(false),
             Some(tie) if !admitted => Ok(!self.has_revoked(ledger, tie)?),
             _ => Ok(true),
         }
     }
 
+    /// Whether one of the signed consents permits the use, and no form overrules it.
+    fn any_stands(
+        &self,
+        ledger: &dyn Reader,
+        consents: &[Consent],
+        tag: Option<Digest>,
+        forms: &Forms,
+    ) -> Result<bool, LedgerError> {
+        let stands = |consent, is_earlier: &dyn Fn(usize) -> bool| {
+            self.with_use(tag, |used| {
+                signed_consent_stands(consent, &forms.decisions, used, self.terms.study, is_earlier)
+            })
+        };
+        // Nearly always the order does not matter, and no old block has to be read.
+        if consents.iter().any(|consent| stands(consent, &|_| false)) {
+            return Ok(true);
+        }
+        for consent in consents.iter().filter(|consent| stands(consent, &|_| true)) {
+            let signed_ms = ledger.time_ms(consent.since)?;
+            let register = at::<Register>(ledger, &self.owner, consent.since.saturating_sub(1))?;
+            let last_batch = register.map_or(0, |register| register.version);
+            let was_recorded = |index: usize| match &forms.arrival {
+                Arrival::Batches(batches) => batches[index] <= last_batch,
+                Arrival::Before => true,
+                Arrival::After => false,
+            };
+            let is_earlier =
+                |index: usize| forms.decisions[index].precedes(signed_ms, was_recorded(index));
+            if stands(consent, &is_earlier) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether a refusal on a form, or a signed denial without its study, would deny the use.
+    pub(crate) fn is_denied_by(&self, refusal: &Provision) -> bool {
+        let study = self.terms.study.map_or([0; 32], |study| study.0);
+        self.with_use(Some(Digest(study)), |used| refusal.denies(used))
+    }
+
     /// Whether the patient has withdrawn or narrowed a signed consent to any part of the use.
-    pub(crate) fn has_revoked(
+    fn has_revoked(
         &self,
         ledger: &dyn Reader,
         (handle, salt): (AccountId, Digest),

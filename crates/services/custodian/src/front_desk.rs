@@ -7,6 +7,7 @@ use std::path::Path;
 use medveil_deid_core::cell::identity;
 use medveil_ledger::state::patient::{Enrolment, Guardians, Patient};
 use medveil_ledger::state::register::Register;
+use medveil_ledger::vocabulary::Effect;
 use medveil_ledger::{AccountId, Outcome, ReleaseId, Slug};
 use medveil_protocol::enrolment::Code;
 use medveil_protocol::front_desk::{PaperForm, PaperOutcome, PatientFile};
@@ -109,14 +110,19 @@ impl<'a, L: Ledger + Clone> FrontDesk<'a, L> {
         }
 
         let mut batch = recorder.begin()?;
-        batch.add(&patient, &decision)?;
-        if form.replace == Some(true) {
+        let is_new = batch.insert(&patient, &decision)?;
+        if form.replace == Some(false) {
+            self.custodian.store.keep_broader(&patient, &decision)?;
+        } else if form.replace == Some(true) {
             for earlier in outcome.broader.drain(..) {
                 batch.add(&patient, &decision.supersede(&earlier))?;
             }
         }
         batch.store(false)?;
         post(&recorder, &ledger)?;
+        if is_new && decision.kind.effect() == Effect::Deny {
+            self.custodian.store.note_refusal(&patient)?;
+        }
         (outcome.recorded, outcome.file) = (true, self.file(&patient)?);
         Ok(outcome)
     }

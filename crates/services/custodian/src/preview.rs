@@ -131,8 +131,7 @@ pub fn visit_patients(
     owner: OrganisationId,
     mut visit: impl FnMut(&str),
 ) -> Result<bool, CustodianError> {
-    let read_only = ReadOnly { ledger, owner };
-    let custodian = Custodian::attach(settings, read_only, read_only, Never)?;
+    let custodian = read_only(settings, ledger, owner)?;
     for (id, (settings, _)) in &custodian.datasets {
         let version = custodian.store.versions(settings.label)?.last().map_or(0, |last| last.0);
         let dataset = custodian.open_version(*id, version);
@@ -143,6 +142,16 @@ pub fn visit_patients(
         }
     }
     Ok(true)
+}
+
+/// A custodian beside the running one, which cannot act on the ledger or in custody.
+pub(crate) fn read_only(
+    settings: Settings,
+    ledger: &dyn Reader,
+    owner: OrganisationId,
+) -> Result<Custodian<ReadOnly<'_>, ReadOnly<'_>>, CustodianError> {
+    let access = ReadOnly { ledger, owner };
+    Custodian::attach(settings, access, access, Never)
 }
 
 pub(crate) fn assumed_grant(

@@ -68,8 +68,8 @@ pub enum Reason {
     /// The dataset is not in the settings.
     #[error("the dataset `{dataset}` is not in the settings")]
     DatasetUnknown { dataset: DatasetId },
-    /// The hospital does not know the patient of the handle.
-    #[error("no record belongs to the handle that the request is about")]
+    /// The hospital does not know the patient of the handle, or has recorded their refusal.
+    #[error("no record belongs to the request's handle, or the patient has refused on a form")]
     HandleUnknown,
     /// There are too few patients.
     #[error("{}, at least {least} are required", counted(patients, "patient", "patients"))]

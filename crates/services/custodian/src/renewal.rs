@@ -1,5 +1,7 @@
 //! Renews or destroys posted releases when consents change, terms end or keys are retired.
 
+use std::collections::BTreeSet;
+
 use medveil_ledger::action::DestructionOrder;
 use medveil_ledger::encoding::Canonical as _;
 use medveil_ledger::state::coverage::{Coverage, Withdrawals, last_change};
@@ -9,7 +11,7 @@ use medveil_ledger::state::key;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
-use medveil_ledger::{ObjectRef, Outcome};
+use medveil_ledger::{ObjectRef, Outcome, ReleaseId};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
@@ -45,14 +47,46 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(JobError::Reason(_)) => continue,
             };
             let is_stale = self.is_stale(&grant, release.value.figures.cohort_at)?;
-            if is_stale && grant.terms.on_withdrawal == OnWithdrawal::Destroy {
+            let destroys = grant.terms.on_withdrawal == OnWithdrawal::Destroy;
+            let is_overruled = !is_stale && self.is_overruled(id, version, &grant)?;
+            if is_stale && destroys {
                 self.order(object, DestructionCause::Withdrawal)?;
-            } else if is_stale || self.is_retired(&release.value, version)? {
+            } else if is_overruled && (destroys || grant.request.ask.subject != Subject::Cohort) {
+                self.order(object, DestructionCause::Owner)?;
+            } else if is_stale || is_overruled || self.is_retired(&release.value, version)? {
                 let progress = Progress::new(request, dataset);
                 self.store.add(JobKind::Release, id.0, version + 1, progress.to_text())?;
             }
         }
         Ok(())
+    }
+
+    /// Whether a release has a patient whose forms have overruled their signed consent. The ledger
+    /// cannot see this for a single patient, nor after a narrower form.
+    fn is_overruled(
+        &mut self,
+        id: ReleaseId,
+        version: u64,
+        grant: &Grant,
+    ) -> Result<bool, CustodianError> {
+        let unchecked = self.review.unchecked(id, version);
+        if unchecked.is_empty() {
+            return Ok(false);
+        }
+        let members = self.store.members(id, version)?;
+        let doubtful: BTreeSet<_> = unchecked.iter().filter(|id| members.contains(*id)).collect();
+        let rows = [doubtful.iter().map(|patient| Some((*patient).clone())).collect()];
+        if !doubtful.is_empty() {
+            match self.consenting(&rows, grant, self.ledger.tip()?) {
+                Ok(admitted) if admitted.len() < doubtful.len() => return Ok(true),
+                Ok(_) => {}
+                // The next turn tries again.
+                Err(JobError::Reason(_)) => return Ok(false),
+                Err(JobError::Error(error)) => return Err(error),
+            }
+        }
+        self.review.note_checked(id, version);
+        Ok(false)
     }
 
     /// Whether others may have the data key of a version of a release (CUS-6).

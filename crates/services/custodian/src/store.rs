@@ -210,6 +210,7 @@ impl Store {
         }
         db.execute_batch(PAYROLL_TABLES)?;
         db.execute_batch(crate::recovery::TABLES)?;
+        db.execute_batch(crate::register::TABLES)?;
         db.execute_batch(crate::selection::TABLES)?;
         // An earlier run may have erased rows just before it ended.
         let mut store = Store { db, unclean: true };

@@ -39,6 +39,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.rewind_events()?;
         self.note_events()?;
         self.recover_links()?;
+        self.review_refusals()?;
         self.recover_releases()?;
         self.renew_releases()?;
         let mut failed = None;

@@ -32,6 +32,14 @@ reasons! {
              repeat the imports since the backup with `medveil consent import`",
             "知情同意登记簿落后于账本，发布和联合计算已暂停：\
              请用 `medveil consent import` 重新导入备份之后的记录";
+        /// Refusals could not be read, or matched to a patient.
+        UnresolvedRefusals {
+            /// Their number.
+            count: usize
+        } = "custodian.unresolved_refusals",
+            "releases wait for refusals that could not be applied ({count}): \
+             list them with `medveil consent holds`",
+            "{count} 条拒绝或撤回记录未能生效，相关发布已暂停：请用 `medveil consent holds` 查看";
         /// Posted releases cannot be rebuilt.
         ReleaseLost {
             /// Their number.
@@ -49,10 +57,12 @@ impl Node {
         let (denials, releases) =
             self.monitor().with_unrecovered(|lost| (lost.denials.len(), lost.releases.len()));
         let lacks_decisions = self.monitor().with_unrecovered(|lost| lost.lacks_decisions);
+        let refusals = self.monitor().with_unrecovered(|lost| lost.unresolved_refusals);
         let found = [
             lacks_decisions.then_some(Degraded::RegisterIncomplete {}),
             (since > 1).then_some(Degraded::HistoryMissing { since }),
             (denials > 0).then_some(Degraded::UnlinkedDenials { count: denials }),
+            (refusals > 0).then_some(Degraded::UnresolvedRefusals { count: refusals }),
             (releases > 0).then_some(Degraded::ReleaseLost { count: releases }),
         ];
         found.into_iter().flatten().collect()

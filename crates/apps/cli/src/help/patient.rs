@@ -48,8 +48,33 @@ pub(super) const TEXTS: &[Texts] = &[
             ("genesis", "只为此创世文件的链签署，不论节点如何声称"),
             ("form", "表单版本，用于未注明版本的记录"),
             ("form_of", "表单文件，其 SHA-256 用于未注明摘要的记录"),
+            ("keep_broader", "范围较窄的同意与患者已有的较宽同意并存，而不取代后者"),
             ("files", "表格，或 FHIR Consent 资源（JSON、NDJSON）"),
             ("accept_loss", "恢复备份后仍有记录无法找回时继续，并在账本上声明丢失"),
+        ],
+    ),
+    (
+        "consent holds",
+        &[
+            ("about", "列出未能生效、导致发布暂停的拒绝和撤回记录（医院）"),
+            ("after", "示例：\n  medveil consent holds --dir hospital-1"),
+            ("dir", "成员文件夹"),
+        ],
+    ),
+    (
+        "consent resolve",
+        &[
+            ("about", "处理导致发布暂停的拒绝或撤回记录（医院）"),
+            (
+                "after",
+                "示例：\n  medveil consent resolve 3f9a61c07d2e --record P0042 --dir hospital-1\
+                 \n  medveil consent resolve --all-unknown --dismiss --dir hospital-1",
+            ),
+            ("dir", "成员文件夹"),
+            ("holds", "`consent holds` 列出的编号"),
+            ("all_unknown", "所有在各数据集中查无此患者的记录"),
+            ("record", "使该记录对本院数据集中此编号的患者生效"),
+            ("dismiss", "恢复发布：已核实无需再排除数据集中的任何患者"),
         ],
     ),
     (
@@ -66,6 +91,7 @@ pub(super) const TEXTS: &[Texts] = &[
             ("form", "表单版本，用于未注明版本的记录"),
             ("form_of", "表单文件，其 SHA-256 用于未注明摘要的记录"),
             ("record", "患者在本院数据集中的编号"),
+            ("keep_broader", "范围较窄的同意与患者已有的较宽同意并存，而不取代后者"),
             ("decision", "consent（同意）、objection（拒绝）或 withdrawal（撤回）"),
             ("date", "表单日期 [默认：今天]"),
             ("purpose", "用途，以逗号分隔 [拒绝和撤回默认：全部]"),

@@ -43,6 +43,16 @@ fn paper_consents_are_imported_released_withdrawn_and_proven() {
         json!([{ "kind": "unknown-patient", "file": "forms.csv", "rows": [51] }])
     );
     assert_eq!(run(0, 0, import)["duplicates"], 51);
+    // The row that could not be read was deleted, not corrected, so it still holds releases.
+    let health = || trial.network.get(0, "/readyz").unwrap_or_default().to_string();
+    let is_held = || health().contains("custodian.unresolved_refusals");
+    wait_for("the warning", Duration::from_secs(120), || is_held().then_some(()));
+    let hold = run(0, 0, "consent holds --dir DIR")["holds"][0].clone();
+    assert_eq!((&hold["cause"], &hold["row"]), (&json!("unreadable-row"), &json!(52)));
+    let resolve = format!("consent resolve {} --dir DIR", hold["id"].as_str().unwrap());
+    run(0, 2, &format!("{resolve} --record P0011"));
+    assert_eq!(run(0, 0, &format!("{resolve} --dismiss"))["left"], 0);
+    wait_for("no warning", Duration::from_secs(120), || (!is_held()).then_some(()));
 
     let publish = "contract publish --template clinical-research --dataset hospital-1/tumours \
                    --plan tumours.toml --min-cohort 5 --max-risk 0.2 --label";
@@ -74,6 +84,12 @@ fn paper_consents_are_imported_released_withdrawn_and_proven() {
     assert_eq!(run(0, 0, verify)["batch"], 2);
     home.write("proof.json", extract.replace("withdrawal", "consent"));
     run(0, 1, verify);
+
+    let deny = "consent grant --deny health-research --account wallet.key --node";
+    let said = home.run(&format!("{deny} {}", trial.network.url(0)).split(' ').collect::<Vec<_>>());
+    assert!(said.stdout.contains("an objection was made"), "{}", said.all());
+    let events = trial.network.get(0, "/api/v1/events?kind=consent.granted").unwrap();
+    assert_eq!(events["items"][0]["consent_effect"], "deny");
 
     for mistyped in ["--record P12", "--record P0012 --study hospital-1/none"] {
         let line = format!("consent record objection {mistyped} --form w --form-of approval.txt");

@@ -110,6 +110,10 @@ fn advice(look: &Look, code: &str, is_final: bool) -> &'static str {
         "register_incomplete" | "history_missing" | "release_lost" => {
             ("Restore the node from a newer backup.", "请用较新的备份恢复节点。")
         }
+        "unresolved_refusals" => (
+            "Ask the data steward to run `medveil consent holds`, and to resolve what it lists.",
+            "请数据管理员运行 `medveil consent holds` 并处理所列记录。",
+        ),
         "not_granted" | "destroyed" => ("No action is needed.", "无需处理。"),
         _ if is_final => ("Ask the applicant to revise and reapply.", "请申请方修改后重新申请。"),
         _ => ("If this persists, check the node's log.", "如长时间未恢复，请查看节点日志。"),

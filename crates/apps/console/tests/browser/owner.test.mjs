@@ -372,6 +372,7 @@ task(8, "a patient withdraws, and leaves an opt-out study", async (tools) => {
   await patient.see([/^Done$/, /^已完成$/]);
   await patient.click(["Stop sharing my data", "停止共享我的数据"]);
   await patient.sign();
+  await patient.see(["objects to uses of data", "拒绝使用数据"]);
   await patient.menu(MY_DATA);
   await patient.see(["Sharing is stopped", "已停止共享"]);
   assert.equal(await linkStatus(), 403);

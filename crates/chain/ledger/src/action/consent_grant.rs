@@ -3,13 +3,13 @@
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Deserialize, Serialize};
 
-use super::{ActionSpec, Execute};
+use super::{Action, ActionSpec, Execute};
 use crate::Text;
 use crate::call::{Call, Halt};
 use crate::id::{AccountId, ChainId, ConsentId, Digest, ObjectRef};
 use crate::refusal::fact;
 use crate::role::{Authority, Capacity, KeyUse, Role};
-use crate::state::consent::{Consent, ConsentRefusal, check_terms};
+use crate::state::consent::{Consent, ConsentEffect, ConsentRefusal, check_terms};
 use crate::state::key::Key;
 use crate::state::patient::{MAX_CONSENTS, Patient};
 use crate::state::register::Register;
@@ -103,6 +103,20 @@ impl Execute for ConsentGrant {
 
     fn reads(&self, _: &Body, keys: &mut Vec<Key>) {
         keys.push(Patient::head_key(&self.patient));
+    }
+}
+
+impl Action {
+    /// What the action does. Unlike [`ActionSpec::doc`], it tells an objection from a consent.
+    #[doc(hidden)]
+    pub fn description(&self) -> Text {
+        match self {
+            Action::ConsentGrant(grant) => ConsentEffect::of(&grant.provisions).action(),
+            Action::ConsentWithdraw(_) => {
+                Text { en: "withdraws a consent or an objection", zh: "撤回授权或拒绝" }
+            }
+            action => action.spec().doc,
+        }
     }
 }
 

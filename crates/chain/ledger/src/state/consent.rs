@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::key::Domain;
 use super::{Missing, Record, State};
+use crate::Text;
 use crate::id::{AccountId, ConsentId, Digest, OrganisationId};
 use crate::refusal::refusals;
 use crate::state::patient::Patient;
@@ -36,6 +37,72 @@ pub struct Consent {
 impl Record for Consent {
     const DOMAIN: Domain = Domain::Consent;
     type Id = ConsentId;
+}
+
+/// What the provisions of a consent do. One action gives permissions and denials alike, so only
+/// this tells whether a patient agreed or refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum ConsentEffect {
+    /// They only permit uses.
+    Permit,
+    /// They only deny uses: the consent is an objection.
+    Deny,
+    /// They permit some uses and deny others.
+    Mixed,
+}
+
+impl ConsentEffect {
+    /// The effect of these provisions.
+    pub fn of(provisions: &[Provision]) -> Self {
+        let has = |effect| provisions.iter().any(|provision| provision.effect == effect);
+        match (has(Effect::Permit), has(Effect::Deny)) {
+            (true, true) => Self::Mixed,
+            (true, false) => Self::Permit,
+            (false, _) => Self::Deny,
+        }
+    }
+
+    /// Describes the action that signs such provisions.
+    #[doc(hidden)]
+    pub const fn action(self) -> Text {
+        match self {
+            Self::Permit => Text { en: "gives a consent", zh: "给予授权" },
+            Self::Deny => Text { en: "objects to uses of data", zh: "拒绝使用数据" },
+            Self::Mixed => Text {
+                en: "permits some uses and objects to others",
+                zh: "部分授权、部分拒绝",
+            },
+        }
+    }
+
+    /// Describes the event of signing such provisions.
+    #[doc(hidden)]
+    pub const fn granted(self) -> Text {
+        match self {
+            Self::Permit => Text { en: "a consent was given", zh: "已给予授权" },
+            Self::Deny => Text { en: "an objection was made", zh: "已拒绝使用数据" },
+            Self::Mixed => Text {
+                en: "a consent with objections was given",
+                zh: "已部分授权、部分拒绝",
+            },
+        }
+    }
+
+    /// Describes the event of withdrawing such provisions.
+    #[doc(hidden)]
+    pub const fn withdrawn(self) -> Text {
+        match self {
+            Self::Permit => Text { en: "a consent was withdrawn", zh: "授权已撤回" },
+            Self::Deny => Text { en: "an objection was withdrawn", zh: "拒绝已撤回" },
+            Self::Mixed => Text {
+                en: "a consent and its objections were withdrawn",
+                zh: "授权及其中的拒绝已撤回",
+            },
+        }
+    }
 }
 
 /// The longest duration of a consent: 10 years, in milliseconds.

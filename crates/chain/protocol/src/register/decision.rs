@@ -2,12 +2,14 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_ledger::Digest;
-use medveil_ledger::state::consent::Answer;
+use medveil_ledger::state::consent::{Answer, Consent};
 use medveil_ledger::vocabulary::provision::is_narrower;
 use medveil_ledger::vocabulary::{Effect, Provision, StudyId, Use};
 use serde::{Deserialize, Serialize};
 
 use crate::message::messages;
+
+const HOUR_MS: u64 = 3_600_000;
 
 /// The kind of a recorded decision.
 #[derive(
@@ -77,24 +79,55 @@ impl RecordedDecision {
                 == Provision { from_ms: theirs.from_ms, until_ms: theirs.until_ms, ..own.clone() }
     }
 
-    /// The uses that it concerns, at any time.
-    fn scope(&self) -> Provision {
-        Provision {
-            effect: Effect::Permit,
-            from_ms: 0,
-            until_ms: u64::MAX,
-            ..self.provision.clone()
-        }
-    }
-
     fn is_within(&self, other: &Self) -> bool {
-        is_narrower(&[self.scope()], &[other.scope()])
+        is_within(&self.provision, &other.provision)
     }
 
     fn overlaps(&self, other: &Self) -> bool {
-        let (own, theirs) = (&self.provision, &other.provision);
-        own.purposes.iter().any(|a| theirs.purposes.iter().any(|b| a.is_comparable(*b)))
-            && !own.classes.is_disjoint(&theirs.classes)
+        overlap(&self.provision, &other.provision)
+    }
+
+    /// Whether a consent that was signed online at `signed_ms` came after this form.
+    ///
+    /// A form has only a local date, which lasts from 14 hours before its midnight UTC until 36
+    /// hours after it. Within that span, the consent is later only if the form `was_recorded`
+    /// already, so that the patient could see it.
+    #[doc(hidden)]
+    pub fn precedes(&self, signed_ms: u64, was_recorded: bool) -> bool {
+        signed_ms >= self.date_ms + 36 * HOUR_MS
+            || was_recorded && signed_ms + 14 * HOUR_MS >= self.date_ms
+    }
+
+    /// Whether this form ends some uses of a signed permission, which it may or may not precede.
+    /// [`signed_consent_stands`] decides the same for one use.
+    #[doc(hidden)]
+    pub fn overrules(&self, permit: &Provision, is_earlier: bool) -> bool {
+        match (permit.effect, self.kind) {
+            (Effect::Deny, _) => false,
+            _ if self.permits() => !is_earlier && self.restricts(permit),
+            (_, kind) => {
+                let is_lifted =
+                    kind != DecisionKind::Objection || is_within(permit, &self.provision);
+                overlap(&self.provision, permit) && !(is_earlier && is_lifted)
+            }
+        }
+    }
+
+    /// Whether this is a consent that takes the place of an earlier permission, and leaves out
+    /// some of its uses. Consents for other studies or other recipients add up instead.
+    fn restricts(&self, earlier: &Provision) -> bool {
+        let (own, theirs) = (&self.provision.recipients, &earlier.recipients);
+        let shares_recipients = own.are_within(theirs)
+            || theirs.are_within(own)
+            || !own.roles().is_disjoint(theirs.roles())
+            || !own.organisations().is_disjoint(theirs.organisations());
+        self.permits()
+            && earlier.effect == Effect::Permit
+            && earlier.until_ms > self.date_ms
+            && shares_recipients
+            && (earlier.study.is_none() || earlier.study == self.provision.study)
+            && overlap(&self.provision, earlier)
+            && !is_within(earlier, &self.provision)
     }
 
     fn permits(&self) -> bool {
@@ -134,7 +167,7 @@ impl RecordedDecision {
     /// The decision that withdraws a consent which this one [narrows](Self::narrows).
     #[must_use]
     pub fn supersede(&self, earlier: &Self) -> Self {
-        let provision = Provision { effect: Effect::Deny, ..earlier.scope() };
+        let provision = Provision { effect: Effect::Deny, ..scope(&earlier.provision) };
         Self { kind: DecisionKind::Superseded, provision, ..self.clone() }
     }
 
@@ -153,8 +186,7 @@ impl RecordedDecision {
 
 /// Combines a patient's decisions for a use within `study` (REG-4). Their order has no effect.
 pub fn answer(decisions: &[RecordedDecision], used: &Use<'_>, study: Option<StudyId>) -> Answer {
-    // `None` would stand for an unknown study, which every refusal of a study denies.
-    let used = &Use { study: Some(Digest(study.map_or([0; 32], |study| study.0))), ..used.clone() };
+    let used = &by_study_id(used, study);
     let refusals = || decisions.iter().filter(|decision| decision.provision.denies(used));
     let mut consents = decisions
         .iter()
@@ -167,6 +199,86 @@ pub fn answer(decisions: &[RecordedDecision], used: &Use<'_>, study: Option<Stud
     } else {
         Answer::Silent
     }
+}
+
+/// Whether a signed consent permits a use in spite of the patient's forms (REG-5). It must be later
+/// than every refusal of the use, and than every narrower consent that leaves the use out.
+/// `is_earlier` says whether the decision at an index [precedes](RecordedDecision::precedes) it.
+#[doc(hidden)]
+pub fn signed_consent_stands(
+    consent: &Consent,
+    decisions: &[RecordedDecision],
+    used: &Use<'_>,
+    study: Option<StudyId>,
+    is_earlier: impl Fn(usize) -> bool,
+) -> bool {
+    let on_forms = by_study_id(used, study);
+    let forms_permit = answer(decisions, used, study) == Answer::Permitted;
+    consent.provisions.iter().filter(|permit| permit.covers(used)).any(|permit| {
+        // The permission covers the use, so a tag in it is that of this study.
+        let permit = Provision { study: permit.study.and(on_forms.study), ..permit.clone() };
+        decisions.iter().enumerate().all(|(index, form)| {
+            if form.provision.denies(&on_forms) {
+                is_earlier(index)
+                    && (form.kind != DecisionKind::Objection || is_within(&permit, &form.provision))
+            } else {
+                forms_permit || !form.restricts(&permit) || is_earlier(index)
+            }
+        })
+    })
+}
+
+/// The pairs of a later and an earlier consent of one patient in which the later one replaces the
+/// earlier, as indexes. `batches` has the batch of each decision.
+///
+/// The rows of one form add up. Of two forms of the same day, the narrower counts as the later.
+#[doc(hidden)]
+pub fn narrowings(decisions: &[RecordedDecision], batches: &[u64]) -> Vec<(usize, usize)> {
+    let form = |index: usize| {
+        let RecordedDecision { date_ms, form, digest, .. } = &decisions[index];
+        (date_ms, form, digest, batches[index])
+    };
+    let mut pairs = Vec::new();
+    for (new, later) in decisions.iter().enumerate() {
+        for (old, earlier) in decisions.iter().enumerate() {
+            let is_later = later.date_ms > earlier.date_ms
+                || later.date_ms == earlier.date_ms
+                    && form(new) != form(old)
+                    && later.is_within(earlier);
+            let is_renewed = || {
+                decisions.iter().any(|other| {
+                    other.permits()
+                        && other.date_ms >= later.date_ms
+                        && other.date_ms > earlier.date_ms
+                        && earlier.is_within(other)
+                })
+            };
+            if is_later && later.restricts(&earlier.provision) && !is_renewed() {
+                pairs.push((new, old));
+            }
+        }
+    }
+    pairs
+}
+
+/// A use as forms name it: by the study's id instead of a patient's tag.
+fn by_study_id<'a>(used: &Use<'a>, study: Option<StudyId>) -> Use<'a> {
+    // `None` would stand for an unknown study, which every refusal of a study denies.
+    Use { study: Some(Digest(study.map_or([0; 32], |study| study.0))), ..used.clone() }
+}
+
+/// The uses that a provision concerns, at any time.
+fn scope(provision: &Provision) -> Provision {
+    Provision { effect: Effect::Permit, from_ms: 0, until_ms: u64::MAX, ..provision.clone() }
+}
+
+fn is_within(inner: &Provision, outer: &Provision) -> bool {
+    is_narrower(&[scope(inner)], &[scope(outer)])
+}
+
+fn overlap(one: &Provision, other: &Provision) -> bool {
+    one.purposes.iter().any(|a| other.purposes.iter().any(|b| a.is_comparable(*b)))
+        && !one.classes.is_disjoint(&other.classes)
 }
 
 #[cfg(test)]
@@ -224,6 +336,31 @@ mod tests {
 
             all.push(consent(GeneralResearch, 3));
             assert_eq!(decide(&all, GeneticResearch), Answer::Permitted);
+        }
+    }
+
+    #[test]
+    fn only_a_later_form_that_leaves_uses_out_narrows_a_consent() {
+        let for_study = |number, date_ms| {
+            let mut consent = consent(HealthResearch, date_ms);
+            consent.provision.study = Some(Digest([number; 32]));
+            consent
+        };
+        let (broad, narrow) = (consent(HealthResearch, 1), consent(DiseaseResearch, 2));
+        let same_day = consent(DiseaseResearch, 1);
+        for (all, batches, narrows) in [
+            (vec![broad.clone(), narrow.clone()], [1, 1, 1], true),
+            (vec![broad.clone(), narrow.clone()], [2, 1, 1], true),
+            (vec![broad.clone(), for_study(1, 2)], [1, 1, 1], true),
+            (vec![broad.clone(), same_day.clone()], [1, 2, 2], true),
+            (vec![broad.clone(), same_day], [1, 1, 1], false),
+            (vec![broad.clone(), narrow, consent(HealthResearch, 2)], [1, 2, 2], false),
+            (vec![broad.clone(), consent(PublicHealth, 2)], [1, 2, 2], false),
+            (vec![broad, consent(GeneralResearch, 2)], [1, 2, 2], false),
+            (vec![for_study(1, 1), for_study(2, 2)], [1, 2, 2], false),
+        ] {
+            let expected = Vec::from_iter(narrows.then_some((1, 0)));
+            assert_eq!(narrowings(&all, &batches), expected, "{all:?}");
         }
     }
 }

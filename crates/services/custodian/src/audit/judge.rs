@@ -28,7 +28,7 @@ use super::selection::repeat;
 use super::{AuditError, Checked, Fault, Finding, Judgement, MAX_FINDINGS, Soundness, Unproven};
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
-use crate::eligibility::{Eligibility, includes_everyone, prefetch};
+use crate::eligibility::{Arrival, Eligibility, Forms, includes_everyone, prefetch};
 use crate::keys::{ReleaseKeys, suite};
 use crate::layout::{Layout, SchemaFile};
 use crate::ledger::{LedgerError, Reader, at, latest, version};
@@ -634,10 +634,10 @@ impl Audit<'_> {
         let latest = at::<Register>(self.ledger, &source.organisation, cohort_at)?;
         let recorded = |patient: Option<&str>| {
             let (Some(register), Some(patient)) = (&register, patient) else {
-                return Some(Answer::Silent);
+                return Some(&[][..]);
             };
             let proven = |posted| self.attachments.register.proven(patient, posted);
-            proven(register).or_else(|| proven(latest.as_ref()?)).map(&answer)
+            proven(register).or_else(|| proven(latest.as_ref()?))
         };
         let mut known = BTreeMap::new();
         let mut admitted = BTreeSet::new();
@@ -657,10 +657,20 @@ impl Audit<'_> {
                             tie.is_some_and(|(handle, _)| handle == patient)
                         }
                     };
-                    // Without a proof, the register counts against the owner, whatever was done.
-                    let unproven = if is_outside { Answer::Permitted } else { Answer::Denied };
-                    let recorded = recorded(patient.as_deref()).unwrap_or(unproven);
-                    let answer = asked && rule.admits(&prefetched, tie, recorded)?;
+                    let forms = match recorded(patient.as_deref()) {
+                        // The order within a day cannot be proven, so it is assumed to be right.
+                        Some(decisions) => Some(Forms {
+                            answer: answer(decisions),
+                            decisions: decisions.to_vec(),
+                            arrival: if is_outside { Arrival::After } else { Arrival::Before },
+                        }),
+                        // Without a proof, the register counts against the owner.
+                        None => is_outside.then_some(Forms::only(Answer::Permitted)),
+                    };
+                    let answer = match forms.filter(|_| asked) {
+                        Some(forms) => rule.admits(&prefetched, tie, &forms)?,
+                        None => false,
+                    };
                     known.insert((tie, patient, is_outside), answer);
                     answer
                 }

@@ -50,8 +50,10 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (version, dataset) = self.current(id).map_err(|error| part.source_fault(error))?;
         let patients = self.patients_of(id, &dataset).map_err(|error| part.source_fault(error))?;
         let tip = self.ledger.tip()?;
+        self.review_refusals()?;
         let members = self
             .consenting(&patients, &part.grant, tip)
+            .and_then(|members| self.check_holds(&part.grant, tip, &members).map(|()| members))
             .map_err(|error| part.source_fault(error))?;
         if (members.len() as u64) < u64::from(part.grant.obligations.min_cohort) {
             return Err(Stop::Leave(JobFault::FewPatients));

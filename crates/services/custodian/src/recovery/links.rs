@@ -14,11 +14,11 @@ use rusqlite::params;
 
 use super::{Objectors, UNKNOWN_SALT, held};
 use crate::custodian::Custodian;
-use crate::eligibility::{Eligibility, prefetch, revoked};
+use crate::eligibility::{Eligibility, Forms, prefetch, revoked};
 use crate::error::{CustodianError, JobError};
 use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::ledger::{Ledger, LedgerError, Reader, at, latest};
+use crate::ledger::{Ledger, LedgerError, Reader, Tip, at, latest};
 use crate::patients::{CodeKey, tie_of};
 use crate::store::{Store, StoreError, Tie};
 use crate::turn::BATCH;
@@ -94,30 +94,29 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The patients who deny a use with one of their further handles, each with that handle.
+    /// The patients who deny a use with a further handle, or with one that was issued under
+    /// another spelling of their id, each with that handle.
     pub(crate) fn other_objectors(
         &self,
         grant: &Grant,
         height: u64,
     ) -> Result<Objectors, JobError> {
-        let (mut objectors, ties) = (Objectors::new(), self.store.extra_ties()?);
+        let (mut objectors, mut ties) = (Objectors::new(), self.store.extra_ties()?);
+        ties.extend(self.store.respelt_ties()?);
         if ties.is_empty() || matches!(grant.terms.consent, ConsentMode::Waiver { .. }) {
             return Ok(objectors);
         }
-        let opt_out = Eligibility {
-            request: &grant.request,
-            terms: &Terms { consent: ConsentMode::OptOut, ..grant.terms.clone() },
-            obligations: &grant.obligations,
-            owner: self.ledger.organisation(),
-            height,
-            time_ms: self.ledger.time_ms(height)?,
+        let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
+        let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
+        let opt_out = Terms { consent: ConsentMode::OptOut, ..grant.terms.clone() };
+        // A handle objects if it would beat a consent on paper. Without a register there is no such
+        // consent to withdraw, and only a denial counts.
+        let rule = match rule.register(&self.ledger)? {
+            Some(_) => rule,
+            None => Eligibility { terms: &opt_out, ..rule },
         };
-        let relies_on_register = grant.terms.consent == ConsentMode::Required
-            && opt_out.register(&self.ledger)?.is_some();
         for Tie { patient, handle, salt } in ties {
-            if !opt_out.admits(&self.ledger, Some((handle, salt)), Answer::Silent)?
-                || relies_on_register && opt_out.has_revoked(&self.ledger, (handle, salt))?
-            {
+            if !rule.admits(&self.ledger, Some((handle, salt)), &Forms::only(Answer::Permitted))? {
                 objectors.insert(identity(&patient).into_owned(), (handle, salt));
             }
         }
@@ -165,7 +164,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 /// Whether a handle has an unexpired denial in the state after a block.
-fn has_denial(
+pub(crate) fn has_denial(
     ledger: &dyn Reader,
     handle: AccountId,
     height: u64,
@@ -235,7 +234,7 @@ impl Store {
         Ok(self.db.query_row(sql, [handle.0], |row| row.get(0))?)
     }
 
-    fn extra_ties(&self) -> Result<Vec<Tie>, StoreError> {
+    pub(crate) fn extra_ties(&self) -> Result<Vec<Tie>, StoreError> {
         let mut statement = self.db.prepare("SELECT patient, handle, salt FROM extra_tie")?;
         let rows = statement.query_map([], |row| {
             let (handle, salt) = (AccountId(row.get(1)?), Digest(row.get(2)?));

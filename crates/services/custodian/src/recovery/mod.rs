@@ -8,6 +8,7 @@ mod releases;
 
 use std::collections::BTreeMap;
 
+pub(crate) use links::has_denial;
 use medveil_ledger::{AccountId, DatasetId, Digest, Event, FactValue, ReleaseId};
 use rusqlite::params;
 
@@ -51,6 +52,8 @@ pub struct Unrecovered {
     pub releases: Vec<ReleaseId>,
     /// Whether the consent register lacks decisions that the ledger commits to.
     pub lacks_decisions: bool,
+    /// The number of refusals that hold releases until a steward resolves them.
+    pub unresolved_refusals: usize,
 }
 
 /// The results of earlier attempts, which are too costly for every turn.
@@ -58,7 +61,7 @@ pub struct Unrecovered {
 pub(crate) struct Attempts {
     /// The handles of the last search for links, and the versions that were searched.
     searched: (Vec<AccountId>, Vec<(DatasetId, u64)>),
-    denials: Vec<AccountId>,
+    pub(crate) denials: Vec<AccountId>,
     lost: BTreeMap<(ReleaseId, u64), releases::Lost>,
     pub(crate) lacks_decisions: bool,
     /// The height from which a refused batch of decisions is posted again.
@@ -74,6 +77,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             denials: self.recovery.denials.clone(),
             releases,
             lacks_decisions: self.recovery.lacks_decisions,
+            unresolved_refusals: self.review.unresolved(),
         }
     }
 

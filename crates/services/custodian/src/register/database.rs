@@ -119,6 +119,34 @@ impl Database {
         Ok(people)
     }
 
+    /// Visits the patients who have a decision in a batch after `since`, up to `batch`.
+    pub(super) fn changed(
+        &self,
+        since: u64,
+        batch: u64,
+        mut visit: impl FnMut(Person),
+    ) -> rusqlite::Result<()> {
+        let mut statement = self.sql.prepare("SELECT number FROM bucket WHERE batch > ?1")?;
+        for bucket in statement.query_map([integer(since)], |row| row.get(0))? {
+            let people = self.bucket(bucket?, batch)?.into_iter();
+            people
+                .filter(|person| person.batches.iter().any(|added| *added > since))
+                .for_each(&mut visit);
+        }
+        Ok(())
+    }
+
+    /// A patient's decisions after a batch, without a check against the ledger.
+    pub(super) fn decisions(
+        &self,
+        id: &str,
+        batch: u64,
+    ) -> rusqlite::Result<Vec<RecordedDecision>> {
+        let key = tree::key(self.index_key(), id);
+        let mut people = self.bucket(tree::bucket_number(key), batch)?.into_iter();
+        Ok(people.find(|person| person.key == key).map(|own| own.decisions).unwrap_or_default())
+    }
+
     pub(super) fn leaves(&self, people: &[Person]) -> Vec<RegisterLeaf> {
         let leaf = |person: &Person| {
             RegisterLeaf::new(person.key, self.blind(person.key), &person.id, &person.decisions)

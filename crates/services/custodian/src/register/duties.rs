@@ -1,20 +1,23 @@
 //! The custodian's use of the register.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
+use medveil_deid_core::cell::identity;
 use medveil_ledger::state::consent::Answer;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{Outcome, Versioned};
 
-use super::database::Database;
+use super::database::{Database, Person};
 use super::recorder::lock_file;
 use super::{RegisterError, View};
 use crate::custodian::Custodian;
-use crate::eligibility::Eligibility;
+use crate::eligibility::{Arrival, Eligibility, Forms};
 use crate::error::{CustodianError, JobError};
+use crate::grant::Grant;
 use crate::interrupt::Interrupt;
-use crate::ledger::{Ledger, LedgerError, latest};
+use crate::ledger::{Ledger, LedgerError, Tip, latest};
 use crate::reason::Reason;
+use crate::store::StoreError;
 use crate::vault::Vault;
 
 /// The number of blocks before a refused batch is posted again.
@@ -57,23 +60,49 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// The patients whose recorded decisions permit or deny a use.
-    pub(crate) fn recorded_answers(
+    /// What the forms of patients say about a use. Decisions are kept only for patients who
+    /// `may_sign`, since only signed consents are compared with them.
+    pub(crate) fn recorded_forms(
         &self,
         rule: &Eligibility<'_>,
-    ) -> Result<HashMap<String, Answer>, JobError> {
-        let mut answers = HashMap::new();
-        let Some(posted) = rule.register(&self.ledger)? else { return Ok(answers) };
+        may_sign: impl Fn(&str) -> bool,
+    ) -> Result<HashMap<String, Forms>, JobError> {
+        let mut forms = HashMap::new();
+        let Some(posted) = rule.register(&self.ledger)? else { return Ok(forms) };
         let answer = rule.recorded(&self.ledger)?;
         let view = View::open(&self.settings.folder, &posted).map_err(hold)?;
-        view.scan(|patient, decisions| {
-            let answer = answer(decisions);
-            if answer != Answer::Silent {
-                answers.insert(patient, answer);
+        view.scan(|Person { id, decisions, batches, .. }| {
+            let answer = answer(&decisions);
+            if may_sign(&id) {
+                forms.insert(id, Forms { answer, decisions, arrival: Arrival::Batches(batches) });
+            } else if answer != Answer::Silent {
+                forms.insert(id, Forms::only(answer));
             }
         })
         .map_err(hold)?;
-        Ok(answers)
+        Ok(forms)
+    }
+
+    /// The patients with a handle whose forms alone keep them out of a release.
+    pub(crate) fn excluded_by_forms(
+        &self,
+        grant: &Grant,
+        height: u64,
+    ) -> Result<HashSet<String>, JobError> {
+        let tip = Tip { height, time_ms: self.ledger.time_ms(height)? };
+        let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
+        let (tied, mut excluded) = (self.tied_patients()?, HashSet::new());
+        for (patient, forms) in self.recorded_forms(&rule, |patient| tied.contains(patient))? {
+            if !forms.decisions.is_empty() && !rule.admits(&self.ledger, None, &forms)? {
+                excluded.insert(patient);
+            }
+        }
+        Ok(excluded)
+    }
+
+    /// The ids, in normal form, of the patients who have a handle.
+    pub(crate) fn tied_patients(&self) -> Result<HashSet<String>, StoreError> {
+        Ok(self.store.ties()?.iter().map(|tie| identity(&tie.patient).into_owned()).collect())
     }
 }
 

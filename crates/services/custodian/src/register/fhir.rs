@@ -1,6 +1,8 @@
 //! Reads FHIR R4 Consent resources: single ones, bundles and NDJSON.
 //!
-//! A restriction that has no equivalent here invalidates a permission, and widens a denial.
+//! Permissions are read narrowly and denials widely. A code has its narrowest meaning in a
+//! permission and its widest in a denial. A restriction that has no equivalent here invalidates a
+//! permission, and widens a denial. Of several dates, a permission has the earliest.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,7 +18,7 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::{Defaults, Fields, RegisterError, Row, Sink, invalid};
+use super::{Defaults, Fields, Origin, Pages, RegisterError, Row, Sink, invalid};
 use crate::error::file_fault;
 
 #[derive(Default, Deserialize)]
@@ -115,6 +117,7 @@ pub(super) fn read(
     path: &Path,
     file: BufReader<File>,
     defaults: &Defaults,
+    pages: &mut Pages,
     sink: Sink<'_>,
 ) -> Result<(), RegisterError> {
     let mut number = 0;
@@ -131,8 +134,9 @@ pub(super) fn read(
             )
         })?];
         while let Some(mut resource) = stack.pop() {
-            let rows = match resource["resourceType"].as_str() {
+            match resource["resourceType"].as_str() {
                 Some("Bundle") => {
+                    pages.add(&resource);
                     resolve_patients(&mut resource);
                     let entries = resource["entry"].as_array_mut().into_iter().flatten().rev();
                     stack.extend(entries.map(|entry| {
@@ -140,17 +144,42 @@ pub(super) fn read(
                     }));
                     continue;
                 }
-                Some("Consent") => {
-                    rows(resource, defaults).unwrap_or_else(|field| vec![Row::Unreadable(field)])
+                Some("Consent") => read_consent(resource, number + 1, defaults, sink)?,
+                Some(_) => {}
+                None => {
+                    let origin = Origin { number: number + 1, ..Origin::default() };
+                    sink(origin, Row::Unreadable("resourceType"))?;
                 }
-                Some(_) => Vec::new(),
-                None => vec![Row::Unreadable("resourceType")],
-            };
+            }
             number += 1;
-            rows.into_iter().try_for_each(|row| sink(number, row))?;
         }
     }
     Ok(())
+}
+
+fn read_consent(
+    resource: Value,
+    number: usize,
+    defaults: &Defaults,
+    sink: Sink<'_>,
+) -> Result<(), RegisterError> {
+    let Ok(consent) = Consent::deserialize(&resource) else {
+        return sink(Origin { number, ..Origin::default() }, Row::Unreadable("Consent"));
+    };
+    let (patient, date) = (consent.patient.id().unwrap_or_default(), day(&consent.date_time));
+    let is_draft = matches!(consent.status.as_str(), "draft" | "proposed");
+    let effect = match is_draft {
+        _ if consent.is_about_care() && !consent.provision.denies_a_purpose() => None,
+        true => (consent.opts_out() || consent.provision.is_refusal()).then_some(Effect::Deny),
+        false => Some(Effect::Permit),
+    };
+    let origin = Origin { effect, ..Fields { patient, date, ..Fields::default() }.origin(number) };
+    let rows = match is_draft {
+        true => Ok(vec![Row::Skipped("status")]),
+        false => rows(&consent, resource, defaults),
+    };
+    let rows = rows.unwrap_or_else(|field| vec![Row::Unreadable(field)]);
+    rows.into_iter().try_for_each(|row| sink(origin, row))
 }
 
 /// Replaces references to the `fullUrl` of a bundle's Patient by that patient's id.
@@ -172,8 +201,11 @@ fn resolve_patients(bundle: &mut Value) {
     }
 }
 
-fn rows(mut resource: Value, defaults: &Defaults) -> Result<Vec<Row>, &'static str> {
-    let consent = Consent::deserialize(&resource).map_err(|_| "Consent")?;
+fn rows(
+    consent: &Consent,
+    mut resource: Value,
+    defaults: &Defaults,
+) -> Result<Vec<Row>, &'static str> {
     // Without the digest of a paper form, the resource is the form. Servers change `meta`.
     resource.as_object_mut().and_then(|members| members.remove("meta"));
     resource.sort_all_objects();
@@ -184,11 +216,10 @@ fn rows(mut resource: Value, defaults: &Defaults) -> Result<Vec<Row>, &'static s
     let has_ended = match consent.status.as_str() {
         "active" => false,
         "inactive" | "rejected" | "entered-in-error" => true,
-        "draft" | "proposed" => return Ok(vec![Row::Skipped("status")]),
         _ => return Err("status"),
     };
     // Such a form is about care, but may still forbid a use of data.
-    let is_about_care = consent.scope.has("adr") || consent.scope.has("treatment");
+    let is_about_care = consent.is_about_care();
     if is_about_care && !consent.provision.denies_a_purpose() {
         return Ok(vec![Row::Skipped("scope")]);
     }
@@ -197,15 +228,14 @@ fn rows(mut resource: Value, defaults: &Defaults) -> Result<Vec<Row>, &'static s
     }
     let fields = Fields {
         patient: consent.patient.id().ok_or("patient")?,
-        date: consent.date_time.split('T').next().unwrap_or_default(),
         form: consent.policy.first().map_or("", |policy| &policy.uri),
         digest: extension(&consent.extension, "urn:medveil:consent-form").unwrap_or(&digest),
         ..Fields::default()
     };
     let (root, rule) = (&consent.provision, &consent.policy_rule);
     let opts_in = rule.has("OPTIN") || rule.has("OPTINR");
-    let opts_out = rule.has("OPTOUT") || rule.has("OPTOUTE");
-    // Some systems mean what is permitted, and HL7's examples what is excepted.
+    let opts_out = consent.opts_out();
+    // Some systems list permitted uses here; HL7's examples list exceptions.
     if opts_in && root.r#type.is_none() && root.is_restricted() {
         return Err("provision.type");
     }
@@ -214,10 +244,10 @@ fn rows(mut resource: Value, defaults: &Defaults) -> Result<Vec<Row>, &'static s
         .or(opts_out.then_some(Effect::Deny))
         .or(opts_in.then_some(Effect::Permit))
         .ok_or("provision.type")?;
-    let (mut rows, mut stack) = (Vec::new(), vec![(vec![root], base)]);
+    let (mut decisions, mut stack) = (Vec::new(), vec![(vec![root], base)]);
     // An opt-out denies everything, whatever its root provision is about.
     if opts_out && (base == Effect::Permit || root.is_restricted()) {
-        rows.push(consent.row(&[], DecisionKind::Objection, fields, defaults));
+        decisions.push((Vec::new(), DecisionKind::Objection));
     }
     while let Some((chain, effect)) = stack.pop() {
         let kind = match (effect, chain.len()) {
@@ -232,16 +262,49 @@ fn rows(mut resource: Value, defaults: &Defaults) -> Result<Vec<Row>, &'static s
             _ => DecisionKind::Consent,
         };
         if !is_about_care || effect == Effect::Deny {
-            rows.push(consent.row(&chain, kind, fields, defaults));
+            decisions.push((chain.clone(), kind));
         }
         for inner in chain.first().into_iter().flat_map(|outer| &outer.provision) {
             stack.push(([&[inner], &chain[..]].concat(), inner.r#type.ok_or("provision.type")?));
         }
     }
-    Ok(rows)
+    // An exception lifts only the objection of its own day, so its whole form has one date.
+    let exceptions = decisions.iter().filter(|(_, kind)| *kind == DecisionKind::Exception);
+    let form_date =
+        exceptions.map(|(chain, _)| consent.date(chain, Effect::Permit, defaults)).min();
+    let rows = decisions.iter().map(|(chain, kind)| {
+        let date = form_date.unwrap_or_else(|| consent.date(chain, kind.effect(), defaults));
+        consent.row(chain, *kind, Fields { date, ..fields }, defaults)
+    });
+    Ok(rows.collect())
 }
 
 impl Consent {
+    fn is_about_care(&self) -> bool {
+        self.scope.has("adr") || self.scope.has("treatment")
+    }
+
+    fn opts_out(&self) -> bool {
+        self.policy_rule.has("OPTOUT") || self.policy_rule.has("OPTOUTE")
+    }
+
+    /// The day of a decision. `dateTime` may be the day on which an old form was indexed, so a
+    /// permission has its earliest date, and a denial its latest one that has come.
+    fn date<'a>(&'a self, chain: &[&'a Provision], effect: Effect, defaults: &Defaults) -> &'a str {
+        let starts = chain.iter().map(|provision| day(&provision.period.start));
+        let has_come = |date: &&str| {
+            let date_ms = Fields { date, ..Fields::default() }.origin(0).date_ms;
+            date_ms.is_some_and(|date_ms| !defaults.is_future(date_ms))
+        };
+        let indexed = Some(day(&self.date_time)).filter(|date| !date.is_empty());
+        // Dates of FHIR sort as text.
+        let date = match effect {
+            Effect::Permit => starts.filter(|date| !date.is_empty()).chain(indexed).min(),
+            Effect::Deny => starts.filter(has_come).chain(indexed).max(),
+        };
+        date.unwrap_or_default()
+    }
+
     /// Reads the first provision of `chain`. It inherits what it lacks from those around it.
     fn row(
         &self,
@@ -251,19 +314,19 @@ impl Consent {
         defaults: &Defaults,
     ) -> Row {
         // `None` stands for a code without an equivalent.
-        let inherit = |read: fn(&Provision) -> Option<Vec<&str>>| {
+        let inherit = |read: &dyn Fn(&Provision) -> Option<Vec<&str>>| {
             let mut lists =
                 chain.iter().map(|provision| read(provision).map(|list| list.join(" ")));
             lists.find(|list| list.as_deref() != Some("")).unwrap_or(Some(String::new()))
         };
         let values = [
-            inherit(|own| own.purpose.iter().map(Coding::purpose).collect()),
-            inherit(|own| own.class.iter().map(|class| class.local("data-class")).collect()),
-            inherit(|own| own.actor.iter().map(Actor::recipient).collect()),
-            inherit(|own| Some(Vec::from_iter(extension(&own.modifier_extension, STUDY)))),
-            inherit(|own| Some(Vec::from_iter(extension(&own.modifier_extension, COMMERCE)))),
-            inherit(|own| Some(own.period.start.split('T').take(1).collect())),
-            inherit(|own| Some(own.period.end.split('T').take(1).collect())),
+            inherit(&|own| own.purposes(kind.effect())),
+            inherit(&|own| own.class.iter().map(|class| class.local("data-class")).collect()),
+            inherit(&|own| own.actor.iter().map(Actor::recipient).collect()),
+            inherit(&|own| Some(Vec::from_iter(extension(&own.modifier_extension, STUDY)))),
+            inherit(&|own| Some(Vec::from_iter(extension(&own.modifier_extension, COMMERCE)))),
+            inherit(&|own| Some(vec![day(&own.period.start)])),
+            inherit(&|own| Some(vec![day(&own.period.end)])),
         ];
         let is_understood = values.iter().all(Option::is_some)
             && chain.iter().all(|provision| provision.is_supported());
@@ -274,6 +337,8 @@ impl Consent {
             values.each_ref().map(|value| value.as_deref().unwrap_or_default());
         if values[0].as_deref() == Some("") && self.scope.has("research") {
             purpose = match kind.effect() {
+                // The scope means one research protocol, so it permits only a study that is named.
+                Effect::Permit if study.is_empty() => "",
                 Effect::Permit => Purpose::HealthResearch.name(),
                 Effect::Deny => Purpose::GeneralResearch.name(),
             };
@@ -292,6 +357,17 @@ impl Provision {
     fn denies_a_purpose(&self) -> bool {
         self.r#type == Some(Effect::Deny) && !self.purpose.is_empty()
             || self.provision.iter().any(Provision::denies_a_purpose)
+    }
+
+    /// The names of its purposes; `None` if a code has no equivalent.
+    fn purposes(&self, effect: Effect) -> Option<Vec<&str>> {
+        let lists = self.purpose.iter().map(|coding| coding.purposes(effect));
+        Some(lists.collect::<Option<Vec<_>>>()?.concat())
+    }
+
+    fn is_refusal(&self) -> bool {
+        self.r#type != Some(Effect::Permit)
+            && (self.r#type.is_some() || self.provision.iter().any(Provision::is_refusal))
     }
 
     fn only_permits(&self) -> bool {
@@ -320,18 +396,28 @@ impl Coding {
             .then_some(&self.code)
     }
 
-    fn purpose(&self) -> Option<&str> {
-        let purpose = match self.code.as_str() {
-            "HRESCH" => Some(Purpose::HealthResearch),
-            "CLINTRCH" => Some(Purpose::ClinicalTrial),
-            "TREAT" => Some(Purpose::ClinicalCare),
-            "ETREAT" => Some(Purpose::EmergencyCare),
-            "PUBHLTH" => Some(Purpose::PublicHealth),
-            "HOPERAT" => Some(Purpose::Operations),
-            "HQUALIMP" => Some(Purpose::QualityControl),
-            code => Purpose::ALL.iter().copied().find(|purpose| purpose.duo() == Some(code)),
+    /// The purposes that lie wholly within a code of a permission, or that overlap one of a denial.
+    /// See <https://hl7.org/fhir/R4/v3/ActReason/cs.html> for the codes and their children.
+    fn purposes(&self, effect: Effect) -> Option<Vec<&str>> {
+        use Purpose::*;
+        let (narrow, wide): (Purpose, &[Purpose]) = match self.code.as_str() {
+            // It includes research on origin and ancestry, and the development of methods.
+            "HRESCH" => (HealthResearch, &[GeneralResearch]),
+            "CLINTRCH" => (ClinicalTrial, &[ClinicalTrial, DrugDevelopment]),
+            "TREAT" => (ClinicalCare, &[ClinicalCare, ClinicalTrial, HealthSurveillance]),
+            "ETREAT" => (EmergencyCare, &[EmergencyCare]),
+            "PUBHLTH" => (PublicHealth, &[PublicHealth]),
+            "HOPERAT" => (Operations, &[Operations, Insurance, Oversight]),
+            "HQUALIMP" => (QualityControl, &[QualityControl]),
+            code => {
+                let duo = Purpose::ALL.iter().find(|purpose| purpose.duo() == Some(code));
+                return Some(vec![duo.map(|purpose| purpose.name()).or(self.local("purpose"))?]);
+            }
         };
-        purpose.map(Purpose::name).or(self.local("purpose"))
+        Some(match effect {
+            Effect::Permit => vec![narrow.name()],
+            Effect::Deny => wide.iter().map(|purpose| purpose.name()).collect(),
+        })
     }
 }
 
@@ -350,6 +436,11 @@ impl Reference {
         let local = self.reference.rsplit_once("Patient/").and_then(|(_, id)| id.split('/').next());
         local.or(self.reference.strip_prefix("urn:uuid:"))
     }
+}
+
+/// The date of a FHIR `dateTime`.
+fn day(date_time: &str) -> &str {
+    date_time.split('T').next().unwrap_or_default()
 }
 
 fn extension<'a>(all: &'a [Extension], url: &str) -> Option<&'a str> {

@@ -8,29 +8,48 @@
 //!
 //! A batch is stored before it is posted. If its command dies in between, the custodian posts it.
 //! A register that does not match the ledger gives no answers, so releases and jobs stop.
+//!
+//! No refusal is lost on the way. One that an import cannot read, or that the custodian's review
+//! cannot match to a patient, becomes a hold, which stops the releases that it may concern.
 
 mod database;
 mod duties;
 mod fhir;
+mod holds;
+mod import;
 mod openings;
+mod pages;
 mod recorder;
+mod review;
 mod row;
+mod spelling;
 mod table;
 mod view;
 
 use std::path::Path;
 
+pub(crate) use holds::TABLES;
+#[doc(hidden)]
+pub use holds::{Hold, HoldCause};
+#[doc(hidden)]
+pub use import::{Findings, Import, Issue, Issues, Names};
 use medveil_errors::{Coded as _, Message, message};
 use medveil_run::DatasetError;
 use medveil_table::Job;
 pub(crate) use openings::OpenedRegister;
+use pages::Pages;
 pub use recorder::{Batch, Recorder, Summary};
+pub(crate) use review::Review;
+use row::Origin;
 pub use row::{Defaults, Fields, Row};
+#[doc(hidden)]
+pub use spelling::Spellings;
 pub use table::patient_ids;
 pub use view::{View, patient_with_handle};
 
 use crate::error::CustodianError;
 use crate::ledger::LedgerError;
+use crate::store::StoreError;
 
 /// The reasons why a register cannot be read or changed.
 #[derive(Debug, thiserror::Error)]
@@ -59,26 +78,54 @@ pub enum RegisterError {
     Custodian(#[from] CustodianError),
 }
 
-/// Receives each row with its number, counted from 1 without the header.
-type Sink<'a> = &'a mut dyn FnMut(usize, Row) -> Result<(), RegisterError>;
+impl From<StoreError> for RegisterError {
+    fn from(error: StoreError) -> Self {
+        Self::Custodian(error.into())
+    }
+}
 
-/// Reads a table, or FHIR Consent resources if the file begins with a JSON object.
+/// Receives each row.
+type Sink<'a> = &'a mut dyn FnMut(Origin<'_>, Row) -> Result<(), RegisterError>;
+
+/// Reads a table, or FHIR Consent resources if the file begins with a JSON object. `sink` receives
+/// each row with its number, counted from 1 without the header.
 ///
 /// # Errors
-/// [`RegisterError`] if the file is unreadable or has no decisions, and those of `sink`.
+/// [`RegisterError`] if the file is unreadable, has no decisions or lacks pages of its search, and
+/// those of `sink`.
 pub fn read(
     path: &Path,
     defaults: &Defaults,
     job: &Job<'_>,
+    sink: &mut dyn FnMut(usize, Row) -> Result<(), RegisterError>,
+) -> Result<(), RegisterError> {
+    let mut pages = Pages::default();
+    read_file(path, defaults, job, &mut pages, &mut |origin, row| sink(origin.number, row))?;
+    if !pages.incomplete_files().is_empty() {
+        let problem = message!(
+            "consent.missing_pages",
+            "this is one page of a search, and others are missing",
+            "这只是检索结果中的一页，缺少其余各页"
+        );
+        return Err(invalid(path, problem));
+    }
+    Ok(())
+}
+
+fn read_file(
+    path: &Path,
+    defaults: &Defaults,
+    job: &Job<'_>,
+    pages: &mut Pages,
     sink: Sink<'_>,
 ) -> Result<(), RegisterError> {
     let mut is_empty = true;
-    let mut sink = |number, row| {
+    let mut sink = |origin: Origin<'_>, row| {
         is_empty = false;
-        sink(number, row)
+        sink(origin, row)
     };
     match fhir::open(path)? {
-        Some(file) => fhir::read(path, file, defaults, &mut sink)?,
+        Some(file) => fhir::read(path, file, defaults, pages, &mut sink)?,
         None => table::read(path, defaults, job, &mut sink)?,
     }
     if is_empty {

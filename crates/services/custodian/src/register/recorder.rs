@@ -24,7 +24,7 @@ use crate::store::integer;
 
 /// The only writer of a register. Keep it until its batch is posted.
 pub struct Recorder<'a> {
-    database: Database,
+    pub(super) database: Database,
     ledger: &'a dyn Reader,
     hospital: OrganisationId,
     _lock: File,
@@ -165,6 +165,15 @@ impl Batch<'_> {
     /// # Errors
     /// [`RegisterError`] if the database cannot be written.
     pub fn add(&mut self, patient: &str, decision: &RecordedDecision) -> Result<(), RegisterError> {
+        self.insert(patient, decision).map(drop)
+    }
+
+    /// Like [`Self::add`]. Returns whether the decision is new.
+    pub(crate) fn insert(
+        &mut self,
+        patient: &str,
+        decision: &RecordedDecision,
+    ) -> Result<bool, RegisterError> {
         let key = tree::key(self.index_key, patient);
         let added = self
             .transaction
@@ -172,7 +181,7 @@ impl Batch<'_> {
             .execute(params![key.0, decision.encode(), patient, integer(self.action.batch)])?;
         if added == 0 {
             self.summary.duplicates += 1;
-            return Ok(());
+            return Ok(false);
         }
         self.summary.recorded += 1;
         self.buckets.insert(tree::bucket_number(key));
@@ -184,7 +193,7 @@ impl Batch<'_> {
                 self.action.denied.insert(purpose);
             }
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Stores the batch, which is then [pending](Recorder::pending).

@@ -67,13 +67,31 @@ pub struct Fields<'a> {
 pub enum Row {
     /// A patient's id in normal form, and their decision.
     Valid(String, RecordedDecision),
-    /// An invalid consent. Leaving it out harms no patient.
+    /// An invalid consent, or a form that is not in force.
     Skipped(&'static str),
     /// An invalid row that may be a refusal, so nothing may be imported without it.
     Unreadable(&'static str),
 }
 
-impl Fields<'_> {
+/// Where a row stands, and what can be told about it even if it is invalid.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Origin<'a> {
+    /// Counted from 1 without the header.
+    pub(super) number: usize,
+    /// The patient's id as it was written; empty if there is none.
+    pub(super) patient: &'a str,
+    pub(super) date_ms: Option<u64>,
+    /// What a skipped row would have done; `None` if it decides nothing about data.
+    pub(super) effect: Option<Effect>,
+}
+
+impl<'a> Fields<'a> {
+    /// The origin of a row of a table, which is skipped only if it is a consent.
+    pub(super) fn origin(&self, number: usize) -> Origin<'a> {
+        let (patient, date_ms) = (self.patient, self.day(self.date));
+        Origin { number, patient, date_ms, effect: Some(Effect::Permit) }
+    }
+
     /// Validates the fields.
     pub fn parse(&self, defaults: &Defaults) -> Row {
         let kind = match self.decision.to_lowercase().as_str() {

@@ -12,7 +12,7 @@ use medveil_errors::message;
 use medveil_run::{self as dataset, TableColumns};
 use medveil_table::Job;
 
-use super::{Defaults, Fields, RegisterError, Sink, invalid};
+use super::{Defaults, Fields, Origin, RegisterError, Row, Sink, invalid};
 
 /// The accepted headers of each column. The first three columns are required.
 const HEADERS: [&[&str]; 12] = [
@@ -96,7 +96,13 @@ pub(super) fn read(
             until,
             dates,
         };
-        sink(row + 1, fields.parse(defaults))?;
+        let parsed = fields.parse(defaults);
+        // Only a faulty row needs its date read a second time.
+        let origin = match parsed {
+            Row::Valid(..) => Origin { number: row + 1, ..Origin::default() },
+            _ => fields.origin(row + 1),
+        };
+        sink(origin, parsed)?;
     }
     Ok(())
 }

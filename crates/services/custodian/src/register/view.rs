@@ -6,8 +6,8 @@ use medveil_deid_core::cell::identity;
 use medveil_ledger::state::register::Register;
 use medveil_ledger::{AccountId, Digest, Versioned};
 use medveil_protocol::build;
+use medveil_protocol::register::RegisterEntry;
 use medveil_protocol::register::tree::{self, Tree};
-use medveil_protocol::register::{RecordedDecision, RegisterEntry};
 use rusqlite::{Connection, OpenFlags};
 
 use super::RegisterError;
@@ -75,15 +75,10 @@ impl View {
     }
 
     /// Visits every patient.
-    pub(super) fn scan(
-        &self,
-        mut visit: impl FnMut(String, &[RecordedDecision]),
-    ) -> Result<(), RegisterError> {
+    pub(super) fn scan(&self, mut visit: impl FnMut(Person)) -> Result<(), RegisterError> {
         let _snapshot = self.database.sql.unchecked_transaction()?;
         for (number, _) in &self.hashes {
-            self.bucket(*number)?
-                .into_iter()
-                .for_each(|person| visit(person.id, &person.decisions));
+            self.bucket(*number)?.into_iter().for_each(&mut visit);
         }
         Ok(())
     }

@@ -20,6 +20,7 @@ mod figures;
 mod formats;
 mod images;
 mod joint;
+mod latest_refusal;
 mod linkage;
 mod messages;
 mod models;

@@ -152,21 +152,69 @@ fn fhir_provisions_never_permit_more_than_they_say() {
         })
     };
     let permit = json!({ "type": "permit", "purpose": [{ "code": "HRESCH" }] });
-    let except = |code| json!({ "type": "deny", "purpose": [{ "code": code }] });
+    let except = |code| {
+        let denial = json!({ "type": "deny", "purpose": [{ "code": code }] });
+        json!({ "type": "permit", "purpose": permit["purpose"], "provision": [denial] })
+    };
     for (provision, expected) in [
         (permit.clone(), Permitted),
         (json!({ "type": "deny" }), Denied),
         (json!({ "type": "deny", "provision": [permit] }), Permitted),
-        (json!({ "type": "permit", "provision": [except("CLINTRCH")] }), Permitted),
-        (json!({ "type": "permit", "provision": [except("DUO:0000038")] }), Denied),
-        (json!({ "type": "permit", "provision": [except("unknown")] }), Denied),
+        (except("CLINTRCH"), Permitted),
+        (except("DUO:0000038"), Denied),
+        (except("unknown"), Denied),
         (json!({ "type": "permit", "dataPeriod": { "end": "2020-01-01" } }), Silent),
-        (json!({ "type": "permit", "period": { "end": "2025-06-01" } }), Silent),
+        (
+            json!({
+                "type": "permit", "purpose": permit["purpose"], "period": { "end": "2025-06-01" },
+            }),
+            Silent,
+        ),
     ] {
         let (active, ended) = (consent("active", &provision), consent("inactive", &provision));
         let bundle = json!({ "resourceType": "Bundle", "entry": [{ "resource": active }] });
         assert_eq!(decide(&bundle.to_string()), expected, "{provision}");
         assert_eq!(decide(&format!("{active}\n{ended}\n")), Denied, "{provision}");
+    }
+}
+
+fn fhir_consent(indexed: &str, provision: Value) -> String {
+    let consent = json!({
+        "resourceType": "Consent", "status": "active", "dateTime": indexed,
+        "scope": { "coding": [{ "code": "research" }] },
+        "patient": { "reference": "Patient/P1" }, "provision": provision,
+    });
+    format!("{consent}\n")
+}
+
+#[test]
+fn a_fhir_code_is_narrow_in_a_permission_and_wide_in_a_denial() {
+    let purposes = |effect: &str| {
+        let provision = json!({ "type": effect, "purpose": [{ "code": "HRESCH" }] });
+        let Row::Valid(_, decision) =
+            parse(&fhir_consent("2025-03-01", provision)).unwrap().remove(0)
+        else {
+            panic!("invalid row")
+        };
+        decision.provision.purposes
+    };
+    assert_eq!(purposes("permit"), set([Purpose::HealthResearch]));
+    assert_eq!(purposes("deny"), set([Purpose::GeneralResearch]));
+    let one_protocol = parse(&fhir_consent("2025-03-01", json!({ "type": "permit" }))).unwrap();
+    assert!(matches!(one_protocol[..], [Row::Skipped("purpose")]));
+}
+
+#[test]
+fn an_old_form_that_was_indexed_later_does_not_beat_a_refusal() {
+    let refusal = fhir_consent("2022-05-01", json!({ "type": "deny" }));
+    for (start, expected) in [("2018-02-01", Answer::Denied), ("2023-02-01", Answer::Permitted)] {
+        let permit = json!({
+            "type": "permit", "purpose": [{ "code": "HRESCH" }], "period": { "start": start },
+        });
+        let exception = json!({ "type": "deny", "provision": [permit] });
+        for form in [permit, exception] {
+            assert_eq!(decide(&(fhir_consent("2025-03-01", form) + &refusal)), expected, "{start}");
+        }
     }
 }
 
@@ -229,7 +277,7 @@ fn releases_follow_the_register_and_pass_their_audits() {
 }
 
 #[test]
-fn a_wallet_overrules_the_register_in_both_directions() {
+fn a_later_signed_decision_overrules_the_register_in_both_directions() {
     let mut world = hospital(&(rows("consent", 2..=20) + &rows("objection", [1]))).consenting([1]);
     for number in [2, 3] {
         world.enrol(&mut world.keeper(), number);

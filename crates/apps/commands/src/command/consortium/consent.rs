@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use medveil_ledger::action::{ConsentGrant, ConsentNarrow, ConsentWithdraw};
 use medveil_ledger::state::consent::Consent;
+use medveil_ledger::state::consent::ConsentEffect;
 use medveil_ledger::state::patient::Patient;
 use medveil_ledger::vocabulary::provision::study_tag;
 use medveil_ledger::vocabulary::{
@@ -19,7 +20,7 @@ use super::arguments::{ListArgs, TransactionArgs, bounded, digest_of, parse_span
 use super::evidence;
 use super::output::{self, get};
 use super::references::{IdOrLabel, Recipient, recipients};
-use super::register::{extract, import, verify};
+use super::register::{extract, holds, import, verify};
 use crate::command::text_file;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
@@ -83,6 +84,15 @@ pub enum ConsentCommand {
                             --form-of signed.pdf --dir hospital-1"
     )]
     Record(Box<import::RecordArgs>),
+    /// List the refusals that could not be applied, and so hold releases (hospital)
+    #[command(after_help = "Example:\n  medveil consent holds --dir hospital-1")]
+    Holds(Box<holds::HoldsArgs>),
+    /// Resolve a refusal that holds releases (hospital)
+    #[command(after_help = "Examples:\
+                            \n  medveil consent resolve 3f9a61c07d2e --record P0042 --dir \
+                            hospital-1\
+                            \n  medveil consent resolve --all-unknown --dismiss --dir hospital-1")]
+    Resolve(Box<holds::ResolveArgs>),
     /// Export recorded decisions with proofs, for a patient or an auditor (hospital)
     #[command(after_help = "Example:\n  medveil consent extract --record P0042 --dir hospital-1 \
                             --out proof.json")]
@@ -275,6 +285,8 @@ pub fn run(args: &ConsentArgs, console: &Console) -> Result<(), Failure> {
         ConsentCommand::Narrow(args) => narrow(args, console),
         ConsentCommand::Import(args) => import::import(args, console),
         ConsentCommand::Record(args) => import::record(args, console),
+        ConsentCommand::Holds(args) => holds::list(args, console),
+        ConsentCommand::Resolve(args) => holds::resolve(args, console),
         ConsentCommand::Extract(args) => extract::extract(args, console),
         ConsentCommand::Verify(args) => verify::verify(args, console),
         ConsentCommand::Withdraw { consent, common } => {
@@ -355,11 +367,12 @@ fn grant(args: &GrantArgs, console: &Console) -> Result<(), Failure> {
     let number = record.value.consents.checked_add(1).ok_or_else(|| {
         Failure::unusable(console.text("invalid response from the node", "节点的回答无法解读"))
     })?;
+    let effect = ConsentEffect::of(&provisions).granted();
     let answer = signer.act(ConsentGrant { patient, number, provisions, form }, console)?;
     let consent = ConsentId::derive(signer.chain(), patient, number);
     let said = match console.lang() {
-        Lang::En => format!("consent/{consent}, number {number}"),
-        Lang::Zh => format!("consent/{consent}，第 {number} 项授权"),
+        Lang::En => format!("consent/{consent}, number {number}: {}", effect.en),
+        Lang::Zh => format!("consent/{consent}，第 {number} 项：{}", effect.zh),
     };
     let extra = json!({ "consent": consent, "patient": patient, "number": number });
     done(&answer, extra, &said, args.common.json, console)

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use medveil_client::Client;
-use medveil_ledger::{Facts, ObjectKind, ObjectRef, event};
+use medveil_ledger::{Facts, ObjectKind, ObjectRef};
 use medveil_protocol::{Event, List, TrailItem};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -192,10 +192,13 @@ pub fn run(args: &TrailArgs, console: &Console) -> Result<(), Failure> {
         &columns,
         console,
         events.iter().map(|item| {
-            let kind = item.kind.clone();
-            let what = match (console.lang(), event::kind(&kind)) {
-                (Lang::Zh, Some(known)) => known.doc.zh.to_owned(),
-                _ => kind,
+            let what = match (console.lang(), item.description()) {
+                (Lang::Zh, Some(text)) => text.zh.to_owned(),
+                // One kind of event stands for both a consent and an objection.
+                (Lang::En, Some(text)) if item.consent_effect.is_some() => {
+                    format!("{} ({})", item.kind, text.en)
+                }
+                _ => item.kind.clone(),
             };
             vec![
                 item.id.clone(),

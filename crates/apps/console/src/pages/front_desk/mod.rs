@@ -108,9 +108,11 @@ fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
     html! {
         @if file.known == Some(false) {
             p .notice role="alert" { (look.say(
-                "No dataset has this record number. Check its spelling, case and leading zeros: a \
-                 form under the wrong number has no effect.",
-                "各数据集中均无此病案号。请核对拼写、大小写和前导零，病案号有误的表单不会生效。"
+                "No dataset has this record number. Check its spelling, case and leading zeros. A \
+                 consent under a wrong number has no effect, and a refusal holds releases until \
+                 the data steward resolves it.",
+                "各数据集中均无此病案号。请核对拼写、大小写和前导零。病案号有误的同意不会生效；\
+                 病案号有误的拒绝或撤回会使发布暂停，直至数据管理员处理。"
             )) }
         } @else if file.known.is_none() {
             p .notice role="alert" { (look.say(
@@ -120,10 +122,11 @@ fn online_access(look: &Look, file: &PatientFile, record: &str) -> Markup {
         }
         @if file.decides_online {
             p .notice { (look.say(
-                "This patient has made choices online. They take precedence over paper forms, even \
-                 a withdrawal. Ask the patient to change them under My data.",
-                "该患者作出过线上选择，其效力优先于纸质表单（包括撤回）。如需变更，\
-                 请患者在“我的数据”中操作。"
+                "This patient has also made choices online. A withdrawal or objection on paper \
+                 overrules their earlier online consents. Only the patient can lift an online \
+                 objection, under My data.",
+                "该患者也作出过线上选择。纸质撤回或拒绝的效力优先于此前的线上授权；\
+                 线上的拒绝只能由患者本人在“我的数据”中撤回。"
             )) }
         }
         @if let Some(account) = file.account {

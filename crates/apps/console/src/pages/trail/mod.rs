@@ -266,7 +266,7 @@ pub(super) fn sentence(look: &Look, event: &Event) -> Markup {
             @else { (organisation) }
             (look.say(": ", "："))
         }
-        (words::event(look, kind))
+        (words::happened(look, event))
         @if let Some(subject) = subject(event) { " · " (parts::object(&subject)) }
         @if let Some(reason) = event.facts.text("reason")
             .filter(|reason| reason.contains('.')) {
@@ -317,7 +317,7 @@ async fn event(
     let event = visit.get::<Event>(&resource).await?;
     let look = &*visit;
     let kind = event.kind.as_str();
-    let title = words::event(look, kind).to_owned();
+    let title = words::happened(look, &event).to_owned();
     Ok(visit.page(title.clone()).body(html! {
         h1 { (title) }
         (parts::facts([

@@ -87,7 +87,7 @@ fn cells(visit: &Visit, event: &Event) -> [String; 10] {
     [
         time.map_or_else(String::new, |time| time.to_rfc3339_opts(SecondsFormat::Millis, true)),
         kind.clone(),
-        words::event(visit, kind).to_owned(),
+        words::happened(visit, event).to_owned(),
         text(event.organisation),
         text(event.actor),
         event.object.to_string(),

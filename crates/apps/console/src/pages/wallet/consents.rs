@@ -20,6 +20,8 @@ use medveil_ledger::{
 };
 use medveil_protocol::Record;
 
+use medveil_ledger::state::consent::ConsentEffect;
+
 use super::{
     Given, Patient, back,
     grants::{self, checkboxes},
@@ -66,6 +68,7 @@ pub(super) fn section(look: &Look, patient: &Patient, names: &Names) -> Markup {
                 }
                 (sentences(look, names, &given.consent.provisions))
                 (overruled::note(look, patient, &given.consent.provisions, now_ms()))
+                (super::recorded::overruling_note(look, patient, given))
                 form .choices method="post" action={ (patient.path()) "/withdraw" } {
                     input type="hidden" name="consent" value=(given.id);
                     button .danger { (look.say("Withdraw", "撤回")) }
@@ -102,7 +105,10 @@ async fn one(visit: Visit, Path(id): Path<String>) -> Result<Response, Fault> {
         futures::try_join!(visit.get::<Record<Consent>>(&resource), Names::of(&visit))?;
     let consent = &found.value;
     let look = &*visit;
-    let title = look.say("Patient consent", "患者授权");
+    let title = match ConsentEffect::of(&consent.provisions) {
+        ConsentEffect::Deny => look.say("Patient objection", "患者拒绝"),
+        _ => look.say("Patient consent", "患者授权"),
+    };
     let state = match consent.withdrawn {
         Some(_) => parts::mark(Tone::Bad, look.say("withdrawn", "已撤回")),
         None if consent.provisions.iter().all(|provision| provision.until_ms <= now_ms()) => {

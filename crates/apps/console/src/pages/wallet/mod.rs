@@ -100,6 +100,8 @@ struct Given {
     id: String,
     /// The number of its versions. Narrowing and withdrawal add one.
     versions: u64,
+    /// The time of its first version.
+    signed_ms: u64,
     consent: Consent,
 }
 
@@ -120,6 +122,13 @@ impl Patient {
         );
         let mut consents: Vec<Given> = list?.items.into_iter().map(Given::from).collect();
         consents.sort_by_key(|given| std::cmp::Reverse(given.consent.number));
+        // Only forms are compared with the time of signing.
+        if recorded.as_ref().is_ok_and(|recorded| recorded.extract.is_some()) {
+            for given in consents.iter_mut().filter(|given| given.versions > 1) {
+                let since = given.consent.since;
+                given.signed_ms = super::block_time::past(visit, since).await.unwrap_or_default();
+            }
+        }
         let visitor = visit.session().await?.and_then(|session| session.account);
         Ok(Self {
             handle,
@@ -154,7 +163,8 @@ impl Patient {
 
 impl From<Record<Consent>> for Given {
     fn from(record: Record<Consent>) -> Self {
-        Self { id: record.id, versions: record.versions, consent: record.value }
+        let signed_ms = record.time_ms.unwrap_or_default();
+        Self { id: record.id, versions: record.versions, signed_ms, consent: record.value }
     }
 }
 

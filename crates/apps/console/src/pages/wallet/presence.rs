@@ -112,18 +112,19 @@ pub(super) async fn presence(
     let mode = &contract.value.terms.consent;
     let recorded =
         super::recorded::answer_at(patient, cohort_at, &used, contract.value.terms.study);
+    let stands = |consent: &&Consent| {
+        super::recorded::stands_at(patient, consent, cohort_at, &used, contract.value.terms.study)
+    };
+    let by = consents.iter().find(stands);
     Ok(match answer(&consents, &used) {
         _ if matches!(mode, ConsentMode::Waiver { .. }) => Presence::Waived,
         Answer::Denied => Presence::Denied,
-        Answer::Permitted => {
-            let by = consents.iter().find(|one| answer([*one], &used) == Answer::Permitted);
-            Presence::Permitted(by.map(|by| by.number))
-        }
-        Answer::Silent if recorded == Some(Answer::Denied) => Presence::Denied,
-        Answer::Silent if recorded == Some(Answer::Permitted) => Presence::Recorded,
-        Answer::Silent if recorded.is_none() => Presence::Unknown,
-        Answer::Silent if *mode == ConsentMode::OptOut => Presence::NotObjected,
-        Answer::Silent => Presence::NotPermitted,
+        _ if by.is_some() => Presence::Permitted(by.map(|by| by.number)),
+        _ if recorded == Some(Answer::Denied) => Presence::Denied,
+        _ if recorded == Some(Answer::Permitted) => Presence::Recorded,
+        _ if recorded.is_none() => Presence::Unknown,
+        _ if *mode == ConsentMode::OptOut => Presence::NotObjected,
+        _ => Presence::NotPermitted,
     })
 }
 

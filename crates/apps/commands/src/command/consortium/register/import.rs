@@ -1,23 +1,28 @@
 //! `medveil consent import` and `medveil consent record`.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
+use medveil_client::ClientError;
 use medveil_custodian::Reader as _;
 use medveil_custodian::ledger::latest;
-use medveil_custodian::register::{self, Defaults, Fields, Recorder, RegisterError, Row, Summary};
+use medveil_custodian::register::{
+    Defaults, Fields, Findings, HoldCause, Import, Issue, Issues, Names, Recorder, RegisterError,
+    Summary,
+};
+use medveil_custodian::store::Store;
 use medveil_deid_core::cell::identity;
 use medveil_errors::message;
+use medveil_ledger::Digest;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::patient::Patient;
-use medveil_ledger::vocabulary::Effect;
 use medveil_protocol::Record;
 use serde::Serialize;
 
-use super::{Hospital, some_rows};
+use super::{Hospital, note_unchecked_ids, some_rows};
 use crate::args::RunArgs;
 use crate::command::consortium::arguments::{TransactionArgs, digest_of};
 use crate::console::{Console, Lang};
@@ -82,33 +87,15 @@ struct BatchArgs {
     /// The form, whose SHA-256 is used for decisions without a digest
     #[arg(long, value_name = "FILE")]
     form_of: Option<PathBuf>,
+    /// Add narrower consents to the patients' broader ones instead of replacing them
+    #[arg(long)]
+    keep_broader: bool,
     /// The member's folder
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     #[command(flatten)]
     common: TransactionArgs,
 }
-
-/// What needs the steward's attention in a row.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(tag = "kind", content = "field", rename_all = "kebab-case")]
-enum Issue {
-    Unreadable(&'static str),
-    Skipped(&'static str),
-    FutureDate,
-    UnknownPatient,
-    /// A refusal whose patient or study is unknown.
-    UnmatchedRefusal(&'static str),
-    SignedConsent,
-}
-
-/// The index of a file, and the number of a row in it.
-type Place = (usize, usize);
-type Sink<'a> = &'a mut dyn FnMut(Place, Row) -> Result<(), RegisterError>;
-
-/// Row numbers by issue and file.
-#[derive(Default)]
-struct Issues(BTreeMap<(Issue, usize), Vec<usize>>);
 
 #[derive(Serialize)]
 struct Finding<'a> {
@@ -125,16 +112,18 @@ struct Report<'a> {
     /// The height of the batch's block, if one was posted.
     height: Option<u64>,
     issues: Vec<Finding<'a>>,
+    /// The number of faulty rows and files, also of earlier imports, that hold releases.
+    holds: usize,
 }
 
 /// Imports files as one batch.
 pub fn import(args: &ImportArgs, console: &Console) -> Result<(), Failure> {
     let never = AtomicBool::new(false);
     let job = crate::command::job(&args.run, &never, &|_| ());
-    run(&args.batch, &args.files, args.accept_loss, console, |defaults, sink| {
-        args.files.iter().enumerate().try_for_each(|(file, path)| {
-            register::read(path, defaults, &job, &mut |number, row| sink((file, number), row))
-        })
+    run(&args.batch, &args.files, args.accept_loss, console, |import| {
+        // Every file is read, so that the refusals in all of them hold releases if one fails.
+        let results: Vec<_> = args.files.iter().map(|path| import.read(path, &job)).collect();
+        results.into_iter().collect()
     })
 }
 
@@ -151,7 +140,7 @@ pub fn record(args: &RecordArgs, console: &Console) -> Result<(), Failure> {
     fields.class = args.class.as_deref().unwrap_or_default();
     fields.commerce = args.commerce.as_deref().unwrap_or_default();
     fields.until = args.until.as_deref().unwrap_or_default();
-    run(&args.batch, &[], false, console, |defaults, sink| sink((0, 1), fields.parse(defaults)))
+    run(&args.batch, &[], false, console, |import| import.enter(&fields))
 }
 
 fn run(
@@ -159,7 +148,7 @@ fn run(
     files: &[PathBuf],
     accept_loss: bool,
     console: &Console,
-    read: impl FnOnce(&Defaults, Sink<'_>) -> Result<(), RegisterError>,
+    read: impl FnOnce(&mut Import<'_>) -> Result<(), RegisterError>,
 ) -> Result<(), Failure> {
     let signer = Signer::new(&args.common.sign, console)?;
     signer.require_rules(3, console)?;
@@ -168,14 +157,7 @@ fn run(
     let mut defaults = Defaults::new(signer.chain(), now_ms);
     defaults.form.clone_from(&args.form);
     defaults.digest = args.form_of.as_deref().map(digest_of).transpose()?;
-    let members: Vec<Record<Organisation>> =
-        signer.client().list_all("/api/v1/members").map_err(|error| error.failure(console))?;
-
-    let contracts: Vec<Record<Contract>> = signer
-        .client()
-        .list_all("/api/v1/contracts?limit=500")
-        .map_err(|error| error.failure(console))?;
-    let studies = Vec::from_iter(contracts.iter().filter_map(|one| Some(one.value.terms.study?.0)));
+    let (names, store) = (names(&signer, console)?, hospital.store()?);
 
     let recorder = Recorder::open(&hospital.settings, &hospital.ledger, hospital.id)?;
     if let Some(interrupted) = recorder.pending()? {
@@ -185,48 +167,44 @@ fn run(
             return Err(refused);
         }
     }
-    let (mut batch, mut issues, mut rows) = (recorder.begin()?, Issues::default(), Vec::new());
-    read(&defaults, &mut |place, row| {
-        match row {
-            Row::Skipped(field) => issues.add(Issue::Skipped(field), place),
-            Row::Unreadable(field) => issues.add(Issue::Unreadable(field), place),
-            Row::Valid(patient, decision) => {
-                let effect = decision.kind.effect();
-                let mut named = decision.provision.recipients.organisations().iter();
-                // A refusal with a misspelt name would exclude nobody.
-                if effect == Effect::Deny
-                    && named.any(|name| members.iter().all(|member| member.id != name.as_str()))
-                {
-                    issues.add(Issue::Unreadable("recipient"), place);
-                }
-                if effect == Effect::Deny
-                    && decision.provision.study.is_some_and(|study| !studies.contains(&study.0))
-                {
-                    issues.add(Issue::UnmatchedRefusal("study"), place);
-                }
-                if defaults.is_future(decision.date_ms) {
-                    issues.add(Issue::FutureDate, place);
-                }
-                batch.add(&patient, &decision)?;
-                rows.push((patient, place, effect));
-            }
+    let mut import = Import::begin(&recorder, &store, &defaults, &names)?;
+    import.keeps_broader = args.keep_broader;
+    let recorded = read(&mut import).map_err(Failure::from).and_then(|()| {
+        if import.has_unreadable_rows() {
+            return Err(Failure::invalid(message!(
+                "consent.unreadable",
+                "nothing was recorded: an invalid row may be an objection or a withdrawal",
+                "未记录任何内容：无效的记录可能是拒绝或撤回"
+            )));
         }
-        Ok(())
-    })?;
-    if issues.0.keys().any(|(issue, _)| matches!(issue, Issue::Unreadable(_))) {
-        issues.0.retain(|(issue, _), _| matches!(issue, Issue::Unreadable(_) | Issue::Skipped(_)));
-        issues.findings(files).iter().for_each(|finding| finding.print(console));
-        return Err(Failure::invalid(message!(
-            "consent.unreadable",
-            "nothing was recorded: an invalid row may be an objection or a withdrawal",
-            "未记录任何内容：无效的记录可能是拒绝或撤回"
-        )));
-    }
-    let summary = batch.store(accept_loss)?;
-    let height = post(&recorder, &signer, console)?;
+        Ok((import.store(accept_loss)?, post(&recorder, &signer, console)?))
+    });
+    let (summary, height) = match recorded {
+        Ok(recorded) => recorded,
+        Err(failure) => {
+            findings(import.reject()?, files).iter().for_each(|finding| finding.print(console));
+            note_holds(faulty_rows(&store)?, console);
+            return Err(failure);
+        }
+    };
+    let mut found = import.finish(&summary)?;
     drop(recorder);
-    issues.check_patients(&rows, &hospital, console)?;
-    Report { summary, height, issues: issues.findings(files) }.print(args.common.json, console)
+    check_patients(&mut found, &hospital, &store, console)?;
+    let (issues, holds) = (findings(found.issues, files), faulty_rows(&store)?);
+    Report { summary, height, issues, holds }.print(args.common.json, console)
+}
+
+/// The members and studies that the ledger knows.
+fn names(signer: &Signer, console: &Console) -> Result<Names, Failure> {
+    let (client, fail) = (signer.client(), |error: ClientError| error.failure(console));
+    let members: Vec<Record<Organisation>> = client.list_all("/api/v1/members").map_err(fail)?;
+    let contracts: Vec<Record<Contract>> =
+        client.list_all("/api/v1/contracts?limit=500").map_err(fail)?;
+    let studies = contracts.iter().filter_map(|contract| contract.value.terms.study);
+    Ok(Names {
+        members: members.iter().filter_map(|member| member.id.parse().ok()).collect(),
+        studies: studies.map(|study| Digest(study.0)).collect(),
+    })
 }
 
 /// Posts the stored batch, and returns the height of its block.
@@ -249,56 +227,52 @@ fn post(
     Ok(answer.height())
 }
 
-impl Issues {
-    fn add(&mut self, issue: Issue, (file, row): Place) {
-        let rows = self.0.entry((issue, file)).or_default();
-        if rows.last() != Some(&row) {
-            rows.push(row);
-        }
+/// Finds ids that are not those of the datasets, and patients who have also decided online.
+fn check_patients(
+    found: &mut Findings,
+    hospital: &Hospital,
+    store: &Store,
+    console: &Console,
+) -> Result<(), Failure> {
+    let spellings = hospital.spellings(found.patients())?;
+    if spellings.is_complete() {
+        found.check_ids(&spellings, store)?;
+    } else {
+        note_unchecked_ids(console);
     }
+    let ties = store.ties().map_err(Failure::unusable)?;
+    let handles: HashMap<_, _> =
+        ties.iter().map(|tie| (identity(&tie.patient), tie.handle)).collect();
+    found.check_wallets(|patient| {
+        let Some(handle) = handles.get(patient) else { return Ok(false) };
+        let wallet = latest::<Patient>(&hospital.ledger, handle).map_err(Failure::unusable)?;
+        Ok(wallet.is_some_and(|wallet| !wallet.value.open.is_empty()))
+    })
+}
 
-    /// Finds patients who are in no dataset, and refusals that a wallet may overrule.
-    fn check_patients(
-        &mut self,
-        rows: &[(String, Place, Effect)],
-        hospital: &Hospital,
-        console: &Console,
-    ) -> Result<(), Failure> {
-        let mut known: HashMap<&str, bool> =
-            rows.iter().map(|row| (row.0.as_str(), false)).collect();
-        let is_checked = hospital.visit_patients(console, |patient| {
-            if let Some(is_known) = known.get_mut(patient) {
-                *is_known = true;
-            }
-        })?;
-        let ties = hospital.store()?.ties().map_err(Failure::unusable)?;
-        let handles: HashMap<_, _> =
-            ties.iter().map(|tie| (identity(&tie.patient), tie.handle)).collect();
-        for (patient, place, effect) in rows {
-            if is_checked && !known[patient.as_str()] {
-                let issue = match effect {
-                    Effect::Permit => Issue::UnknownPatient,
-                    Effect::Deny => Issue::UnmatchedRefusal("patient"),
-                };
-                self.add(issue, *place);
-            }
-            if let Some(handle) = handles.get(patient.as_str()).filter(|_| *effect == Effect::Deny)
-            {
-                let wallet =
-                    latest::<Patient>(&hospital.ledger, handle).map_err(Failure::unusable)?;
-                if wallet.is_some_and(|wallet| !wallet.value.open.is_empty()) {
-                    self.add(Issue::SignedConsent, *place);
-                }
-            }
-        }
-        Ok(())
-    }
+fn findings(issues: Issues, files: &[PathBuf]) -> Vec<Finding<'_>> {
+    let each = issues.into_iter();
+    each.map(|((issue, file), rows)| Finding {
+        issue,
+        file: files.get(file),
+        rows: Vec::from_iter(rows),
+    })
+    .collect()
+}
 
-    fn findings(self, files: &[PathBuf]) -> Vec<Finding<'_>> {
-        self.0
-            .into_iter()
-            .map(|((issue, file), rows)| Finding { issue, file: files.get(file), rows })
-            .collect()
+/// The number of holds on rows and files. The custodian itself counts those on unknown patients.
+fn faulty_rows(store: &Store) -> Result<usize, Failure> {
+    let holds = store.holds().map_err(Failure::unusable)?;
+    Ok(holds.iter().filter(|hold| hold.cause != HoldCause::UnknownPatient).count())
+}
+
+fn note_holds(count: usize, console: &Console) {
+    if count > 0 {
+        let text = console.text(
+            "rows and files that hold releases (see `medveil consent holds`)",
+            "导致发布暂停的记录和文件数（见 `medveil consent holds`）",
+        );
+        console.note(format_args!("{text}: {count}"));
     }
 }
 
@@ -309,6 +283,7 @@ impl Finding<'_> {
             Issue::Skipped("date") => {
                 ("consent skipped: invalid or future", "同意记录已跳过：日期无效或在未来")
             }
+            Issue::Skipped("status") => ("skipped: not in force by its", "尚未生效，已跳过："),
             Issue::Skipped(_) => (
                 "consent skipped: missing, invalid or unsupported",
                 "同意记录已跳过：字段缺失、无效或不受支持",
@@ -321,12 +296,24 @@ impl Finding<'_> {
                 ("recorded, but the patient is in no dataset", "已记录，但各数据集中均无此患者")
             }
             Issue::UnmatchedRefusal(_) => (
-                "refusal recorded, but it excludes nobody yet: unknown",
-                "拒绝或撤回已记录，但目前未排除任何人：查无此",
+                "refusal recorded, and releases wait until it is resolved: unknown",
+                "拒绝或撤回已记录，处理之前相关发布暂停：查无此",
+            ),
+            Issue::OtherSpelling => (
+                "refusal applied to the patient whose id is spelt differently in the datasets",
+                "数据集中该患者的编号写法不同，拒绝或撤回已对其生效",
             ),
             Issue::SignedConsent => (
-                "recorded, but consents signed by the patient still apply",
-                "已记录，但患者本人签署的授权仍然有效",
+                "refusal recorded; it overrules what the patient signed online before its date",
+                "拒绝或撤回已记录，其效力优先于患者此前的线上授权",
+            ),
+            Issue::NarrowedConsent => (
+                "the patient's later, narrower consent replaces the broader one",
+                "该患者较晚签署、范围较窄的同意已取代范围较宽的同意",
+            ),
+            Issue::MissingPages => (
+                "this is one page of a search, and others are missing",
+                "这只是检索结果中的一页，缺少其余各页",
             ),
         };
         let mut text = console.text(en, zh).to_owned();
@@ -338,6 +325,7 @@ impl Finding<'_> {
         let rows = some_rows(&self.rows);
         console.note(match (self.file, console.lang()) {
             (None, _) => text,
+            (Some(file), _) if self.rows.is_empty() => format!("{}: {text}", file.display()),
             (Some(file), Lang::En) => format!("{}: data row {rows}: {text}", file.display()),
             (Some(file), Lang::Zh) => format!("{}：第 {rows} 条：{text}", file.display()),
         });
@@ -360,6 +348,7 @@ impl Report<'_> {
         for (count, en, zh) in counts.into_iter().filter(|(count, ..)| *count > 0) {
             console.note(format_args!("{}: {count}", console.text(en, zh)));
         }
+        note_holds(self.holds, console);
         if as_json {
             console.json(self)?;
         } else {
@@ -373,8 +362,18 @@ impl Report<'_> {
         if self.issues.iter().any(|finding| matches!(finding.issue, Issue::UnmatchedRefusal(_))) {
             return Err(Failure::refusal(message!(
                 "consent.unmatched",
-                "some refusals match no patient or study; check spelling, case and leading zeros",
-                "部分拒绝或撤回未匹配到患者或研究，请核对拼写、大小写和前导零"
+                "some refusals match no patient or study; releases wait until you resolve them: \
+                 see `medveil consent holds`",
+                "部分拒绝或撤回未匹配到患者或研究，处理之前相关发布暂停：\
+                 请运行 `medveil consent holds`"
+            )));
+        }
+        if self.issues.iter().any(|finding| finding.issue == Issue::MissingPages) {
+            return Err(Failure::refusal(message!(
+                "consent.missing_pages",
+                "the missing pages may have refusals; releases wait until you import all pages in \
+                 one command",
+                "缺少的页中可能有拒绝记录；请用一条命令导入全部页，在此之前发布暂停"
             )));
         }
         if self.issues.iter().any(|finding| matches!(finding.issue, Issue::Skipped(_))) {

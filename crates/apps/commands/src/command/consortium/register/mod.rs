@@ -1,13 +1,14 @@
 //! The `medveil consent` commands for decisions that a hospital records.
 
 pub mod extract;
+pub(super) mod holds;
 pub mod import;
 pub mod verify;
 
 use std::path::Path;
 
 use medveil_client::{Client, HttpLedger};
-use medveil_custodian::register::RegisterError;
+use medveil_custodian::register::{RegisterError, Spellings};
 use medveil_custodian::store::Store;
 use medveil_custodian::{Reader as _, Settings, preview};
 use medveil_errors::message;
@@ -70,13 +71,23 @@ impl Hospital {
             preview::visit_patients(self.settings.clone(), &self.ledger, self.id, visit)
                 .map_err(Failure::unusable)?;
         if !is_complete {
-            console.note(console.text(
-                "patient ids were not checked: a dataset is unregistered or unreadable",
-                "有数据集尚未登记或无法读取，未核对患者编号",
-            ));
+            note_unchecked_ids(console);
         }
         Ok(is_complete)
     }
+
+    /// Finds how the datasets spell these ids.
+    fn spellings<'a>(&self, ids: impl IntoIterator<Item = &'a str>) -> Result<Spellings, Failure> {
+        Spellings::search(self.settings.clone(), &self.ledger, self.id, ids)
+            .map_err(Failure::unusable)
+    }
+}
+
+fn note_unchecked_ids(console: &Console) {
+    console.note(console.text(
+        "patient ids were not checked: a dataset is unregistered or unreadable",
+        "有数据集尚未登记或无法读取，未核对患者编号",
+    ));
 }
 
 impl From<RegisterError> for Failure {

@@ -1,0 +1,152 @@
+//! `medveil consent holds` and `medveil consent resolve`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args};
+use medveil_custodian::register::{Hold, HoldCause};
+use medveil_deid_core::cell::identity;
+use medveil_errors::message;
+use serde_json::json;
+
+use super::Hospital;
+use crate::command::consortium::output;
+use crate::console::Console;
+use crate::failure::Failure;
+use crate::node_args::NodeArgs;
+
+/// `medveil consent holds`.
+#[derive(Args, Debug)]
+pub struct HoldsArgs {
+    /// The member's folder
+    #[arg(long, value_name = "DIR")]
+    dir: PathBuf,
+    #[command(flatten)]
+    node: NodeArgs,
+    /// Print one JSON object
+    #[arg(long)]
+    json: bool,
+}
+
+/// `medveil consent resolve`.
+#[derive(Args, Debug)]
+#[command(group(ArgGroup::new("which").required(true).args(["holds", "all_unknown"])))]
+#[command(group(ArgGroup::new("how").required(true).args(["record", "dismiss"])))]
+pub struct ResolveArgs {
+    /// The holds, as `consent holds` lists them
+    #[arg(value_name = "HOLD")]
+    holds: Vec<String>,
+    /// Every refusal whose patient is in no dataset
+    #[arg(long, conflicts_with = "record")]
+    all_unknown: bool,
+    /// Apply the refusal to the patient with this id in the hospital's datasets
+    #[arg(long, value_name = "ID")]
+    record: Option<String>,
+    /// Let releases go on: you have checked that no patient of the datasets is left to exclude
+    #[arg(long)]
+    dismiss: bool,
+    #[command(flatten)]
+    common: HoldsArgs,
+}
+
+/// Lists the holds.
+pub fn list(args: &HoldsArgs, console: &Console) -> Result<(), Failure> {
+    let hospital = Hospital::open(&args.dir, &args.node.client()?, console)?;
+    let holds = hospital.store()?.holds().map_err(Failure::unusable)?;
+    if args.json {
+        return console.json(&json!({ "holds": holds }));
+    }
+    if holds.is_empty() {
+        return console.print(console.text("no refusal holds releases", "没有导致发布暂停的记录"));
+    }
+    let columns = [("hold", "编号"), ("patient", "患者"), ("cause", "原因"), ("source", "来源")];
+    let rows = holds.iter().map(|hold| {
+        let patient = hold.patient.as_deref().unwrap_or("-").escape_debug().to_string();
+        vec![hold.id.clone(), patient, cause(hold, console), source(hold)]
+    });
+    output::table(&columns.map(|(en, zh)| console.text(en, zh)), console, rows)?;
+    console.print(console.text(
+        "\nCorrect a faulty file and import it again. For an unknown patient, run\n\
+         `medveil consent resolve HOLD --record ID`. If nobody is left to exclude, run\n\
+         `medveil consent resolve HOLD --dismiss`.",
+        "\n文件有误的，请更正后重新导入。患者编号有误的，请运行\n\
+         `medveil consent resolve HOLD --record ID`。确认无需再排除任何患者的，请运行\n\
+         `medveil consent resolve HOLD --dismiss`。",
+    ))
+}
+
+/// Assigns refusals to a patient, or dismisses their holds.
+pub fn resolve(args: &ResolveArgs, console: &Console) -> Result<(), Failure> {
+    let hospital = Hospital::open(&args.common.dir, &args.common.node.client()?, console)?;
+    let store = hospital.store()?;
+    let open = store.holds().map_err(Failure::unusable)?;
+    let chosen = choose(args, &open)?;
+    match args.record.as_deref().map(identity) {
+        None => store.dismiss_holds(&chosen).map_err(Failure::unusable)?,
+        Some(record) => {
+            if chosen.iter().any(|hold| hold.cause != HoldCause::UnknownPatient) {
+                return Err(Failure::invalid(message!(
+                    "consent.hold",
+                    "`--record` resolves only an unknown patient; import the corrected row instead",
+                    "`--record` 只用于查无此患者的记录；其他记录请更正后重新导入"
+                )));
+            }
+            let spellings = hospital.spellings([&*record])?;
+            let patient = spellings.patient(&record);
+            if patient.is_empty() {
+                return Err(Failure::invalid(message!(
+                    "consent.hold",
+                    "no dataset has the id that `--record` names",
+                    "各数据集中均无 `--record` 指定的编号"
+                )));
+            }
+            for typed in chosen.iter().filter_map(|hold| hold.patient.as_deref()) {
+                let assign = |id: &&str| store.assign_refusals(typed, id);
+                patient.iter().try_for_each(assign).map_err(Failure::unusable)?;
+            }
+        }
+    }
+    let (resolved, left) = (chosen.len(), open.len() - chosen.len());
+    if args.common.json {
+        return console.json(&json!({ "resolved": resolved, "left": left }));
+    }
+    let en = format!("{resolved} resolved, {left} left");
+    console.print(console.text(&en, &format!("已处理 {resolved} 条，剩余 {left} 条")))
+}
+
+/// The open holds that the arguments name, each once.
+fn choose<'a>(args: &ResolveArgs, open: &'a [Hold]) -> Result<Vec<&'a Hold>, Failure> {
+    // The name is not repeated, since a patient's id may have been typed in its place.
+    if let Some(index) = args.holds.iter().position(|id| open.iter().all(|hold| hold.id != *id)) {
+        let number = index + 1;
+        return Err(Failure::invalid(message!(
+            "consent.hold",
+            "argument {number} is not an open hold; see `medveil consent holds`",
+            "第 {number} 个参数不是待处理记录的编号；请运行 `medveil consent holds`"
+        )));
+    }
+    let is_chosen = |hold: &&Hold| {
+        args.holds.contains(&hold.id) || args.all_unknown && hold.cause == HoldCause::UnknownPatient
+    };
+    Ok(open.iter().filter(is_chosen).collect())
+}
+
+fn cause(hold: &Hold, console: &Console) -> String {
+    let (en, zh) = match hold.cause {
+        HoldCause::UnknownPatient => ("fits no single patient", "无法确定是哪位患者"),
+        HoldCause::UnknownStudy => ("unknown", "查无此"),
+        HoldCause::UnreadableRow => ("invalid", "字段无效："),
+        HoldCause::NotImported => ("its import failed", "所在的导入未成功"),
+        HoldCause::SkippedRow => ("skipped for its", "因该字段被跳过："),
+        HoldCause::MissingPages => ("pages are missing", "缺少其余各页"),
+        _ => ("unreadable file", "文件无法读取"),
+    };
+    let text = console.text(en, zh);
+    hold.field.as_ref().map_or_else(|| text.to_owned(), |field| format!("{text} `{field}`"))
+}
+
+/// The file's name and the row.
+fn source(hold: &Hold) -> String {
+    let name = hold.file.as_deref().and_then(|file| std::path::Path::new(file).file_name());
+    let name = name.map_or_else(|| "-".into(), |name| name.to_string_lossy());
+    hold.row.map_or_else(|| name.to_string(), |row| format!("{name}:{row}"))
+}

@@ -1,0 +1,236 @@
+//! Refusals that could not be applied. Each holds releases until a steward resolves it.
+//!
+//! They are kept in the custodian's private database, and never reach the ledger.
+
+use std::collections::{BTreeSet, HashSet};
+
+use medveil_ledger::{AccountId, Canonical as _, Digest};
+use medveil_protocol::register::RecordedDecision;
+use rusqlite::params;
+use serde::{Deserialize, Serialize};
+
+use super::spelling::loose;
+use crate::store::{Store, StoreError, Tie, number};
+
+/// These tables are added to older files, whose readers ignore them.
+pub(crate) const TABLES: &str = "
+    -- `body` is the hold as JSON.
+    CREATE TABLE IF NOT EXISTS hold (
+        id TEXT PRIMARY KEY, body TEXT NOT NULL, dismissed INTEGER NOT NULL
+    );
+    -- Refusals that were given under the id `typed` also count for `patient`.
+    CREATE TABLE IF NOT EXISTS spelling (
+        typed TEXT NOT NULL, patient TEXT NOT NULL, PRIMARY KEY (typed, patient)
+    ) WITHOUT ROWID;
+    -- Consents that add to the patient's broader ones instead of replacing them.
+    CREATE TABLE IF NOT EXISTS added_consent (digest BLOB PRIMARY KEY) WITHOUT ROWID;
+    -- Counts the changes of holds and spellings, so that the custodian notices them.
+    CREATE TABLE IF NOT EXISTS hold_revision (one INTEGER PRIMARY KEY, number INTEGER NOT NULL);
+";
+
+/// A refusal, or something that may be one, which excludes nobody yet.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Hold {
+    /// The name by which a steward resolves it.
+    pub id: String,
+    pub cause: HoldCause,
+    /// The patient's id as it was written, if it could be read.
+    pub patient: Option<String>,
+    /// The file that it came from.
+    pub file: Option<String>,
+    /// Its row in that file, counted from 1 without the header.
+    pub row: Option<usize>,
+    /// The field that is at fault.
+    pub field: Option<String>,
+}
+
+/// The reason for a [`Hold`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum HoldCause {
+    /// Its id fits no patient of the datasets, or several.
+    UnknownPatient,
+    /// It names a study that no contract has.
+    UnknownStudy,
+    /// The row is invalid.
+    UnreadableRow,
+    /// The row is valid, but its import failed.
+    NotImported,
+    /// The row was skipped, and it denies a use or may narrow an earlier consent.
+    SkippedRow,
+    /// The file cannot be read.
+    UnreadableFile,
+    /// The file is one page of a search, and others are missing.
+    MissingPages,
+}
+
+impl Hold {
+    /// A hold whose id follows from `subject`, so that the same fault gives the same hold again.
+    pub(super) fn new(cause: HoldCause, patient: Option<&str>, subject: &str) -> Self {
+        let parts = [&[cause as u8], patient.unwrap_or_default().as_bytes(), subject.as_bytes()];
+        let id = Digest::of("medveil/hold/1", &parts).to_string()[..12].to_owned();
+        let patient = patient.map(str::to_owned);
+        Self { id, cause, patient, file: None, row: None, field: None }
+    }
+
+    /// Whether a dismissal lasts. A failed import must hold releases each time that it fails.
+    fn stays_dismissed(&self) -> bool {
+        use HoldCause::{SkippedRow, UnknownPatient, UnknownStudy};
+        matches!(self.cause, UnknownPatient | UnknownStudy | SkippedRow)
+    }
+}
+
+impl Store {
+    /// The holds that nobody has resolved, oldest first.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn holds(&self) -> Result<Vec<Hold>, StoreError> {
+        let sql = "SELECT body FROM hold WHERE NOT dismissed ORDER BY rowid";
+        let mut statement = self.db.prepare(sql)?;
+        let holds = statement.query_map([], |row| {
+            serde_json::from_str(row.get_ref(0)?.as_str()?).map_err(|_| {
+                rusqlite::Error::InvalidColumnType(0, "hold".into(), rusqlite::types::Type::Text)
+            })
+        })?;
+        Ok(holds.collect::<Result<_, _>>()?)
+    }
+
+    /// Ends holds without excluding anybody.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn dismiss_holds(&self, holds: &[&Hold]) -> Result<(), StoreError> {
+        self.change_holds(|db| {
+            for hold in holds {
+                let sql = match hold.stays_dismissed() {
+                    true => "UPDATE hold SET dismissed = 1 WHERE id = ?1",
+                    false => "DELETE FROM hold WHERE id = ?1",
+                };
+                db.prepare_cached(sql)?.execute([&hold.id])?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Applies the refusals under an unknown id to a patient, now and in future. The custodian
+    /// then ends their hold. Both ids must be in normal form.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    #[doc(hidden)]
+    pub fn assign_refusals(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
+        self.change_holds(|_| self.add_spelling(typed, patient))
+    }
+
+    /// Marks a consent as an addition to the patient's broader ones. Call it before recording it.
+    pub(crate) fn keep_broader(
+        &self,
+        patient: &str,
+        consent: &RecordedDecision,
+    ) -> Result<(), StoreError> {
+        let mut insert =
+            self.db.prepare_cached("INSERT OR IGNORE INTO added_consent VALUES (?1)")?;
+        insert.execute([consent_digest(patient, consent)])?;
+        Ok(())
+    }
+
+    pub(super) fn keeps_broader(
+        &self,
+        patient: &str,
+        consent: &RecordedDecision,
+    ) -> Result<bool, StoreError> {
+        let mut query = self.db.prepare_cached("SELECT 1 FROM added_consent WHERE digest = ?1")?;
+        Ok(query.exists([consent_digest(patient, consent)])?)
+    }
+
+    /// Adds some holds and removes others, in one step.
+    pub(super) fn replace_holds(&self, ended: &[&str], added: &[Hold]) -> Result<(), StoreError> {
+        if ended.is_empty() && added.is_empty() {
+            return Ok(());
+        }
+        self.change_holds(|db| {
+            for id in ended {
+                db.prepare_cached("DELETE FROM hold WHERE id = ?1")?.execute([id])?;
+            }
+            for hold in added {
+                let body = serde_json::to_string(hold).expect("a hold has only text and numbers");
+                db.prepare_cached("INSERT OR IGNORE INTO hold VALUES (?1, ?2, 0)")?
+                    .execute(params![hold.id, body])?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Ends the holds on a patient's faulty rows, after a new refusal of theirs was recorded.
+    pub(crate) fn note_refusal(&self, patient: &str) -> Result<(), StoreError> {
+        let holds = self.holds()?;
+        let ended = holds.iter().filter(|hold| is_answered_by_refusal(hold, patient));
+        self.replace_holds(&ended.map(|hold| hold.id.as_str()).collect::<Vec<_>>(), &[])
+    }
+
+    /// The ids of the holds that stay dismissed.
+    pub(super) fn dismissed_holds(&self) -> Result<HashSet<String>, StoreError> {
+        let mut statement = self.db.prepare("SELECT id FROM hold WHERE dismissed")?;
+        Ok(statement.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?)
+    }
+
+    pub(super) fn add_spelling(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
+        let mut insert =
+            self.db.prepare_cached("INSERT OR IGNORE INTO spelling VALUES (?1, ?2)")?;
+        insert.execute([typed, patient])?;
+        Ok(())
+    }
+
+    /// The patients for whom the refusals under another id count.
+    pub(super) fn assigned(&self, typed: &str) -> Result<BTreeSet<String>, StoreError> {
+        let mut query = self.db.prepare_cached("SELECT patient FROM spelling WHERE typed = ?1")?;
+        Ok(query.query_map([typed], |row| row.get(0))?.collect::<Result<_, _>>()?)
+    }
+
+    /// The handles that were issued under another spelling, each tied to the patient's real id.
+    pub(crate) fn respelt_ties(&self) -> Result<Vec<Tie>, StoreError> {
+        let mut statement = self.db.prepare(
+            "SELECT spelling.patient, handle, salt FROM spelling JOIN tie ON tie.patient = typed
+             UNION ALL
+             SELECT spelling.patient, handle, salt FROM spelling
+             JOIN extra_tie ON extra_tie.patient = typed",
+        )?;
+        let rows = statement.query_map([], |row| {
+            let (handle, salt) = (AccountId(row.get(1)?), Digest(row.get(2)?));
+            Ok(Tie { patient: row.get(0)?, handle, salt })
+        })?;
+        Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    pub(super) fn hold_revision(&self) -> Result<u64, StoreError> {
+        let sql = "SELECT coalesce(max(number), 0) FROM hold_revision";
+        Ok(self.db.query_row(sql, [], |row| number(row, 0))?)
+    }
+
+    fn change_holds(
+        &self,
+        change: impl FnOnce(&rusqlite::Connection) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let write = self.db.unchecked_transaction()?;
+        let sql = "INSERT INTO hold_revision VALUES (1, 1)
+                   ON CONFLICT (one) DO UPDATE SET number = number + 1";
+        write.execute(sql, [])?;
+        change(&write)?;
+        Ok(write.commit()?)
+    }
+}
+
+/// Whether a new refusal of a patient stands in for the row of a hold.
+fn is_answered_by_refusal(hold: &Hold, patient: &str) -> bool {
+    hold.cause != HoldCause::UnknownPatient
+        && hold.patient.as_deref().is_some_and(|held| loose(held) == loose(patient))
+}
+
+fn consent_digest(patient: &str, consent: &RecordedDecision) -> [u8; 32] {
+    Digest::of("medveil/added-consent/1", &[patient.as_bytes(), &consent.encode()]).0
+}
