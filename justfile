@@ -1,4 +1,4 @@
-# `just` lists the recipes. `just pre-pr` is the whole gate.
+# `just` lists the recipes. `just check` is the quickest check, and `just pre-pr` the gate.
 
 set shell := ["bash", "-euo", "pipefail", "-c"]
 
@@ -17,7 +17,11 @@ test:
 test-deid *ARGUMENTS:
     cargo test -p=medveil-{words,errors,lanes,privacy,identifiers,detect,schema,anonymity,encoder,textspot,notes,deid-core,report,run,deid,clinical,synth,table,fhir,hl7,dicom,sheets,documents,databases,dicomweb,dimse} {{ ARGUMENTS }}
 
-# The gate that a change must pass, or some of its sections.
+# Checks what the uncommitted change can affect; `--dry-run` only lists the commands.
+check *OPTIONS:
+    .ci/check.py {{ OPTIONS }}
+
+# The gate that a change must pass, or some of its sections. `full` is the gate of a release.
 pre-pr *SECTIONS:
     .ci/run {{ SECTIONS }}
 

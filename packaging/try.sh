@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Uses an installed program from an empty folder:  try.sh PROGRAM
+# Uses an installed program from an empty folder:  try.sh PROGRAM [--no-node]
 set -euo pipefail
 program=$(realpath "$1")
 cd "$(mktemp -d)"
@@ -10,4 +10,4 @@ set -x
 "$program" key new --out hospital.key
 "$program" deid hospital/visits.csv --plan gbt-37964-controlled --key hospital.key --out release
 "$program" verify release/receipt.json --raw hospital/visits.csv --key hospital.key
-"$program" demo --patients 200 --exit
+[[ ${2-} == --no-node ]] || "$program" demo --patients 200 --exit

@@ -24,7 +24,7 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --init --shm-size=1g
-    timeout-minutes: 180
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v5
         with:
@@ -36,8 +36,7 @@ jobs:
         with:
           init-shell: none
       - run: rustup component add clippy rustfmt
-      - run: cargo install --locked cargo-deny
-      - run: .ci/run
+      - run: .ci/run full
         env:
           MEDVEIL_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
       - uses: actions/upload-artifact@v4

@@ -3,7 +3,8 @@
 #
 # FOLDER keeps the environment with the other packages for the next run. MEDVEIL names the command,
 # beside which some tests put the package. MODULE names the compiled module, if the sources shall be
-# tested with it instead of a wheel. Ends with 75 if the other packages cannot be installed.
+# tested with it instead of a wheel. SPARK=false leaves out the Spark tests. Ends with 75 if the
+# other packages cannot be installed.
 set -euo pipefail
 folder=$(mkdir -p "$1" && realpath "$1")
 python=${2:-python3}
@@ -15,7 +16,12 @@ install() {
 
 [[ -x $bin/python ]] || "$python" -m venv "$folder"
 { install 'pip>=25.1' && install --group test; } || exit 75
-install --group spark || echo "PySpark cannot be installed"
+selection=()
+if ${SPARK:-true}; then
+  install --group spark || echo "PySpark cannot be installed"
+else
+  selection=(--ignore spark)
+fi
 if [[ -n ${MODULE-} ]]; then
   rm -rf "$folder/sources"
   cp -r python "$folder/sources"
@@ -27,7 +33,9 @@ else
   install --force-reinstall --no-deps "$folder"/wheels/*.whl
 fi
 # From their folder, so that the installed package is tested and not its sources.
-(cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider)
-"$bin/ruff" format --check --no-cache --config pyproject.toml . ../../../packaging
-"$bin/ruff" check --no-cache --config pyproject.toml . ../../../packaging
-"$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches ../../../packaging
+(cd tests && "$bin/python" -m pytest --quiet -rs -p no:cacheprovider --durations 5 "${selection[@]}")
+scripts=(../../../packaging ../../../.ci)
+"$bin/ruff" format --check --no-cache --config pyproject.toml . "${scripts[@]}"
+"$bin/ruff" check --no-cache --config pyproject.toml . "${scripts[@]}"
+"$bin/mypy" --cache-dir "$folder/mypy" --python-executable "$bin/python" python benches \
+  ../../../packaging ../../../.ci/check.py
