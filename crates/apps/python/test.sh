@@ -16,12 +16,9 @@ install() {
 
 [[ -x $bin/python ]] || "$python" -m venv "$folder"
 { install 'pip>=25.1' && install --group test; } || exit 75
+install --group spark || echo "PySpark cannot be installed"
 selection=()
-if ${SPARK:-true}; then
-  install --group spark || echo "PySpark cannot be installed"
-else
-  selection=(--ignore spark)
-fi
+${SPARK:-true} || selection=(--ignore spark)
 if [[ -n ${MODULE-} ]]; then
   rm -rf "$folder/sources"
   cp -r python "$folder/sources"

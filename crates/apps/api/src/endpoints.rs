@@ -328,6 +328,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_released_route_remains() {
+        for route in include_str!("released_routes.txt").lines().skip(1) {
+            let is_it = |known: &Endpoint| route == format!("{} {}", known.method, known.path);
+            assert!(ENDPOINTS.iter().any(is_it), "{route}");
+        }
+    }
+
+    #[test]
     fn requests_are_counted_under_their_endpoint() {
         let of = |method, path| ENDPOINTS.get(position(method, path)).map(|endpoint| endpoint.path);
         assert_eq!(of("GET", "/api/v1/events/3/4"), Some("/api/v1/events/{height}/{index}"));

@@ -3,6 +3,8 @@
 mod chinese_errors;
 mod chinese_help;
 mod headings;
+#[cfg(all(test, feature = "node", feature = "desk"))]
+mod released;
 
 use std::ffi::OsString;
 use std::io::Write as _;
