@@ -182,7 +182,7 @@ async fn store(
         if app.custody().is_none_or(|custody| custody.organisation() != employer) {
             return Err(invalid("a login can be set only at the organisation's own node"));
         }
-        if with_login(app, login).await?.iter().any(|(other, _)| *other != id) {
+        if with_login(app, |other| other == login).await?.iter().any(|(other, _)| *other != id) {
             return Err(invalid("another open account has this login"));
         }
     }
@@ -193,11 +193,11 @@ async fn store(
 /// The open accounts with this login.
 pub(crate) async fn with_login(
     app: &App,
-    login: &str,
+    is_login: impl Fn(&str) -> bool,
 ) -> Result<Vec<(AccountId, Account)>, Problem> {
     let (directory, mut found) = (app.node().staff(), Vec::new());
     for (id, person) in on_disk(move || directory.people()).await? {
-        if person.login.as_deref() == Some(login)
+        if person.login.as_deref().is_some_and(&is_login)
             && let Some(account) = find::<Account>(app, &id).await?
             && account.closed.is_none()
         {

@@ -30,7 +30,6 @@ async function startProvider() {
     clients: [{ client_id: "medveil", client_secret: secret, redirect_uris: [`${url}/sign-in/oidc/callback`] }],
     jwks: { keys: [{ ...key.export({ format: "jwk" }), kid: randomUUID() }] },
     claims: { groups: ["groups"] },
-    conformIdTokenClaims: false,
     pkce: { required: () => true },
     features: { devInteractions: { enabled: false } },
     findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, groups: groups[sub] }) }),

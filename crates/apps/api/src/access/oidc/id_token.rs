@@ -5,13 +5,7 @@ use medveil_node::oidc::OidcSettings;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::Error;
-
-/// The person for whom the provider vouches.
-pub(super) struct Identity {
-    pub(super) login: String,
-    pub(super) groups: Vec<String>,
-}
+use super::{Error, claims::Claims};
 
 /// The provider's keys. They are parsed one by one, so that an unknown kind spoils no other.
 #[derive(Deserialize)]
@@ -20,11 +14,9 @@ pub(super) struct KeySet {
 }
 
 #[derive(Deserialize)]
-struct Claims {
+struct Payload {
     nonce: String,
     azp: Option<String>,
-    email_verified: Option<Value>,
-    /// The settings choose among these.
     #[serde(flatten)]
     others: Map<String, Value>,
 }
@@ -34,7 +26,7 @@ pub(super) fn verify(
     keys: KeySet,
     settings: &OidcSettings,
     nonce: &str,
-) -> Result<Identity, Error> {
+) -> Result<Claims, Error> {
     let header = jsonwebtoken::decode_header(token).map_err(Error::rejected)?;
     let keys = keys.keys.into_iter().filter_map(|key| Jwk::deserialize(key).ok());
     let key = keys
@@ -49,22 +41,10 @@ pub(super) fn verify(
     validation.set_issuer(&[settings.issuer.as_str()]);
     validation.set_audience(&[&settings.client_id]);
     validation.validate_nbf = true;
-    let decoded = jsonwebtoken::decode::<Claims>(token, &key, &validation);
+    let decoded = jsonwebtoken::decode::<Payload>(token, &key, &validation);
     let claims = decoded.map_err(Error::rejected)?.claims;
     if claims.nonce != nonce || claims.azp.is_some_and(|party| party != settings.client_id) {
         return Err(Error::rejected("the token is for another sign-in"));
     }
-    let name = settings.login_claim.as_deref().unwrap_or("sub");
-    if name == "email" && claims.email_verified != Some(Value::Bool(true)) {
-        return Err(Error::rejected("the email address is not verified"));
-    }
-    let login = claims.others.get(name).and_then(Value::as_str);
-    let login = login.ok_or_else(|| Error::Rejected(format!("no claim `{name}`")))?.to_owned();
-    let groups = match claims.others.get(settings.groups_claim.as_deref().unwrap_or("groups")) {
-        Some(Value::Array(groups)) => groups.as_slice(),
-        Some(group) => std::slice::from_ref(group),
-        None => &[],
-    };
-    let groups = groups.iter().filter_map(Value::as_str).map(str::to_owned).collect();
-    Ok(Identity { login, groups })
+    Ok(Claims(claims.others))
 }

@@ -4,6 +4,7 @@
 //! session gets those roles of the account that the visitor's groups allow. It cannot sign
 //! transactions.
 
+mod claims;
 mod id_token;
 mod provider;
 
@@ -95,6 +96,8 @@ struct Start {
 struct Callback {
     code: Option<String>,
     state: Option<String>,
+    error: Option<String>,
+    error_description: Option<String>,
 }
 
 async fn start(
@@ -129,12 +132,16 @@ async fn finish(
     if query.state != Some(attempt.derive("state")) || !app.sessions().take(&attempt.0) {
         return Err(Error::Expired);
     }
-    let code = query.code.ok_or_else(|| Error::rejected("the provider gave no code"))?;
+    let code = query.code.ok_or_else(|| {
+        let cause = provider_error(query.error.as_deref(), query.error_description.as_deref());
+        Error::Rejected(format!("the provider gave no code: {cause}"))
+    })?;
     let identity = flow.call(&request, move |provider| provider.identify(attempt, &code)).await?;
-    let accounts = staff::with_login(app, &identity.login).await?;
-    let [(id, account)] = accounts.as_slice() else { return Err(Error::NoAccount) };
+    let accounts = staff::with_login(app, |login| identity.login.matches(login)).await?;
+    let no_account = || Error::NoAccount(identity.login.text.clone());
+    let [(id, account)] = accounts.as_slice() else { return Err(no_account()) };
     // As with a signature, the session ends when this key is replaced.
-    let key = *account.keys.iter().next().ok_or(Error::NoAccount)?.0;
+    let key = *account.keys.iter().next().ok_or_else(no_account)?.0;
     let allowed = Roles::ALL.filter(|role| {
         let mapped = identity.groups.iter().filter_map(|group| flow.settings.groups.get(group));
         mapped.flatten().any(|mapped| mapped.as_str() == role.name())
@@ -151,6 +158,12 @@ async fn finish(
     Ok(([(header::SET_COOKIE, cookie)], NO_STORE, Html(page.into_string())).into_response())
 }
 
+/// A provider's error code and description for the log: short, and with control characters escaped.
+fn provider_error(code: Option<&str>, description: Option<&str>) -> String {
+    let text = [code.unwrap_or("no error code"), description.unwrap_or_default()].join(" ");
+    format!("{:?}", text.trim_end().chars().take(300).collect::<String>())
+}
+
 /// Why a sign-in failed. The log gets the details, and the sign-in page explains the kind.
 #[derive(Debug, thiserror::Error)]
 enum Error {
@@ -160,8 +173,9 @@ enum Error {
     Rejected(String),
     #[error("the attempt has expired, was used, or began in another browser")]
     Expired,
-    #[error("no open account has this login")]
-    NoAccount,
+    /// The administrator needs the login to add the account. It is that of staff, not of a patient.
+    #[error("not exactly one open account has the login {0:?}")]
+    NoAccount(String),
     #[error("the account is frozen, or no group allows any of its roles")]
     NoRole,
 }
@@ -196,7 +210,7 @@ impl IntoResponse for Error {
             Self::Unavailable(_) => "unavailable",
             Self::Rejected(_) => "rejected",
             Self::Expired => "expired",
-            Self::NoAccount => "no-account",
+            Self::NoAccount(_) => "no-account",
             Self::NoRole => "no-role",
         };
         Redirect::to(&format!("/sign-in?error={kind}")).into_response()

@@ -12,10 +12,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use sha2::{Digest as _, Sha256};
 use ureq::{Agent, Body, http::Response};
 
-use super::{
-    Attempt, CALLBACK, Error,
-    id_token::{self, Identity},
-};
+use super::{Attempt, CALLBACK, Error, claims::Identity, id_token, provider_error};
 
 /// A provider with its endpoints. Its calls block.
 pub(super) struct Provider {
@@ -31,11 +28,21 @@ struct Metadata {
     authorization_endpoint: SecureUrl,
     token_endpoint: SecureUrl,
     jwks_uri: SecureUrl,
+    /// Parsed only when it is needed, so that an odd one stops no other sign-in.
+    userinfo_endpoint: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct Tokens {
     id_token: String,
+    access_token: Option<String>,
+}
+
+/// RFC 6749, section 5.2.
+#[derive(Default, Deserialize)]
+struct Refusal {
+    error: Option<String>,
+    error_description: Option<String>,
 }
 
 impl Provider {
@@ -44,6 +51,7 @@ impl Provider {
             .tls_config(medveil_tls::https())
             .https_only(settings.issuer.is_https())
             .max_redirects(0)
+            .http_status_as_error(false)
             .proxy(None)
             .timeout_global(Some(TIMEOUT));
         let agent: Agent = config.build().into();
@@ -93,9 +101,21 @@ impl Provider {
         } else {
             form.push(("client_id", client));
         }
-        let Tokens { id_token } = json("token", request.send_form(form))?;
+        let Tokens { id_token, access_token } = json("token", request.send_form(form))?;
         let keys = json("keys", self.agent.get(self.metadata.jwks_uri.as_str()).call())?;
-        id_token::verify(&id_token, keys, &self.settings, &attempt.derive("nonce"))
+        let mut claims =
+            id_token::verify(&id_token, keys, &self.settings, &attempt.derive("nonce"))?;
+        if !claims.suffice(&self.settings)
+            && let (Some(url), Some(token)) =
+                (self.metadata.userinfo_endpoint.clone(), access_token)
+        {
+            let url = SecureUrl::try_from(url)
+                .map_err(|_| Error::rejected("the UserInfo endpoint does not use https"))?;
+            let request =
+                self.agent.get(url.as_str()).header("authorization", format!("Bearer {token}"));
+            claims.complete(json("UserInfo", request.call())?)?;
+        }
+        claims.identity(&self.settings)
     }
 }
 
@@ -103,13 +123,21 @@ fn json<T: DeserializeOwned>(
     endpoint: &str,
     response: Result<Response<Body>, ureq::Error>,
 ) -> Result<T, Error> {
-    let body = response.and_then(|response| {
-        response.into_body().into_with_config().limit(MAX_BYTES).read_to_vec()
-    });
-    let body = body.map_err(|error| match error {
-        ureq::Error::StatusCode(400..=403) => Error::Rejected(format!("{endpoint}: {error}")),
-        _ => Error::Unavailable(format!("{endpoint}: {error}")),
-    })?;
+    let unavailable = |error| Error::Unavailable(format!("{endpoint}: {error}"));
+    let response = response.map_err(unavailable)?;
+    let status = response.status().as_u16();
+    let body = response.into_body().into_with_config().limit(MAX_BYTES).read_to_vec();
+    let body = body.map_err(unavailable)?;
+    if status >= 300 {
+        let Refusal { error, error_description } =
+            serde_json::from_slice(&body).unwrap_or_default();
+        let cause = provider_error(error.as_deref(), error_description.as_deref());
+        let cause = format!("{endpoint}: HTTP status {status}, {cause}");
+        return Err(match status {
+            400..=403 => Error::Rejected(cause),
+            _ => Error::Unavailable(cause),
+        });
+    }
     // The parser's message could quote a token.
     serde_json::from_slice(&body)
         .map_err(|_| Error::Unavailable(format!("{endpoint}: invalid response")))
