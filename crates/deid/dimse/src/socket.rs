@@ -52,6 +52,9 @@ impl<'a> Socket<'a> {
         let mut bytes = vec![0; HEADER + length as usize];
         bytes[..HEADER].copy_from_slice(&header);
         self.transfer(length as usize, |done| self.read(&mut bytes[HEADER + done..]))?;
+        if header[0] == ASSOCIATE_AC {
+            bytes = with_syntax_in_refusals(&bytes).ok_or_else(DimseError::unexpected)?;
+        }
         match read_pdu(bytes.as_slice(), MAX_LENGTH, true) {
             Ok(Some(Pdu::AbortRQ { .. })) => Err(DimseError::Broken),
             Ok(Some(pdu)) => Ok(pdu),
@@ -97,6 +100,57 @@ impl<'a> Socket<'a> {
     }
 }
 
+/// Rewrites an A-ASSOCIATE-AC so that each refused presentation context has one transfer syntax.
+/// PS3.8, 9.3.3.2 says that this field "shall not be tested" and some PACS omit it, but `dicom-ul`
+/// demands it. Returns `None` if the PDU is malformed.
+fn with_syntax_in_refusals(pdu: &[u8]) -> Option<Vec<u8>> {
+    /// The length of the PDU's header and its fixed fields.
+    const FIXED: usize = 74;
+    const CONTEXT: u8 = 0x21;
+    /// A sub-item with the syntax Implicit VR Little Endian.
+    const SYNTAX: &[u8] = b"\x40\0\0\x111.2.840.10008.1.2";
+    let (fixed, mut items) = pdu.split_at_checked(FIXED)?;
+    let mut rewritten = fixed.to_vec();
+    while let [kind, _, high, low, ..] = *items {
+        let (item, rest) =
+            items.split_at_checked(4 + usize::from(u16::from_be_bytes([high, low])))?;
+        match (kind, &item[4..]) {
+            (CONTEXT, &[id, _, result, ..]) if result != 0 => {
+                rewritten.extend([CONTEXT, 0, 0, 4 + SYNTAX.len() as u8, id, 0, result, 0]);
+                rewritten.extend(SYNTAX);
+            }
+            _ => rewritten.extend(item),
+        }
+        items = rest;
+    }
+    let length = u32::try_from(rewritten.len() - 6).ok()?;
+    rewritten[2..6].copy_from_slice(&length.to_be_bytes());
+    items.is_empty().then_some(rewritten)
+}
+
+const ASSOCIATE_AC: u8 = 2;
 pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(300);
 /// The limit for connecting and negotiating.
 pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(30);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_context_needs_no_transfer_syntax() {
+        let titles = [b' '; 32];
+        let application = b"\x10\0\0\x151.2.840.10008.3.1.1.1";
+        let refused = [0x21, 0, 0, 4, 1, 0, 3, 0];
+        let body = [&[0, 1, 0, 0][..], &titles, &[0; 32], application, &refused].concat();
+        let pdu = [&[ASSOCIATE_AC, 0, 0, 0, 0, body.len() as u8][..], &body].concat();
+        let read = |bytes: &[u8]| read_pdu(bytes, 1 << 16, true).ok().flatten();
+        assert!(read(&pdu).is_none());
+        let Some(Pdu::AssociationAC(accepted)) = read(&with_syntax_in_refusals(&pdu).unwrap())
+        else {
+            panic!("not an A-ASSOCIATE-AC")
+        };
+        assert_eq!(accepted.presentation_contexts.len(), 1);
+        assert!(with_syntax_in_refusals(&pdu[..pdu.len() - 1]).is_none());
+    }
+}
