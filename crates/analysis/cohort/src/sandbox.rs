@@ -154,7 +154,7 @@ impl Sandbox {
                 arguments.push(at);
             }
         }
-        let scope = columns.join(", ");
+        let (scope, sql) = (columns.join(", "), with_real_division(sql));
         let prepare = |sql: String| self.connection.prepare(&sql).map_err(|e| rejected(name, e));
         // `WHERE` rejects an aggregate without a subquery, which would see this one row only.
         prepare(format!("SELECT 1 FROM (SELECT {scope}) WHERE ({sql})"))?;
@@ -179,6 +179,22 @@ impl Expression<'_> {
             })
         })
     }
+}
+
+/// Makes every division one of reals. SQLite divides counts as integers, which turns a share such
+/// as `sum(value > 7) / count(*)` into 0. The two operators have the same precedence.
+fn with_real_division(sql: &str) -> String {
+    let (mut rewritten, mut quote) = (String::with_capacity(sql.len()), None);
+    for letter in sql.chars() {
+        match (quote, letter) {
+            (None, '/') => rewritten.push_str(" * 1.0 "),
+            (None, '\'' | '"') => quote = Some(letter),
+            (Some(open), _) if open == letter => quote = None,
+            _ => {}
+        }
+        rewritten.push(letter);
+    }
+    rewritten
 }
 
 /// Only a [`Loader`] can insert or delete: an expression is always part of a `SELECT`.

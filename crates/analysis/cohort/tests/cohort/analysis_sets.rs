@@ -150,3 +150,11 @@ fn the_example_in_the_manual_compiles() {
     let example = manual.split("```").find(|block| block.contains("index-date =")).unwrap();
     toml::from_str::<AnalysisSet>(example.trim_start_matches("toml")).unwrap().check().unwrap();
 }
+
+#[test]
+fn counts_are_divided_as_reals() {
+    let values = |sql| derive(&variable(sql), PATIENTS, LABS);
+    let share = values("(SELECT sum(value > 7) / count(*) FROM labs)");
+    assert_eq!(share, values("(SELECT avg(value > 7) FROM labs)"));
+    assert_eq!(values("length('a/b') + 7 / 2"), values("6.5"));
+}
