@@ -21,7 +21,7 @@ mod processor;
 use std::process::ExitCode;
 
 use command_line::Command;
-use medveil_commands::{command, console, database, failure};
+use medveil_commands::{command, console, database, failure, signals};
 
 /// The memory of a node that runs for years stays level with jemalloc. The allocator of glibc keeps
 /// what restarts and prunings leave free, and doubles it.
@@ -49,6 +49,7 @@ fn main() -> ExitCode {
     if let Err(failure) = overwrite::check(&matches) {
         return fail(&failure, &console);
     }
+    signals::install();
     if hashes(&cli.command) {
         processor::check(&console);
     }
@@ -81,7 +82,10 @@ fn main() -> ExitCode {
     });
     match result {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => fail(&failure, &console),
+        Err(failure) => {
+            signals::pass_on();
+            fail(&failure, &console)
+        }
     }
 }
 

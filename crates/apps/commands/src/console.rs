@@ -5,7 +5,6 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
 
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -14,6 +13,7 @@ use medveil_errors::{Coded, recall};
 use serde::Serialize;
 
 use crate::failure::Failure;
+pub use crate::signals::interruptible;
 
 /// The language of messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -143,21 +143,3 @@ impl Console {
 }
 
 static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);
-
-/// A flag that Ctrl-C sets, so that a run stops cleanly. A second Ctrl-C ends the process at once.
-pub fn interruptible() -> Arc<AtomicBool> {
-    // A process has one handler.
-    static FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
-    let flag = FLAG.get_or_init(|| {
-        let flag = Arc::new(AtomicBool::new(false));
-        let set = Arc::clone(&flag);
-        // Without a handler Ctrl-C still ends the process, but without cleaning up.
-        let _ = ctrlc::set_handler(move || {
-            if set.swap(true, Ordering::SeqCst) {
-                std::process::exit(130);
-            }
-        });
-        flag
-    });
-    Arc::clone(flag)
-}

@@ -30,5 +30,7 @@ pub mod node_failure;
 #[cfg(feature = "node")]
 mod pacs;
 pub mod resources;
+#[doc(hidden)]
+pub mod signals;
 #[cfg(feature = "node")]
 pub mod signer;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use comfy_table::{Table, presets};
-use medveil_commands::console::{Console, Lang, interruptible};
+use medveil_commands::console::{Console, Lang};
 use medveil_commands::failure::Failure;
 use medveil_commands::node_args::NodeArgs;
 use medveil_commands::node_failure::{IntoFailure as _, refused};
@@ -80,7 +80,7 @@ const READY: Duration = Duration::from_secs(300);
 
 /// Runs the demo.
 pub fn run(args: &DemoArgs, console: &Console) -> Result<(), Failure> {
-    let interrupted = interruptible();
+    let interrupted = medveil_commands::signals::service();
     let mut args = args.clone();
     if args.tour && args.dir == Path::new(DEFAULT_DIR) {
         args.dir = untoured(&args.dir);

@@ -215,8 +215,8 @@ impl Table {
         }
         let folder =
             out.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let staged =
-            tempfile::Builder::new().prefix(".medveil-").tempfile_in(folder).map_err(failed)?;
+        let private = crate::temporary::PrivateFolder::new_in(folder).map_err(failed)?;
+        let staged = tempfile::NamedTempFile::new_in(private.path()).map_err(failed)?;
         let packing = match self.source.format.facts().is_delimited {
             true => Packing::of_name(out),
             false => Packing::Plain,

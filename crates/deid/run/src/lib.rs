@@ -59,6 +59,8 @@ mod spool;
 mod stage;
 mod studies;
 mod tables;
+#[doc(hidden)]
+pub mod temporary;
 mod terms;
 mod together;
 mod verify;

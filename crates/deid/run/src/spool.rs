@@ -10,6 +10,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use medveil_schema::Constraints;
 use medveil_table::Spread;
 
+use crate::temporary::PrivateFolder;
+
 /// A temporary file without a name. So no patient data stays on the disk, even if the process is
 /// killed.
 #[derive(Clone, Debug)]
@@ -91,13 +93,13 @@ impl Pool {
 /// Copies for readers that need a path. Only this user can read them, and they are deleted with the
 /// last clone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NamedCopies(Option<Arc<tempfile::TempDir>>);
+pub(super) struct NamedCopies(Option<Arc<PrivateFolder>>);
 
 impl NamedCopies {
     pub(super) fn add(&mut self, content: &Spool) -> io::Result<PathBuf> {
         let folder = match &self.0 {
             Some(folder) => folder,
-            None => self.0.insert(Arc::new(tempfile::TempDir::with_prefix("medveil-images-")?)),
+            None => self.0.insert(Arc::new(PrivateFolder::new()?)),
         };
         let (mut file, path) = tempfile::NamedTempFile::new_in(folder.path())?.keep()?;
         io::copy(&mut content.open()?, &mut file)?;

@@ -6,12 +6,13 @@ use std::path::{Path, PathBuf};
 use medveil_errors::{Coded, message, phrase};
 
 use crate::own_files;
+use crate::temporary::{PrivateFolder, uninterrupted};
 
 /// A folder that is written beside its destination. If it is dropped before [`Stage::publish`],
 /// nothing is left.
 #[derive(Debug)]
 pub struct Stage {
-    folder: tempfile::TempDir,
+    folder: PrivateFolder,
     destination: PathBuf,
     overwrite: bool,
 }
@@ -114,11 +115,7 @@ impl Stage {
         if overwrite && output.exists() {
             check_replaceable(&output).map_err(write_error)?;
         }
-        let folder = tempfile::Builder::new()
-            .prefix(".medveil-")
-            .suffix(".partial")
-            .tempdir_in(&parent)
-            .map_err(write_error)?;
+        let folder = PrivateFolder::new_in(&parent).map_err(write_error)?;
         Ok(Stage { folder, destination: output, overwrite })
     }
 
@@ -135,7 +132,7 @@ impl Stage {
 
     /// Like [`Stage::publish`], for an extract of raw data, which no later run may overwrite.
     pub fn publish_raw_data(self) -> Result<(), StageError> {
-        self.move_into_place().map_err(|error| self.write_error(error))
+        uninterrupted(|| self.move_into_place()).map_err(|error| self.write_error(error))
     }
 
     fn move_into_place(&self) -> io::Result<()> {
@@ -150,7 +147,7 @@ impl Stage {
         // Files may have been added during the run.
         check_replaceable(destination)?;
         // The old folder is moved back if the new one cannot take its place.
-        let aside = staged.with_extension("old");
+        let aside = self.folder.sibling("old");
         std::fs::rename(destination, &aside)?;
         if let Err(error) = std::fs::rename(staged, destination) {
             let _ = std::fs::rename(&aside, destination);
@@ -181,7 +178,7 @@ fn check_replaceable(folder: &Path) -> io::Result<()> {
     Err(io::Error::new(io::ErrorKind::DirectoryNotEmpty, message))
 }
 
-/// Gives a release the ordinary rights of a new folder, since temporary folders are private.
+/// Lets the owner's group read a release, and nobody else.
 #[cfg(unix)]
 fn make_listable(folder: &Path) -> io::Result<()> {
     use std::os::unix::fs::PermissionsExt as _;

@@ -479,7 +479,7 @@ fn run_again(
 ) -> Result<(), DatasetError> {
     let sources =
         prepare::for_receipt(receipt, request.inputs, request.plan, request.study, is_legacy, job)?;
-    let again = tempfile::tempdir().map_err(|error| DatasetError::File {
+    let again = crate::temporary::PrivateFolder::new().map_err(|error| DatasetError::File {
         file: phrase!("temporary folder", "临时文件夹").into(),
         error,
     })?;

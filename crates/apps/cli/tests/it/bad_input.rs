@@ -356,6 +356,51 @@ fn an_interrupt_leaves_nothing_behind() {
     panic!("every run finished before the interrupt");
 }
 
+/// Starts `clean-text` on many notes, and sends it a signal once it writes.
+#[cfg(target_os = "linux")]
+fn signal_during_cleaning(home: &Home, signal: &str, launcher: &str) -> std::process::ExitStatus {
+    let folder = home.folder.path();
+    std::fs::create_dir_all(folder.join("notes")).unwrap();
+    for number in 0..200 {
+        home.write(&format!("notes/{number}.txt"), "Seen in clinic, and doing well.\n".repeat(40));
+    }
+    // `env` undoes the test runner's own handling of signals.
+    let mut run = std::process::Command::new("env")
+        .args(["--default-signal", launcher, env!("CARGO_BIN_EXE_medveil")])
+        .args(["clean-text", "notes", "--out", "out"])
+        .current_dir(folder)
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let has_begun = |name: &String| folder.join(name).join("files/0.txt").exists();
+    while !home.names().iter().any(has_begun) {
+        assert!(run.try_wait().unwrap().is_none(), "the run ended before the signal");
+        std::thread::yield_now();
+    }
+    let pid = run.id().to_string();
+    assert!(std::process::Command::new("kill").args([signal, &pid]).status().unwrap().success());
+    run.wait().unwrap()
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn no_signal_leaves_a_partial_folder_for_long() {
+    use std::os::unix::process::ExitStatusExt as _;
+    let home = Home::new();
+    let has_partial = || home.names().iter().any(|name| name.starts_with(".medveil"));
+    for (signal, number) in [("-INT", None), ("-TERM", Some(15)), ("-HUP", Some(1))] {
+        let status = signal_during_cleaning(&home, signal, "nice");
+        assert_eq!((status.success(), status.signal()), (false, number), "{signal}");
+        assert!(!has_partial() && !home.names().contains(&"out".to_owned()), "{signal}");
+    }
+    signal_during_cleaning(&home, "-KILL", "nice");
+    assert!(has_partial());
+    home.ok(&["clean-text", "notes/0.txt", "--out", "next"]);
+    assert!(!has_partial());
+    assert!(signal_during_cleaning(&home, "-HUP", "nohup").success());
+}
+
 /// A small file system, if this process is allowed to mount one.
 #[cfg(target_os = "linux")]
 struct SmallDisk(std::path::PathBuf);

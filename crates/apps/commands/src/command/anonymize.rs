@@ -11,6 +11,7 @@ use medveil_deid_core::search::{
 };
 use medveil_deid_core::utility::{Workload, WorkloadReport};
 use medveil_report::{SearchReport, workload_lines};
+use medveil_run::temporary::PrivateFolder;
 use medveil_run::{self as dataset, Anonymization, Table, count_at};
 use medveil_table::Recoded;
 use serde_json::{Map, Value, json};
@@ -42,7 +43,7 @@ pub fn run(args: &AnonymizeArgs, console: &Console) -> Result<(), Failure> {
         ));
     }
     // A file that is piped exists whole before its first byte leaves.
-    let scratch = if piped { Some(tempfile::tempdir().map_err(Failure::unusable)?) } else { None };
+    let scratch = piped.then(PrivateFolder::new).transpose().map_err(Failure::unusable)?;
     let out =
         scratch.as_ref().map_or_else(|| args.out.clone(), |scratch| scratch.path().join("table"));
     let taken = [Some(&out), args.report.as_ref()].into_iter().flatten().find(|path| path.exists());

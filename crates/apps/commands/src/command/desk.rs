@@ -12,6 +12,8 @@ use crate::failure::Failure;
 
 /// Serves the pages for files, to this user of this machine, until the program is stopped.
 pub fn run(args: &DeskArgs, console: &Console) -> Result<(), Failure> {
+    // The desk is also a library, so it waits for signals itself.
+    crate::signals::service();
     // The pages run this program's consortium commands.
     let program = std::env::current_exe().map_err(Failure::unusable)?;
     let ready = |address: &str| {

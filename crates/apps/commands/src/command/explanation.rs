@@ -8,6 +8,7 @@ use medveil_deid_core::decisions::{Decided, Decisions};
 use medveil_deid_core::receipt::Receipt;
 use medveil_errors::{Coded, Message, message};
 use medveil_notes::{Decision, Reason};
+use medveil_run::temporary::PrivateFolder;
 use medveil_run::{Format, resolved};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
@@ -20,6 +21,7 @@ pub(super) struct Explanation {
     file: BufWriter<NamedTempFile>,
     path: PathBuf,
     quotes: bool,
+    _folder: PrivateFolder,
 }
 
 impl Explanation {
@@ -50,8 +52,9 @@ impl Explanation {
                 "已存在；请另选文件，或加上 --overwrite"
             ));
         }
-        let file = NamedTempFile::new_in(whole.parent().unwrap_or(&whole)).map_err(failed)?;
-        Ok(Explanation { file: BufWriter::new(file), path: whole, quotes })
+        let folder = PrivateFolder::new_in(whole.parent().unwrap_or(&whole)).map_err(failed)?;
+        let file = NamedTempFile::new_in(folder.path()).map_err(failed)?;
+        Ok(Explanation { file: BufWriter::new(file), path: whole, quotes, _folder: folder })
     }
 
     /// Adds a decision about the file of this name.

@@ -7,6 +7,7 @@ use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::reidentify::{Syntax, restore};
 use medveil_deid_core::study::{Study, Suite};
 use medveil_run as dataset;
+use medveil_run::temporary::PrivateFolder;
 use serde_json::json;
 
 use super::read_key;
@@ -42,8 +43,9 @@ pub fn run(args: &ReidentifyArgs, console: &Console) -> Result<(), Failure> {
     let input = dataset::open_text(&args.input).map_err(Failure::unusable)?;
     let folder = args.out.parent().filter(|f| !f.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // The file stays private after it is complete, since it contains identities.
+    let private = PrivateFolder::new_in(folder).map_err(|error| fail(&args.out, &error))?;
     let staged =
-        tempfile::NamedTempFile::new_in(folder).map_err(|error| fail(&args.out, &error))?;
+        tempfile::NamedTempFile::new_in(private.path()).map_err(|error| fail(&args.out, &error))?;
     let study = Study::new(&key, &id, suite, None);
     let syntax = Syntax::of_name(&args.input.to_string_lossy());
     let mut output = BufWriter::new(staged);

@@ -81,7 +81,7 @@ pub struct SyndromesArgs {
 
 /// Counts until the program is stopped.
 pub fn run(args: &SyndromesArgs, console: &Console) -> Result<(), Failure> {
-    let stop = interruptible();
+    let stop = crate::signals::service();
     let paused = Arc::default();
     let noise = args.epsilon.map(|epsilon| Noise::new(epsilon, args.hours, &args.districts));
     let noise = noise.transpose().map_err(Failure::unusable)?;

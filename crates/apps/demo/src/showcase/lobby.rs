@@ -58,8 +58,6 @@ impl Lobby {
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         runtime.spawn(async { axum::serve(listener, router).await });
-        #[cfg(unix)]
-        stop_on_sigterm(&runtime)?;
         Ok(Self { server, _runtime: runtime })
     }
 
@@ -67,18 +65,6 @@ impl Lobby {
     pub fn url(&self) -> String {
         self.server.url()
     }
-}
-
-/// Treats SIGTERM like Ctrl-C. Otherwise the desk would outlive the demo, with its uploaded files.
-#[cfg(unix)]
-fn stop_on_sigterm(runtime: &Runtime) -> std::io::Result<()> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let mut terminate = runtime.block_on(async { signal(SignalKind::terminate()) })?;
-    runtime.spawn(async move {
-        terminate.recv().await;
-        medveil_commands::console::interruptible().store(true, std::sync::atomic::Ordering::SeqCst);
-    });
-    Ok(())
 }
 
 struct Server {

@@ -106,7 +106,7 @@ fn release_after(histories: &[History], mode: ConsentMode) -> (World, RequestId)
         enrol_as(&mut world, number, &spelt(number, history.handle_spelling));
     }
     let others = (count + 1..=count + 20).map(|number| row(&spelt(number, 0), "consent", 0));
-    let mut batches = vec![others.collect::<String>(), String::new(), String::new()];
+    let mut batches = [others.collect::<String>(), String::new(), String::new()];
     let mut signed = vec![Vec::new(); histories.len()];
     for day in 0..DAYS {
         for ((number, history), open) in (1..).zip(histories).zip(&mut signed) {

@@ -47,7 +47,11 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
     let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
     let mut summary = Summary { skipped, ..Summary::default() };
+    let interrupted = crate::signals::interruptible();
     for note in &notes {
+        if interrupted.load(std::sync::atomic::Ordering::Relaxed) {
+            return Err(Failure::unusable(console.text("interrupted", "已中断")));
+        }
         let (path, mut explained) = (note.path.display().to_string(), Ok(()));
         let tell = &mut |decision: &Decision<'_>| {
             summary.tally.add(decision);

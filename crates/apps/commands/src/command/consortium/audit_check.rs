@@ -13,6 +13,7 @@ use medveil_ledger::action::AuditVerdict;
 use medveil_ledger::state::challenge::{Challenge, Verdict};
 use medveil_ledger::{ChallengeId, Digest};
 use medveil_protocol::Included;
+use medveil_run::temporary::PrivateFolder;
 use serde_json::{Value, json};
 
 use super::arguments::TransactionArgs;
@@ -164,7 +165,7 @@ pub fn check(
         let sealed = fetch(plan, id, console)?;
         // Raw records are processed in this folder. Only this user can read it, and it is removed
         // afterwards.
-        let scratch = tempfile::tempdir().map_err(Failure::unusable)?;
+        let scratch = PrivateFolder::new().map_err(Failure::unusable)?;
         let found = judge(&ledger, id, &sealed, &secret, scratch.path());
         let found = found.map_err(|error| failure(&error, console))?;
         (found.report(), found.action(), Some(found))

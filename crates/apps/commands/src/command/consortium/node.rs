@@ -15,7 +15,7 @@ use medveil_node::status::Report;
 use medveil_node::{Folder, Node, OperatorToken, Refusal, Services, Stores, clock};
 use medveil_protocol::Readiness;
 use serde_json::{Value, json};
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
@@ -25,6 +25,7 @@ use crate::failure::Failure;
 use crate::logging;
 use crate::node_args::NodeArgs;
 use crate::node_failure::{IntoFailure as _, problem_text, refused, refused_start};
+use crate::signals;
 
 /// The target in JSON logs and in `log.filter`. Operators rely on it, so it is not the module path.
 const LOG: &str = "medveil::command::consortium::node";
@@ -221,18 +222,17 @@ pub(super) fn run_node(args: &RunNodeArgs, console: &Console) -> Result<(), Fail
     listener.set_nonblocking(true).map_err(Failure::unusable)?;
     let ended = runtime.block_on(async {
         let listener = tokio::net::TcpListener::from_std(listener).map_err(Failure::unusable)?;
-        let signals = Signals::new().map_err(Failure::unusable)?;
-        let mut signals = signals;
+        signals::service();
         let stores = tokio::select! {
             stores = opened.stores() => stores.map_err(refuse)?,
             // A store that does not answer is waited for, and a signal ends the waiting.
-            signal = signals.next() => {
+            signal = signals::stopped() => {
                 tracing::info!(target: LOG, signal, "stopped before the start");
                 return Ok(());
             }
         };
         let node = opened.start(clock::now_ms(), 0).await.map_err(refuse)?;
-        serve(&opened, stores, node, (listener, tls), signals, args.stop_with_parent, console).await
+        serve(&opened, stores, node, (listener, tls), args.stop_with_parent, console).await
     });
     // Some work does not end by itself, such as a custodian's run over much data. It continues
     // after the next start.
@@ -246,7 +246,6 @@ async fn serve(
     stores: Stores,
     node: Node,
     (listener, tls): (tokio::net::TcpListener, Option<Tls>),
-    mut signals: Signals,
     stop_with_parent: bool,
     console: &Console,
 ) -> Result<(), Failure> {
@@ -313,7 +312,7 @@ async fn serve(
         }
     });
     let ended = tokio::select! {
-        name = signals.next() => {
+        name = signals::stopped() => {
             info!(target: LOG, signal = name, "shutdown requested"); Ok(())
         }
         () = parent_gone(stop_with_parent) => {
@@ -332,11 +331,6 @@ async fn serve(
             Err(Failure::Refused(said.to_owned()))
         }
     };
-    // A second signal ends the process at once.
-    tokio::spawn(async move {
-        signals.next().await;
-        std::process::exit(130);
-    });
     control.abort();
     let _ = stop.send(true);
     if !api.is_finished() {
@@ -381,28 +375,6 @@ fn why_halted(folder: &Folder, console: &Console) -> Failure {
             error!(target: LOG, "the engine has stopped");
             let said = console.text("the node has stopped; see its log", "节点已停止，原因见日志");
             Failure::Refused(said.to_owned())
-        }
-    }
-}
-
-/// The signals that stop a process.
-struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
-}
-
-impl Signals {
-    fn new() -> std::io::Result<Self> {
-        Ok(Self {
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
-        })
-    }
-
-    async fn next(&mut self) -> &'static str {
-        tokio::select! {
-            _ = self.interrupt.recv() => "SIGINT",
-            _ = self.terminate.recv() => "SIGTERM",
         }
     }
 }

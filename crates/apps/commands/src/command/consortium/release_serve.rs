@@ -11,13 +11,14 @@ use medveil_bulk_export::router;
 use medveil_ledger::ReleaseId;
 use medveil_ledger::state::release::Release;
 use medveil_protocol::Record;
-use tokio::signal::unix::{SignalKind, signal};
+use medveil_run::temporary::PrivateFolder;
 
 use super::custody::custody_client;
 use super::output;
 use super::release_files::take;
 use crate::console::{Console, Lang};
 use crate::failure::Failure;
+use crate::signals;
 use crate::signer::SignArgs;
 
 /// `medveil release serve`.
@@ -48,12 +49,10 @@ pub fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
     };
     let mut secret = [0; 16];
     getrandom::fill(&mut secret).map_err(Failure::unusable)?;
-    let folder = match &args.dir {
-        Some(dir) => tempfile::Builder::new().prefix(".medveil-").tempdir_in(dir),
-        None => tempfile::Builder::new().prefix("medveil-").tempdir(),
-    };
-    let folder = folder.map_err(Failure::unusable)?;
-    let place = folder.path().to_owned();
+    signals::service();
+    let private = args.dir.as_deref().map_or_else(PrivateFolder::new, PrivateFolder::new_in);
+    let private = private.map_err(Failure::unusable)?;
+    let folder = tempfile::tempdir_in(private.path()).map_err(Failure::unusable)?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -72,15 +71,12 @@ pub fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
             }
         });
         let exports = router(base, folder, fetch);
-        let mut terminated = signal(SignalKind::terminate())?;
         tokio::select! {
             served = axum::serve(listener, exports) => served,
-            interrupted = tokio::signal::ctrl_c() => interrupted,
-            _ = terminated.recv() => Ok(()),
+            _ = signals::stopped() => Ok(()),
         }
     });
     // A release that is still being fetched is not waited for.
     runtime.shutdown_background();
-    let _ = std::fs::remove_dir_all(place);
     served.map_err(Failure::unusable)
 }

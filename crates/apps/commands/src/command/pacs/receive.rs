@@ -8,7 +8,7 @@ use medveil_dimse::{Event, Inbox, Listener};
 use medveil_errors::{Coded, message};
 
 use super::{describe, note};
-use crate::console::{Console, interruptible};
+use crate::console::Console;
 use crate::failure::Failure;
 
 /// The arguments of `medveil pacs receive`.
@@ -33,7 +33,7 @@ pub(super) fn run(args: &ReceiveArgs, console: &Console) -> Result<(), Failure> 
     let title = args.ae_title.parse().map_err(Failure::invalid)?;
     let listener = Listener::bind(args.listen, title, &args.allow).map_err(Failure::invalid)?;
     let inbox = Inbox::open(&args.out).map_err(Failure::invalid)?;
-    let stop = interruptible();
+    let stop = crate::signals::service();
     console.print(format_args!("dimse:{}@{}", args.ae_title, listener.address()))?;
     let report = |event| match event {
         Event::Received(folder, counts) => {

@@ -18,7 +18,6 @@ use medveil_vitals::gateway::{Gateway, Settings};
 use medveil_vitals::mqtt::Broker;
 use medveil_vitals::permit::Ledger;
 use medveil_vitals::sealing::Vault;
-use tokio::signal::unix::{SignalKind, signal};
 
 use super::super::custody::custody_client;
 use super::super::output;
@@ -27,6 +26,7 @@ use super::refused;
 use crate::command::plan_file::load_plan;
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::signals;
 use crate::signer::{SignArgs, Signer};
 
 /// `medveil vitals serve`.
@@ -94,8 +94,7 @@ pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
     let fail = |error| Failure::unusable(format!("{}: {error}", args.listen));
     let listener = runtime.block_on(tokio::net::TcpListener::bind(args.listen)).map_err(fail)?;
     let address = listener.local_addr().map_err(fail)?;
-    let mut terminated = signal(SignalKind::terminate()).map_err(fail)?;
-    let mut interrupted = signal(SignalKind::interrupt()).map_err(fail)?;
+    signals::service();
     let custody =
         Custody { sign: args.sign.clone(), work: args.dir.join("custody"), console: *console };
     let gateway = Gateway::start(settings, Box::new(custody)).map_err(Failure::unusable)?;
@@ -108,12 +107,7 @@ pub(super) fn run(args: &ServeArgs, console: &Console) -> Result<(), Failure> {
     let (close, closing) = tokio::sync::watch::channel(false);
     let serving =
         runtime.spawn(medveil_api::serve_routes(gateway.router(), listener, tls, closing));
-    runtime.block_on(async {
-        tokio::select! {
-            _ = interrupted.recv() => {}
-            _ = terminated.recv() => {}
-        }
-    });
+    runtime.block_on(signals::stopped());
     let _ = close.send(true);
     let sealed = gateway.stop();
     // Doctors get the line that says why it ends.

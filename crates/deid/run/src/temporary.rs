@@ -1,0 +1,162 @@
+//! Temporary folders that only this user can read, and that do not outlive their process.
+//!
+//! A folder is removed when it is dropped, or by [`remove_all`] when a signal ends the process.
+//! After SIGKILL or a power cut, the next folder that is made in the same place removes it.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tempfile::TempDir;
+
+/// A temporary folder for patient data.
+#[derive(Debug)]
+pub struct PrivateFolder {
+    /// Holds the lock file, and the folder at `path`.
+    outer: TempDir,
+    path: PathBuf,
+    /// Locked while the folder is in use. The system releases it however the process ends.
+    _lock: File,
+}
+
+impl PrivateFolder {
+    /// Makes a folder in the system's temporary folder.
+    ///
+    /// # Errors
+    /// It cannot be made.
+    pub fn new() -> io::Result<Self> {
+        Self::new_in(&std::env::temp_dir())
+    }
+
+    /// Makes a folder in `parent`, and removes those that dead processes have left there.
+    ///
+    /// # Errors
+    /// It cannot be made.
+    pub fn new_in(parent: &Path) -> io::Result<Self> {
+        remove_stale(parent);
+        let mut builder = tempfile::Builder::new();
+        #[cfg(unix)]
+        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
+        let mut open = open_folders();
+        let outer = builder.prefix(PREFIX).suffix(SUFFIX).tempdir_in(parent)?;
+        // Another process must never find the lock file free, so it gets its name once locked.
+        let unnamed = outer.path().join("new-lock");
+        let lock = File::create(&unnamed)?;
+        if lock.try_lock().is_ok() {
+            fs::rename(&unnamed, outer.path().join(LOCK))?;
+        }
+        let path = outer.path().join("files");
+        fs::create_dir(&path)?;
+        open.insert(outer.path().to_owned());
+        Ok(Self { outer, path, _lock: lock })
+    }
+
+    /// The folder to write into. It may be moved away.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// An unused path beside the folder, which no clean-up removes.
+    pub(crate) fn sibling(&self, extension: &str) -> PathBuf {
+        self.outer.path().with_extension(extension)
+    }
+}
+
+impl Drop for PrivateFolder {
+    fn drop(&mut self) {
+        let mut open = open_folders();
+        let _ = fs::remove_dir_all(self.outer.path());
+        open.remove(self.outer.path());
+    }
+}
+
+/// Removes every private folder of this process, and then calls `exit`. Meanwhile no other thread
+/// can make or publish one.
+pub fn remove_all(exit: impl FnOnce()) {
+    let open = open_folders();
+    for folder in open.iter() {
+        // Other threads may still be adding files.
+        let _ = (0..5).find(|_| fs::remove_dir_all(folder).is_ok());
+    }
+    exit();
+}
+
+/// Runs a step that must not be cut in half by [`remove_all`].
+pub(crate) fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
+    let _open = open_folders();
+    step()
+}
+
+fn open_folders() -> MutexGuard<'static, BTreeSet<PathBuf>> {
+    static OPEN: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+    OPEN.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn remove_stale(parent: &Path) {
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        let name = name.to_string_lossy();
+        let is_ours =
+            name.starts_with(PREFIX) && name.ends_with(SUFFIX) || name.starts_with(OLD_PREFIX);
+        if is_ours && entry.file_type().is_ok_and(|kind| kind.is_dir()) && is_stale(&entry.path()) {
+            let _ = fs::remove_dir_all(entry.path());
+        }
+    }
+}
+
+fn is_stale(folder: &Path) -> bool {
+    // NFS grants an exclusive lock only on a file that is open for writing.
+    match File::options().write(true).open(folder.join(LOCK)) {
+        Ok(lock) => lock.try_lock().is_ok(),
+        Err(_) => {
+            let modified = folder.metadata().and_then(|metadata| metadata.modified());
+            modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age > UNLOCKED_LIFETIME))
+        }
+    }
+}
+
+const PREFIX: &str = ".medveil-";
+const SUFFIX: &str = ".partial";
+const LOCK: &str = "lock";
+/// Earlier versions unpacked raw images into folders of this name.
+const OLD_PREFIX: &str = "medveil-images-";
+/// Earlier versions and some file systems have no lock. No run takes this long.
+const UNLOCKED_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3600);
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    use super::*;
+
+    #[test]
+    fn a_folder_is_private_and_goes_with_its_owner() {
+        let parent = tempfile::tempdir().unwrap();
+        let folder = PrivateFolder::new_in(parent.path()).unwrap();
+        let mode = folder.path().parent().unwrap().metadata().unwrap().permissions().mode();
+        assert_eq!(mode & 0o777, 0o700);
+        drop(folder);
+        assert_eq!(fs::read_dir(parent.path()).unwrap().count(), 0);
+    }
+
+    #[test]
+    fn only_folders_of_dead_processes_are_removed() {
+        let parent = tempfile::tempdir().unwrap();
+        let running = PrivateFolder::new_in(parent.path()).unwrap();
+        let [dead, unlocked, foreign] =
+            [".medveil-a.partial", ".medveil-b.partial", "mine.partial"]
+                .map(|name| parent.path().join(name));
+        for folder in [&dead, &unlocked, &foreign] {
+            fs::create_dir(folder).unwrap();
+        }
+        for folder in [&dead, &foreign] {
+            File::create(folder.join(LOCK)).unwrap();
+        }
+        PrivateFolder::new_in(parent.path()).unwrap();
+        assert!(!dead.exists());
+        assert!(running.path().exists() && unlocked.exists() && foreign.exists());
+    }
+}
