@@ -50,11 +50,30 @@ pub fn objects(mut input: impl BufRead) -> impl Iterator<Item = io::Result<Objec
                     Some(Err(DocumentError::TooMany(MAX_LINE >> 20, "MiB in a line").into()))
                 }
                 Ok(_) if without_mark(&bytes).trim_ascii().is_empty() => continue,
-                Ok(_) => {
-                    Some(serde_json::from_slice(without_mark(&bytes)).map_err(|_| invalid.into()))
-                }
+                Ok(_) => Some(parse(without_mark(&bytes)).map_err(|_| invalid.into())),
             };
         }
+    })
+}
+
+/// Parses a line. Python writes a missing number as `NaN`, which is not JSON; it is read as null,
+/// and so is an infinity.
+fn parse(line: &[u8]) -> serde_json::Result<Object> {
+    serde_json::from_slice(line).or_else(|_| {
+        let (mut repaired, mut rest, mut is_in_string) = (Vec::new(), line, false);
+        while let Some(&byte) = rest.first() {
+            let mut words = [&b"NaN"[..], b"Infinity", b"-Infinity"].into_iter();
+            if let Some(word) = words.find(|word| !is_in_string && rest.starts_with(word)) {
+                repaired.extend(b"null");
+                rest = &rest[word.len()..];
+                continue;
+            }
+            let length = if is_in_string && byte == b'\\' { rest.len().min(2) } else { 1 };
+            is_in_string ^= byte == b'"';
+            repaired.extend(&rest[..length]);
+            rest = &rest[length..];
+        }
+        serde_json::from_slice(&repaired)
     })
 }
 
@@ -165,3 +184,17 @@ fn without_mark(bytes: &[u8]) -> &[u8] {
 const MAX_LINE: usize = 8 << 20;
 const MAX_PATH: usize = 1_000;
 const MAX_COLUMNS: usize = 2_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_number_that_python_wrote_as_nan_is_missing() {
+        let line = parse(br#"{"text": "a \"NaN\" result", "score": NaN, "low": -Infinity}"#);
+        let expected =
+            serde_json::json!({ "text": "a \"NaN\" result", "score": null, "low": null });
+        assert_eq!(Value::Object(line.unwrap()), expected);
+        assert!(parse(br#"{"score": NaNa}"#).is_err());
+    }
+}

@@ -1,7 +1,7 @@
 //! Zip archives. Members are unpacked into temporary files without names, so the paths in an
 //! archive never reach the file system.
 
-use std::io::{self, BufReader, Read};
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use medveil_errors::Coded;
@@ -39,6 +39,9 @@ enum ArchiveFault {
     #[error("the path of member {0} leads out of the archive")]
     #[coded("input.archive_path", "压缩包中第 {_0} 个文件的路径指向压缩包之外")]
     Escapes(usize),
+    #[error("several members have the same name; unpack the archive and give the folder")]
+    #[coded("input.archive_path", "压缩包中有同名文件；请先解压，再以文件夹作为输入")]
+    RepeatedName,
 }
 
 /// The reasons why one member cannot be read.
@@ -94,6 +97,10 @@ pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
     if zip.len() > MAX_MEMBERS {
         return Err(invalid(ArchiveFault::TooMany));
     }
+    // The reader keeps only the last member of each name.
+    if declared_members(archive)?.is_some_and(|declared| declared > zip.len()) {
+        return Err(invalid(ArchiveFault::RepeatedName));
+    }
     let (mut budget, mut members) = (Budget::of_root(&archive.path), Vec::new());
     for at in 0..zip.len() {
         let member = zip.by_index_raw(at).map_err(damaged)?;
@@ -125,8 +132,28 @@ pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
     Ok(members.into_iter().map(|(.., entry)| entry).collect())
 }
 
+/// The number of members in the record that ends an archive (APPNOTE 4.3.16); `None` if a Zip64
+/// record has it.
+fn declared_members(archive: &Entry) -> io::Result<Option<usize>> {
+    /// The record's length without its comment.
+    const RECORD: usize = 22;
+    let (mut file, mut tail) = (archive.open()?, Vec::new());
+    let length = file.seek(SeekFrom::End(0))?;
+    file.seek(SeekFrom::Start(length.saturating_sub(RECORD as u64 + u64::from(u16::MAX))))?;
+    file.read_to_end(&mut tail)?;
+    let number = |bytes: &[u8]| u16::from_le_bytes([bytes[0], bytes[1]]);
+    let mut records = memchr::memmem::rfind_iter(&tail, b"PK\x05\x06").map(|start| &tail[start..]);
+    let record = records.find(|record| {
+        record.len() >= RECORD && record.len() == RECORD + usize::from(number(&record[20..]))
+    });
+    Ok(record
+        .map(|record| number(&record[10..]))
+        .filter(|count| *count < u16::MAX)
+        .map(usize::from))
+}
+
 /// A name in UTF-8, or in GBK as Chinese Windows writes it without saying so.
-fn decode(name: &[u8]) -> Option<String> {
+pub(super) fn decode(name: &[u8]) -> Option<String> {
     let decoded = [encoding_rs::UTF_8, encoding_rs::GB18030]
         .into_iter()
         .find_map(|encoding| encoding.decode_without_bom_handling_and_without_replacement(name));

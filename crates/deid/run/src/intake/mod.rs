@@ -100,10 +100,15 @@ struct Intake<'a> {
     sources: &'a mut Sources,
 }
 
+/// A file's name as text. `unzip` leaves the names of an archive from Chinese Windows in GBK.
+fn readable(name: &std::ffi::OsStr) -> String {
+    archive::decode(name.as_encoded_bytes()).unwrap_or_else(|| name.to_string_lossy().into_owned())
+}
+
 impl Intake<'_> {
     fn add_input(&mut self, input: &Path) -> Result<(), SourceError> {
         let fail = |error| read_error(input, error);
-        let name = input.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let name = readable(input.file_name().unwrap_or_default());
         let unpacks = self.scope > Scope::Registered;
         if unpacks && input.as_os_str() == spool::STDIN {
             let path = Path::new("standard input");
@@ -167,7 +172,7 @@ impl Intake<'_> {
             if found.file_name() == crate::own_files::LIST {
                 continue;
             }
-            let name = format!("{prefix}{}", found.file_name().to_string_lossy());
+            let name = format!("{prefix}{}", readable(&found.file_name()));
             let path = found.path();
             match fs::metadata(&path) {
                 Ok(_) if found.file_name() == INCOMPLETE_FOLDER => {
