@@ -155,6 +155,17 @@ pub(crate) fn compact(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
+/// The name that numbered siblings share: `diag` for `DIAG_01` and `DIAG_02`. Columns that are only
+/// numbered, such as `q1` and `var2`, have nothing in common.
+pub(crate) fn family(name: &str) -> Option<String> {
+    const ANONYMOUS: &str = "var variable col column field item question unnamed feature attr \
+                             attribute value val 字段 变量 问题";
+    let name = compact(name);
+    let stem = name.replace(char::is_numeric, "");
+    let is_named = stem.len() >= 2 && !ANONYMOUS.split(' ').any(|word| word == stem);
+    (is_named && stem.len() < name.len()).then_some(stem)
+}
+
 const KEY: &str = "uuid guid identifier ident id uid csn key 编号 流水号";
 const NUMBER: &str = "number num nbr no nr 号码 号";
 const PATIENT: &str = "patient subject subj person participant beneficiary 患者 病人 受试者";

@@ -46,6 +46,7 @@ mod classify;
 mod common_dates;
 mod constraints;
 pub mod dates;
+mod evidence;
 mod header;
 mod identifiers;
 mod index;
@@ -65,6 +66,8 @@ mod standards;
 mod text;
 
 pub use constraints::Constraints;
+#[doc(hidden)]
+pub use evidence::{Assessment, Clue, Doubt, Topic};
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};

@@ -10,11 +10,21 @@ use medveil_identifiers::code::calendar::Order;
 use medveil_identifiers::kind::Kind;
 use serde::{Deserialize, Serialize};
 
+use crate::evidence::Assessment;
+
 /// The model of all tables of a run.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Eq)]
 pub struct Schema {
     /// Sorted by file.
     tables: Vec<Table>,
+    pub(crate) assessments: Vec<Assessment>,
+}
+
+/// Schemas are equal if they give the same release, however they were reached.
+impl PartialEq for Schema {
+    fn eq(&self, other: &Schema) -> bool {
+        self.tables == other.tables
+    }
 }
 
 /// The model of one table.
@@ -179,7 +189,7 @@ impl Schema {
     /// A schema of these tables.
     pub fn new(mut tables: Vec<Table>) -> Schema {
         tables.sort_by(|a, b| a.file.cmp(&b.file));
-        Schema { tables }
+        Schema { tables, assessments: Vec::new() }
     }
 
     /// Parses a schema file. It may leave out tables and columns.
