@@ -11,6 +11,7 @@
 //! | [`plan`], [`fhirpath`], [`action`], [`hierarchy`] | rules, and what they do to a value |
 //! | [`study`], [`file_keys`], [`codes`], [`linked_codes`], [`reidentify`] | keys and pseudonyms |
 //! | [`detect`], [`extract`], [`known_list`], [`decisions`] | what a run knows about its input |
+//! | `rules` | which version of each behaviour a run follows |
 //! | `input` | reads lists and settings files, and finds columns |
 //! | `identity` | which identifiers belong to one patient |
 //! | [`job`], [`pipeline`], [`order`], [`csv`], [`error`] | reading and writing records |
@@ -51,6 +52,8 @@ mod prf;
 pub mod receipt;
 pub mod reidentify;
 pub mod rounding;
+#[doc(hidden)]
+pub mod rules;
 mod sha256;
 mod sm3;
 pub mod study;

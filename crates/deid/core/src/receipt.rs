@@ -26,6 +26,7 @@ use crate::job::{Counts, Side};
 use crate::merkle::{Builder, Hash, hex_hash};
 use crate::persons::PatientColumns;
 use crate::plan::{Plan, canonical};
+use crate::rules::{self, Recorded};
 use crate::search::Searched;
 use crate::study::{MasterKey, Prf, Study, Suite};
 
@@ -47,13 +48,7 @@ pub const ENGINE: &str = concat!("medveil ", env!("CARGO_PKG_VERSION"));
 /// ([`repeats`]), and does not call the release false.
 pub const RULES: [u32; 3] = [0, 3, 0];
 
-/// The key for the version of the text model, in the first file's part of `utility`.
-const TEXT_MODEL: &str = "text_model";
-
-/// The key for the version of local recoding, in the same place. Version 1 wrote none.
-const RECODING: &str = "recoding_version";
-
-/// The key for the commitment to the table of `--patients`, in the same place.
+/// The key for the commitment to the table of `--patients`, in the first file's part of `utility`.
 const ROSTER: &str = "patients_commitment";
 
 /// The highest number of files for which receipt and report describe each file in full.
@@ -211,13 +206,10 @@ impl Draft<'_> {
             earlier: self.earlier,
             mac: [0; 32],
         };
-        // Receipts of version 0.2 name no model, and must come out the same when repeated.
-        if let (Some(model @ 2..), Some(file)) = (self.plan.text_model(), receipt.files.first()) {
-            receipt.utility[&file.path][TEXT_MODEL] = model.into();
-        }
-        let is_versioned = self.plan.recodes_locally() && !self.study.uses_first_recoding();
-        if let Some(file) = receipt.files.first().filter(|_| is_versioned) {
-            receipt.utility[&file.path][RECODING] = 2.into();
+        if let Some(file) = receipt.files.first() {
+            for (key, value) in rules::receipt_entries(self.plan, self.study) {
+                receipt.utility[&file.path][key] = value;
+            }
         }
         let roster = self.study.roster_commitment(&self.output_leaf_key);
         if let Some((commitment, file)) = roster.zip(receipt.files.first()) {
@@ -324,8 +316,12 @@ impl Receipt {
     /// The plan, with the text model of the run.
     pub fn plan(&self) -> Result<Plan, ReceiptError> {
         let plan = Plan::from_json(&self.plan.to_string()).map_err(ReceiptError::Plan)?;
-        let named = self.files.first().and_then(|file| self.utility[&file.path].get(TEXT_MODEL));
-        Ok(plan.with_text_rules(named.is_none()))
+        Ok(plan.with_text_rules(rules::recorded_first_text_model(self.run_entries())))
+    }
+
+    /// The part of `utility` that also holds the facts about the whole run.
+    fn run_entries(&self) -> &Value {
+        self.files.first().map_or(&Value::Null, |file| &self.utility[&file.path])
     }
 
     /// The schema of the run, if it had one. Each table's model is in `utility`, under its file. A
@@ -344,11 +340,8 @@ impl Receipt {
 
     /// The study for repeating the run, with its schema and the day for which ages were computed.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
-        let is_legacy = ["medveil 0.1.", "medveil 0.2."].iter().any(|v| self.engine.starts_with(v));
-        let recoding = self.files.first().and_then(|file| self.utility[&file.path].get(RECODING));
         let study = Study::new(key, &self.study, self.suite, seed)
-            .legacy(is_legacy)
-            .with_first_recoding(recoding.is_none())
+            .repeating(Recorded::read(&self.engine, self.run_entries()))
             .with_committed_list(self.known_commitment.as_deref());
         let study = match self.schema() {
             Some(schema) => study.with_extract(Extract::fixed(schema)),
@@ -363,8 +356,7 @@ impl Receipt {
     /// Whether the study has the table of patients that the run had, or neither has one.
     #[doc(hidden)]
     pub fn has_roster_of(&self, study: &Study) -> bool {
-        let committed =
-            self.files.first().and_then(|file| self.utility[&file.path][ROSTER].as_str());
+        let committed = self.run_entries()[ROSTER].as_str();
         committed == study.roster_commitment(&self.output_leaf_key).as_deref()
     }
 

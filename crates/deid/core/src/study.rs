@@ -44,6 +44,7 @@ use crate::kind::Kind;
 use crate::known_list::KnownList;
 use crate::linked_codes::{LinkedPatients, UsedCodes};
 pub use crate::prf::{Keyed, Prf, RecentPrf, tags};
+use crate::rules::Recorded;
 use crate::utility::Task;
 use crate::workload::WorkloadTrial;
 
@@ -181,8 +182,7 @@ pub struct Study {
     roster: Option<Arc<Roster>>,
     patients: Option<Arc<PatientIndex>>,
     crosswalk: Option<Arc<Crosswalk>>,
-    is_legacy: bool,
-    uses_first_recoding: bool,
+    recorded: Recorded,
     publishes_plan: bool,
     recipient: Recipient,
     workload: Option<Arc<WorkloadTrial>>,
@@ -219,8 +219,7 @@ impl Study {
             roster: key.roster.clone(),
             patients: key.roster.as_deref().map(listed),
             crosswalk: None,
-            is_legacy: false,
-            uses_first_recoding: false,
+            recorded: Recorded::default(),
             publishes_plan: false,
             recipient: Recipient::default(),
             workload: None,
@@ -419,31 +418,36 @@ impl Study {
     /// Refuses rules that list identifiers, unless an earlier version's run is only repeated.
     #[must_use]
     pub fn for_receipt(self) -> Self {
-        Study { publishes_plan: !self.is_legacy, ..self }
+        Study { publishes_plan: !self.recorded.allows_listed_identifiers(), ..self }
     }
 
     pub(crate) fn publishes_plan(&self) -> bool {
         self.publishes_plan
     }
 
-    pub(crate) fn legacy(self, is_legacy: bool) -> Self {
-        Study { is_legacy, ..self }
+    pub(crate) fn repeating(self, recorded: Recorded) -> Self {
+        Study { recorded, ..self }
     }
 
-    pub(crate) fn with_first_recoding(self, uses_first_recoding: bool) -> Self {
-        Study { uses_first_recoding, ..self }
+    pub(crate) fn recorded(&self) -> Recorded {
+        self.recorded
     }
 
-    /// Whether it repeats a run with version 1 of local recoding.
-    #[doc(hidden)]
-    pub fn uses_first_recoding(&self) -> bool {
-        self.uses_first_recoding
+    /// Notes for the receipt whether the run reads tables as they are stored.
+    #[must_use]
+    pub fn reading_tables_as_stored(mut self, as_stored: bool) -> Self {
+        self.recorded.tables_as_stored = Some(as_stored);
+        self
     }
 
-    /// Whether it repeats a run of Medveil 0.2 or earlier.
-    #[doc(hidden)]
-    pub fn is_legacy(&self) -> bool {
-        self.is_legacy
+    /// Whether the run read its tables as they are stored, if its receipt tells.
+    pub fn reads_tables_as_stored(&self) -> Option<bool> {
+        self.recorded.tables_as_stored
+    }
+
+    /// Whether local recoding hides omitted entries and keeps births before events.
+    pub fn recodes_omissions_and_births(&self) -> bool {
+        self.recorded.recodes_omissions_and_births()
     }
 }
 

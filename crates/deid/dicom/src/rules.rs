@@ -248,7 +248,8 @@ impl<'a> Builder<'a> {
         Ok(Rules {
             additions: self.additions(&all)?,
             keeps_numbers: self.keeps_numbers(&all),
-            first_text_model: self.plan.uses_first_text_model(),
+            first_text_model: medveil_deid_core::rules::Rules::of_plan(self.plan)
+                .uses_first_text_model,
             attributes: all,
             others,
             rest,

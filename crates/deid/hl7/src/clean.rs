@@ -103,7 +103,9 @@ impl Executor {
             plan_rules: plan.rules.len(),
             recoder: None,
             patients: study.patients().cloned(),
-            repeats: plan.resolves_identity(study).then(|| Repeats::new(plan)),
+            repeats: medveil_deid_core::rules::Rules::of_run(plan, study)
+                .resolves_identity
+                .then(|| Repeats::new(plan)),
             keeps_batches: !plan.shuffles() && !plan.rules.iter().any(drops),
             letters,
         })

@@ -248,10 +248,12 @@ impl<'a> Builder<'a> {
         let declared = self.field(&place, &field)?;
         let Decision { fate, rule } = self.fields[usize::from(declared)].main();
         let is_text = field.meaning == Meaning::Kind(Kind::FreeText);
+        let uses_first_text_model =
+            || medveil_deid_core::rules::Rules::of_plan(self.plan).uses_first_text_model;
         // A plan that names the place, or keeps free text, has decided about any content.
         let is_judged = self.places.get(usize::from(rule)).is_none_or(Option::is_none)
             && (field.meaning == Meaning::Kind(Kind::LaboratoryValue)
-                || is_text && fate != Fate::Keep && !self.plan.uses_first_text_model());
+                || is_text && fate != Fate::Keep && !uses_first_text_model());
         let mut kinds = vec![Kind::Age, Kind::BirthDate];
         if is_judged {
             kinds.extend([Kind::EventDate, Kind::Postcode, Kind::LaboratoryValue]);

@@ -14,6 +14,7 @@ use medveil_deid_core::kind::Kind;
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::plan::{Knows, Plan, Privacy};
 use medveil_deid_core::receipt::{Draft, FileReceipt, Receipt};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, Message, phrase};
 use medveil_report::{Document, FileReport, Report, Verdict, Warning, unmet_needs};
@@ -53,6 +54,13 @@ pub struct Request<'a> {
     pub language: Language,
     /// Facts about the whole file, by file name, if the inputs are parts of larger files.
     pub settled: &'a BTreeMap<String, Settled>,
+}
+
+impl Request<'_> {
+    /// The behaviour that the plan selects, or that the receipt of a repeated run records.
+    pub(super) fn rules(&self) -> Rules {
+        Rules::of_run(self.plan, self.study)
+    }
 }
 
 /// Facts about a whole file that are known before a run. With them, each record of a part is
@@ -200,7 +208,9 @@ pub(super) fn deidentify_into(
     crate::kinds::settle(request, &mut sources.files, job)?;
     let extract = Arc::new(schema::prepare(request, &sources.files, job)?);
     let (study, identities) = identity::resolve(request, &sources.files, extract.schema(), job)?;
-    let study = &study.for_receipt().with_extract(Arc::clone(&extract));
+    let as_stored = sources.files.iter().any(|source| source.as_stored);
+    let study =
+        &study.for_receipt().reading_tables_as_stored(as_stored).with_extract(Arc::clone(&extract));
     if study.patients().is_some() {
         // The folders of notes are named after pseudonyms, which links may have changed.
         text_names::rename(sources, request.plan, study)?;

@@ -18,6 +18,7 @@ use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::persons::{PatientColumns, Persons};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::{Contradiction, FileReceipt, Receipt};
+use medveil_deid_core::rules::had_former_pseudonyms;
 use medveil_deid_core::study::{MasterKey, Study};
 use medveil_errors::{Coded, message, phrase, recall};
 use medveil_report::{FileReport, Warning};
@@ -248,7 +249,7 @@ fn read(
             .is_none_or(|format| format.facts().structure != Structure::Resources)
     };
     let loss = Loss::of_files(receipt.files.iter().filter(counts), &plan);
-    let has_former_pseudonyms = receipt.engine.starts_with("medveil 0.1.")
+    let has_former_pseudonyms = had_former_pseudonyms(&receipt.engine)
         && has_changed_form(
             &plan,
             &study,

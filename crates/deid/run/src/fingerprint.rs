@@ -9,7 +9,7 @@ use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::receipt::files_root;
 use medveil_deid_core::study::Study;
-use medveil_schema::{Index, Schema, Table};
+use medveil_schema::{Classifier, Index, Schema, Table};
 use medveil_table::Written;
 use serde::Serialize;
 
@@ -79,11 +79,23 @@ impl Fingerprint {
         patient: Option<&str>,
         job: &Job<'_>,
     ) -> Result<String, DatasetError> {
+        self.schema_with_models_by(Classifier::Evidence, inputs, patient, job)
+    }
+
+    /// The same by a certain classifier, to reproduce the registration of an earlier version.
+    #[doc(hidden)]
+    pub fn schema_with_models_by(
+        &self,
+        classifier: Classifier,
+        inputs: &[PathBuf],
+        patient: Option<&str>,
+        job: &Job<'_>,
+    ) -> Result<String, DatasetError> {
         let sources = discover_plain(inputs)?.files;
         let tables = Tables::new(&sources, |source| source.job(job));
         let mut columns = self.files.iter().flat_map(|file| &file.columns);
         let patient = patient.filter(|patient| columns.any(|(name, _)| same_header(name, patient)));
-        let schema = tables.infer(&Schema::default(), patient)?;
+        let schema = tables.infer(classifier, &Schema::default(), patient)?;
         Ok(self.schema_text(&schema, &tables.index(&schema, None)?.finish()))
     }
 

@@ -60,7 +60,7 @@ pub(super) fn settle(
     if request.plan.infers_schema() || !by_kind && request.plan.privacy.is_none() {
         return Ok(());
     }
-    for source in sources.iter_mut().filter(|it| it.format.table().is_some() && !it.is_legacy) {
+    for source in sources.iter_mut().filter(|it| it.format.table().is_some() && !it.as_stored) {
         let job = &FileTerms::new(request, source, job).job(job);
         let Some(before) = tolerate(source, first(source, job))? else { continue };
         let after = tolerate(source, revised(source, before.clone(), is_open, job))?;
@@ -99,7 +99,7 @@ fn sample(
     job: &Job<'_>,
 ) -> Result<(u64, Vec<(usize, ColumnFinding)>), TableError> {
     let columns: Vec<usize> = (0..findings.len()).filter(|at| wanted(&findings[*at])).collect();
-    let table = source.table().ok().filter(|_| !source.is_legacy && !columns.is_empty());
+    let table = source.table().ok().filter(|_| !source.as_stored && !columns.is_empty());
     let Some(table) = table else { return Ok((0, Vec::new())) };
     let samples = match table.sample(source.input()?, &columns, &Job { progress: &|_| (), ..*job })
     {

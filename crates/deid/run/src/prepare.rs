@@ -47,7 +47,7 @@ pub(super) fn for_receipt(
     inputs: &[PathBuf],
     plan: &Plan,
     study: &Study,
-    is_legacy: bool,
+    as_stored: bool,
     job: &Job<'_>,
 ) -> Result<Sources, DatasetError> {
     let files: BTreeMap<&str, _> =
@@ -57,7 +57,7 @@ pub(super) fn for_receipt(
         Scope::Media if !repeats(&receipt.engine) => Scope::ByName,
         scope => scope,
     };
-    let mut sources = intake::list_as(inputs, scope, is_legacy)?;
+    let mut sources = intake::list_as(inputs, scope, as_stored)?;
     if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
         && (source.parquet.is_some() || source.is_joined)
         && is_inside(&file.path)
@@ -89,15 +89,16 @@ pub(super) fn for_receipt(
     Ok(sources)
 }
 
-/// Whether a receipt's tables were read in the [legacy](crate::Source::is_legacy) way. `None` if it
-/// has only CSV tables, whose descriptions do not say.
-pub(super) fn is_legacy(receipt: &Receipt) -> Option<bool> {
+/// Whether a receipt's tables were read [as they are stored](crate::Source::as_stored). `None` if
+/// it records no rules and has only CSV tables, whose descriptions do not say.
+pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
     let find =
         |format| receipt.files.iter().find(|it| Format::described(&it.format) == Some(format));
     match find(Format::Parquet) {
         Some(file) => Some(!ParquetDescription::parse(&file.format).by_value),
         None if !repeats(&receipt.engine) => Some(true),
-        None => find(Format::Csv).is_none().then_some(false),
+        None if find(Format::Csv).is_none() => Some(false),
+        None => study.reads_tables_as_stored(),
     }
 }
 

@@ -7,7 +7,7 @@ use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
-use medveil_schema::{Cells, Column, Indexer, Inference, Profile, Schema, SchemaError};
+use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
 use medveil_table::Spread;
 
 use crate::cluster;
@@ -30,12 +30,13 @@ pub(super) fn prepare(
     let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
     // An auditor repeats single records, so their results must not depend on other records.
     let is_partial = request.settled.values().any(|file| !file.positions.is_empty());
+    let (classifier, patient) = (request.rules().classifier, plan.head.subject.as_deref());
     let schema = match study.extract() {
         _ if !plan.infers_schema() => Schema::default(),
         Some(given) if given.is_final() => given.schema().clone(),
         _ if is_partial => Schema::default(),
-        Some(given) => tables.infer(given.schema(), plan.head.subject.as_deref())?,
-        None => tables.infer(&Schema::default(), plan.head.subject.as_deref())?,
+        Some(given) => tables.infer(classifier, given.schema(), patient)?,
+        None => tables.infer(classifier, &Schema::default(), patient)?,
     };
     let is_whole =
         plan.infers_schema() && !is_partial && !sources.iter().any(|source| source.in_parts);
@@ -77,10 +78,11 @@ impl<'a> Tables<'a> {
 
     pub(super) fn infer(
         &self,
+        classifier: Classifier,
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        let mut inference = Inference::default();
+        let mut inference = Inference::new(classifier);
         for (source, job) in &self.0 {
             let findings = crate::kinds::of_source(source, job);
             let Some(findings) = tolerate(source, findings)? else { continue };

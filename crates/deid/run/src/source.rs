@@ -48,7 +48,7 @@ pub struct Source {
     pub hidden: Hidden,
     /// Whether it is read as registered datasets and earlier receipts require: Parquet with its
     /// stored types, each part as a table, and kinds from the first records alone.
-    pub(super) is_legacy: bool,
+    pub(super) as_stored: bool,
     /// The Parquet table, unless it is read with its stored types.
     pub(super) parquet: Option<ParquetTable>,
     /// Whether it is a folder of parts, and a number that their names skip.
@@ -107,7 +107,7 @@ impl Source {
             images: Arc::default(),
             packing: Packing::Plain,
             hidden: Hidden::default(),
-            is_legacy: false,
+            as_stored: false,
             parquet: None,
             is_joined: false,
             missing_part: None,

@@ -298,8 +298,8 @@ fn check_inputs(
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
-    let is_legacy = prepare::is_legacy(receipt).unwrap_or(true);
-    let sources = prepare::for_receipt(receipt, inputs, plan, study, is_legacy, job)?.files;
+    let as_stored = prepare::read_as_stored(receipt, study).unwrap_or(true);
+    let sources = prepare::for_receipt(receipt, inputs, plan, study, as_stored, job)?.files;
     let sources: BTreeMap<_, _> = sources.iter().map(|source| (&source.name, source)).collect();
     for file in &receipt.files {
         let leaves = study.prf(&["input-leaves", &file.path]);
@@ -456,13 +456,13 @@ fn repeat(
     folder: &Path,
     job: &Job<'_>,
 ) -> Result<Verification, DatasetError> {
-    let attempt = |is_legacy| {
+    let attempt = |as_stored| {
         let mut result = Verification { checks: Vec::new(), repeated_by: None };
-        run_again(request, is_legacy, receipt, folder, job, &mut result).map(|()| result)
+        run_again(request, as_stored, receipt, folder, job, &mut result).map(|()| result)
     };
-    let is_legacy = prepare::is_legacy(receipt);
-    let first = attempt(is_legacy.unwrap_or(false));
-    if is_legacy.is_some() || first.as_ref().is_ok_and(Verification::holds) {
+    let as_stored = prepare::read_as_stored(receipt, request.study);
+    let first = attempt(as_stored.unwrap_or(false));
+    if as_stored.is_some() || first.as_ref().is_ok_and(Verification::holds) {
         return first;
     }
     attempt(true).ok().filter(Verification::holds).map_or(first, Ok)
@@ -471,14 +471,14 @@ fn repeat(
 /// Runs the plan again and compares inputs, outputs and counts.
 fn run_again(
     request: &Request<'_>,
-    is_legacy: bool,
+    as_stored: bool,
     receipt: &Receipt,
     folder: &Path,
     job: &Job<'_>,
     result: &mut Verification,
 ) -> Result<(), DatasetError> {
     let sources =
-        prepare::for_receipt(receipt, request.inputs, request.plan, request.study, is_legacy, job)?;
+        prepare::for_receipt(receipt, request.inputs, request.plan, request.study, as_stored, job)?;
     let again = tempfile::tempdir().map_err(|error| DatasetError::File {
         file: phrase!("temporary folder", "临时文件夹").into(),
         error,

@@ -22,9 +22,21 @@ use crate::sample::Map;
 use crate::siblings::Siblings;
 use crate::standards::Standard;
 
+/// What decides the kinds and keys of columns. A plan's rules select it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Classifier {
+    /// That of rules 3. It is frozen, so that their releases can be repeated.
+    #[default]
+    Version3,
+    /// That of rules 4.
+    Evidence,
+}
+
 /// Collects tables, and infers their schema.
 #[derive(Default)]
 pub struct Inference {
+    classifier: Classifier,
     tables: Vec<Draft>,
     dictionaries: Vec<Dictionary>,
     /// By file.
@@ -62,6 +74,16 @@ pub(crate) enum Origin {
 }
 
 impl Inference {
+    #[doc(hidden)]
+    pub fn new(classifier: Classifier) -> Inference {
+        Inference { classifier, ..Inference::default() }
+    }
+
+    #[doc(hidden)]
+    pub fn classifier(&self) -> Classifier {
+        self.classifier
+    }
+
     /// Adds a table whose rows have all been profiled.
     pub fn add(&mut self, mut profile: Profile) {
         profile.finish();
@@ -128,7 +150,7 @@ impl Inference {
     /// # Errors
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
-        let Inference { mut tables, dictionaries, constraints, orders, stated } = self;
+        let Inference { mut tables, dictionaries, constraints, orders, stated, .. } = self;
         // A schema may cover more than the input. But beside a table that it omits, that is a typo.
         let files: BTreeSet<&str> = tables.iter().map(|draft| draft.table.file.as_str()).collect();
         if let Some(extra) = declared.tables().iter().find(|table| !files.contains(&*table.file))

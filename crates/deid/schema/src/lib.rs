@@ -71,6 +71,8 @@ pub use evidence::{Assessment, Clue, Doubt, Topic};
 pub use header::has_word;
 pub use identifiers::{Hit, Identifiers};
 pub use index::{Index, Indexer};
+#[doc(hidden)]
+pub use infer::Classifier;
 pub use infer::Inference;
 pub use joins::Join;
 pub use model::{Column, Schema, SchemaError, Table, ValueType, table_name};

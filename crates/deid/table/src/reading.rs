@@ -18,6 +18,7 @@ use medveil_deid_core::code::calendar::{Local, Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Prf;
 use medveil_identifiers::number::{Dressed, Mark};
 
@@ -121,9 +122,7 @@ impl Reading {
         let orders_of = |reading: &ColumnReading| {
             usual.filter(|usual| !usual.and(reading.orders).is_none()).unwrap_or(reading.orders)
         };
-        let is_earlier =
-            study.is_legacy() || terms.plan.recodes_locally() && study.uses_first_recoding();
-        if !is_earlier {
+        if Rules::of_run(terms.plan, study).generalises_dates_in_column_order {
             let orders = self.columns.iter().map(|it| orders_of(it).only().unwrap_or_default());
             binding.date_orders = orders.collect();
         }

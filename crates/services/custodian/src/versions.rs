@@ -18,6 +18,7 @@ use medveil_ledger::state::dataset::{Dataset as Registered, Fingerprint, Level};
 use medveil_ledger::{DatasetId, Digest, Outcome, Versioned};
 use medveil_run::formats::RecordFault;
 use medveil_run::{Converted, DatasetError, Source, fingerprint};
+use medveil_schema::Classifier;
 use medveil_table::{Hints, Job};
 
 use crate::classes::corrections::Corrections;
@@ -396,9 +397,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         let corrections = Corrections::read(&self.settings.plans, settings.label)?;
         // As registered by an earlier version, by the command, or by a custodian.
-        let modelled = [None, Some(settings.patient.as_str())]
+        let patients = [None, Some(settings.patient.as_str())];
+        let modelled = [Classifier::Evidence, Classifier::Version3]
             .into_iter()
-            .map(|patient| found.schema_with_models(&inputs, patient, &job));
+            .flat_map(|classifier| patients.map(|patient| (classifier, patient)))
+            .map(|(classifier, patient)| {
+                found.schema_with_models_by(classifier, &inputs, patient, &job)
+            });
         for schema in std::iter::once(Ok(found.schema())).chain(modelled) {
             let schema = schema.map_err(unreadable)?;
             for schema in [corrections.apply(&schema)?, schema] {

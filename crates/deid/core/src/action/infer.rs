@@ -4,6 +4,7 @@
 //! Its rule comes last, wherever it stands. Outside a run there is no schema, and it releases
 //! nothing.
 
+use medveil_errors::message;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -13,11 +14,19 @@ use super::{
 };
 use crate::kind::Text;
 use crate::plan::Unmatched;
+use crate::rules::{NEWEST, UNSTATED};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct Infer {
     content: Unmatched,
+    rules: u32,
+}
+
+impl Default for Infer {
+    fn default() -> Self {
+        Infer { content: Unmatched::Drop, rules: UNSTATED }
+    }
 }
 
 pub(crate) const METHOD: Method = Method {
@@ -27,15 +36,26 @@ pub(crate) const METHOD: Method = Method {
         en: "infers the schema of all tables, and decides about columns that no other rule names",
         zh: "推断所有表的结构，并处理其他规则未涉及的列",
     },
-    parameters: &[Parameter {
-        name: "content",
-        shape: Shape::Choice(&["drop", "keep"]),
-        default: Some("\"drop\""),
-        doc: Text {
-            en: "what happens to unknown columns of measurements, scores, flags and codes",
-            zh: "如何处理取值为测量值、评分、标志或编码的未知列",
+    parameters: &[
+        Parameter {
+            name: "content",
+            shape: Shape::Choice(&["drop", "keep"]),
+            default: Some("\"drop\""),
+            doc: Text {
+                en: "what happens to unknown columns of measurements, scores, flags and codes",
+                zh: "如何处理取值为测量值、评分、标志或编码的未知列",
+            },
         },
-    }],
+        Parameter {
+            name: "rules",
+            shape: Shape::Integer(UNSTATED as i64, NEWEST as i64),
+            default: Some("3"),
+            doc: Text {
+                en: "the version of the rules for inference and checks; new plans should state 4",
+                zh: "推断与检查所用的规则版本；新方案应写 4",
+            },
+        },
+    ],
     guarantee: Text {
         en: "a heuristic: review the columns that the run lists",
         zh: "启发式方法：请复核运行结果列出的列",
@@ -45,8 +65,21 @@ pub(crate) const METHOD: Method = Method {
     change: Change::Removed,
     takes: Takes::Any,
     first: super::by_default,
-    parse: |value| Ok(Box::new(super::parameters::<Infer>(value)?)),
+    parse,
 };
+
+fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
+    let infer: Infer = super::parameters(value)?;
+    if !(UNSTATED..=NEWEST).contains(&infer.rules) {
+        let message = message!(
+            "plan.parameter",
+            "`rules` must be from {UNSTATED} to {NEWEST} in this version of Medveil",
+            "在当前版本的 Medveil 中，`rules` 须在 {UNSTATED} 到 {NEWEST} 之间"
+        );
+        return Err(ParameterError(message.into()));
+    }
+    Ok(Box::new(infer))
+}
 
 impl Action for Infer {
     fn method(&self) -> &'static Method {
@@ -55,6 +88,10 @@ impl Action for Infer {
 
     fn parameters(&self) -> Value {
         super::beyond_default(self)
+    }
+
+    fn rules_version(&self) -> Option<u32> {
+        Some(self.rules)
     }
 
     fn on_whole(&self) -> Option<Effect> {

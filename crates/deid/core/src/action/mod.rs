@@ -314,6 +314,12 @@ pub trait Action: fmt::Debug + Send + Sync {
         None
     }
 
+    /// The version of the rules that it selects for its plan, if it does.
+    #[doc(hidden)]
+    fn rules_version(&self) -> Option<u32> {
+        None
+    }
+
     /// The version of the model with which it cleans text, if it does.
     fn text_model(&self) -> Option<u8> {
         None

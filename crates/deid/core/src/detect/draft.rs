@@ -125,7 +125,8 @@ pub fn draft_extract_plan(
         let _ = writeln!(content, "#   {}", quote(name));
     }
     content.push_str("[[rule]]\nmatch = { column = \"*\" }\n");
-    content.push_str("action = { infer = { content = \"keep\" } }\n");
+    let rules = crate::rules::NEWEST;
+    let _ = writeln!(content, "action = {{ infer = {{ content = \"keep\", rules = {rules} }} }}");
     let mut plan = draft_plan(&tables, release_model, values);
     plan.insert_str(plan.find("\n[privacy]\n").unwrap_or(plan.len()), &content);
     plan

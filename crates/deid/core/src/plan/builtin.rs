@@ -58,12 +58,6 @@ pub fn of_digest(digest: &[u8; 32]) -> Option<Plan> {
     texts.filter_map(|text| Plan::from_toml(text).ok()).find(|plan| plan.digest() == *digest)
 }
 
-/// Whether a built-in plan had this name and version in an earlier release.
-pub(super) fn is_earlier(name: &str, version: u32) -> bool {
-    let head = format!("\nname = \"{name}\"\nversion = {version}\n");
-    EARLIER.iter().any(|text| text.contains(&head))
-}
-
 macro_rules! earlier {
     ($($name:literal)*) => {
         /// Built-in plans of earlier versions. A released plan is never edited. Whoever changes a
@@ -90,6 +84,14 @@ earlier! {
     "tele-consultation-2"
     "public-health-report-2"
     "diabetes-research-2"
+    "hipaa-safe-harbor-3"
+    "hipaa-limited-data-set-3"
+    "gbt-37964-public-3"
+    "gbt-37964-controlled-3"
+    "gbt-37964-enclave-3"
+    "tele-consultation-3"
+    "public-health-report-3"
+    "diabetes-research-3"
 }
 
 macro_rules! builtins {
@@ -185,6 +187,7 @@ mod tests {
                 let found = text(&format!("{}@{version}", builtin.name)).unwrap();
                 let plan = Plan::from_toml(found).unwrap();
                 assert_eq!((plan.head.version, plan.infers_schema()), (version, version >= 3));
+                assert_eq!(crate::rules::Rules::of_plan(&plan).version, version.max(2));
             }
         }
         assert!(text("hipaa-safe-harbor@99").is_none());

@@ -42,7 +42,7 @@ use crate::code::calendar::Date;
 pub use crate::code::calendar::Order as DateOrder;
 use crate::hierarchy::HierarchySpec;
 use crate::kind::{Class, Kind};
-use crate::study::{Study, Suite};
+use crate::study::Suite;
 
 pub mod builtin;
 mod case;
@@ -520,15 +520,6 @@ impl Plan {
     #[doc(hidden)]
     pub fn looks_up(&self) -> bool {
         self.rules.iter().any(|rule| rule.action.method().name == action::lookup::METHOD.name)
-    }
-
-    /// Whether a run resolves patients' identities. Earlier built-in plans do not, so that their
-    /// releases can be extended. Consortium pseudonyms are computed from the plain numbers.
-    #[doc(hidden)]
-    pub fn resolves_identity(&self, study: &Study) -> bool {
-        !study.is_legacy()
-            && !self.links()
-            && !builtin::is_earlier(&self.head.name, self.head.version)
     }
 
     /// Whether a column gets such pseudonyms.

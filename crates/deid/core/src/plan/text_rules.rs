@@ -1,6 +1,6 @@
 //! The plan settings that `clean-text` inherits.
 
-use super::{Plan, builtin};
+use super::Plan;
 use crate::action::Change;
 use crate::kind::Kind;
 
@@ -19,20 +19,10 @@ impl Plan {
         self.rules.iter().find_map(|rule| rule.action.text_model())
     }
 
-    /// Whether DICOM descriptions and textual HL7 results are read as in Medveil 0.2.
-    #[doc(hidden)]
-    pub fn uses_first_text_model(&self) -> bool {
-        self.text_model().map_or_else(|| self.is_earlier_builtin(), |model| model == 1)
-    }
-
     /// The built-in plans of Medveil 0.2 keep their model, because contracts name them.
     pub(super) fn with_own_text_model(self) -> Plan {
-        let first_model = self.text_model().is_some() && self.is_earlier_builtin();
+        let first_model = self.text_model().is_some() && crate::rules::is_builtin_of_0_2(&self);
         self.with_text_rules(first_model)
-    }
-
-    fn is_earlier_builtin(&self) -> bool {
-        self.head.version <= 2 && builtin::is_earlier(&self.head.name, self.head.version)
     }
 
     pub(crate) fn with_text_rules(mut self, first_model: bool) -> Plan {
@@ -53,6 +43,7 @@ impl Plan {
 mod tests {
     use super::*;
     use crate::action::{Cell, Secret, Site};
+    use crate::plan::builtin;
     use crate::receipt::Draft;
     use crate::study::{MasterKey, Study, Suite};
 

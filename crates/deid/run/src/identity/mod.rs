@@ -24,11 +24,11 @@ pub(super) fn resolve(
     schema: &Schema,
     job: &Job<'_>,
 ) -> Result<(Study, Vec<Warning>), DatasetError> {
-    let Request { plan, study, .. } = *request;
+    let study = request.study;
     // An auditor repeats single records of registered files, so they must not depend on others.
     let is_registered =
         request.settled.values().any(|file| file.format.is_some() || !file.positions.is_empty());
-    if is_registered || !plan.resolves_identity(study) {
+    if is_registered || !request.rules().resolves_identity {
         return Ok((study.clone(), Vec::new()));
     }
     let job = &Job { progress: &|_| (), ..*job };
@@ -63,7 +63,7 @@ pub(super) fn check_plan(request: &Request<'_>) -> Result<(), DatasetError> {
             "--patients has subject numbers, but no rule has the action `lookup`",
             "--patients 含受试者编号，但没有规则使用 `lookup` 方法"
         )
-    } else if has_tables && !plan.resolves_identity(study) {
+    } else if has_tables && !request.rules().resolves_identity {
         message!(
             "patients.plan",
             "--patients and --crosswalk work neither with consortium pseudonyms nor with earlier \

@@ -184,7 +184,7 @@ fn quote_fields(source: &mut Source, delimiter: Option<u8>) -> io::Result<()> {
 
 /// Decides on quoting again, with the `delimiter` of a receipt. Legacy runs never used it.
 pub(crate) fn quote_as_recorded(source: &mut Source, delimiter: u8) -> io::Result<()> {
-    if source.format != Format::Csv || source.is_converted || source.is_legacy {
+    if source.format != Format::Csv || source.is_converted || source.as_stored {
         return Ok(());
     }
     if let Some(original) = source.before_quoting.take() {

@@ -59,16 +59,16 @@ pub(super) fn list(inputs: &[PathBuf], scope: Scope) -> Result<Sources, SourceEr
     list_as(inputs, scope, scope < Scope::ByName)
 }
 
-/// Like [`list`], with a choice of the [legacy](crate::Source::is_legacy) way to read tables.
+/// Like [`list`], with a choice to read tables [as they are stored](crate::Source::as_stored).
 pub(super) fn list_as(
     inputs: &[PathBuf],
     scope: Scope,
-    is_legacy: bool,
+    as_stored: bool,
 ) -> Result<Sources, SourceError> {
     let mut sources = Sources::default();
     for input in inputs {
         let rules = declared::rules(input);
-        Intake { scope, is_legacy, rules: &rules, sources: &mut sources }.add_input(input)?;
+        Intake { scope, as_stored, rules: &rules, sources: &mut sources }.add_input(input)?;
     }
     if !sources.images.is_empty() {
         let path = inputs.first().map_or(Path::new(""), PathBuf::as_path);
@@ -81,8 +81,8 @@ pub(super) fn list_as(
         return Err(SourceError::Nothing { path: input.display().to_string() });
     }
     for source in &mut sources.files {
-        source.is_legacy = is_legacy;
-        if source.format == crate::Format::Parquet && !is_legacy && source.parquet.is_none() {
+        source.as_stored = as_stored;
+        if source.format == crate::Format::Parquet && !as_stored && source.parquet.is_none() {
             let table = ParquetTable::new(vec![source.as_part()], declared::reading().1);
             source.parquet = Some(table.map_err(|error| read_error(&source.path, error))?);
         }
@@ -95,7 +95,7 @@ pub(super) fn list_as(
 /// The listing of one input.
 struct Intake<'a> {
     scope: Scope,
-    is_legacy: bool,
+    as_stored: bool,
     rules: &'a [declared::FormatRule],
     sources: &'a mut Sources,
 }
@@ -219,7 +219,7 @@ impl Intake<'_> {
             self.sources.skipped.extend(aside.into_iter().map(|entry| entry.name));
             entries = rest;
         }
-        if !self.is_legacy {
+        if !self.as_stored {
             for table in parts::take_tables(root, &mut entries) {
                 self.sources.files.push(table.into_source()?);
             }

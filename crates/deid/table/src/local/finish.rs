@@ -195,7 +195,7 @@ impl<'a> Table<'a> {
         marked.retain(|row| !is_missing(column.observed.text(*row as usize)));
         let event = |row: &u32| self.event(*row as usize) as usize;
         if marked.is_empty()
-            || self.problem.settings.is_first_version
+            || !self.problem.settings.omissions_and_births
             || self.rows.windows(2).any(|pair| event(&pair[0]) == event(&pair[1]))
         {
             return;

@@ -96,8 +96,8 @@ struct Settings<'a> {
     folder: Option<&'a Path>,
     /// The day for which ages are computed.
     day: Date,
-    /// Version 1 is repeated for its receipts. It lacks `births` and `omissions`.
-    is_first_version: bool,
+    /// Whether `omissions` and `births` apply.
+    omissions_and_births: bool,
 }
 
 impl LocalRecoding {
@@ -114,8 +114,8 @@ impl LocalRecoding {
         job: &Job<'_>,
     ) -> Result<LocalRecoding, TableError> {
         let (texts, models) = asked(privacy).unwrap_or_default().into_iter().unzip();
-        let (day, is_first_version) = (study.day(), study.uses_first_recoding());
-        let settings = Settings { privacy, texts, models, folder, day, is_first_version };
+        let (day, omissions_and_births) = (study.day(), study.recodes_omissions_and_births());
+        let settings = Settings { privacy, texts, models, folder, day, omissions_and_births };
         let mut recoding =
             LocalRecoding { refusals: need::check_names(privacy, &tables)?, ..Self::default() };
         tables.retain(Observations::takes_part);

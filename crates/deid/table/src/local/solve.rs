@@ -71,7 +71,7 @@ impl<'a> Problem<'a> {
             }
         }
         let has_births = attributes.iter().any(|a| a.kind == Some(Kind::BirthDate));
-        let first_days = if has_births && !settings.is_first_version {
+        let first_days = if has_births && settings.omissions_and_births {
             births::first_days(&tables, &cohort)
         } else {
             Vec::new()

@@ -1,0 +1,193 @@
+//! Which version of each behaviour a run follows.
+//!
+//! A released plan must give the same release for ever, so a correction needs a new version of the
+//! rules. This module alone maps plans and receipts to behaviour. Other code asks [`Rules`] for the
+//! behaviour that it implements, and compares no versions or names.
+//!
+//! | version | selected by | adds |
+//! |---|---|---|
+//! | 2 | a plan without `infer` | |
+//! | 3 | `infer` | the schema stage |
+//! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check of output against input |
+
+use medveil_schema::Classifier;
+use serde_json::{Value, json};
+
+use crate::plan::{Plan, builtin};
+use crate::study::Study;
+
+/// The version of an `infer` rule that states none.
+pub(crate) const UNSTATED: u32 = 3;
+
+/// The version of the current built-in plans, of drafts and of scans.
+pub const NEWEST: u32 = 4;
+
+/// The behaviour of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Rules {
+    /// The version, for receipts and messages.
+    pub version: u32,
+    /// What decides the kinds and keys of columns.
+    pub classifier: Classifier,
+    /// Whether the release is compared with the input, and protected further where it falls short.
+    pub checks_release: bool,
+    /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
+    pub uses_first_text_model: bool,
+    /// Whether a patient's numbers are linked across issuers and formats.
+    pub resolves_identity: bool,
+    /// Whether generalisation reads `03/04/2024` in the order of its column.
+    pub generalises_dates_in_column_order: bool,
+}
+
+/// What a receipt tells about the rules of its run, beyond its plan. The default is a new run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Recorded {
+    /// Whether Medveil 0.2 or earlier made it.
+    is_before_0_3: bool,
+    /// Whether it names no version of local recoding.
+    has_first_recoding: bool,
+    /// Whether tables were read as they are stored, like registered datasets. `None` if unknown.
+    pub(crate) tables_as_stored: Option<bool>,
+}
+
+/// The keys of a receipt for these versions, in the first file's part of `utility`.
+const RULES_KEY: &str = "rules";
+const TEXT_MODEL_KEY: &str = "text_model";
+const RECODING_KEY: &str = "recoding_version";
+
+impl Rules {
+    /// The rules of a new run of this plan.
+    pub fn of_plan(plan: &Plan) -> Rules {
+        Rules::resolve(plan, Recorded::default())
+    }
+
+    /// The rules of a run, which repeats an earlier one if the study comes from a receipt.
+    pub fn of_run(plan: &Plan, study: &Study) -> Rules {
+        Rules::resolve(plan, study.recorded())
+    }
+
+    fn resolve(plan: &Plan, recorded: Recorded) -> Rules {
+        let Recorded { is_before_0_3, has_first_recoding, .. } = recorded;
+        let version = version(plan);
+        let is_from_0_2 = is_builtin_of_0_2(plan);
+        Rules {
+            version,
+            classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
+            checks_release: version >= 4,
+            uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
+            // Consortium pseudonyms are computed from the plain numbers.
+            resolves_identity: !(is_before_0_3 || is_from_0_2 || plan.links()),
+            generalises_dates_in_column_order: !(is_before_0_3
+                || has_first_recoding && plan.recodes_locally()),
+        }
+    }
+}
+
+impl Recorded {
+    /// `entry` is the first file's part of the receipt's `utility`.
+    pub(crate) fn read(engine: &str, entry: &Value) -> Recorded {
+        Recorded {
+            is_before_0_3: is_engine(engine, "0.1") || is_engine(engine, "0.2"),
+            has_first_recoding: entry.get(RECODING_KEY).is_none(),
+            tables_as_stored: entry[RULES_KEY]["tables_as_stored"].as_bool(),
+        }
+    }
+
+    /// Whether a rule may list identifiers, although the receipt publishes the plan.
+    pub(crate) fn allows_listed_identifiers(self) -> bool {
+        self.is_before_0_3
+    }
+
+    pub(crate) fn recodes_omissions_and_births(self) -> bool {
+        !self.has_first_recoding
+    }
+}
+
+/// The entries that record the rules in a receipt. Each is absent where an earlier version of
+/// Medveil wrote none, because a repeated run must give the same receipt.
+pub(crate) fn receipt_entries(plan: &Plan, study: &Study) -> Vec<(&'static str, Value)> {
+    let rules = Rules::of_run(plan, study);
+    let mut entries = Vec::new();
+    if let Some(model @ 2..) = plan.text_model() {
+        entries.push((TEXT_MODEL_KEY, model.into()));
+    }
+    if plan.recodes_locally() && study.recodes_omissions_and_births() {
+        entries.push((RECODING_KEY, 2.into()));
+    }
+    if rules.version > UNSTATED {
+        let mut entry = json!({ "version": rules.version });
+        if let Some(as_stored) = study.recorded().tables_as_stored {
+            entry["tables_as_stored"] = as_stored.into();
+        }
+        entries.push((RULES_KEY, entry));
+    }
+    entries
+}
+
+/// Whether a receipt's run cleaned text with model 1. `entry` is as in [`Recorded::read`].
+pub(crate) fn recorded_first_text_model(entry: &Value) -> bool {
+    entry.get(TEXT_MODEL_KEY).is_none()
+}
+
+/// Whether reversible pseudonyms had another form under the engine of a receipt.
+pub fn had_former_pseudonyms(engine: &str) -> bool {
+    is_engine(engine, "0.1")
+}
+
+/// Whether the plan has the name and version of a built-in plan of Medveil 0.2 or earlier. Those
+/// plans could not state their rules, and contracts name them, so their name must stand for them.
+pub(crate) fn is_builtin_of_0_2(plan: &Plan) -> bool {
+    let head = &plan.head;
+    (1..=2).contains(&head.version)
+        && version(plan) <= UNSTATED
+        && builtin::list().iter().any(|builtin| builtin.name == head.name)
+}
+
+fn version(plan: &Plan) -> u32 {
+    plan.rules.iter().filter_map(|rule| rule.action.rules_version()).max().unwrap_or(2)
+}
+
+fn is_engine(engine: &str, minor_version: &str) -> bool {
+    engine.starts_with(&format!("medveil {minor_version}."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn rules(text: &str) -> Rules {
+        Rules::of_plan(&Plan::from_toml(text).unwrap())
+    }
+
+    #[test]
+    fn renaming_a_plan_that_states_its_rules_changes_nothing() {
+        let text = builtin::text("hipaa-limited-data-set").unwrap();
+        let stated = rules(text);
+        assert_eq!((stated.version, stated.classifier), (NEWEST, Classifier::Evidence));
+        assert_eq!(rules(&text.replace("name = \"hipaa", "name = \"our")), stated);
+        assert_eq!(rules(&text.replace("\nversion = 4", "\nversion = 2")), stated);
+    }
+
+    #[test]
+    fn plans_that_state_no_rules_keep_theirs() {
+        let [second, third] = ["@2", "@3"]
+            .map(|version| builtin::text(&format!("hipaa-limited-data-set{version}")).unwrap());
+        let behaviour =
+            |rules: Rules| (rules.uses_first_text_model, rules.resolves_identity, rules.classifier);
+        assert_eq!(behaviour(rules(second)), (true, false, Classifier::Version3));
+        assert_eq!(behaviour(rules(third)), (false, true, Classifier::Version3));
+        let renamed = rules(&second.replace("name = \"hipaa", "name = \"our"));
+        assert_eq!(behaviour(renamed), (false, true, Classifier::Version3));
+        assert!(!rules(third).checks_release);
+    }
+
+    #[test]
+    fn unknown_versions_of_the_rules_are_refused() {
+        let text = builtin::text("hipaa-safe-harbor").unwrap();
+        for version in [2, NEWEST + 1] {
+            let text = text.replace("rules = 4", &format!("rules = {version}"));
+            assert!(Plan::from_toml(&text).unwrap_err().message.contains("`rules` must be"));
+        }
+    }
+}
