@@ -18,6 +18,7 @@ mod notes;
 mod old_releases;
 mod one_patient;
 mod order;
+mod pinned;
 mod statistical;
 mod times;
 mod together;
