@@ -26,10 +26,9 @@ use medveil_errors::{Coded, message};
 use medveil_table::{Column, Counted, Distinct, Hidden, Recoded, Roles, Sought, Survey};
 use sha2::{Digest as _, Sha256};
 
-use crate::deidentify::open;
 use crate::error::DatasetError;
 use crate::packing::{Output, Packing};
-use crate::source::{Source, SourceError, only};
+use crate::source::{Source, SourceError, only, open};
 
 /// The input and the requirements of a generalisation.
 pub struct Anonymization<'a> {

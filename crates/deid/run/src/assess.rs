@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 
 use medveil_deid_core::assess::{
-    Assessment, BENCHMARKS, Census, Estimate, InPopulation, OverallRisk, Recipient, evaluate,
+    Assessment, BENCHMARKS, Census, Estimate, InPopulation, OverallRisk, Recipient, Risk, evaluate,
 };
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
@@ -13,9 +13,8 @@ use medveil_deid_core::risk::{Population, PopulationRisk, SampleError};
 use medveil_table::{Attributes, TableFormat};
 use serde_json::{Value, json};
 
-use crate::deidentify::open;
 use crate::error::DatasetError;
-use crate::source::only;
+use crate::source::{only, open};
 
 /// A table that has been measured.
 pub struct Assessed {
@@ -152,26 +151,7 @@ impl Assessed {
                 percent(risk.prosecutor.average.value)
             ),
         ];
-        let population = risk.population.as_deref();
-        if let Some(InPopulation::Size(population)) = population {
-            lines.extend(estimated_lines(population, &say));
-        } else {
-            // Counted in the population table if there is one. Otherwise the table is its own
-            // population.
-            lines.push(format!(
-                "{}: {}",
-                say("highest journalist risk", "记者风险（最高）"),
-                percent(risk.journalist.maximum)
-            ));
-            lines.push(format!(
-                "{}: {}",
-                say("marketer risk", "营销者风险"),
-                percent(risk.marketer.value)
-            ));
-        }
-        if let Some(InPopulation::Table(census)) = population {
-            lines.extend(census_lines(census, &say));
-        }
+        lines.extend(population_lines(risk, &say));
         match evaluation.journalist_within {
             Some(true) => {
                 lines.push(say("the journalist risk meets the threshold", "记者风险未超过阈值"))
@@ -181,38 +161,8 @@ impl Assessed {
             }
             None => {}
         }
-        for (count, what) in [
-            (
-                self.assessment.suppressed_records,
-                say("suppressed records, not counted", "已抑制的记录（不计入）"),
-            ),
-            (
-                self.assessment.empty,
-                say("records without any value, not counted", "空记录（不计入）"),
-            ),
-        ] {
-            if count > 0 {
-                lines.push(format!("{what}: {count}"));
-            }
-        }
-        for benchmark in BENCHMARKS {
-            let share = risk.share_above(benchmark.threshold).value;
-            lines.push(format!(
-                "{} {} ({}): {}",
-                say("persons in classes smaller than", "所在等价类小于该值的人"),
-                benchmark.cell_size,
-                benchmark.source,
-                percent(share)
-            ));
-        }
-        for diverse in &risk.distinct_l {
-            lines.push(format!(
-                "{} `{}`: {}",
-                say("distinct values per class, at least, of", "每类不同取值数下限"),
-                diverse.column.escape_debug(),
-                diverse.min
-            ));
-        }
+        lines.extend(uncounted_lines(&self.assessment, &say));
+        lines.extend(class_lines(risk, &say));
         lines.push(format!(
             "{}: {}",
             say("overall risk with an unknown recipient", "接收方未知时的总体风险"),
@@ -231,6 +181,71 @@ impl Assessed {
 
 /// Chooses the English or the Chinese text.
 type Say<'a> = dyn Fn(&str, &str) -> String + 'a;
+
+fn population_lines(risk: &Risk, say: &Say<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+    let population = risk.population.as_deref();
+    if let Some(InPopulation::Size(population)) = population {
+        lines.extend(estimated_lines(population, say));
+    } else {
+        // Counted in the population table if there is one. Otherwise the table is its own
+        // population.
+        lines.push(format!(
+            "{}: {}",
+            say("highest journalist risk", "记者风险（最高）"),
+            percent(risk.journalist.maximum)
+        ));
+        lines.push(format!(
+            "{}: {}",
+            say("marketer risk", "营销者风险"),
+            percent(risk.marketer.value)
+        ));
+    }
+    if let Some(InPopulation::Table(census)) = population {
+        lines.extend(census_lines(census, say));
+    }
+    lines
+}
+
+fn uncounted_lines(assessment: &Assessment, say: &Say<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (count, what) in [
+        (
+            assessment.suppressed_records,
+            say("suppressed records, not counted", "已抑制的记录（不计入）"),
+        ),
+        (assessment.empty, say("records without any value, not counted", "空记录（不计入）")),
+    ] {
+        if count > 0 {
+            lines.push(format!("{what}: {count}"));
+        }
+    }
+    lines
+}
+
+/// The shares of small classes, and the diversity within classes.
+fn class_lines(risk: &Risk, say: &Say<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for benchmark in BENCHMARKS {
+        let share = risk.share_above(benchmark.threshold).value;
+        lines.push(format!(
+            "{} {} ({}): {}",
+            say("persons in classes smaller than", "所在等价类小于该值的人"),
+            benchmark.cell_size,
+            benchmark.source,
+            percent(share)
+        ));
+    }
+    for diverse in &risk.distinct_l {
+        lines.push(format!(
+            "{} `{}`: {}",
+            say("distinct values per class, at least, of", "每类不同取值数下限"),
+            diverse.column.escape_debug(),
+            diverse.min
+        ));
+    }
+    lines
+}
 
 fn estimated_lines(population: &PopulationRisk, say: &Say<'_>) -> Vec<String> {
     let uniques = &population.uniques;

@@ -7,9 +7,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::utility::Column;
 use medveil_table::Filter;
 
-use crate::deidentify::open;
 use crate::error::DatasetError;
-use crate::source::discover;
+use crate::source::{discover, open};
 
 /// Columns of one table.
 #[derive(Debug)]

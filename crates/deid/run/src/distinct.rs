@@ -5,9 +5,8 @@ use std::path::PathBuf;
 
 use medveil_deid_core::job::Job;
 
-use crate::deidentify::open;
 use crate::error::DatasetError;
-use crate::source::{Source, discover};
+use crate::source::{Source, discover, open};
 
 /// The distinct values of `columns` over all tables that have them, each once and in the order of
 /// their bytes. The value is `None` for a column with more than `limit`. Columns that no table has

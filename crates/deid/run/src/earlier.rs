@@ -26,11 +26,11 @@ use medveil_table::Tie;
 use medveil_words::Words;
 use serde::{Deserialize, Serialize};
 
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::formats::{Format, Structure};
 use crate::linked::{Comparison, Table};
-use crate::source::{parts, released};
+use crate::request::Request;
+use crate::source::{open, parts, released};
 use crate::verify::verify;
 
 /// The earlier releases that were read.

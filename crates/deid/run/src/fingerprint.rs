@@ -164,8 +164,8 @@ mod tests {
     use medveil_deid_core::plan::Plan;
     use medveil_deid_core::study::{MasterKey, Suite};
 
-    use super::super::deidentify::{Request, deidentify};
     use super::*;
+    use crate::{Request, deidentify};
 
     #[test]
     fn the_root_is_the_input_root_of_a_receipt_of_the_study() {

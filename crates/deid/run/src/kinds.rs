@@ -12,8 +12,8 @@ use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Match;
 
-use crate::deidentify::Request;
 use crate::error::DatasetError;
+use crate::request::Request;
 use crate::schema::tolerate;
 use crate::source::Source;
 use crate::terms::FileTerms;

@@ -6,9 +6,10 @@
 //! - [`deidentify()`] makes a release with its receipt and report, and [`verify()`] checks one.
 //! - [`scan()`] and [`assess()`] describe data without changing it; [`fingerprint()`] binds it on a
 //!   ledger.
+//! - `pipeline` has the stages of a run, one in each file.
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.
-//! - `schema.rs` is the schema stage. `review.rs` and `dictionary.rs` describe its results.
+//! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary.rs` describe the results.
 //! - `kinds.rs` recognises columns from samples.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
 //! - `listing.rs` collects the entries of the files for report and receipt.
@@ -17,8 +18,8 @@
 //!   them, and `withhold.rs` leaves out unreadable ones. `stage.rs` puts a release in place at
 //!   once, and `own_files.rs` decides what it may replace.
 //! - `studies` checks that released DICOM studies are whole, and groups them by patient.
-//! - `together.rs`, `linked.rs` and `earlier.rs` follow patients over several tables and earlier
-//!   releases. `cluster.rs` finds the tables whose passes run on Spark.
+//! - `linked.rs` and `earlier.rs` follow patients over several tables and earlier releases.
+//!   `cluster.rs` finds the tables whose passes run on Spark.
 
 mod anonymize;
 mod assess;
@@ -44,10 +45,12 @@ mod notes;
 mod omitted;
 mod own_files;
 mod packing;
+mod pipeline;
 mod place;
 mod prepare;
 mod recoding;
 mod records;
+mod request;
 mod residual;
 mod review;
 mod rows;
@@ -60,14 +63,13 @@ mod stage;
 mod studies;
 mod tables;
 mod terms;
-mod together;
 mod verify;
 mod withhold;
 
 pub use anonymize::{Anonymization, Table, count, count_at, count_by};
 pub use assess::{Assessed, assess, measure};
 pub use columns::{TableColumns, columns, select, select_counted};
-pub use deidentify::{Figures, Released, Request, Settled, deidentify, deidentify_and_deliver};
+pub use deidentify::{deidentify, deidentify_and_deliver};
 pub use dictionary::describe_table;
 pub use distinct::{distinct_values, distinct_values_in};
 pub use error::DatasetError;
@@ -88,6 +90,7 @@ pub use intake::parts::names::table_of_part;
 pub use linked::compare_patients;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
+pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};
 pub use setup::{Run, RunOptions, SetupError};

@@ -10,10 +10,10 @@ use medveil_deid_core::receipt::{Receipt, repeats};
 use medveil_deid_core::study::Study;
 use medveil_table::ParquetDescription;
 
-use crate::deidentify::Request;
 use crate::error::DatasetError;
 use crate::formats::{Format, documents, sheets, text_names};
 use crate::intake::Scope;
+use crate::request::Request;
 use crate::source::{Sources, read_error};
 use crate::verify::{described, is_inside};
 use crate::{file_names, intake};

@@ -14,8 +14,8 @@ use medveil_report::Warning;
 use medveil_table::{Generalisation, Observations};
 use medveil_words::Words;
 
-use crate::deidentify::Request;
 use crate::error::DatasetError;
+use crate::request::Request;
 use crate::source::Source;
 use crate::terms::FileTerms;
 

@@ -16,12 +16,12 @@ use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_report::{FileReport, RuleCounts, Warning};
 use medveil_words::Words;
 
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::formats::Format;
 use crate::place::Place;
 use crate::recoding::Recodable;
-use crate::source::Source;
+use crate::request::Request;
+use crate::source::{Source, open};
 
 /// A format of such files in one run.
 pub(super) trait RecordFormat {

@@ -6,9 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use medveil_deid_core::job::Job;
 use medveil_schema::Cells;
 
-use crate::deidentify::open;
 use crate::error::DatasetError;
-use crate::source::Source;
+use crate::source::{Source, open};
 
 impl Source {
     /// Calls `each` with the column names, then with every row in order, until it breaks.

@@ -1,71 +1,21 @@
-//! The schema stage: reads all tables before any is changed, once to infer their schema and once to
-//! index their patients.
+//! Reads all tables before any is changed: once to infer their schema, and once to index their
+//! patients.
 
 use medveil_deid_core::action::Change;
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::extract::Extract;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
-use medveil_table::Spread;
 
 use crate::cluster;
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
-use crate::packing::Packing;
-use crate::source::Source;
+use crate::request::Request;
+use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// The tables of an input, sorted by name, each with the way to read it.
 pub(super) struct Tables<'a>(Vec<(&'a Source, Job<'a>)>);
-
-/// What a run knows of its input. For a plan without `infer`, the schema is empty.
-pub(super) fn prepare(
-    request: &Request<'_>,
-    sources: &[Source],
-    job: &Job<'_>,
-) -> Result<Extract, DatasetError> {
-    let Request { plan, study, .. } = *request;
-    let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
-    // An auditor repeats single records, so their results must not depend on other records.
-    let is_partial = request.settled.values().any(|file| !file.positions.is_empty());
-    let (classifier, patient) = (request.rules().classifier, plan.head.subject.as_deref());
-    let schema = match study.extract() {
-        _ if !plan.infers_schema() => Schema::default(),
-        Some(given) if given.is_final() => given.schema().clone(),
-        _ if is_partial => Schema::default(),
-        Some(given) => tables.infer(classifier, given.schema(), patient)?,
-        None => tables.infer(classifier, &Schema::default(), patient)?,
-    };
-    let is_whole =
-        plan.infers_schema() && !is_partial && !sources.iter().any(|source| source.in_parts);
-    let index = if is_whole {
-        let mut indexer = tables.index(&schema, Some(plan))?;
-        crate::residual::collect(sources, indexer.identifiers(), job)?;
-        if let Some(cluster) = cluster::of(sources) {
-            share_index(cluster, sources, &schema).map_err(cluster::failed)?;
-        }
-        indexer.finish()
-    } else {
-        study.extract().map(|given| given.index().record_local()).unwrap_or_default()
-    };
-    let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
-    let workbooks = sheets.map(|source| source.name.clone()).collect();
-    let withheld = study.extract().map(|given| given.withheld().clone()).unwrap_or_default();
-    let waived = study.extract().map(|given| given.waived().clone()).unwrap_or_default();
-    let extract = Extract::fixed(schema).with_withheld(withheld).with_waived(waived);
-    Ok(extract.with_index(index).with_workbooks(workbooks))
-}
-
-/// Completes the part of the index that stays on the cluster.
-fn share_index(cluster: &Spread, sources: &[Source], schema: &Schema) -> Result<(), TableError> {
-    let tables = sources.iter().filter_map(|it| it.spread().zip(schema.table(&it.name)));
-    for (spread, table) in tables {
-        spread.find_patients(table)?;
-    }
-    cluster.share_identifiers()
-}
 
 impl<'a> Tables<'a> {
     pub(super) fn new(sources: &'a [Source], job: impl Fn(&Source) -> Job<'a>) -> Tables<'a> {
@@ -76,12 +26,22 @@ impl<'a> Tables<'a> {
         Tables(tables)
     }
 
+    /// The tables as a run reads them.
+    pub(super) fn of_run(request: &Request<'_>, sources: &'a [Source], job: &Job<'a>) -> Self {
+        Tables::new(sources, |source| FileTerms::new(request, source, job).job(job))
+    }
+
     pub(super) fn infer(
         &self,
         classifier: Classifier,
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
+        self.decide(self.profile(classifier)?, declared, patient)
+    }
+
+    /// Samples every table.
+    pub(super) fn profile(&self, classifier: Classifier) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
         for (source, job) in &self.0 {
             let findings = crate::kinds::of_source(source, job);
@@ -98,6 +58,16 @@ impl<'a> Tables<'a> {
                 inference.constrain(&source.name, keys.clone());
             }
         }
+        Ok(inference)
+    }
+
+    /// Infers what `declared` leaves open. It reads no table.
+    pub(super) fn decide(
+        &self,
+        inference: Inference,
+        declared: &Schema,
+        patient: Option<&str>,
+    ) -> Result<Schema, DatasetError> {
         let sources = self.0.iter().map(|(source, _)| *source);
         let declared = &crate::file_names::rename_in_schema(declared, sources);
         inference.finish(declared, patient).map_err(invalid)

@@ -18,6 +18,7 @@ use medveil_table::{ParquetDescription, ParquetPart, ParquetTable, TableFormat};
 use medveil_words::Words;
 use serde::Serialize;
 
+use crate::error::DatasetError;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, READABLE};
 use crate::intake;
@@ -77,6 +78,13 @@ pub struct Source {
     pub(super) typed_names: Vec<String>,
     /// Keeps the images that were unpacked from archives.
     pub(super) unpacked_images: NamedCopies,
+}
+
+/// Opens a source for the operations of its format.
+pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
+    source
+        .input()
+        .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
 }
 
 /// The parts of a workbook that are hidden from people who open it.

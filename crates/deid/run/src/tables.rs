@@ -6,10 +6,10 @@ use medveil_deid_core::receipt::{FileReceipt, RuleReceipt};
 use medveil_deid_core::search::SearchResult;
 use medveil_table::{Beside, Protection, TableOutcome};
 
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::place::Place;
-use crate::source::Source;
+use crate::request::Request;
+use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// Applies the plan to one table. It searches for a generalisation, unless the run recodes locally.

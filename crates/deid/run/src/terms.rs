@@ -7,7 +7,7 @@ use medveil_deid_core::merkle::Hash;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_table::{Beside, Terms};
 
-use crate::deidentify::Request;
+use crate::request::Request;
 use crate::source::Source;
 
 /// The keys of the file with this name in a release.

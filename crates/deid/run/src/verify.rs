@@ -17,9 +17,9 @@ use medveil_table::{IN_PARTS, ParquetDescription, TableFormat, Written, hash_par
 use serde::Serialize;
 
 use crate::compare::first_difference;
-use crate::deidentify::{Request, Settled};
 use crate::error::DatasetError;
 use crate::formats::Format;
+use crate::request::{Request, Settled};
 use crate::source::{Source, names, parts, released};
 use crate::withhold::release_readable;
 use crate::{cluster, prepare};
@@ -173,96 +173,9 @@ fn check_outputs(
 ) -> Result<(), DatasetError> {
     let leaves = receipt.output_leaves();
     for file in &receipt.files {
-        let what = phrase!("{} is the file of the receipt", "{} 与回执一致", file.path);
-        if !is_inside(&file.path) {
-            result.add(
-                what,
-                vec![message!(
-                    "verify.receipt",
-                    "the path leads out of the release; the file is not read",
-                    "该路径指向发布包之外，未予读取"
-                )],
-            );
-            continue;
-        }
-        let path = folder.join(&file.path);
-        let spread = cluster::released(&path);
-        if spread.is_some() || file.format == IN_PARTS {
-            let side = match spread {
-                Some(table) => cluster::check_parts(&path, &table).and_then(|()| {
-                    table.hash_release(&file.format, &receipt.output_leaf_key, receipt.suite)
-                }),
-                None => parts(&path)
-                    .map_err(TableError::from)
-                    .and_then(|mut files| hash_parts(&mut files, &leaves, receipt.suite, job)),
-            };
-            let differences = match side {
-                Ok(side) => with_size(
-                    side_differences(
-                        &file.output,
-                        &side,
-                        receipt,
-                        message!("verify.changed", "the table", "表"),
-                        true,
-                    ),
-                    file.output.bytes,
-                    side.bytes,
-                ),
-                Err(error) => vec![message!(
-                    "verify.unreadable",
-                    "its parts cannot be read: {error}",
-                    "无法读取各分片：{error}"
-                )],
-            };
-            result.add(what, differences);
-            continue;
-        }
-        let is_folder = folder_format(file).is_some() && path.is_dir();
-        let in_parts = file.format.starts_with(IN_PARTS) && path.is_dir();
-        if is_folder && file.output.records == 0 {
-            // All images were withheld.
-            result.add(what, Vec::new());
-            continue;
-        }
-        if !path.is_file() && !is_folder && !in_parts {
-            result.add(what, vec![message!("verify.missing", "the file is missing", "文件缺失")]);
-            continue;
-        }
-        let source = match released(&path, &file.format) {
-            Ok(source) => described(source, file),
-            Err(error) => {
-                result.add(
-                    what,
-                    vec![message!(
-                        "verify.unreadable",
-                        "the file cannot be read: {error}",
-                        "无法读取文件：{error}"
-                    )],
-                );
-                continue;
-            }
-        };
-        let side = side_of(&source, &file.format, &leaves, receipt.suite, job)?;
         result.add(
-            what,
-            match side {
-                Ok(side) => with_size(
-                    side_differences(
-                        &file.output,
-                        &side,
-                        receipt,
-                        message!("verify.changed", "the file", "文件"),
-                        true,
-                    ),
-                    file.output.bytes,
-                    source.size,
-                ),
-                Err(error) => vec![message!(
-                    "verify.unreadable",
-                    "the file cannot be read: {error}",
-                    "无法读取文件：{error}"
-                )],
-            },
+            phrase!("{} is the file of the receipt", "{} 与回执一致", file.path),
+            output_differences(receipt, file, folder, &leaves, job)?,
         );
     }
     let there = names(folder)
@@ -287,6 +200,71 @@ fn check_outputs(
         .collect();
     result.add(phrase!("the folder holds no other data", "文件夹中没有其他数据"), extra);
     Ok(())
+}
+
+/// The differences between a released file and its entry in the receipt.
+fn output_differences(
+    receipt: &Receipt,
+    file: &FileReceipt,
+    folder: &Path,
+    leaves: &Prf,
+    job: &Job<'_>,
+) -> Result<Vec<Message>, DatasetError> {
+    if !is_inside(&file.path) {
+        return Ok(vec![message!(
+            "verify.receipt",
+            "the path leads out of the release; the file is not read",
+            "该路径指向发布包之外，未予读取"
+        )]);
+    }
+    let path = folder.join(&file.path);
+    let compare = |side: &Side, what, bytes| {
+        with_size(
+            side_differences(&file.output, side, receipt, what, true),
+            file.output.bytes,
+            bytes,
+        )
+    };
+    let spread = cluster::released(&path);
+    if spread.is_some() || file.format == IN_PARTS {
+        let side = match spread {
+            Some(table) => cluster::check_parts(&path, &table).and_then(|()| {
+                table.hash_release(&file.format, &receipt.output_leaf_key, receipt.suite)
+            }),
+            None => parts(&path)
+                .map_err(TableError::from)
+                .and_then(|mut files| hash_parts(&mut files, leaves, receipt.suite, job)),
+        };
+        return Ok(match side {
+            Ok(side) => compare(&side, message!("verify.changed", "the table", "表"), side.bytes),
+            Err(error) => vec![message!(
+                "verify.unreadable",
+                "its parts cannot be read: {error}",
+                "无法读取各分片：{error}"
+            )],
+        });
+    }
+    let is_folder = folder_format(file).is_some() && path.is_dir();
+    let in_parts = file.format.starts_with(IN_PARTS) && path.is_dir();
+    if is_folder && file.output.records == 0 {
+        // All images were withheld.
+        return Ok(Vec::new());
+    }
+    if !path.is_file() && !is_folder && !in_parts {
+        return Ok(vec![message!("verify.missing", "the file is missing", "文件缺失")]);
+    }
+    let source = match released(&path, &file.format) {
+        Ok(source) => described(source, file),
+        Err(error) => return Ok(unreadable(&error.to_message())),
+    };
+    Ok(match side_of(&source, &file.format, leaves, receipt.suite, job)? {
+        Ok(side) => compare(&side, message!("verify.changed", "the file", "文件"), source.size),
+        Err(error) => unreadable(&error),
+    })
+}
+
+fn unreadable(error: &Message) -> Vec<Message> {
+    vec![message!("verify.unreadable", "the file cannot be read: {error}", "无法读取文件：{error}")]
 }
 
 /// Checks that the raw data is the data of the receipt. Its leaves depend on no rule.
@@ -508,107 +486,135 @@ fn run_again(
         return Ok(());
     }
     for (then, now) in receipt.files.iter().zip(&now.files) {
-        // Masked subtree roots cannot be converted to another level.
-        let placed = then.input.checkpoints.level == now.input.checkpoints.level;
-        let differences = side_differences(
-            &then.input,
-            &now.input,
-            receipt,
-            message!("verify.raw_data", "the raw file", "原始文件"),
-            placed,
-        );
-        result.add(
-            phrase!(
-                "{}: the raw data are those of the receipt",
-                "{}：原始数据与回执一致",
-                then.path
-            ),
-            differences,
-        );
-
-        if !is_inside(&then.path) {
-            // The check of the outputs has already reported it.
-            continue;
-        }
-        let released_file = folder.join(&then.path);
-        let parquet = ParquetDescription::parse(&then.format);
-        let by_root = folder_format(then).is_some() || parquet.in_parts || parquet.by_value;
-        let differences = match by_root.then(|| {
-            side_differences(
-                &then.output,
-                &now.output,
-                receipt,
-                message!("verify.not_reproduced", "the release", "发布包"),
-                true,
-            )
-        }) {
-            Some(differences) => differences,
-            None => match first_difference(&released_file, &again.path().join(&then.path)) {
-                Ok(None) => Vec::new(),
-                Ok(Some(difference)) => vec![recall(&difference)],
-                Err(error) => vec![message!(
-                    "verify.unreadable",
-                    "the released file cannot be read: {error}",
-                    "无法读取已发布的文件：{error}"
-                )],
-            },
-        };
-        result.add(
-            phrase!(
-                "{}: the release is exactly what the plan makes of the raw data",
-                "{}：发布内容与按方案重新处理的结果完全一致",
-                then.path
-            ),
-            differences,
-        );
-        // Earlier versions listed the rules of every file, however many there were.
-        let is_abridged = receipt.files.len() > MAX_DETAILED_FILES && now.rules.is_empty();
-        let counts = if then.dropped == now.dropped && (is_abridged || then.rules == now.rules) {
-            Vec::new()
-        } else {
-            vec![message!(
-                "verify.not_reproduced",
-                "the receipt's counts do not match the run",
-                "回执中的计数与重新运行的结果不符"
-            )]
-        };
-        result.add(
-            phrase!(
-                "{}: the counts are those of the run",
-                "{}：各项计数与重新运行的结果一致",
-                then.path
-            ),
-            counts,
-        );
-        if then.search.is_some() || now.search.is_some() {
-            let differences = match same_search(then.search.as_ref(), now.search.as_ref()) {
-                true => Vec::new(),
-                false => {
-                    vec![message!(
-                        "verify.not_reproduced",
-                        "the search on the raw data gives different levels or figures",
-                        "在原始数据上重新搜索，得到的层级或指标不同"
-                    )]
-                }
-            };
-            result.add(
-                if then.search.as_ref().is_some_and(|search| search.metric == "local") {
-                    phrase!(
-                        "{}: the recoding is the one that the plan gives",
-                        "{}：重编码与按方案得到的结果一致",
-                        then.path
-                    )
-                } else {
-                    phrase!(
-                        "{}: the generalisation is the best that the plan allows",
-                        "{}：泛化结果是方案允许的最优解",
-                        then.path
-                    )
-                },
-                differences,
-            );
+        compare_file(receipt, (then, now), (folder, again.path()), result);
+        if is_inside(&then.path) {
+            compare_counts(receipt, (then, now), result);
         }
     }
+    compare_joined_figures(request, receipt, now, result);
+    Ok(())
+}
+
+/// Compares a file of the release in `folder` with its repetition in `again`.
+fn compare_file(
+    receipt: &Receipt,
+    (then, now): (&FileReceipt, &FileReceipt),
+    (folder, again): (&Path, &Path),
+    result: &mut Verification,
+) {
+    // Masked subtree roots cannot be converted to another level.
+    let placed = then.input.checkpoints.level == now.input.checkpoints.level;
+    let differences = side_differences(
+        &then.input,
+        &now.input,
+        receipt,
+        message!("verify.raw_data", "the raw file", "原始文件"),
+        placed,
+    );
+    result.add(
+        phrase!("{}: the raw data are those of the receipt", "{}：原始数据与回执一致", then.path),
+        differences,
+    );
+
+    if !is_inside(&then.path) {
+        // The check of the outputs has already reported it.
+        return;
+    }
+    let released_file = folder.join(&then.path);
+    let parquet = ParquetDescription::parse(&then.format);
+    let by_root = folder_format(then).is_some() || parquet.in_parts || parquet.by_value;
+    let differences = match by_root.then(|| {
+        side_differences(
+            &then.output,
+            &now.output,
+            receipt,
+            message!("verify.not_reproduced", "the release", "发布包"),
+            true,
+        )
+    }) {
+        Some(differences) => differences,
+        None => match first_difference(&released_file, &again.join(&then.path)) {
+            Ok(None) => Vec::new(),
+            Ok(Some(difference)) => vec![recall(&difference)],
+            Err(error) => vec![message!(
+                "verify.unreadable",
+                "the released file cannot be read: {error}",
+                "无法读取已发布的文件：{error}"
+            )],
+        },
+    };
+    result.add(
+        phrase!(
+            "{}: the release is exactly what the plan makes of the raw data",
+            "{}：发布内容与按方案重新处理的结果完全一致",
+            then.path
+        ),
+        differences,
+    );
+}
+
+/// Compares a file's counts and generalisation with those of the repeated run.
+fn compare_counts(
+    receipt: &Receipt,
+    (then, now): (&FileReceipt, &FileReceipt),
+    result: &mut Verification,
+) {
+    // Earlier versions listed the rules of every file, however many there were.
+    let is_abridged = receipt.files.len() > MAX_DETAILED_FILES && now.rules.is_empty();
+    let counts = if then.dropped == now.dropped && (is_abridged || then.rules == now.rules) {
+        Vec::new()
+    } else {
+        vec![message!(
+            "verify.not_reproduced",
+            "the receipt's counts do not match the run",
+            "回执中的计数与重新运行的结果不符"
+        )]
+    };
+    result.add(
+        phrase!(
+            "{}: the counts are those of the run",
+            "{}：各项计数与重新运行的结果一致",
+            then.path
+        ),
+        counts,
+    );
+    if then.search.is_some() || now.search.is_some() {
+        let differences = match same_search(then.search.as_ref(), now.search.as_ref()) {
+            true => Vec::new(),
+            false => {
+                vec![message!(
+                    "verify.not_reproduced",
+                    "the search on the raw data gives different levels or figures",
+                    "在原始数据上重新搜索，得到的层级或指标不同"
+                )]
+            }
+        };
+        result.add(
+            if then.search.as_ref().is_some_and(|search| search.metric == "local") {
+                phrase!(
+                    "{}: the recoding is the one that the plan gives",
+                    "{}：重编码与按方案得到的结果一致",
+                    then.path
+                )
+            } else {
+                phrase!(
+                    "{}: the generalisation is the best that the plan allows",
+                    "{}：泛化结果是方案允许的最优解",
+                    then.path
+                )
+            },
+            differences,
+        );
+    }
+}
+
+/// Compares the figures over linked tables and earlier releases.
+fn compare_joined_figures(
+    request: &Request<'_>,
+    receipt: &Receipt,
+    now: &Receipt,
+    result: &mut Verification,
+) {
     if !(receipt.linked.is_empty() && now.linked.is_empty()) {
         let differences = match receipt.linked == now.linked {
             true => Vec::new(),
@@ -643,7 +649,6 @@ fn run_again(
             differences,
         );
     }
-    Ok(())
 }
 
 /// Whether two searches gave the same result. The comparison with neighbouring solutions is left

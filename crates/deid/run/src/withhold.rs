@@ -17,12 +17,12 @@ use medveil_hl7::{Fault, FileError};
 use medveil_report::Warning;
 use medveil_words::{Words, counted};
 
-use crate::deidentify::{Released, Request, deidentify_into};
 use crate::error::DatasetError;
-use crate::intake;
 use crate::intake::Scope;
+use crate::request::{Released, Request};
 use crate::scan::{Scanned, scan_checked, scan_sources};
 use crate::source::{Source, Sources};
+use crate::{intake, pipeline};
 
 /// Runs the plan into the empty `folder`, without unreadable files if the plan allows that.
 pub(super) fn release_readable(
@@ -38,7 +38,7 @@ pub(super) fn release_readable(
     let mut withheld = sources.take_unreadable();
     let mut is_probed = false;
     let mut released = loop {
-        let error = match deidentify_into(request, &mut sources, folder, job) {
+        let error = match pipeline::run(request, &mut sources, folder, job) {
             Ok(released) => break released,
             Err(error) => error,
         };
@@ -153,7 +153,7 @@ fn probe(
     }
     clear(folder)?;
     let mut alone = Sources { files: vec![source.clone()], ..Sources::default() };
-    let outcome = deidentify_into(&Request { earlier: &[], ..*request }, &mut alone, folder, job);
+    let outcome = pipeline::run(&Request { earlier: &[], ..*request }, &mut alone, folder, job);
     Ok(outcome.err().and_then(|error| fault(&error, source)))
 }
 

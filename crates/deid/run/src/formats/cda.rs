@@ -16,10 +16,10 @@ use medveil_fhir::recode::Recoder;
 
 use super::cda_rules::{Outcome, Rules};
 use super::{documents, text_names, texts};
-use crate::deidentify::Request;
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, Task};
+use crate::request::Request;
 use crate::source::Source;
 
 /// The format, for receipts and reports.

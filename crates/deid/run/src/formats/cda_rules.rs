@@ -19,8 +19,8 @@ use medveil_identifiers::find_spans;
 use medveil_notes::Known;
 
 use super::texts::BoundRule;
-use crate::deidentify::Request;
 use crate::error::DatasetError;
+use crate::request::Request;
 
 /// The first rule for each kind.
 pub(super) struct Rules {

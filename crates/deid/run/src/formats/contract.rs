@@ -10,9 +10,9 @@ use medveil_table::{TableFormat, Written};
 use super::layout::RecordAccess;
 use super::recognise::Unknown;
 use super::{Format, FormatError};
-use crate::deidentify::Request;
 use crate::error::DatasetError;
 use crate::records::RecordFormat;
+use crate::request::Request;
 use crate::source::{Source, SourceError};
 
 /// The properties of a format that other code depends on.

@@ -24,10 +24,10 @@ use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{Layout, Placed, RecordAccess, RecordIndex};
 use super::recognise::Unknown;
 use super::{Format, FormatError, pixel_report};
-use crate::deidentify::Request;
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
+use crate::request::Request;
 use crate::source::{Source, SourceError, discover_plain, is_named_as_image};
 
 /// DICOM.

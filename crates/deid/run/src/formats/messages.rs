@@ -28,11 +28,11 @@ use super::FormatError;
 use super::contract::{Facts, FileFormat, Structure};
 use super::layout::{InMemory, Layout, MAX_RECORD, Placed, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::Unknown;
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
-use crate::source::{Source, SourceError};
+use crate::request::Request;
+use crate::source::{Source, SourceError, open};
 
 /// HL7 v2.
 #[derive(Debug)]

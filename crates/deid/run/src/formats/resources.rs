@@ -27,11 +27,11 @@ use super::FormatError;
 use super::contract::{Extent, Facts, FileFormat, Structure};
 use super::layout::{InMemory, Layout, RecordAccess, RecordFault, RecordIndex};
 use super::recognise::Unknown;
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
-use crate::source::{Source, SourceError};
+use crate::request::Request;
+use crate::source::{Source, SourceError, open};
 
 /// FHIR in JSON.
 #[derive(Debug)]

@@ -29,10 +29,10 @@ use super::contract::{Extent, Facts, FileFormat};
 use super::documents::{self, Opened};
 use super::recognise::Unknown;
 use super::{FormatError, text_names};
-use crate::deidentify::Request;
 use crate::error::DatasetError;
 use crate::recoding::Recodable;
 use crate::records::{Changes, Patients, RecordFormat, Task};
+use crate::request::Request;
 use crate::source::{Source, SourceError};
 
 /// The format, for receipts and reports.

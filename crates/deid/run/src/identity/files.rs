@@ -8,8 +8,8 @@ use medveil_deid_core::identity::Crosswalk;
 use medveil_errors::{io_error, message};
 use tempfile::NamedTempFile;
 
-use crate::deidentify::Request;
 use crate::error::DatasetError;
+use crate::request::Request;
 
 /// A crosswalk's file, which only its owner can read. Nothing is left of it unless it is saved.
 pub(crate) struct CrosswalkFile<'a> {

@@ -12,10 +12,10 @@ use medveil_errors::{Message, io_error, message, phrase};
 use medveil_report::Warning;
 use medveil_schema::Schema;
 
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
 use crate::formats::{Format, messages};
-use crate::source::Source;
+use crate::request::Request;
+use crate::source::{Source, open};
 
 /// The study with the run's patient index, and the warnings about it.
 pub(super) fn resolve(

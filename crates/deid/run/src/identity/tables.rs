@@ -7,10 +7,10 @@ use medveil_deid_core::kind::Kind;
 use medveil_schema::{Cells, Schema};
 use medveil_table::subject_of;
 
-use crate::deidentify::{Request, open};
 use crate::error::DatasetError;
+use crate::request::Request;
 use crate::schema::{read, tolerate};
-use crate::source::Source;
+use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 pub(super) fn link(

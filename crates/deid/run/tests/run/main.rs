@@ -20,6 +20,7 @@ mod one_patient;
 mod order;
 mod pinned;
 mod statistical;
+mod structure;
 mod times;
 mod together;
 mod workbooks;

@@ -1,0 +1,148 @@
+//! Stage 4: binds the plan to each format, and collects the facts that tables need of each other.
+
+use std::fs::File;
+
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::Job;
+use medveil_errors::phrase;
+use medveil_table::{Alike, Beside, Grain, Look, TableFormat, Terms, Wanted};
+
+use super::schema::Schema;
+use crate::cluster;
+use crate::earlier::EarlierReleases;
+use crate::error::DatasetError;
+use crate::records::RecordFormats;
+use crate::request::Request;
+use crate::source::{Source, open};
+use crate::terms::FileTerms;
+
+/// The plan, ready to be applied to every file.
+pub(super) struct BoundPlan<'a> {
+    pub(super) schema: &'a Schema<'a>,
+    pub(super) formats: RecordFormats,
+    pub(super) tables: BoundTables,
+    pub(super) earlier: EarlierReleases,
+}
+
+/// Facts about all tables, collected before the first is written and while they are written.
+pub(super) struct BoundTables {
+    /// The unit of a record of each source, such as a person or a visit.
+    grains: Vec<Grain>,
+    pub(super) alike: Alike,
+}
+
+impl<'a> BoundPlan<'a> {
+    pub(super) fn new(schema: &'a Schema<'a>) -> Result<Self, DatasetError> {
+        let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
+        let formats = RecordFormats::new(request, sources, job)?;
+        let earlier = EarlierReleases::read(request.earlier, request.key, job)?;
+        let tables = BoundTables::new(request, sources, job)?;
+        Ok(BoundPlan { schema, formats, tables, earlier })
+    }
+}
+
+impl BoundTables {
+    /// A table that cannot be read is left to the release, which reports the first fault in the
+    /// order of the files.
+    fn new(request: &Request<'_>, sources: &[Source], job: &Job<'_>) -> Result<Self, DatasetError> {
+        let contributions = request.plan.privacy.as_ref().and_then(|privacy| privacy.contributions);
+        let job = &Job { progress: &|_| (), ..*job };
+        let look = |source| {
+            read(request, source, Beside::default(), job, |table, file, terms, job| {
+                table.look(file, terms, job)
+            })
+        };
+        let looks: Vec<Look> =
+            sources.iter().map(|source| look(source).unwrap_or_default()).collect();
+        let mut alike = Alike::new(contributions);
+        let others = |at: usize| looks.iter().enumerate().filter(move |(other, _)| *other != at);
+        let tables = sources.iter().filter(|source| source.format.table().is_some()).count();
+        for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
+            let wanted = Wanted {
+                // A person with a single record has only one age.
+                ages: look.ages && (tables > 1 || look.grain != Grain::Person),
+                noise: look.noise && contributions.is_some(),
+                changed: !look.changed.is_empty()
+                    && others(at).any(|(_, other)| !other.kept.is_empty()),
+            };
+            if wanted != Wanted::default() {
+                let beside = Beside { file: &source.name, ..Beside::default() };
+                read(request, source, beside, job, |table, file, terms, job| {
+                    table.gather(file, terms, wanted, &mut alike, job)
+                })?;
+            }
+        }
+        if let Some(cluster) = cluster::of(sources) {
+            cluster.share_facts(&mut alike).map_err(cluster::failed)?;
+        }
+        alike.allow(contributions).map_err(|error| fault_of_all(sources, error))?;
+        for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
+            let changed: Vec<(String, String)> = others(at)
+                .flat_map(|(other, look)| {
+                    let file = &sources[other].name;
+                    look.changed.iter().map(move |column| (file.clone(), column.clone()))
+                })
+                .collect();
+            if !look.kept.is_empty() && !changed.is_empty() {
+                let beside = Beside { file: &source.name, ..Beside::default() };
+                read(request, source, beside, job, |table, file, terms, job| {
+                    table.compare(file, terms, &changed, &mut alike, job)
+                })?;
+            }
+        }
+        if request.is_partial() {
+            refuse_repeated(&alike)?;
+        }
+        Ok(BoundTables { grains: looks.into_iter().map(|look| look.grain).collect(), alike })
+    }
+
+    /// The sources by index, in the order of writing. Tables of persons come first, then those of
+    /// visits. So the rest knows which persons and visits they leave out.
+    pub(super) fn order(&self) -> Vec<usize> {
+        let mut order: Vec<usize> = (0..self.grains.len()).collect();
+        order.sort_by_key(|at| self.grains[*at]);
+        order
+    }
+
+    /// The facts that a table needs apart from its own content.
+    pub(super) fn beside<'a>(&'a self, at: usize, source: &'a Source) -> Beside<'a> {
+        Beside {
+            file: &source.name,
+            grain: self.grains[at],
+            alike: Some(&self.alike),
+            ..Beside::default()
+        }
+    }
+}
+
+/// An auditor of single records could not tell how the same number was changed elsewhere.
+fn refuse_repeated(alike: &Alike) -> Result<(), DatasetError> {
+    let Some(repeated) = alike.repeated().next() else { return Ok(()) };
+    let others = repeated.of.iter();
+    Err(DatasetError::Repeated {
+        file: repeated.file.clone(),
+        column: repeated.column.clone(),
+        of: others
+            .map(|(file, column)| phrase!("`{column}` of {file}", "{file} 的 `{column}`").into())
+            .collect(),
+    })
+}
+
+/// Runs one operation of a table's format under the plan.
+pub(super) fn read<T>(
+    request: &Request<'_>,
+    source: &Source,
+    beside: Beside<'_>,
+    job: &Job<'_>,
+    operation: impl FnOnce(&dyn TableFormat, File, &Terms<'_>, &Job<'_>) -> Result<T, TableError>,
+) -> Result<T, DatasetError> {
+    let file = FileTerms::new(request, source, job);
+    operation(source.table()?, open(source)?, &file.terms(request, beside), &file.job(job))
+        .map_err(|error| DatasetError::Table { file: source.path.display().to_string(), error })
+}
+
+/// A fault that belongs to no single file.
+pub(super) fn fault_of_all(sources: &[Source], error: TableError) -> DatasetError {
+    let files: Vec<&str> = sources.iter().map(|source| source.name.as_str()).collect();
+    DatasetError::Table { file: files.join(", "), error }
+}

@@ -1,0 +1,119 @@
+//! Stage 7: judges the written release as a whole, and refuses it if a requirement is not met.
+
+use std::path::Path;
+
+use medveil_deid_core::assess::{Assessment, Earlier, Joined, required_class};
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_errors::{Coded, Message};
+use medveil_report::{FileReport, Report, Verdict, unmet_needs};
+use medveil_table::LocalRecoding;
+
+use super::release::{Details, Release, ReleasedPatients, compares_tables};
+use super::schema::Schema;
+use crate::cluster;
+use crate::earlier::EarlierReleases;
+use crate::error::DatasetError;
+use crate::linked::{self, Compared, Comparison};
+use crate::request::Request;
+
+/// A release that meets its plan's requirements, with its report.
+pub(super) struct Check<'a> {
+    pub(super) schema: &'a Schema<'a>,
+    pub(super) folder: &'a Path,
+    pub(super) report: Report,
+    pub(super) files: Vec<FileReceipt>,
+    pub(super) assessments: Vec<(String, Assessment)>,
+    pub(super) linked: Vec<Joined>,
+    pub(super) earlier: Option<Earlier>,
+    pub(super) details: Details,
+}
+
+impl<'a> Check<'a> {
+    pub(super) fn new(release: Release<'a>) -> Result<Self, DatasetError> {
+        let Release { schema, folder, reports, files, assessments, details, recoding, .. } =
+            release;
+        let request = &schema.request();
+        let report = new_report(request, reports, &details.unused_rules);
+        let recoding = recoding.as_ref();
+        let Compared { loss, linked, earlier } =
+            compare_patients(schema, &report, release.patients, release.earlier, recoding)?;
+        let report = match loss {
+            Some(loss) => report.of_persons(loss),
+            None => report,
+        };
+        let mut report = report.joined(linked.clone(), earlier.clone(), request.plan);
+        if let Some(recoding) = recoding {
+            add_recoding_refusals(request, recoding, &mut report);
+        }
+        let report = refuse_if_breached(request, report)?;
+        Ok(Check { schema, folder, report, files, assessments, linked, earlier, details })
+    }
+}
+
+fn new_report(request: &Request<'_>, files: Vec<FileReport>, unused_rules: &[usize]) -> Report {
+    let report = Report::new(request.plan, request.study.id(), files).at(request.time);
+    let linkage = request.plan.links().then(|| request.study.linked_patients());
+    Report { linkage, ..report.with_idle_rules(request.plan, unused_rules) }
+}
+
+/// Measures each patient's risk and privacy loss over all tables and earlier releases.
+fn compare_patients(
+    schema: &Schema<'_>,
+    report: &Report,
+    released: ReleasedPatients,
+    earlier: EarlierReleases,
+    recoding: Option<&LocalRecoding>,
+) -> Result<Compared, DatasetError> {
+    let request = &schema.request();
+    let privacy = request.plan.privacy.as_ref();
+    let contributions = privacy.and_then(|privacy| privacy.contributions);
+    let (tables, mut patients): (Vec<_>, Vec<_>) = released
+        .tables
+        .into_values()
+        .map(|(name, columns, persons)| ((name.clone(), columns), (name, persons)))
+        .unzip();
+    let losses = report.files.iter().filter_map(|file| Some((file.path.clone(), file.loss?)));
+    let comparison = Comparison {
+        tables,
+        joins: recoding.is_none() && compares_tables(request),
+        earlier: earlier.into_outlines(&mut patients),
+        losses: losses.collect(),
+        record_loss: report.record_loss,
+        contributions,
+        required: privacy.and_then(required_class),
+        knows: privacy.and_then(|privacy| privacy.knows),
+    };
+    let mut compared =
+        comparison.run(patients, cluster::of(&schema.sources.files)).map_err(cluster::failed)?;
+    compared.linked.extend(recoding.and_then(|recoding| recoding.joined().cloned()));
+    if let Some(records) = released.most_records {
+        compared.loss = linked::loss_of_one(&report.files, records, contributions);
+    }
+    Ok(compared)
+}
+
+fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report: &mut Report) {
+    let Some(privacy) = &request.plan.privacy else { return };
+    let refusals = match recoding.refusals() {
+        [] => unmet_needs(&privacy.for_study(request.study), &report.files),
+        refusals => refusals.to_vec(),
+    };
+    for refusal in refusals {
+        report.reasons.push(refusal);
+        report.verdict = Verdict::Breached;
+    }
+}
+
+fn refuse_if_breached(request: &Request<'_>, report: Report) -> Result<Report, DatasetError> {
+    let of_files = report.files.iter().flat_map(|file| {
+        file.reasons.iter().map(|reason| Message::from(reason.clone()).located(&file.path))
+    });
+    let of_run = report.reasons.iter().cloned().map(Message::from);
+    let reasons: Vec<String> =
+        of_files.chain(of_run).map(|reason| reason.into_string(request.language)).collect();
+    if reasons.is_empty() {
+        Ok(report)
+    } else {
+        Err(DatasetError::Refused { reasons, report: Box::new(report) })
+    }
+}

@@ -1,0 +1,26 @@
+//! Stage 1: the files of a run.
+
+use medveil_deid_core::job::Job;
+
+use crate::cluster;
+use crate::error::DatasetError;
+use crate::request::Request;
+use crate::source::Sources;
+
+/// Files that can be released together.
+pub(super) struct Inputs<'a> {
+    pub(super) request: &'a Request<'a>,
+    pub(super) sources: &'a mut Sources,
+    pub(super) job: &'a Job<'a>,
+}
+
+impl<'a> Inputs<'a> {
+    pub(super) fn new(
+        request: &'a Request<'a>,
+        sources: &'a mut Sources,
+        job: &'a Job<'a>,
+    ) -> Result<Self, DatasetError> {
+        cluster::check(&sources.files)?;
+        Ok(Inputs { request, sources, job })
+    }
+}

@@ -1,0 +1,54 @@
+//! The stages of a run. Each is made from the one before it, and imports only earlier ones.
+//!
+//! | stage | adds |
+//! |---|---|
+//! | [`Inputs`] | the files, with their formats and names |
+//! | [`Profile`] | samples of every table |
+//! | [`Schema`] | the kinds and keys of columns; the patients and their identifiers |
+//! | [`BoundPlan`] | the plan bound to each format; the facts that tables share |
+//! | [`Recoding`] | the classes of local recoding |
+//! | [`Release`] | the written files, with their counts |
+//! | [`Check`] | the report; the run stops here if a requirement is not met |
+//! | [`receipt`] | the sealed receipt |
+
+mod bound_plan;
+mod check;
+mod inputs;
+mod profile;
+mod receipt;
+mod recoding;
+mod release;
+mod schema;
+
+use std::path::Path;
+
+use medveil_deid_core::job::Job;
+
+use self::bound_plan::BoundPlan;
+use self::check::Check;
+use self::inputs::Inputs;
+use self::profile::Profile;
+use self::recoding::Recoding;
+use self::release::Release;
+use self::schema::Schema;
+use crate::error::DatasetError;
+use crate::request::{Released, Request};
+use crate::source::Sources;
+
+/// Writes the released files into `folder`, and returns their receipt and report. This is the part
+/// of a run that `verify` repeats.
+pub(crate) fn run(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    folder: &Path,
+    job: &Job<'_>,
+) -> Result<Released, DatasetError> {
+    let inputs = Inputs::new(request, sources, job)?;
+    let profile = Profile::new(inputs)?;
+    let schema = Schema::new(profile)?;
+    let bound_plan = BoundPlan::new(&schema)?;
+    let recoding = Recoding::new(bound_plan)?;
+    let release = Release::write(recoding, folder)?;
+    let check = Check::new(release)?;
+    receipt::seal(check)
+}

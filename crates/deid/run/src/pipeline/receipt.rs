@@ -1,0 +1,50 @@
+//! Stage 8: seals the receipt, and searches all that is about to leave for identifiers.
+
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::receipt::{Draft, FileReceipt};
+use serde_json::Value;
+
+use super::check::Check;
+use crate::error::DatasetError;
+use crate::request::{Figures, Released};
+use crate::residual;
+
+pub(super) fn seal(check: Check<'_>) -> Result<Released, DatasetError> {
+    let Check { schema, folder, report, files, assessments, linked, earlier, details } = check;
+    let request = &schema.request();
+    let by_file = |figures: &dyn Fn(&Assessment) -> Value| {
+        let entries = assessments.iter().map(|(name, found)| (name.clone(), figures(found)));
+        Value::Object(entries.collect())
+    };
+    let release: String =
+        request.output_leaf_key.iter().map(|byte| format!("{byte:02x}")).collect();
+    let published = |file: &FileReceipt| {
+        file.leaving(&request.study.prf(&["input-checkpoints", &release, &file.path]))
+    };
+    let receipt = Draft {
+        plan: request.plan,
+        key: request.key,
+        study: request.study,
+        output_leaf_key: request.output_leaf_key,
+        files: files.iter().map(published).collect(),
+        risk: by_file(&|found| found.leaving().risk_json()),
+        utility: by_file(&|found| found.leaving().utility_json()),
+        linked,
+        earlier,
+    }
+    .seal();
+    let report = report.bound_to(receipt.input_root, receipt.output_root);
+    let sources = &schema.sources.files;
+    residual::check(&schema.extract, sources, folder, (&receipt, &report), request.language)?;
+    let (risk, utility) = (by_file(&Assessment::risk_json), by_file(&Assessment::utility_json));
+    Ok(Released {
+        receipt,
+        report,
+        figures: Figures { files, risk, utility },
+        skipped: schema.sources.skipped.clone(),
+        notes: details.notes.into_values().collect(),
+        dropped: details.dropped,
+        image_origins: details.image_origins,
+        unused: details.unused_rules,
+    })
+}

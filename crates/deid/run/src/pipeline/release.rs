@@ -1,0 +1,263 @@
+//! Stage 6: applies the plan to every file, and writes the results.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
+use std::path::Path;
+
+use medveil_deid_core::assess::Assessment;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::persons::{PatientColumns, Persons};
+use medveil_deid_core::plan::{Knows, Privacy};
+use medveil_deid_core::receipt::FileReceipt;
+use medveil_report::{FileReport, Warning};
+use medveil_table::{Beside, LocalRecoding, Protection, TableOutcome};
+use medveil_words::Words;
+
+use super::bound_plan::BoundPlan;
+use super::recoding::Recoding;
+use super::schema::Schema;
+use crate::dictionary::{self, Dictionary};
+use crate::earlier::EarlierReleases;
+use crate::error::DatasetError;
+use crate::formats::idle_rules;
+use crate::listing::Listing;
+use crate::place::Place;
+use crate::records::{Changes, Task};
+use crate::request::Request;
+use crate::review::Review;
+use crate::source::Source;
+use crate::terms::FileTerms;
+use crate::{intake, notes, tables};
+
+/// The written files, and what was counted while they were written.
+pub(super) struct Release<'a> {
+    pub(super) schema: &'a Schema<'a>,
+    pub(super) folder: &'a Path,
+    pub(super) reports: Vec<FileReport>,
+    pub(super) files: Vec<FileReceipt>,
+    /// The figures of each table, and of the patients of each other format.
+    pub(super) assessments: Vec<(String, Assessment)>,
+    pub(super) patients: ReleasedPatients,
+    pub(super) details: Details,
+    pub(super) recoding: Option<LocalRecoding>,
+    pub(super) earlier: EarlierReleases,
+}
+
+/// The patients of the tables, for the risk and the privacy loss over all of them.
+#[derive(Default)]
+pub(super) struct ReleasedPatients {
+    /// The name, linking columns and patients of each followed table, by the index of its source.
+    pub(super) tables: BTreeMap<usize, (String, PatientColumns, Persons)>,
+    /// The highest number of one patient's records, if the only table counts them instead.
+    pub(super) most_records: Option<u64>,
+}
+
+/// Results for the caller, as [`Released`](crate::Released) describes them.
+#[derive(Default)]
+pub(super) struct Details {
+    /// By the index of the source.
+    pub(super) notes: BTreeMap<usize, (String, Vec<Words>)>,
+    pub(super) dropped: BTreeMap<String, Vec<u64>>,
+    pub(super) image_origins: Vec<u64>,
+    pub(super) unused_rules: Vec<usize>,
+}
+
+impl<'a> Release<'a> {
+    pub(super) fn write(recoding: Recoding<'a>, folder: &'a Path) -> Result<Self, DatasetError> {
+        let schema = recoding.bound.schema;
+        let (request, model) = (&schema.request(), schema.extract.schema());
+        let mut review = Review::new(request.plan, &schema.extract);
+        let mut dictionary = Dictionary::new(request.plan, model, request.language);
+        let mut listing = Listing::new(schema.sources.files.len());
+        let mut writer = Writer::new(recoding, folder);
+        for at in writer.recoding.bound.tables.order() {
+            let (mut report, receipt) = writer.write(at)?;
+            review.add_warnings(&receipt, &mut report);
+            dictionary.add(&receipt);
+            listing.push(at, report, receipt);
+        }
+        if !model.tables().is_empty() {
+            std::fs::write(folder.join(dictionary::FILE), dictionary.markdown())
+                .map_err(|error| DatasetError::File { file: dictionary::FILE.to_owned(), error })?;
+        }
+        if let Some((crosswalk, index)) = request.study.crosswalk().zip(request.study.patients()) {
+            crosswalk.complete(index);
+        }
+        Ok(writer.finish(listing))
+    }
+}
+
+/// Whether patients must be followed over several tables, because the plan requires it or earlier
+/// releases are compared.
+pub(super) fn compares_tables(request: &Request<'_>) -> bool {
+    !request.earlier.is_empty()
+        || request.plan.privacy.as_ref().is_some_and(Privacy::asks)
+            && !request.plan.recodes_locally()
+}
+
+/// How tables keep track of their patients.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Tracking {
+    Off,
+    /// For noise in a single table, the highest number of records of one patient is enough.
+    CountRecords,
+    FollowPatients,
+}
+
+impl Tracking {
+    fn new(request: &Request<'_>, files: usize) -> Tracking {
+        let has_noise = request.plan.rules.iter().any(|rule| rule.action.epsilon().is_some());
+        let knows = request.plan.privacy.as_ref().and_then(|privacy| privacy.knows);
+        let has_joins = files + request.earlier.len() > 1 || knows == Some(Knows::EveryVisit);
+        let compares = compares_tables(request);
+        if has_noise && !compares && files == 1 {
+            Tracking::CountRecords
+        } else if has_noise || compares && has_joins {
+            Tracking::FollowPatients
+        } else {
+            Tracking::Off
+        }
+    }
+}
+
+/// A release while it is written.
+struct Writer<'a> {
+    recoding: Recoding<'a>,
+    folder: &'a Path,
+    tracking: Tracking,
+    /// The columns of all tables, and the rules that matched them.
+    columns: BTreeSet<(String, Option<Kind>)>,
+    used_rules: BTreeSet<usize>,
+    patients: ReleasedPatients,
+    details: Details,
+}
+
+impl<'a> Writer<'a> {
+    fn new(recoding: Recoding<'a>, folder: &'a Path) -> Self {
+        let schema = recoding.bound.schema;
+        Writer {
+            recoding,
+            folder,
+            tracking: Tracking::new(&schema.request(), schema.sources.files.len()),
+            columns: BTreeSet::new(),
+            used_rules: BTreeSet::new(),
+            patients: ReleasedPatients::default(),
+            details: Details::default(),
+        }
+    }
+
+    /// Releases the source with this index.
+    fn write(&mut self, at: usize) -> Result<(FileReport, FileReceipt), DatasetError> {
+        let Recoding { bound, local, .. } = &mut self.recoding;
+        let schema = bound.schema;
+        let (request, source, job) = (&schema.request(), &schema.sources.files[at], schema.job);
+        let (terms, place) = (FileTerms::new(request, source, job), Place(self.folder));
+        if let Some(trial) = request.study.workload() {
+            trial.begin_table();
+        }
+        if let Some(format) = bound.formats.of(source.format) {
+            let task = Task { request, source, keys: &terms.keys, place };
+            let changes = format.release(&task, &terms.job(job))?;
+            return Ok(self.add_records(request, at, source, changes));
+        }
+        let counted = self.tracking == Tracking::CountRecords;
+        let beside = Beside { counted, ..bound.tables.beside(at, source) };
+        let protection = Protection {
+            generalisation: local.as_mut().and_then(|all| all.take(&source.name)),
+            ties: (self.tracking == Tracking::FollowPatients).then_some(&bound.earlier.ties[..]),
+        };
+        let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
+        bound.tables.alike.leave_out(take(&mut outcome.left_out));
+        if let Some(trial) = request.study.workload() {
+            trial.finish_table(&source.name);
+        }
+        Ok(self.add_table(request, at, source, outcome))
+    }
+
+    fn add_table(
+        &mut self,
+        request: &Request<'_>,
+        at: usize,
+        source: &Source,
+        mut outcome: TableOutcome,
+    ) -> (FileReport, FileReceipt) {
+        self.patients.most_records = outcome.most_records;
+        if let Some((columns, persons)) = outcome.patients.clone().zip(outcome.persons.take()) {
+            self.patients.tables.insert(at, (source.name.clone(), columns, persons));
+        }
+        self.details.dropped.insert(source.name.clone(), take(&mut outcome.dropped_records));
+        for (column, _) in &outcome.columns {
+            self.columns.insert((column.finding.name.clone(), column.finding.kind));
+            self.used_rules.extend(column.rule);
+        }
+        let hidden = notes::of_hidden(&source.hidden);
+        let notes = notes::of_table(&source.name, &outcome, &self.recoding.bound.tables.alike);
+        let all = [hidden.clone(), notes.clone()].concat();
+        self.details.notes.insert(at, (source.name.clone(), all));
+        let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
+        report.warnings.extend(intake::parts::warnings(source));
+        report.warnings.extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
+        if request.plan.infers_schema() {
+            report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
+        }
+        (report, tables::receipt(request.plan, source, &outcome))
+    }
+
+    fn add_records(
+        &mut self,
+        request: &Request<'_>,
+        at: usize,
+        source: &Source,
+        mut changes: Changes,
+    ) -> (FileReport, FileReceipt) {
+        let recoded = self.recoding.of_formats.get_mut(source.format.facts().name);
+        changes.warnings.extend(recoded.and_then(|recoded| recoded.warning.take()));
+        self.details.dropped.insert(source.name.clone(), take(&mut changes.dropped_records));
+        self.details.notes.insert(at, (source.name.clone(), take(&mut changes.notes)));
+        self.details.image_origins.extend(changes.origins.take().unwrap_or_default());
+        (changes.report(request.plan, source), changes.receipt(request.plan, source))
+    }
+
+    /// Adds what concerns the whole run to the entries of the files.
+    fn finish(self, listing: Listing) -> Release<'a> {
+        let Writer { recoding, folder, columns, used_rules, patients, mut details, .. } = self;
+        let Recoding { bound: BoundPlan { schema, formats, earlier, .. }, local, of_formats } =
+            recoding;
+        let request = &schema.request();
+        let (mut reports, files) = listing.finish();
+        if let Some(first) = reports.first_mut() {
+            first.warnings.extend(schema.identity_warnings.iter().cloned());
+        }
+        earlier.warn_of_changed_pseudonyms(request, &mut reports);
+        let assessed = |file: &FileReport| Some((file.path.clone(), file.assessment.clone()?));
+        let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();
+        let mut others = formats.finish();
+        for (name, patients) in &mut others {
+            let is_blank = of_formats.get(name).is_some_and(|recoded| recoded.is_blank);
+            if is_blank && patients.assessment.identified.is_empty() {
+                // Like a table without quasi-identifiers, these patients form no classes.
+                patients.assessment.after = None;
+            }
+            if patients.assessment.records > 0 {
+                let report = patients.report(request.plan);
+                let assessment = report.assessment.clone();
+                assessments.extend(assessment.map(|found| (patients.name.to_owned(), found)));
+                reports.push(report);
+            }
+        }
+        details.unused_rules = idle_rules(request.plan, Vec::from_iter(columns), &others);
+        details.unused_rules.retain(|rule| !used_rules.contains(rule));
+        let recoding = local;
+        Release {
+            schema,
+            folder,
+            reports,
+            files,
+            assessments,
+            patients,
+            details,
+            recoding,
+            earlier,
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Stage 3: decides what each column holds, and finds the patients of all formats.
+
+use std::sync::Arc;
+
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::extract::Extract;
+use medveil_deid_core::job::Job;
+use medveil_deid_core::study::Study;
+use medveil_report::Warning;
+use medveil_schema::{Index, Inference, Schema as Model};
+use medveil_table::Spread;
+
+use super::inputs::Inputs;
+use super::profile::Profile;
+use crate::error::DatasetError;
+use crate::formats::text_names;
+use crate::packing::Packing;
+use crate::request::Request;
+use crate::schema::Tables;
+use crate::source::{Source, Sources};
+use crate::{cluster, identity, residual};
+
+/// All that a run knows of its input. Later stages only read it.
+pub(super) struct Schema<'a> {
+    request: &'a Request<'a>,
+    /// The request's study, with `extract` and the index of patients.
+    study: Study,
+    pub(super) sources: &'a Sources,
+    pub(super) job: &'a Job<'a>,
+    /// For a plan without `infer`, its schema is empty.
+    pub(super) extract: Arc<Extract>,
+    pub(super) identity_warnings: Vec<Warning>,
+}
+
+impl<'a> Schema<'a> {
+    pub(super) fn new(Profile { inputs, inference }: Profile<'a>) -> Result<Self, DatasetError> {
+        let extract = Arc::new(extract(&inputs, inference)?);
+        let Inputs { request, sources, job } = inputs;
+        let (study, identity_warnings) =
+            identity::resolve(request, &sources.files, extract.schema(), job)?;
+        let study = study
+            .for_receipt()
+            .reading_tables_as_stored(sources.files.iter().any(|source| source.as_stored))
+            .with_extract(Arc::clone(&extract));
+        if study.patients().is_some() {
+            // The folders of notes are named after pseudonyms, which links may have changed.
+            text_names::rename(sources, request.plan, &study)?;
+        }
+        Ok(Schema { request, study, sources, job, extract, identity_warnings })
+    }
+
+    /// The request, with a study that carries this stage's results to every action.
+    pub(super) fn request(&self) -> Request<'_> {
+        Request { study: &self.study, ..*self.request }
+    }
+}
+
+fn extract(inputs: &Inputs<'_>, inference: Option<Inference>) -> Result<Extract, DatasetError> {
+    let (request, sources) = (inputs.request, &inputs.sources.files);
+    let tables = Tables::of_run(request, sources, inputs.job);
+    let nothing = Extract::default();
+    let given = request.study.extract().map_or(&nothing, |given| &**given);
+    let model = match inference {
+        Some(inference) => {
+            tables.decide(inference, given.schema(), request.plan.head.subject.as_deref())?
+        }
+        None if request.plan.infers_schema() && given.is_final() => given.schema().clone(),
+        None => Model::default(),
+    };
+    let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
+    let index = if request.plan.infers_schema() && is_whole {
+        index(inputs, &tables, &model)?
+    } else {
+        request.study.extract().map(|given| given.index().record_local()).unwrap_or_default()
+    };
+    let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
+    Ok(Extract::fixed(model)
+        .with_withheld(given.withheld().clone())
+        .with_waived(given.waived().clone())
+        .with_index(index)
+        .with_workbooks(sheets.map(|source| source.name.clone()).collect()))
+}
+
+/// Reads all rows for the patients, their identifiers and the joins.
+fn index(inputs: &Inputs<'_>, tables: &Tables<'_>, model: &Model) -> Result<Index, DatasetError> {
+    let sources = &inputs.sources.files;
+    let mut indexer = tables.index(model, Some(inputs.request.plan))?;
+    residual::collect(sources, indexer.identifiers(), inputs.job)?;
+    if let Some(cluster) = cluster::of(sources) {
+        share_index(cluster, sources, model).map_err(cluster::failed)?;
+    }
+    Ok(indexer.finish())
+}
+
+/// Completes the part of the index that stays on the cluster.
+fn share_index(cluster: &Spread, sources: &[Source], model: &Model) -> Result<(), TableError> {
+    let tables = sources.iter().filter_map(|source| source.spread().zip(model.table(&source.name)));
+    for (spread, table) in tables {
+        spread.find_patients(table)?;
+    }
+    cluster.share_identifiers()
+}

@@ -1,0 +1,115 @@
+//! What a run is asked to do, and what it returns.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use medveil_deid_core::csv::dialect::{Dialect, Hints};
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::kind::Kind;
+use medveil_deid_core::merkle::Hash;
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::receipt::{FileReceipt, Receipt};
+use medveil_deid_core::rules::Rules;
+use medveil_deid_core::study::{MasterKey, Study};
+use medveil_report::Report;
+use medveil_words::Words;
+
+use crate::formats::Format;
+
+/// The input of a run.
+pub struct Request<'a> {
+    /// Files and folders.
+    pub inputs: &'a [PathBuf],
+    pub plan: &'a Plan,
+    pub key: &'a MasterKey,
+    /// The study: keys, suite and seed.
+    pub study: &'a Study,
+    /// The folder of the plan's hierarchy files; `None` if the plan came without a folder.
+    pub folder: Option<&'a Path>,
+    /// The key of the output's leaves. It is published in the receipt.
+    pub output_leaf_key: Hash,
+    /// The folders of earlier releases to the same recipient.
+    pub earlier: &'a [PathBuf],
+    /// The time for the report, as text. The engine reads no clock.
+    pub time: &'a str,
+    /// The language in which the report opens.
+    pub language: Language,
+    /// Facts about the whole file, by file name, if the inputs are parts of larger files.
+    pub settled: &'a BTreeMap<String, Settled>,
+}
+
+impl Request<'_> {
+    /// The behaviour that the plan selects, or that the receipt of a repeated run records.
+    pub(super) fn rules(&self) -> Rules {
+        Rules::of_run(self.plan, self.study)
+    }
+
+    /// Whether the inputs are selected records of larger files. An auditor repeats single records,
+    /// so their results must not depend on other records.
+    pub(super) fn is_partial(&self) -> bool {
+        self.settled.values().any(|file| !file.positions.is_empty())
+    }
+}
+
+/// Facts about a whole file that are known before a run. With them, each record of a part is
+/// released as it would be with the whole file.
+#[derive(Clone, Debug, Default)]
+pub struct Settled {
+    /// The format, which the first records of a part may not reveal.
+    pub format: Option<Format>,
+    /// The dialect of CSV.
+    pub hints: Hints,
+    /// The kinds of the columns of a table, by their names.
+    pub kinds: Arc<BTreeMap<String, Option<Kind>>>,
+    /// The column that identifies the patients, as the holder of the whole file knows it.
+    pub patient: Option<String>,
+    /// The positions of the part's records in the whole file, counted from 0. Empty if the file is
+    /// whole.
+    pub positions: Arc<[u64]>,
+}
+
+impl Settled {
+    /// The hints for reading the inputs again, taken from the receipt of the run. So nobody has to
+    /// repeat them.
+    pub(super) fn of_receipt(receipt: &Receipt) -> BTreeMap<String, Settled> {
+        let settled = |file: &FileReceipt| {
+            let hints = Dialect::of_source(&file.format)?.hints();
+            Some((file.path.clone(), Settled { hints, ..Settled::default() }))
+        };
+        receipt.files.iter().filter_map(settled).collect()
+    }
+}
+
+/// The results of a run.
+pub struct Released {
+    pub receipt: Receipt,
+    /// The report for the steward, with exact figures. The release contains [its published
+    /// form](Report::leaving).
+    pub report: Report,
+    /// The exact figures that the receipt gives in steps. They are for the steward as well.
+    pub figures: Figures,
+    /// Files of the inputs that are not released: those without data, and those that were withheld
+    /// as unreadable. [`notes`](Released::notes) has the reason for each of the latter.
+    pub skipped: Vec<String>,
+    /// Notes on each table for the steward, by file.
+    pub notes: Vec<(String, Vec<Words>)>,
+    /// The numbers of the dropped records by file, if the files are parts of larger ones.
+    pub dropped: BTreeMap<String, Vec<u64>>,
+    /// For each released image, in the order of the new names, the number of the image that it was
+    /// made of: counted from 0, in the order of [`Source::images`](crate::Source::images).
+    pub image_origins: Vec<u64>,
+    /// Indexes of the plan's rules that matched nothing in the whole run. Most likely such a rule
+    /// is misspelt, or its data is missing.
+    pub unused: Vec<usize>,
+}
+
+/// Exact figures of a run that are not published.
+pub struct Figures {
+    /// The changes of each file.
+    pub files: Vec<FileReceipt>,
+    /// Figures of risk, by file.
+    pub risk: serde_json::Value,
+    /// Figures of utility, by file.
+    pub utility: serde_json::Value,
+}
