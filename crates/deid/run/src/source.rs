@@ -18,6 +18,7 @@ use medveil_table::{ParquetDescription, ParquetPart, ParquetTable, TableFormat};
 use medveil_words::Words;
 use serde::Serialize;
 
+use crate::error::DatasetError;
 use crate::formats::recognise::ends_in;
 use crate::formats::{Format, READABLE};
 use crate::intake;
@@ -48,7 +49,7 @@ pub struct Source {
     pub hidden: Hidden,
     /// Whether it is read as registered datasets and earlier receipts require: Parquet with its
     /// stored types, each part as a table, and kinds from the first records alone.
-    pub(super) is_legacy: bool,
+    pub(super) as_stored: bool,
     /// The Parquet table, unless it is read with its stored types.
     pub(super) parquet: Option<ParquetTable>,
     /// Whether it is a folder of parts, and a number that their names skip.
@@ -79,6 +80,13 @@ pub struct Source {
     pub(super) unpacked_images: NamedCopies,
 }
 
+/// Opens a source for the operations of its format.
+pub(super) fn open(source: &Source) -> Result<File, DatasetError> {
+    source
+        .input()
+        .map_err(|error| DatasetError::File { file: source.path.display().to_string(), error })
+}
+
 /// The parts of a workbook that are hidden from people who open it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Hidden {
@@ -107,7 +115,7 @@ impl Source {
             images: Arc::default(),
             packing: Packing::Plain,
             hidden: Hidden::default(),
-            is_legacy: false,
+            as_stored: false,
             parquet: None,
             is_joined: false,
             missing_part: None,
