@@ -127,7 +127,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let tip = self.ledger.tip()?;
         let draft = Draft { request, dataset, version, source: &source, grant, selection, tip };
         // The review follows the choice of the height, so it has seen every refusal up to there.
-        self.review_refusals()?;
+        self.review_for_selection()?;
         let mut members = self.checked_members(&draft)?;
         self.check_holds(grant, tip, &members)?;
         let is_cohort = grant.request.ask.subject == Subject::Cohort;

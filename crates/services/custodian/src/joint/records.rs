@@ -50,7 +50,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let (version, dataset) = self.current(id).map_err(|error| part.source_fault(error))?;
         let patients = self.patients_of(id, &dataset).map_err(|error| part.source_fault(error))?;
         let tip = self.ledger.tip()?;
-        self.review_refusals()?;
+        self.review_for_selection()?;
         let members = self
             .consenting(&patients, &part.grant, tip)
             .and_then(|members| self.check_holds(&part.grant, tip, &members).map(|()| members))

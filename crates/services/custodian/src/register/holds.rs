@@ -179,7 +179,14 @@ impl Store {
         Ok(statement.query_map([], |row| row.get(0))?.collect::<Result<_, _>>()?)
     }
 
-    pub(super) fn add_spelling(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
+    /// Notes pairs of an id as it was typed and the patient's real one.
+    pub(super) fn add_spellings(&self, pairs: &[(&str, String)]) -> Result<(), StoreError> {
+        let write = self.db.unchecked_transaction()?;
+        pairs.iter().try_for_each(|(typed, patient)| self.add_spelling(typed, patient))?;
+        Ok(write.commit()?)
+    }
+
+    fn add_spelling(&self, typed: &str, patient: &str) -> Result<(), StoreError> {
         let mut insert =
             self.db.prepare_cached("INSERT OR IGNORE INTO spelling VALUES (?1, ?2)")?;
         insert.execute([typed, patient])?;

@@ -37,6 +37,10 @@ pub(crate) struct Review {
     refusers: BTreeSet<String>,
     /// The state for which ids were last matched.
     matched: Option<Inputs>,
+    /// Whether a dataset could not be searched then.
+    has_gaps: bool,
+    /// The patients with a handle under another spelling.
+    respelt: BTreeSet<String>,
     /// The decisions that the register still lacks.
     additions: Vec<(String, RecordedDecision)>,
     holds: Vec<Reach>,
@@ -97,6 +101,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
+    /// Reviews refusals before patients are selected. Unlike a turn, it searches the datasets again
+    /// if one was unreadable, since it may be the one to be released.
+    pub(crate) fn review_for_selection(&mut self) -> Result<(), CustodianError> {
+        if self.review.has_gaps {
+            self.review.matched = None;
+        }
+        self.review_refusals()
+    }
+
     /// Fails if an unresolved refusal may forbid the use of one of these patients' data.
     pub(crate) fn check_holds(
         &self,
@@ -136,8 +149,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.read_new_forms(database)?;
         }
         if self.review.matched.as_ref() != Some(&inputs) {
-            let is_complete = self.match_ids(database.as_ref())?;
-            self.review.matched = is_complete.then_some(inputs);
+            self.match_ids(database.as_ref())?;
+            self.review.matched = Some(inputs);
         }
         database.map_or(Ok(()), |database| self.record_additions(&database))
     }
@@ -192,9 +205,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(())
     }
 
-    /// Finds the patient of every refusal, and updates the holds. Returns whether every registered
-    /// dataset could be searched.
-    fn match_ids(&mut self, database: Option<&Database>) -> Result<bool, RegisterError> {
+    /// Finds the patient of every refusal, and updates the holds.
+    fn match_ids(&mut self, database: Option<&Database>) -> Result<(), RegisterError> {
         let stored = self.store.holds()?;
         let mut ties = self.store.ties()?;
         ties.extend(self.store.extra_ties()?);
@@ -209,10 +221,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             self.match_forms(database, &spellings, &mut unknown)?;
         }
         self.match_handles(&ties, &spellings, &mut unknown)?;
-        self.update_holds(stored, &spellings, unknown)?;
-        let mut labels = self.datasets.values().map(|(settings, _)| settings.label);
-        Ok(spellings.is_complete()
-            || labels.any(|label| self.store.versions(label).is_ok_and(|all| all.is_empty())))
+        self.review.has_gaps = !spellings.is_complete();
+        Ok(self.update_holds(stored, &spellings, unknown)?)
     }
 
     /// Copies recorded refusals to the other ids of their patients, and collects the rest.
@@ -251,18 +261,20 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         spellings: &Spellings,
         unknown: &mut BTreeMap<String, Vec<Provision>>,
     ) -> Result<(), CustodianError> {
-        let mut strays = Vec::new();
+        let (mut strays, mut aliases) = (Vec::new(), Vec::new());
         for tie in ties {
             let typed = identity(&tie.patient);
             let patient = self.patient_ids(&typed, spellings)?;
             if patient.is_empty() {
                 strays.push(tie);
             }
-            for id in patient.into_iter().filter(|id| *id != typed) {
-                self.store.add_spelling(&tie.patient, &id)?;
-                if !self.review.doubtful.contains(&id) {
-                    self.review.doubtful.push(id);
-                }
+            let others = patient.into_iter().filter(|id| *id != typed);
+            aliases.extend(others.map(|id| (tie.patient.as_str(), id)));
+        }
+        self.store.add_spellings(&aliases)?;
+        for (_, id) in aliases {
+            if self.review.respelt.insert(id.clone()) {
+                self.review.doubtful.push(id);
             }
         }
         let Tip { height, time_ms } = self.ledger.tip()?;
