@@ -46,6 +46,7 @@ mod parquet;
 mod reader;
 mod reading;
 mod recode;
+mod release;
 mod repeated;
 mod sample;
 mod survey;

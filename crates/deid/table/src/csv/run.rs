@@ -3,8 +3,6 @@
 use std::io::{Read, Write};
 use std::path::Path;
 
-use medveil_deid_core::action::Refusal;
-use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
 use medveil_deid_core::csv::block::Block;
 use medveil_deid_core::csv::blocks::RawBlock;
 use medveil_deid_core::csv::dialect::Dialect;
@@ -12,10 +10,9 @@ use medveil_deid_core::csv::write::write_field;
 use medveil_deid_core::detect::ColumnFinding;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
-use medveil_deid_core::job::{Counts, Job, Side};
-use medveil_deid_core::merkle::{Builder, Hash, leaf};
+use medveil_deid_core::job::Job;
+use medveil_deid_core::merkle::{Hash, leaf};
 use medveil_deid_core::order::{Order, Outgoing};
-use medveil_deid_core::persons::Persons;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
 use medveil_deid_core::{merkle, pipeline};
@@ -25,19 +22,14 @@ use super::look::detect_columns;
 use super::open::{Opened, open};
 use super::reader::CsvReader;
 use super::records::RecordWriter;
-use crate::alike::{Beside, Look, Terms, left_out};
+use crate::alike::{Beside, Look, Terms};
 use crate::bind::Binding;
-use crate::contributions::Contributions;
 use crate::execute::transform;
 use crate::generalise::Generalisation;
-use crate::linkage::{Follow, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
+use crate::release::{BlockFigures, Executor, Input, UTILITY_ROWS};
 use crate::survey::{Survey, SurveyPart};
-use crate::trial::sample_block;
-use crate::{contributions, execute, generalise, local};
-
-/// The number of rows that feed the utility figures of a large table.
-const UTILITY_ROWS: u64 = 50_000;
+use crate::{generalise, local};
 
 /// Makes the first pass over a CSV file whose plan asks for a search. The result says how to
 /// generalise the file after its rules. It is `None` if the plan asks for no search. `folder` has
@@ -172,93 +164,37 @@ pub(super) fn deidentify_in(
     if let Some(generalisation) = &generalisation {
         generalisation.chosen.mark(&mut binding);
     }
-    let binding = binding;
-    let follow = ties.and_then(|ties| Follow::new(&binding, ties));
-    let mut persons = follow.as_ref().map(Follow::persons);
-    let mut contributions = (beside.counted && binding.patient.is_some()).then(Contributions::new);
     let spec = binding.spec(utility_stride(&opened, size));
-    let columns = opened.names.len();
-
-    let mut tree = Builder::new(study.suite());
-    let mut outgoing = Outgoing::new(output, study.suite());
     let order = plan.shuffles().then(|| Order::new(&keys.noise, size.unwrap_or(0)));
+    let mut outgoing = Outgoing::new(output, study.suite());
     if order.is_some() {
         // The output is about as long as the input.
         outgoing = outgoing.shuffled(size.unwrap_or(u64::MAX >> 1), job.memory, beside.scratch);
     }
-    let mut records_in = 0;
-    let mut bytes_in = dialect.mark_len() as u64;
     outgoing.head(&b"\xef\xbb\xbf"[..dialect.mark_len()], None).map_err(write_error)?;
     if let Some(header) = &opened.header {
         let new = new_header(header, &opened, &binding, terms)?;
-        tree.push(leaf(&keys.input_leaves, header));
         outgoing.head(&new, Some(leaf(&keys.output_leaves, &new))).map_err(write_error)?;
-        bytes_in += header.len() as u64;
     }
 
-    let mut assessor = Assessor::new(spec.clone());
-    let run = Run {
-        terms,
-        binding: &binding,
-        generalisation: generalisation.as_ref(),
-        follow: follow.as_ref(),
-        spec: &spec,
-        followed: assessor.followed(),
-        dialect: &dialect,
-        order: order.as_ref(),
-        line_end: line_end(&opened)?,
-    };
-    let mut counts = vec![Counts::default(); columns];
-    let mut refused = vec![None; columns];
-    let mut dropped_records = Vec::new();
-    let (mut follows, mut left_out) = (0, Vec::new());
-    pipeline::run(
-        job.width(),
+    let chosen = generalisation.as_ref().map(|found| &found.chosen);
+    let (executor, assessor) = Executor::new(terms, &binding, (chosen, ties), spec, order);
+    let header_leaf = opened.header.as_ref().map(|header| leaf(&keys.input_leaves, header));
+    let mut totals = executor.totals(assessor, header_leaf);
+    let codec = Codec { executor, dialect, line_end: line_end(&opened)? };
+    totals.release(
+        (job, job.width()),
         || opened.next_block(job),
-        |raw| {
-            let block = Block::parse(&raw, &dialect, Some(columns))
-                .map_err(|error| name_column(error, &binding))?;
-            run.process(&block).map_err(|error| block.locate(error))
-        },
-        |done: BlockResult| {
-            tree.extend(&done.leaves_in);
-            dropped_records.extend(done.dropped);
-            follows += done.followed;
-            left_out.extend(done.left_out);
-            records_in += done.leaves_in.len() as u64;
-            bytes_in += done.bytes_in;
-            counts.iter_mut().zip(&done.counts).for_each(|(total, part)| *total += *part);
-            refused.iter_mut().zip(done.refused).for_each(|(first, next)| *first = first.or(next));
-            assessor.absorb(done.part);
-            if let Some(contributions) = &mut contributions {
-                contributions.extend(done.patients);
-            }
-            if let (Some(persons), Some(part)) = (&mut persons, done.persons) {
-                persons.absorb(part)?;
-            }
-            (job.progress)(done.bytes_in);
-            outgoing
-                .records(&done.out, &done.ends, &done.leaves_out, &done.ranks)
-                .map_err(write_error)
+        |raw| codec.process(&raw),
+        |out: Encoded, ranks| {
+            outgoing.records(&out.bytes, &out.ends, &out.leaves, ranks).map_err(write_error)
         },
     )?;
+    drop(codec);
     let written = outgoing.finish().map_err(write_error)?;
-    let patients = patient_columns(&binding);
-    Ok(TableOutcome {
-        format: opened.describe(),
-        columns: binding.columns.into_iter().zip(counts).collect(),
-        refused,
-        input: Side::new(&tree, records_in, bytes_in),
-        dropped: records_in - written.records,
-        output: written,
-        dropped_records,
-        assessment: Assessment { followed: follows, ..assessor.finish() },
-        left_out,
-        search: generalisation.map(Generalisation::into_result),
-        patients,
-        most_records: contributions.map(|contributions| contributions.most()),
-        persons: persons.map(Persons::complete),
-    })
+    let head = dialect.mark_len() + opened.header.as_ref().map_or(0, Vec::len);
+    let input = (opened.describe(), head as u64 + totals.bytes);
+    Ok(totals.into_outcome(input, written, binding, generalisation))
 }
 
 /// Detects the kinds of the columns from the first records, unless they are known.
@@ -320,116 +256,58 @@ fn line_end<R: Read>(opened: &Opened<R>) -> Result<Vec<u8>, TableError> {
     Ok(end_of(header.or(first).unwrap_or_default()))
 }
 
-/// The result for a block.
-struct BlockResult {
-    out: Vec<u8>,
-    /// The end of each record in `out`. `ranks` has their ranks if the records change their order.
-    ends: Vec<usize>,
-    ranks: Vec<u128>,
-    leaves_in: Vec<Hash>,
-    leaves_out: Vec<Hash>,
-    counts: Vec<Counts>,
-    refused: Vec<Option<(Refusal, u64)>>,
-    part: Part,
-    persons: Option<Persons>,
-    /// The patients of the released records, if they are counted.
-    patients: Vec<(u64, u32)>,
-    /// The numbers of the dropped records, if the caller needs them.
-    dropped: Vec<u64>,
-    /// The number of records that were dropped because another table left out their person or
-    /// visit. `left_out` has the persons or visits that this table leaves out by its own rules.
-    followed: u64,
-    left_out: Vec<u64>,
-    bytes_in: u64,
-}
-
 pub(super) fn leaves_of(block: &Block<'_>, key: &Prf) -> Vec<Hash> {
     merkle::leaves(key, (0..block.records()).map(|r| block.record(r)))
 }
 
-/// The inputs for every block of a run.
-struct Run<'a> {
-    terms: &'a Terms<'a>,
-    binding: &'a Binding,
-    generalisation: Option<&'a Generalisation>,
-    follow: Option<&'a Follow<'a>>,
-    spec: &'a Spec,
-    followed: Followed,
-    dialect: &'a Dialect,
-    order: Option<&'a Order>,
+/// The released records of a block.
+struct Encoded {
+    bytes: Vec<u8>,
+    /// The end of each record in `bytes`.
+    ends: Vec<usize>,
+    leaves: Vec<Hash>,
+}
+
+/// Parses blocks for the executor, and writes its results as delimited text.
+struct Codec<'a> {
+    executor: Executor<'a>,
+    dialect: Dialect,
     line_end: Vec<u8>,
 }
 
-impl Run<'_> {
-    fn process(&self, block: &Block<'_>) -> Result<BlockResult, TableError> {
-        let n = block.records();
-        let Terms { plan, keys, beside, .. } = *self.terms;
-        let first_record = block.first_record - u64::from(self.dialect.header);
-        let leaves_in = leaves_of(block, &keys.input_leaves);
-        let records = keys.noise.records(first_record, &leaves_in);
-        let first_row = block.first_record + 1;
-        let mut done = transform(self.binding, plan.head.invalid, block, &records, first_row)?;
-        done.drop_empty();
-        if let Some(alike) = beside.alike {
-            alike.apply(self.terms, self.binding, block, first_record, &mut done);
-        }
-        if let Some(generalisation) = self.generalisation {
-            generalisation.chosen.apply(self.binding, block, &mut done, first_record, first_row)?;
-        }
-        formulas::check(self.terms, self.binding, block, first_record, &mut done);
-        let people = execute::people(self.binding, block);
-        let known = (people.as_slice(), &done);
-        let part =
-            execute::assess(self.spec, &self.followed, self.binding, block, known, first_record);
-        if let Some(trial) = self.terms.study.workload() {
-            sample_block(trial, self.binding, block, &done, first_record);
-        }
-        let persons = self.follow.map(|follow| follow.block(self.binding, block, &records, &done));
-        let patients = match beside.counted {
-            true => contributions::released(&people, &done),
-            false => Vec::new(),
+impl Codec<'_> {
+    fn process(&self, raw: &RawBlock) -> Result<(Encoded, BlockFigures), TableError> {
+        let Executor { terms, binding, .. } = self.executor;
+        let block = &Block::parse(raw, &self.dialect, Some(binding.columns.len()))
+            .map_err(|error| name_column(error, binding))?;
+        let first = block.first_record - u64::from(self.dialect.header);
+        let size: usize = (0..block.records()).map(|r| block.record(r).len()).sum();
+        let input = Input {
+            rows: block,
+            first,
+            first_row: block.first_record + 1,
+            leaves: leaves_of(block, &terms.keys.input_leaves),
+            bytes: size as u64,
+            drops_empty: true,
         };
+        let (done, mut figures) = self
+            .executor
+            .apply(input, |done| formulas::check(terms, binding, block, first, done))
+            .map_err(|error| block.locate(error))?;
+        figures.refused.iter_mut().flatten().for_each(|(_, row)| *row = block.row(*row));
 
-        let bytes_in: usize = (0..n).map(|r| block.record(r).len()).sum();
-        let mut out = Vec::with_capacity(bytes_in + bytes_in / 8);
-        let (mut ends, mut ranks) = (Vec::with_capacity(n), Vec::new());
-        let writer = RecordWriter::new(self.binding, block, &done, self.dialect);
-        for r in (0..n).filter(|r| !done.dropped[*r]) {
-            writer.write(r, &mut out);
-            if let Some(order) = self.order {
-                if block.line_end(r).is_empty() {
-                    out.extend_from_slice(&self.line_end);
-                }
-                ranks.push(order.rank(keys.noise.place(first_record + r as u64)));
+        let mut bytes = Vec::with_capacity(size + size / 8);
+        let mut ends = Vec::with_capacity(block.records());
+        let writer = RecordWriter::new(binding, block, &done, &self.dialect);
+        for r in (0..block.records()).filter(|r| !done.dropped[*r]) {
+            writer.write(r, &mut bytes);
+            if self.executor.order.is_some() && block.line_end(r).is_empty() {
+                bytes.extend_from_slice(&self.line_end);
             }
-            ends.push(out.len());
+            ends.push(bytes.len());
         }
-        let leaves_out = merkle::leaves(&keys.output_leaves, merkle::records(&out, &ends));
-        let asked = keys.kinds.is_some();
-        let dropped = (first_record..).zip(&done.dropped).filter(|(_, dropped)| asked && **dropped);
-        let dropped = dropped.map(|(record, _)| record).collect();
-        let bytes_in = bytes_in as u64;
-        let (followed, left_out) =
-            (done.followed, left_out(self.terms, self.binding, block, &done));
-        let refused = done.refused.into_iter();
-        let refused =
-            refused.map(|first| first.map(|(refusal, row)| (refusal, block.row(row)))).collect();
-        Ok(BlockResult {
-            out,
-            ends,
-            ranks,
-            leaves_in,
-            leaves_out,
-            counts: done.counts,
-            refused,
-            part,
-            persons,
-            patients,
-            dropped,
-            followed,
-            left_out,
-            bytes_in,
-        })
+        let leaves = merkle::leaves(&terms.keys.output_leaves, merkle::records(&bytes, &ends));
+        Ok((Encoded { bytes, ends, leaves }, figures))
     }
 }
 

@@ -19,15 +19,14 @@ use arrow_array::{Array, ArrayRef, BooleanArray, RecordBatch, StringArray};
 use arrow_schema::{DataType, Field, SchemaRef};
 use arrow_select::filter::filter_record_batch;
 use arrow_select::zip::zip;
-use medveil_deid_core::action::{Output, Refusal};
-use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
+use medveil_deid_core::action::Output;
+use medveil_deid_core::assess::Spec;
 use medveil_deid_core::detect::{ColumnFinding, TableScanner};
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::file_keys::FileKeys;
-use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::job::{Job, Side};
 use medveil_deid_core::merkle::{Builder, Hash, leaf};
 use medveil_deid_core::order::Order;
-use medveil_deid_core::persons::Persons;
 use medveil_deid_core::pipeline::Width;
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::study::{Prf, Study};
@@ -41,21 +40,16 @@ use super::order::OutgoingBatches;
 use super::reader::ParquetReader;
 use super::record::{Column, header};
 use super::{text, values};
-use crate::alike::{Beside, Look, Terms, left_out};
+use crate::alike::{Beside, Look, Terms};
 use crate::bind::{Binding, Fate};
-use crate::contributions::Contributions;
-use crate::execute::{NewColumn, Rows, Value, transform};
-use crate::generalise::{Chosen, Generalisation};
-use crate::linkage::{Follow, patient_columns};
+use crate::execute::{NewColumn, Rows, Transformed, Value, transform};
+use crate::generalise::Generalisation;
 use crate::outcome::{Protection, TableOutcome};
 use crate::reading::Reading;
+use crate::release::{BlockFigures, Executor, Input, UTILITY_ROWS};
 use crate::survey::{Focus, Survey, SurveyPart};
-use crate::trial::sample_block;
 use crate::watch::is_watched;
-use crate::{contributions, execute, generalise, local};
-
-/// The number of rows that feed the utility figures of a large table, as for CSV.
-const UTILITY_ROWS: u64 = 50_000;
+use crate::{generalise, local};
 
 /// Makes the first pass over a Parquet file whose plan asks for a search, as for
 /// [CSV](crate::search_csv).
@@ -190,87 +184,49 @@ pub(super) fn deidentify_in(
     if let Some(generalisation) = &generalisation {
         generalisation.chosen.mark(&mut binding);
     }
-    let binding = binding;
-    let follow = ties.and_then(|ties| Follow::new(&binding, ties));
-    let mut persons = follow.as_ref().map(Follow::persons);
-    let mut contributions = (beside.counted && binding.patient.is_some()).then(Contributions::new);
-    let spec = spec(&binding, source.rows);
     let released = released_schema(source.schema(), &binding)?;
-    let mut assessor = Assessor::new(spec.clone());
     let order = plan.shuffles().then(|| match beside.in_parts {
         true => Order::of_parts(keys),
         false if values::is_by_value(source.schema()) => order(keys, source.schema(), source.rows),
         false => Order::new(&keys.noise, source.size),
     });
-    let run = Run {
-        terms,
-        order: order.as_ref(),
-        binding: &binding,
-        chosen: generalisation.as_ref().map(|found| &found.chosen),
-        follow: follow.as_ref(),
-        spec: &spec,
-        followed: assessor.followed(),
-        released: &released,
-        max_record: job.max_record,
-        hashes_output: true,
-    };
-
-    let mut trees = (Builder::new(study.suite()), Builder::new(study.suite()));
-    trees.0.push(leaf(&keys.input_leaves, &header(source.schema())));
-    trees.1.push(leaf(&keys.output_leaves, &header(&released)));
-    let mut records_in = 0;
-    let mut dropped_records = Vec::new();
-    let (mut follows, mut left_out) = (0, Vec::new());
-    let mut counts = vec![Counts::default(); binding.columns.len()];
-    let mut refused = vec![None; binding.columns.len()];
+    let mut tree = Builder::new(study.suite());
+    tree.push(leaf(&keys.output_leaves, &header(&released)));
     let sink = Sink::new(output, released.clone(), source.compression, cut.group_rows)?;
-    let mut outgoing = OutgoingBatches::new(sink, trees.1);
+    let mut outgoing = OutgoingBatches::new(sink, tree);
     if order.is_some() {
         outgoing = outgoing.shuffled(&released, job.memory, beside.scratch);
     }
+
+    let chosen = generalisation.as_ref().map(|found| &found.chosen);
+    let spec = spec(&binding, source.rows);
+    let (executor, assessor) = Executor::new(terms, &binding, (chosen, ties), spec, order);
+    let header_leaf = leaf(&keys.input_leaves, &header(source.schema()));
+    let mut totals = executor.totals(assessor, Some(header_leaf));
+    let codec = Codec { executor, released: &released, max_record: job.max_record };
     let mut batches = source.batches(cut.batch_rows)?.counted_from(terms.beside.first);
-    pipeline::run(
-        width(job, cut),
+    totals.release(
+        (job, width(job, cut)),
         || next(&mut batches, job),
-        |batch| run.process(batch),
-        |done: BatchResult| {
-            trees.0.extend(&done.leaves_in);
-            records_in += done.leaves_in.len() as u64;
-            dropped_records.extend(done.dropped);
-            follows += done.followed;
-            left_out.extend(done.left_out);
-            counts.iter_mut().zip(&done.counts).for_each(|(total, part)| *total += *part);
-            refused.iter_mut().zip(done.refused).for_each(|(first, next)| *first = first.or(next));
-            assessor.absorb(done.part);
-            if let Some(contributions) = &mut contributions {
-                contributions.extend(done.patients);
-            }
-            if let (Some(persons), Some(part)) = (&mut persons, done.persons) {
-                persons.absorb(part)?;
-            }
-            (job.progress)(done.bytes_in);
-            outgoing.write(&done.records, &done.leaves_out, &done.ranks)
+        |batch| {
+            let (records, figures) = codec.process(&batch)?;
+            // The leaves are made from the written values, because whoever checks the release will
+            // read those.
+            let out = Batch { records, first: batch.first, bytes: 0 };
+            let text = BatchText::new(&out, usize::MAX)?;
+            let leaves = text.leaves(&keys.output_leaves, out.first, usize::MAX)?;
+            Ok(((out.records, leaves), figures))
+        },
+        |(records, leaves): (RecordBatch, Vec<Hash>), ranks| {
+            outgoing.write(&records, &leaves, ranks)
         },
     )?;
-    let (tree, bytes_out) = outgoing.finish()?;
+    drop(codec);
+    let (tree, bytes) = outgoing.finish()?;
     // The header is a leaf, too.
-    let records_out = tree.count() - 1;
-    let patients = patient_columns(&binding);
-    Ok(TableOutcome {
-        format: receipt_format(&format(&source), &source),
-        columns: binding.columns.into_iter().zip(counts).collect(),
-        refused,
-        input: Side::new(&trees.0, records_in, source.size),
-        output: Side::new(&tree, records_out, bytes_out),
-        dropped: records_in - records_out,
-        dropped_records,
-        assessment: Assessment { followed: follows, ..assessor.finish() },
-        left_out,
-        search: generalisation.map(Generalisation::into_result),
-        patients,
-        most_records: contributions.map(|contributions| contributions.most()),
-        persons: persons.map(Persons::complete),
-    })
+    let written = Side::new(&tree, tree.count() - 1, bytes);
+    let input = (receipt_format(&format(&source), &source), source.size);
+    Ok(totals.into_outcome(input, written, binding, generalisation))
 }
 
 /// The order of a table that is read by value. It depends on the column names too, so that two
@@ -474,75 +430,40 @@ impl Rows for BatchText {
     }
 }
 
-/// The inputs that are the same for every batch.
-pub(super) struct Run<'a> {
-    pub(super) terms: &'a Terms<'a>,
-    pub(super) order: Option<&'a Order>,
-    pub(super) binding: &'a Binding,
-    pub(super) chosen: Option<&'a Chosen>,
-    pub(super) follow: Option<&'a Follow<'a>>,
-    pub(super) spec: &'a Spec,
-    pub(super) followed: Followed,
+/// Turns batches into text for the executor, and its results into Arrow columns.
+pub(super) struct Codec<'a> {
+    pub(super) executor: Executor<'a>,
     pub(super) released: &'a SchemaRef,
     pub(super) max_record: usize,
-    /// Whether the leaves of the released records are made.
-    pub(super) hashes_output: bool,
 }
 
-/// The result for a batch.
-pub(super) struct BatchResult {
-    pub(super) records: RecordBatch,
-    pub(super) leaves_in: Vec<Hash>,
-    pub(super) leaves_out: Vec<Hash>,
-    /// The ranks of the released records, if they change their order.
-    pub(super) ranks: Vec<u128>,
-    pub(super) counts: Vec<Counts>,
-    pub(super) refused: Vec<Option<(Refusal, u64)>>,
-    pub(super) part: Part,
-    pub(super) persons: Option<Persons>,
-    /// The patients of the released records, if they are counted.
-    pub(super) patients: Vec<(u64, u32)>,
-    /// The numbers of the dropped records, if the caller needs them.
-    pub(super) dropped: Vec<u64>,
-    /// The number of records that were dropped because another table left out their person or
-    /// visit. `left_out` has the persons or visits that this table leaves out by its own rules.
-    pub(super) followed: u64,
-    pub(super) left_out: Vec<u64>,
-    pub(super) bytes_in: u64,
-}
-
-impl Run<'_> {
-    pub(super) fn process(&self, batch: Batch) -> Result<BatchResult, TableError> {
-        let text = BatchText::new(&batch, self.max_record)?;
-        let Terms { plan, keys, beside, .. } = *self.terms;
-        let leaves_in = text.leaves(&keys.input_leaves, batch.first, self.max_record)?;
-        let records = keys.noise.records(batch.first, &leaves_in);
-        let mut done =
-            transform(self.binding, plan.head.invalid, &text, &records, batch.first + 1)?;
-        if let Some(alike) = beside.alike {
-            alike.apply(self.terms, self.binding, &text, batch.first, &mut done);
-        }
-        if let Some(chosen) = self.chosen {
-            chosen.apply(self.binding, &text, &mut done, batch.first, batch.first + 1)?;
-        }
-        let people = execute::people(self.binding, &text);
-        let known = (people.as_slice(), &done);
-        let part =
-            execute::assess(self.spec, &self.followed, self.binding, &text, known, batch.first);
-        if let Some(trial) = self.terms.study.workload() {
-            sample_block(trial, self.binding, &text, &done, batch.first);
-        }
-        let persons = self.follow.map(|follow| follow.block(self.binding, &text, &records, &done));
-        let patients = match beside.counted {
-            true => contributions::released(&people, &done),
-            false => Vec::new(),
+impl Codec<'_> {
+    pub(super) fn process(&self, batch: &Batch) -> Result<(RecordBatch, BlockFigures), TableError> {
+        let text = BatchText::new(batch, self.max_record)?;
+        let key = &self.executor.terms.keys.input_leaves;
+        let input = Input {
+            rows: &text,
+            first: batch.first,
+            first_row: batch.first + 1,
+            leaves: text.leaves(key, batch.first, self.max_record)?,
+            bytes: batch.bytes,
+            drops_empty: false,
         };
+        let (done, figures) = self.executor.apply(input, |_| ())?;
+        Ok((self.encode(batch, &text, &done)?, figures))
+    }
 
+    fn encode(
+        &self,
+        batch: &Batch,
+        text: &BatchText,
+        done: &Transformed,
+    ) -> Result<RecordBatch, TableError> {
         let mut arrays = Vec::with_capacity(self.released.fields().len());
         let write = if values::is_by_value(self.released) { values::write } else { text::write };
         let mut failure: Option<(usize, TableError)> = None;
         for (c, column) in
-            self.binding.columns.iter().enumerate().filter(|(_, column)| column.released())
+            self.executor.binding.columns.iter().enumerate().filter(|(_, column)| column.released())
         {
             let (old, to) =
                 (batch.records.column(c), self.released.field(arrays.len()).data_type());
@@ -575,39 +496,7 @@ impl Run<'_> {
             let keep: BooleanArray = done.dropped.iter().map(|dropped| Some(!dropped)).collect();
             records = filter_record_batch(&records, &keep).expect("one entry a row");
         }
-        let kept = (batch.first..).zip(&done.dropped).filter(|(_, dropped)| !**dropped);
-        let ranks =
-            self.order.map(|order| kept.map(|(r, _)| order.rank(keys.noise.place(r))).collect());
-        let asked = keys.kinds.is_some();
-        let dropped = (batch.first..).zip(&done.dropped).filter(|(_, dropped)| asked && **dropped);
-        let dropped = dropped.map(|(record, _)| record).collect();
-        let left_out = left_out(self.terms, self.binding, &text, &done);
-        let out = Batch { records, first: batch.first, bytes: 0 };
-        // The leaves are made from the written values, because whoever checks the release will read
-        // those.
-        let leaves_out = match self.hashes_output {
-            true => BatchText::new(&out, usize::MAX)?.leaves(
-                &keys.output_leaves,
-                out.first,
-                usize::MAX,
-            )?,
-            false => Vec::new(),
-        };
-        Ok(BatchResult {
-            records: out.records,
-            leaves_in,
-            leaves_out,
-            ranks: ranks.unwrap_or_default(),
-            counts: done.counts,
-            refused: done.refused,
-            part,
-            persons,
-            patients,
-            dropped,
-            followed: done.followed,
-            left_out,
-            bytes_in: batch.bytes,
-        })
+        Ok(records)
     }
 }
 

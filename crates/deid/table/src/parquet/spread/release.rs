@@ -2,6 +2,7 @@
 
 use std::fs::File;
 
+use arrow_array::RecordBatch;
 use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_deid_core::action::{Given, Merged, Refusal};
 use medveil_deid_core::assess::{self, Assessment, Assessor};
@@ -22,11 +23,12 @@ use crate::alike::Terms;
 use crate::bind::{Binding, BoundColumn, Fate};
 use crate::contributions::Contributions;
 use crate::generalise::{Chosen, Generalisation};
-use crate::linkage::{Follow, Tie, TieRecipe, patient_columns};
+use crate::linkage::{Tie, TieRecipe, patient_columns};
 use crate::outcome::{Protection, TableOutcome};
 use crate::parquet::file::{BatchSizes, Sink, Source};
 use crate::parquet::record::header;
-use crate::parquet::run::{self, BatchResult, Run, bind, next, released_schema, spec, width};
+use crate::parquet::run::{self, Codec, bind, next, released_schema, spec, width};
+use crate::release::{BlockFigures, Executor};
 use crate::{IN_PARTS, ParquetTable};
 
 /// A [`Protection`] on its way to the partitions.
@@ -207,23 +209,13 @@ impl Release {
     ) -> Result<Share, TableError> {
         let (source, job) = (Source::open(task.open()?)?, task.job);
         let (binding, cut) = self.bind(&source, terms, job)?;
-        let follow = Follow::new(&binding, ties).filter(|_| self.ties.is_some());
-        let (spec, schema) =
-            (spec(&binding, task.total), released_schema(source.schema(), &binding)?);
-        let mut assessor = Assessor::new(spec.clone());
-        let order = run::order(terms.keys, source.schema(), task.total);
-        let run = Run {
-            terms,
-            order: terms.plan.shuffles().then_some(&order),
-            binding: &binding,
-            chosen: self.chosen.as_ref(),
-            follow: follow.as_ref(),
-            spec: &spec,
-            followed: assessor.followed(),
-            released: &schema,
-            max_record: job.max_record,
-            hashes_output: false,
-        };
+        let schema = released_schema(source.schema(), &binding)?;
+        let order =
+            terms.plan.shuffles().then(|| run::order(terms.keys, source.schema(), task.total));
+        let protection = (self.chosen.as_ref(), self.ties.is_some().then_some(ties));
+        let (executor, mut assessor) =
+            Executor::new(terms, &binding, protection, spec(&binding, task.total), order);
+        let codec = Codec { executor, released: &schema, max_record: job.max_record };
         let mut input = cutter(task, source.rows, terms.study.suite());
         let (mut sums, mut patients, mut left_out) = (Sums::new(&binding), Vec::new(), Vec::new());
         let mut sink =
@@ -232,14 +224,14 @@ impl Release {
         pipeline::run(
             width(job, cut),
             || next(&mut batches, job),
-            |batch| run.process(batch),
-            |done: BatchResult| {
-                input.extend(&done.leaves_in);
+            |batch| codec.process(&batch),
+            |(records, done): (RecordBatch, BlockFigures)| {
+                input.extend(&done.leaves);
                 assessor.absorb(done.part);
                 patients.extend(done.patients);
                 left_out.extend(done.left_out);
                 ranks.extend(done.ranks);
-                let BatchResult { records, followed, counts, refused, persons, .. } = done;
+                let BlockFigures { followed, counts, refused, persons, .. } = done;
                 let released = records.num_rows() as u64;
                 sums.add(Sums { released, followed, counts, refused, persons })?;
                 sink.write(&records)

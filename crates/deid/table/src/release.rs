@@ -1,0 +1,251 @@
+//! The pass that releases a table, for every format.
+//!
+//! A format decodes blocks of records and encodes their results. All between is here. Spark's
+//! partitions use the same [`Executor`], and add up its figures in a form that can be merged.
+
+use medveil_deid_core::action::Refusal;
+use medveil_deid_core::assess::{Assessment, Assessor, Followed, Part, Spec};
+use medveil_deid_core::error::TableError;
+use medveil_deid_core::job::{Counts, Job, Side};
+use medveil_deid_core::merkle::{Builder, Hash};
+use medveil_deid_core::order::Order;
+use medveil_deid_core::persons::Persons;
+use medveil_deid_core::pipeline::{self, Width};
+use medveil_deid_core::study::Record;
+
+use crate::alike::{Terms, left_out};
+use crate::bind::Binding;
+use crate::contributions::{self, Contributions};
+use crate::execute::{self, Rows, Transformed};
+use crate::generalise::{Chosen, Generalisation};
+use crate::linkage::{Follow, Tie, patient_columns};
+use crate::outcome::TableOutcome;
+use crate::trial::sample_block;
+
+/// The number of rows that feed the utility figures of a large table.
+pub(crate) const UTILITY_ROWS: u64 = 50_000;
+
+/// Applies a bound plan to blocks of records, on any thread.
+pub(crate) struct Executor<'a> {
+    pub(crate) terms: &'a Terms<'a>,
+    pub(crate) binding: &'a Binding,
+    chosen: Option<&'a Chosen>,
+    follow: Option<Follow<'a>>,
+    spec: Spec,
+    followed: Followed,
+    /// `None` if the records keep their order.
+    pub(crate) order: Option<Order>,
+}
+
+/// A block of records as text, with its place in the table.
+pub(crate) struct Input<'a, R> {
+    pub(crate) rows: &'a R,
+    /// The number of its first record, from 0.
+    pub(crate) first: u64,
+    /// The number that errors give to that record.
+    pub(crate) first_row: u64,
+    /// The leaf of each record in the Merkle tree of the input.
+    pub(crate) leaves: Vec<Hash>,
+    pub(crate) bytes: u64,
+    /// Whether records without any value are dropped.
+    pub(crate) drops_empty: bool,
+}
+
+/// What the release of one block adds to the receipt and the report.
+pub(crate) struct BlockFigures {
+    pub(crate) leaves: Vec<Hash>,
+    bytes: u64,
+    /// The ranks of the released records, if they change their order.
+    pub(crate) ranks: Vec<u128>,
+    pub(crate) counts: Vec<Counts>,
+    pub(crate) refused: Vec<Option<(Refusal, u64)>>,
+    pub(crate) part: Part,
+    pub(crate) persons: Option<Persons>,
+    /// The patients of the released records, if they are counted.
+    pub(crate) patients: Vec<(u64, u32)>,
+    /// The numbers of the dropped records, if the caller needs them.
+    dropped: Vec<u64>,
+    /// The number of records that were dropped because another table left out their person or
+    /// visit.
+    pub(crate) followed: u64,
+    /// The persons or visits that this table leaves out by its own rules.
+    pub(crate) left_out: Vec<u64>,
+}
+
+/// The sum of the figures of all blocks.
+pub(crate) struct Totals {
+    tree: Builder,
+    records: u64,
+    /// The size of the records in the input.
+    pub(crate) bytes: u64,
+    counts: Vec<Counts>,
+    refused: Vec<Option<(Refusal, u64)>>,
+    assessor: Assessor,
+    persons: Option<Persons>,
+    contributions: Option<Contributions>,
+    dropped: Vec<u64>,
+    followed: u64,
+    left_out: Vec<u64>,
+}
+
+impl<'a> Executor<'a> {
+    /// The executor, and the assessor that takes the [parts](BlockFigures::part) of its blocks.
+    /// `ties` is `None` if patients are not followed.
+    pub(crate) fn new(
+        terms: &'a Terms<'a>,
+        binding: &'a Binding,
+        (chosen, ties): (Option<&'a Chosen>, Option<&'a [Tie]>),
+        spec: Spec,
+        order: Option<Order>,
+    ) -> (Self, Assessor) {
+        let assessor = Assessor::new(spec.clone());
+        let follow = ties.and_then(|ties| Follow::new(binding, ties));
+        let followed = assessor.followed();
+        (Executor { terms, binding, chosen, follow, spec, followed, order }, assessor)
+    }
+
+    /// Empty totals. `header` is the first leaf of the input, if it has a header.
+    pub(crate) fn totals(&self, assessor: Assessor, header: Option<Hash>) -> Totals {
+        let mut tree = Builder::new(self.terms.study.suite());
+        tree.extend(header.as_slice());
+        let columns = self.binding.columns.len();
+        let is_counted = self.terms.beside.counted && self.binding.patient.is_some();
+        Totals {
+            tree,
+            records: 0,
+            bytes: 0,
+            counts: vec![Counts::default(); columns],
+            refused: vec![None; columns],
+            assessor,
+            persons: self.follow.as_ref().map(Follow::persons),
+            contributions: is_counted.then(Contributions::new),
+            dropped: Vec::new(),
+            followed: 0,
+            left_out: Vec::new(),
+        }
+    }
+
+    /// Transforms and measures a block. `amend` makes the changes that only the format needs.
+    pub(crate) fn apply<R: Rows>(
+        &self,
+        input: Input<'_, R>,
+        amend: impl FnOnce(&mut Transformed),
+    ) -> Result<(Transformed, BlockFigures), TableError> {
+        let Input { rows, first, first_row, .. } = input;
+        let (Terms { plan, keys, beside, .. }, binding) = (*self.terms, self.binding);
+        let records = keys.noise.records(first, &input.leaves);
+        let mut done = execute::transform(binding, plan.head.invalid, rows, &records, first_row)?;
+        if input.drops_empty {
+            done.drop_empty();
+        }
+        if let Some(alike) = beside.alike {
+            alike.apply(self.terms, binding, rows, first, &mut done);
+        }
+        if let Some(chosen) = self.chosen {
+            chosen.apply(binding, rows, &mut done, first, first_row)?;
+        }
+        amend(&mut done);
+        let figures = self.measure(input, &records, &done);
+        Ok((done, figures))
+    }
+
+    fn measure<R: Rows>(
+        &self,
+        Input { rows, first, leaves, bytes, .. }: Input<'_, R>,
+        records: &[Record<'_>],
+        done: &Transformed,
+    ) -> BlockFigures {
+        let (Terms { study, keys, beside, .. }, binding) = (*self.terms, self.binding);
+        let people = execute::people(binding, rows);
+        let known = (people.as_slice(), done);
+        let part = execute::assess(&self.spec, &self.followed, binding, rows, known, first);
+        if let Some(trial) = study.workload() {
+            sample_block(trial, binding, rows, done, first);
+        }
+        let numbers = |is_dropped: bool| {
+            let numbered = (first..).zip(&done.dropped);
+            numbered.filter(move |(_, dropped)| **dropped == is_dropped).map(|(number, _)| number)
+        };
+        let ranks = self.order.as_ref().map(|order| {
+            numbers(false).map(|number| order.rank(keys.noise.place(number))).collect()
+        });
+        BlockFigures {
+            leaves,
+            bytes,
+            ranks: ranks.unwrap_or_default(),
+            counts: done.counts.clone(),
+            refused: done.refused.clone(),
+            part,
+            persons: self.follow.as_ref().map(|follow| follow.block(binding, rows, records, done)),
+            patients: match beside.counted {
+                true => contributions::released(&people, done),
+                false => Vec::new(),
+            },
+            dropped: if keys.kinds.is_some() { numbers(true).collect() } else { Vec::new() },
+            followed: done.followed,
+            left_out: left_out(self.terms, binding, rows, done),
+        }
+    }
+}
+
+impl Totals {
+    /// Releases every block that `next` gives. `process` runs on all threads. `write` gets its
+    /// results in source order, with the ranks of their records.
+    pub(crate) fn release<Raw: Send, Encoded: Send>(
+        &mut self,
+        (job, width): (&Job<'_>, Width),
+        next: impl FnMut() -> Result<Option<Raw>, TableError> + Send,
+        process: impl Fn(Raw) -> Result<(Encoded, BlockFigures), TableError> + Sync,
+        mut write: impl FnMut(Encoded, &[u128]) -> Result<(), TableError>,
+    ) -> Result<(), TableError> {
+        pipeline::run(width, next, process, |(encoded, mut figures): (Encoded, BlockFigures)| {
+            let ranks = std::mem::take(&mut figures.ranks);
+            (job.progress)(figures.bytes);
+            self.add(figures)?;
+            write(encoded, &ranks)
+        })
+    }
+
+    fn add(&mut self, block: BlockFigures) -> Result<(), TableError> {
+        self.tree.extend(&block.leaves);
+        self.records += block.leaves.len() as u64;
+        self.bytes += block.bytes;
+        self.counts.iter_mut().zip(block.counts).for_each(|(total, part)| *total += part);
+        for (first, next) in self.refused.iter_mut().zip(block.refused) {
+            *first = first.or(next);
+        }
+        self.assessor.absorb(block.part);
+        self.dropped.extend(block.dropped);
+        self.followed += block.followed;
+        self.left_out.extend(block.left_out);
+        if let Some(contributions) = &mut self.contributions {
+            contributions.extend(block.patients);
+        }
+        self.persons.as_mut().zip(block.persons).map_or(Ok(()), |(all, part)| all.absorb(part))
+    }
+
+    /// `bytes` is the size of the whole input.
+    pub(crate) fn into_outcome(
+        self,
+        (format, bytes): (String, u64),
+        output: Side,
+        binding: Binding,
+        generalisation: Option<Generalisation>,
+    ) -> TableOutcome {
+        TableOutcome {
+            format,
+            patients: patient_columns(&binding),
+            columns: binding.columns.into_iter().zip(self.counts).collect(),
+            refused: self.refused,
+            input: Side::new(&self.tree, self.records, bytes),
+            dropped: self.records - output.records,
+            output,
+            dropped_records: self.dropped,
+            assessment: Assessment { followed: self.followed, ..self.assessor.finish() },
+            left_out: self.left_out,
+            search: generalisation.map(Generalisation::into_result),
+            most_records: self.contributions.map(|contributions| contributions.most()),
+            persons: self.persons.map(Persons::complete),
+        }
+    }
+}
