@@ -23,4 +23,5 @@ mod statistical;
 mod structure;
 mod times;
 mod together;
+mod typed_times;
 mod workbooks;

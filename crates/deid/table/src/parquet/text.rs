@@ -14,6 +14,7 @@
 //! Text goes back into a column only if it reads back as the same text, except for zeros at the end
 //! of a decimal fraction. Only floating-point columns take the nearest number that they can hold.
 
+use std::borrow::Cow;
 use std::fmt::{Display, Write};
 use std::sync::Arc;
 
@@ -396,7 +397,8 @@ fn is_same(text: &str, back: &str, of: &DataType) -> bool {
         }
         // A day without a time means midnight.
         Date64 | Timestamp(..) => {
-            let rest = back.strip_prefix(text);
+            let (text, back) = (without_spare_zeros(text), without_spare_zeros(back));
+            let rest = back.strip_prefix(&*text);
             rest.is_some_and(|rest| {
                 rest.is_empty()
                     || rest
@@ -406,6 +408,14 @@ fn is_same(text: &str, back: &str, of: &DataType) -> bool {
         }
         _ => text == back,
     }
+}
+
+/// A time without the zeros at the end of its fraction of a second.
+fn without_spare_zeros(time: &str) -> Cow<'_, str> {
+    let Some(point) = time.find('.') else { return time.into() };
+    let digits = time[point + 1..].bytes().take_while(u8::is_ascii_digit).count();
+    let (clock, zone) = time.split_at(point + 1 + digits);
+    [clock.trim_end_matches('0').trim_end_matches('.'), zone].concat().into()
 }
 
 /// A decimal number without the zeros at the end of its fraction.
@@ -503,6 +513,9 @@ mod tests {
             ("2024-02-29", Timestamp(TimeUnit::Second, None), Some("2024-02-29T00:00:00")),
             ("2024-02-29T10:11:12.5", Timestamp(TimeUnit::Second, None), None),
             ("2024-02-29T10:11:12+08:00", zoned.clone(), Some("2024-02-29T10:11:12+08:00")),
+            ("2024-02-29T00:00:00.000+08:00", zoned.clone(), Some("2024-02-29T00:00:00+08:00")),
+            ("2024-02-29T10:11:10.50+08:00", zoned.clone(), Some("2024-02-29T10:11:10.500+08:00")),
+            ("2024-02-29T10:11:12.0005+08:00", zoned.clone(), None),
             ("2024-02-29T10:11:12Z", zoned, None),
             ("10:11:12", Time32(TimeUnit::Second), Some("10:11:12")),
             ("x", Dictionary(Box::new(Int32), Box::new(LargeUtf8)), Some("x")),
