@@ -11,11 +11,13 @@ use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::Match;
+use medveil_schema::{Cells, Profile};
+use medveil_table::ColumnSamples;
 
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::schema::tolerate;
-use crate::source::Source;
+use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// The number of values from which a finding is trusted.
@@ -26,7 +28,41 @@ pub(super) fn of_source(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFind
     revised(source, first(source, job)?, is_open, job)
 }
 
-/// The same for a table whose columns are released unchanged: all of them are sampled.
+/// The findings with which the profile of a table begins. On this machine they come from the first
+/// records, and [`fill_profile`] completes them.
+pub(super) fn for_profile(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
+    match source.spread() {
+        Some(_) => of_source(source, job),
+        None => first(source, job),
+    }
+}
+
+/// Reads a table once: for its profile, and for samples of the columns that are still open.
+pub(super) fn fill_profile(
+    source: &Source,
+    job: &Job<'_>,
+    profile: &mut Profile,
+) -> Result<(), DatasetError> {
+    let open_columns = profile.findings_mut().enumerate().filter(|(_, finding)| is_open(finding));
+    let columns: Vec<usize> =
+        open_columns.map(|(at, _)| at).filter(|_| !source.as_stored).collect();
+    let mut samples = ColumnSamples::default();
+    let mut add = |block: &dyn Cells| {
+        profile.add(block);
+        samples.add(block, &columns);
+    };
+    if tolerate(source, source.table()?.cells(open(source)?, &mut add, job))?.is_some() {
+        for (at, finding) in profile.findings_mut().enumerate() {
+            let has_more_records = samples.records() > finding.statistics.rows;
+            if let Some(whole) = has_more_records.then(|| better(&samples, at, finding)).flatten() {
+                *finding = whole;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The findings for a table whose columns are released unchanged: all of them are sampled.
 pub(super) fn thorough(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
     revised(source, first(source, job)?, |finding| !identifies(finding), job)
 }
@@ -107,11 +143,13 @@ fn sample(
         Err(error) if crate::withhold::is_malformed(&error.trouble) => Default::default(),
         other => other?,
     };
-    let better = |at: usize| {
-        let whole = samples.finding(at, &findings[at].name)?;
-        says_more(&whole, &findings[at]).then_some((at, whole))
-    };
-    Ok((samples.records(), columns.into_iter().filter_map(better).collect()))
+    let found = |at: usize| Some((at, better(&samples, at, &findings[at])?));
+    Ok((samples.records(), columns.into_iter().filter_map(found).collect()))
+}
+
+/// The finding of a column's sample, if it says more than `first`.
+fn better(samples: &ColumnSamples, column: usize, first: &ColumnFinding) -> Option<ColumnFinding> {
+    samples.finding(column, &first.name).filter(|whole| says_more(whole, first))
 }
 
 fn says_more(whole: &ColumnFinding, first: &ColumnFinding) -> bool {

@@ -44,13 +44,13 @@ impl<'a> Tables<'a> {
     pub(super) fn profile(&self, classifier: Classifier) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
         for (source, job) in &self.0 {
-            let findings = crate::kinds::of_source(source, job);
+            let findings = crate::kinds::for_profile(source, job);
             let Some(findings) = tolerate(source, findings)? else { continue };
             let mut profile =
                 Profile::new(&source.name, findings).with_labels(source.labels().clone());
             match source.spread() {
                 Some(spread) => spread.profile(&mut profile).map_err(cluster::failed)?,
-                None => read(source, job, &mut |block| profile.add(block))?,
+                None => crate::kinds::fill_profile(source, job, &mut profile)?,
             }
             inference.add(profile);
             inference.state_date_order(&source.name, job.hints.dates);

@@ -89,6 +89,12 @@ impl Profile {
         }
     }
 
+    /// The detector's proposals, which the caller may revise until the profile is added.
+    #[doc(hidden)]
+    pub fn findings_mut(&mut self) -> impl Iterator<Item = &mut ColumnFinding> {
+        self.columns.iter_mut().map(|column| &mut column.finding)
+    }
+
     /// Removes null markers from the samples.
     pub(crate) fn finish(&mut self) {
         for column in &mut self.columns {

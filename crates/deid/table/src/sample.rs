@@ -11,6 +11,7 @@ use medveil_deid_core::cell;
 use medveil_deid_core::detect::{ColumnFinding, Options, TableScanner};
 use medveil_deid_core::error::TableError;
 use medveil_deid_core::job::Job;
+use medveil_schema::Cells;
 
 use crate::execute::Rows;
 use crate::reader::Reader;
@@ -43,6 +44,15 @@ impl ColumnSamples {
         scanner.finish().pop()
     }
 
+    /// Samples some columns of the table's next block, in a pass that reads it for another purpose.
+    #[doc(hidden)]
+    pub fn add(&mut self, block: &dyn Cells, columns: &[usize]) {
+        let bounds = columns.iter().map(|at| (*at, self.bound(*at).unwrap_or(u64::MAX)));
+        let text = |row, column| block.text(row, column);
+        let part = sample_block((self.records, block.rows()), text, bounds);
+        self.merge(part);
+    }
+
     /// Adds the samples of other records.
     pub(crate) fn merge(&mut self, other: ColumnSamples) {
         self.records += other.records;
@@ -73,7 +83,10 @@ pub(crate) fn sample<R: Reader>(
     let mut all = ColumnSamples::default();
     R::open(input, job)?.read(
         job,
-        |rows, first| sample_block(rows, before + first, &bounds),
+        |rows, first| {
+            let bounds = bounds.iter().map(|(at, bound)| (*at, bound.load(Ordering::Relaxed)));
+            sample_block((before + first, rows.rows()), |row, at| rows.text(row, at), bounds)
+        },
         |part, _| {
             all.merge(part);
             for (column, bound) in &bounds {
@@ -85,17 +98,22 @@ pub(crate) fn sample<R: Reader>(
     Ok(all)
 }
 
-fn sample_block(rows: &impl Rows, first: u64, bounds: &[(usize, AtomicU64)]) -> ColumnSamples {
-    let ranks: Vec<u64> = (first..).take(rows.rows()).map(rank).collect();
+/// Samples a block of `rows` records from number `first` on. `bounds` has the columns, each with
+/// the highest rank that is still of use.
+fn sample_block<'a>(
+    (first, rows): (u64, usize),
+    text: impl Fn(usize, usize) -> &'a str,
+    bounds: impl Iterator<Item = (usize, u64)>,
+) -> ColumnSamples {
+    let ranks: Vec<u64> = (first..).take(rows).map(rank).collect();
     let mut part = ColumnSamples { records: ranks.len() as u64, ..ColumnSamples::default() };
     for (column, bound) in bounds {
-        let bound = bound.load(Ordering::Relaxed);
         for (row, rank) in ranks.iter().enumerate().filter(|(_, rank)| **rank <= bound) {
-            let text = rows.text(row, *column);
+            let text = text(row, column);
             let text = &text[..text.floor_char_boundary(LONGEST)];
             if !text.is_empty() && !cell::is_missing(&cell::text(text)) {
                 let value = (first + row as u64, text.to_owned());
-                part.columns.entry(*column).or_default().insert(*rank, value);
+                part.columns.entry(column).or_default().insert(*rank, value);
             }
         }
     }
