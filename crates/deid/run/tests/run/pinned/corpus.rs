@@ -88,6 +88,7 @@ pub fn english() -> [Table; 4] {
         });
     let results = Table::new("results", VISITS + 60)
         .with("visit_id", |row| 5001 + row % VISITS)
+        .with("mrn", |row| record_number(row % PATIENTS))
         .with("drawn", |row| format!("{:02}/{:02}/2023", 1 + row % 12, 1 + row % 28))
         .with("glucose", glucose)
         .with("flag", |row| if row == 77 { "repeat on 2023-05-06" } else { "N" });
@@ -128,6 +129,14 @@ pub fn chinese() -> [Table; 3] {
         .with("检验时间", |row| date(2023, row, 16) + " 08:30:00")
         .with("空腹血糖", glucose);
     [patients, visits, results]
+}
+
+/// A table whose later records hold what the first ones lack.
+pub fn late_columns() -> Table {
+    Table::new("calls", 4400)
+        .with("mrn", |row| record_number(row % PATIENTS))
+        .with("field_1", |row| if row < 4200 { String::new() } else { name(row) })
+        .with("field_2", |row| if row < 4200 { String::new() } else { date(2023, row, 4) })
 }
 
 /// The same patients as FHIR resources, HL7 v2 messages and a table, and two notes.

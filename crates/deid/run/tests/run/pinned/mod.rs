@@ -54,6 +54,11 @@ fn parquet_tables_keep_their_releases() {
 }
 
 #[test]
+fn columns_that_begin_late_keep_their_releases() {
+    assert_pinned("late-columns", |raw| corpus::late_columns().write_csv(raw));
+}
+
+#[test]
 fn resources_messages_and_notes_keep_their_releases() {
     assert_pinned("records", corpus::write_records);
 }
