@@ -32,6 +32,8 @@ pub struct Rules {
     pub classifier: Classifier,
     /// Whether the release is compared with the input, and protected further where it falls short.
     pub checks_release: bool,
+    /// Whether an extract with too many tables or columns is refused.
+    pub limits_size: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
     pub uses_first_text_model: bool,
     /// Whether a patient's numbers are linked across issuers and formats.
@@ -75,6 +77,7 @@ impl Rules {
             version,
             classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
             checks_release: version >= 4,
+            limits_size: version >= 4,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.
             resolves_identity: !(is_before_0_3 || is_from_0_2 || plan.links()),

@@ -30,7 +30,10 @@ pub(super) fn of_source(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFind
 
 /// The findings with which the profile of a table begins. On this machine they come from the first
 /// records, and [`fill_profile`] completes them.
-pub(super) fn for_profile(source: &Source, job: &Job<'_>) -> Result<Vec<ColumnFinding>, TableError> {
+pub(super) fn for_profile(
+    source: &Source,
+    job: &Job<'_>,
+) -> Result<Vec<ColumnFinding>, TableError> {
     match source.spread() {
         Some(_) => of_source(source, job),
         None => first(source, job),

@@ -10,7 +10,7 @@
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.
 //! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary.rs` describe the results.
-//! - `kinds.rs` recognises columns from samples.
+//! - `kinds.rs` recognises columns from samples, and `limits.rs` bounds their number.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
 //! - `listing.rs` collects the entries of the files for report and receipt.
 //! - `anonymize.rs` generalises one table without a plan.
@@ -39,6 +39,7 @@ mod identity;
 mod intake;
 pub mod key_file;
 mod kinds;
+mod limits;
 mod linked;
 mod listing;
 mod notes;

@@ -15,7 +15,10 @@ use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
 /// The tables of an input, sorted by name, each with the way to read it.
-pub(super) struct Tables<'a>(Vec<(&'a Source, Job<'a>)>);
+pub(super) struct Tables<'a> {
+    tables: Vec<(&'a Source, Job<'a>)>,
+    limits_size: bool,
+}
 
 impl<'a> Tables<'a> {
     pub(super) fn new(sources: &'a [Source], job: impl Fn(&Source) -> Job<'a>) -> Tables<'a> {
@@ -23,12 +26,13 @@ impl<'a> Tables<'a> {
         let mut tables: Vec<_> =
             tables.map(|source| (source, Job { progress: &|_| (), ..job(source) })).collect();
         tables.sort_by_key(|(source, _)| &source.name);
-        Tables(tables)
+        Tables { tables, limits_size: false }
     }
 
     /// The tables as a run reads them.
     pub(super) fn of_run(request: &Request<'_>, sources: &'a [Source], job: &Job<'a>) -> Self {
-        Tables::new(sources, |source| FileTerms::new(request, source, job).job(job))
+        let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
+        Tables { limits_size: request.rules().limits_size, ..tables }
     }
 
     pub(super) fn infer(
@@ -43,9 +47,12 @@ impl<'a> Tables<'a> {
     /// Samples every table.
     pub(super) fn profile(&self, classifier: Classifier) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
-        for (source, job) in &self.0 {
+        for (source, job) in &self.tables {
             let findings = crate::kinds::for_profile(source, job);
             let Some(findings) = tolerate(source, findings)? else { continue };
+            if self.limits_size {
+                crate::limits::check_columns(source, findings.len())?;
+            }
             let mut profile =
                 Profile::new(&source.name, findings).with_labels(source.labels().clone());
             match source.spread() {
@@ -68,7 +75,7 @@ impl<'a> Tables<'a> {
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        let sources = self.0.iter().map(|(source, _)| *source);
+        let sources = self.tables.iter().map(|(source, _)| *source);
         let declared = &crate::file_names::rename_in_schema(declared, sources);
         inference.finish(declared, patient).map_err(invalid)
     }
@@ -81,8 +88,8 @@ impl<'a> Tables<'a> {
     ) -> Result<Indexer, DatasetError> {
         let mut indexer = Indexer::new(schema);
         for table in schema.parents_first().map_err(invalid)? {
-            let at = self.0.binary_search_by_key(&&table.file, |(source, _)| &source.name);
-            let Ok((source, job)) = at.map(|at| &self.0[at]) else { continue };
+            let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
+            let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
             let is_kept = |column: &Column| {
                 plan.is_none_or(|plan| {
                     match plan.rule_in_table(&table.file, &column.name, column.kind) {

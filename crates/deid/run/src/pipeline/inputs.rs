@@ -2,10 +2,10 @@
 
 use medveil_deid_core::job::Job;
 
-use crate::cluster;
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::Sources;
+use crate::{cluster, limits};
 
 /// Files that can be released together.
 pub(super) struct Inputs<'a> {
@@ -21,6 +21,9 @@ impl<'a> Inputs<'a> {
         job: &'a Job<'a>,
     ) -> Result<Self, DatasetError> {
         cluster::check(&sources.files)?;
+        if request.rules().limits_size {
+            limits::check_tables(&sources.files)?;
+        }
         Ok(Inputs { request, sources, job })
     }
 }

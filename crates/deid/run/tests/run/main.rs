@@ -12,6 +12,7 @@ mod fhir_rules;
 mod fhir_values;
 mod folders;
 mod later_years;
+mod limits;
 mod local_recoding;
 mod many_files;
 mod notes;
