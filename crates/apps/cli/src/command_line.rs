@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use clap::{Parser, Subcommand};
 use medveil_commands::args::{
     AnonymizeArgs, AssessArgs, CleanTextArgs, DeidArgs, KeyArgs, PlanArgs, ReidentifyArgs,
-    ScanArgs, SynthArgs, VerifyArgs,
+    ReviewArgs, ScanArgs, SynthArgs, VerifyArgs,
 };
 use medveil_commands::console::Lang;
 use medveil_demo::bench::args::BenchArgs;
@@ -49,6 +49,15 @@ pub enum Command {
     #[command(after_help = "Examples:\n  medveil scan extract.csv --write-plan draft.toml\
                             \n  medveil scan extract.csv --write-hierarchies hierarchies")]
     Scan(ScanArgs),
+    /// Show the doubtful columns and keys of an extract, and record your answers
+    #[command(after_help = "Examples:
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml \\
+      --answer visits.yrs=age
+
+At a terminal, --schema without --answer asks each question in turn. The output
+shows patient data.")]
+    Review(ReviewArgs),
     /// De-identify files or folders by a plan
     #[command(after_help = "Example:\
                             \n  medveil deid extract/ --plan gbt-37964-controlled --key \

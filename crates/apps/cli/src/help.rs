@@ -188,8 +188,29 @@ const TEXTS: &[Texts] = &[
         ],
     ),
     (
+        "review",
+        &[
+            ("about", "列出数据中存疑的列与关联键，并记录您的回答"),
+            (
+                "after",
+                "示例：
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml
+  medveil review extract/ --plan hipaa-safe-harbor --schema answers.toml \\
+      --answer visits.yrs=age
+
+在终端中，指定 --schema 而不加 --answer 时会逐一提问。输出中含有患者数据。",
+            ),
+            ("inputs", "文件或文件夹；`-` 或 --stdin 表示标准输入；odbc:DSN=.. 表示数据库"),
+            ("plan", "发布所用的方案：方案文件，或内置方案的名称"),
+            ("schema", "保存回答的结构文件；不存在则新建，否则改写"),
+            ("answer", "回答，写作 表.列=回答；只写 表.列 表示采用建议"),
+            ("subject", "标识患者的列，可写作 表.列 [默认：按方案，否则自动推断]"),
+        ],
+    ),
+    (
         "deid",
         &[
+            ("require_reviewed", "仍有关于列的问题待确认时拒绝发布（见 `medveil review`）"),
             ("need", "研究必需的列，可写列名或类别；其他列优先泛化"),
             ("about", "按方案对文件或文件夹去标识化"),
             (

@@ -16,6 +16,9 @@ pub fn read_inputs(command: &mut Command, console: &Console) -> Result<(), Failu
         Command::Scan(args) => {
             database::read_each(&mut args.inputs, &args.database, &args.run, console)
         }
+        Command::Review(args) => {
+            database::read_each(&mut args.inputs, &args.database, &args.run, console)
+        }
         Command::Deid(args) => {
             if args.inputs.iter().any(|input| database::is_remote(input)) {
                 // Before a query runs for an hour.

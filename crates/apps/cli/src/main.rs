@@ -54,6 +54,7 @@ fn main() -> ExitCode {
     }
     let result = inputs::read_inputs(&mut cli.command, &console).and_then(|()| match cli.command {
         Command::Scan(args) => command::scan::run(&args, &console),
+        Command::Review(args) => command::review::run(&args, &console),
         Command::Deid(args) => command::deid::run(&args, &console),
         Command::Anonymize(args) => command::anonymize::run(&args, &console),
         Command::Assess(args) => command::assess::run(&args, &console),

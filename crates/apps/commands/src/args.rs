@@ -172,6 +172,9 @@ pub struct DeidArgs {
     /// A schema file from `scan --write-schema`; what it leaves out is inferred
     #[arg(long, value_name = "FILE")]
     pub schema: Option<PathBuf>,
+    /// Refuse the release while a question about a column is open (see `medveil review`)
+    #[arg(long)]
+    pub require_reviewed: bool,
     /// Columns that the study needs, by name or kind; others are generalised first
     #[arg(long, value_name = "COLUMNS", value_delimiter = ',')]
     pub need: Vec<String>,
@@ -231,6 +234,37 @@ pub struct DeidArgs {
     #[cfg(feature = "node")]
     #[command(flatten)]
     pub linkage: LinkArgs,
+}
+
+/// `medveil review`.
+#[doc(hidden)]
+#[derive(Args, Debug)]
+#[non_exhaustive]
+pub struct ReviewArgs {
+    /// Files or folders; `-` or --stdin for standard input; odbc:DSN=.. for a database
+    #[arg(required = true)]
+    pub inputs: Vec<PathBuf>,
+    /// The plan of the release: a file, or the name of a built-in plan
+    #[arg(long)]
+    pub plan: String,
+    /// The schema file that keeps the answers; it is created or rewritten
+    #[arg(long, value_name = "FILE")]
+    pub schema: Option<PathBuf>,
+    /// An answer, as TABLE.COLUMN=ANSWER; TABLE.COLUMN alone accepts the proposed one
+    #[arg(long, value_name = "ANSWER", requires = "schema")]
+    pub answer: Vec<String>,
+    /// The patient id column, as COLUMN or TABLE.COLUMN [default: from the plan, or detected]
+    #[arg(long, value_name = "COLUMN")]
+    pub subject: Option<String>,
+    /// Print one JSON object
+    #[arg(long)]
+    pub json: bool,
+    /// The tables of a database.
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// The settings of the run.
+    #[command(flatten)]
+    pub run: RunArgs,
 }
 
 /// `medveil anonymize`.

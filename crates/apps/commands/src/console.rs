@@ -78,6 +78,11 @@ impl Console {
         let _ = writeln!(io::stderr(), "{message}");
     }
 
+    /// Prints a message to stderr in lines of at most 80 columns.
+    pub(crate) fn wrapped(&self, message: impl std::fmt::Display) {
+        self.note(wrap(&message.to_string(), 2));
+    }
+
     /// Prints how the input was read to stderr.
     pub fn report(&self, report: &medveil_deid_core::input::ReadReport) {
         report.notes().iter().for_each(|note| self.note(note.in_language(self.language())));
@@ -140,6 +145,33 @@ impl Console {
         style.into_iter().for_each(|style| bar.set_style(style));
         bar
     }
+}
+
+/// Breaks a text into lines of at most 80 columns, at spaces or after Chinese characters. Later
+/// lines are indented.
+pub(crate) fn wrap(text: &str, indent: usize) -> String {
+    const WIDTH: usize = 80;
+    let (mut out, mut column) = (String::new(), 0);
+    let mut push = |piece: &str| {
+        // Punctuation may not begin a line, so other pieces leave room for it.
+        let is_closing = piece.starts_with(['，', '。', '；', '：', '、', '）', '”']);
+        let limit = if is_closing || piece.is_ascii() { WIDTH } else { WIDTH - 2 };
+        if column > indent && column + console::measure_text_width(piece.trim_end()) > limit {
+            out.truncate(out.trim_end().len());
+            out.push('\n');
+            out.extend(std::iter::repeat_n(' ', indent));
+            column = indent;
+        }
+        out.push_str(piece);
+        column += console::measure_text_width(piece);
+    };
+    for piece in text.split_inclusive(|c: char| c == ' ' || c >= '\u{2e80}') {
+        match piece.len() > WIDTH - indent {
+            true => piece.split_inclusive(|_| true).for_each(&mut push),
+            false => push(piece),
+        }
+    }
+    out
 }
 
 static HAS_PRINTED_JSON: AtomicBool = AtomicBool::new(false);

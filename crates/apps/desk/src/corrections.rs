@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use medveil_identifiers::kind::{Class, Kind};
+use medveil_run::Answer;
 use medveil_schema::{Column, Schema, Table, ValueType};
 
 #[derive(Clone, Default, PartialEq)]
@@ -36,7 +37,7 @@ impl Corrections {
     pub(crate) fn set_kind(&mut self, (table, column): Place<'_>, kind: Option<Kind>) {
         let mut corrected = column.clone();
         (corrected.kind, corrected.value_type) = (kind, value_type(column, kind));
-        corrected.of = None;
+        (corrected.of, corrected.remove) = (None, false);
         if !is_identifier(kind) {
             (corrected.key, corrected.space, corrected.primary) = (None, None, false);
         } else if corrected.key.is_none() && is_record_number(kind) {
@@ -69,6 +70,7 @@ impl Corrections {
         (linked.kind, linked.value_type) = (target.kind, ValueType::Code);
         (linked.key, linked.space) = (target.key.clone(), target.space.clone());
         (linked.primary, linked.integer, linked.of) = (false, target.integer, None);
+        linked.remove = false;
         self.insert(table, linked);
         self.insert(parent, target);
     }
@@ -94,7 +96,16 @@ impl Corrections {
         self.tables.insert(table.file.clone(), corrected);
     }
 
-    fn insert(&mut self, table: &Table, column: Column) {
+    pub(crate) fn answer(&mut self, answer: &Answer) {
+        for table in answer.apply(&self.schema()).tables() {
+            let entry =
+                |column: &Column| ((table.file.clone(), column.name.clone()), column.clone());
+            self.columns.extend(table.columns.iter().map(entry));
+        }
+    }
+
+    fn insert(&mut self, table: &Table, mut column: Column) {
+        column.reviewed = true;
         self.columns.insert((table.file.clone(), column.name.clone()), column);
     }
 }

@@ -50,6 +50,7 @@ struct Estimate {
 
 #[derive(Deserialize)]
 struct Found {
+    certain: f64,
     guess: f64,
 }
 
@@ -112,7 +113,12 @@ pub(crate) struct Totals {
 impl Figures {
     pub(crate) fn totals(&self) -> Totals {
         let measured = || self.risk.values().filter_map(|file| file.after.as_ref());
-        let guesses = self.risk.values().filter_map(|file| Some(file.found.as_ref()?.guess));
+        // Without quasi-identifiers the attack has nothing to use, and finds nobody.
+        let attack = |file: &FileRisk| {
+            let found = file.found.as_ref()?;
+            (file.after.is_some() || found.certain > 0.0).then_some(found.guess)
+        };
+        let guesses = self.risk.values().filter_map(attack);
         let risks = measured().map(|risk| risk.prosecutor.average.value).chain(guesses);
         let linked = self.linked.iter().map(|joined| joined.min_class);
         let classes = measured().map(|risk| risk.min_class).chain(linked);

@@ -15,6 +15,7 @@
 //! | module | subject |
 //! |---|---|
 //! | `upload`, `columns`, `purpose`, `editor`, `review`, `release` | the pages, in order |
+//! | `questions` | the open questions about columns |
 //! | `links`, `reading`, `outcome`, `sample`, `phrases`, `images` | their sections |
 //! | `work`, `draft`, `corrections`, `form` | inputs, settings and concurrent edits |
 //! | `scan`, `run`, `figures`, `job` | background work and its results |
@@ -46,6 +47,7 @@ mod phrases;
 pub mod plan;
 mod publication;
 mod purpose;
+mod questions;
 mod reading;
 mod release;
 mod review;
@@ -117,6 +119,7 @@ fn router(backend: Backend, options: Options) -> Router {
         .merge(editor::routes())
         .merge(reading::routes())
         .merge(sample::routes())
+        .merge(questions::routes())
         .merge(review::routes())
         .merge(release::routes())
         .merge(publication::routes())

@@ -12,6 +12,7 @@ use crate::{
     job::Outcome,
     parts::{self, Tone, mark},
     plan::effect::{meter, named_people, treatment_name},
+    questions,
     run::{Output, Run},
     tools::Failed,
     work::Work,
@@ -105,8 +106,14 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let empty = figures.files.iter().filter(|file| file.input.records == 0);
     let empty: Vec<&String> = empty.map(|file| &file.path).collect();
     for (file, notes) in figures.review.iter().chain(&figures.notes) {
-        let repeats = ["note", "hidden", "join-checked", Warning::COLUMNS_LOST];
-        for note in notes.iter().filter(|note| !repeats.contains(&note.code.as_str())) {
+        let repeats = ["note", "hidden", "join-checked", Warning::LOOSE_KEY, Warning::COLUMNS_LOST];
+        // The page of questions replaces the lists of columns to review.
+        let questions = [Warning::QUESTION, Warning::QUESTIONS_OPEN, "unrecognised-kept"];
+        let is_shown = |note: &&Note| {
+            let code = note.code.as_str();
+            !repeats.contains(&code) && (output.questions.is_empty() || !questions.contains(&code))
+        };
+        for note in notes.iter().filter(is_shown) {
             let is_urgent =
                 is_urgent(note) && !empty.contains(&file) || figures.skipped.contains(file);
             let list = if is_urgent { &mut urgent } else { &mut other };
@@ -116,6 +123,7 @@ pub(crate) fn findings(look: &Look, work: &Work, output: &Output) -> Markup {
     let images = output.images.len() as u64 + output.omitted_images;
     html! {
         (named_people(look, &figures.identifiers()))
+        (questions::notice(look, work, output.questions.len()))
         @if figures.lacks_linked_risk() {
             p .note { (look.say(
                 "Each table was measured separately, and joining them can raise the risk. Set k \

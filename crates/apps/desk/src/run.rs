@@ -12,6 +12,7 @@ use std::{
 
 use medveil_deid_core::image_review::PendingImage;
 use medveil_errors::phrase;
+use medveil_run::Question;
 use medveil_words::Language;
 
 use crate::{
@@ -45,6 +46,8 @@ pub(crate) struct Run {
 pub(crate) struct Output {
     pub(crate) figures: Figures,
     pub(crate) removals: Vec<Removal>,
+    /// The open questions about columns, with sample values.
+    pub(crate) questions: Vec<Question>,
     /// Covered or withheld images without a decision.
     pub(crate) images: Vec<Arc<PendingImage>>,
     /// The number of further such images.

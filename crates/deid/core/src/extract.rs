@@ -19,6 +19,8 @@ pub struct Extract {
     withheld: BTreeMap<String, BTreeSet<String>>,
     omitted: Vec<(String, Message)>,
     waived: BTreeSet<String>,
+    requires_review: bool,
+    open_questions: Option<usize>,
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
 }
@@ -93,6 +95,30 @@ impl Extract {
     #[doc(hidden)]
     pub fn waived(&self) -> &BTreeSet<String> {
         &self.waived
+    }
+
+    /// Makes the run refuse while a question about its columns is open.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn requiring_review(self, requires_review: bool) -> Extract {
+        Extract { requires_review, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn requires_review(&self) -> bool {
+        self.requires_review
+    }
+
+    /// Adds the number of open questions, for the receipt.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_open_questions(self, open_questions: Option<usize>) -> Extract {
+        Extract { open_questions, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn open_questions(&self) -> Option<usize> {
+        self.open_questions
     }
 
     /// The model of the tables.

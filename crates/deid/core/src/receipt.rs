@@ -51,6 +51,9 @@ pub const RULES: [u32; 3] = [0, 3, 0];
 /// The key for the commitment to the table of `--patients`, in the first file's part of `utility`.
 const ROSTER: &str = "patients_commitment";
 
+/// The key for the number of open questions about columns, in the same place.
+const OPEN_QUESTIONS: &str = "open_questions";
+
 /// The highest number of files for which receipt and report describe each file in full.
 pub const MAX_DETAILED_FILES: usize = 1_000;
 
@@ -215,6 +218,10 @@ impl Draft<'_> {
         if let Some((commitment, file)) = roster.zip(receipt.files.first()) {
             receipt.utility[&file.path][ROSTER] = commitment.into();
         }
+        let questions = self.study.extract().and_then(|extract| extract.open_questions());
+        if let Some((questions, file)) = questions.zip(receipt.files.first()) {
+            receipt.utility[&file.path][OPEN_QUESTIONS] = questions.into();
+        }
         receipt.mac = receipt.expected_mac(self.study);
         receipt
     }
@@ -338,13 +345,21 @@ impl Receipt {
         (!tables.is_empty()).then(|| Schema::new(tables))
     }
 
+    /// The number of questions about columns that were open at the run. `None` if it asked none: it
+    /// had no tables, a complete schema, or rules before version 4.
+    pub fn open_questions(&self) -> Option<usize> {
+        let open = self.utility[&self.files.first()?.path][OPEN_QUESTIONS].as_u64()?;
+        usize::try_from(open).ok()
+    }
+
     /// The study for repeating the run, with its schema and the day for which ages were computed.
     pub fn study_of(&self, key: &MasterKey, seed: Option<[u8; 32]>) -> Study {
         let study = Study::new(key, &self.study, self.suite, seed)
             .repeating(Recorded::read(&self.engine, self.run_entries()))
             .with_committed_list(self.known_commitment.as_deref());
         let study = match self.schema() {
-            Some(schema) => study.with_extract(Extract::fixed(schema)),
+            Some(schema) => study
+                .with_extract(Extract::fixed(schema).with_open_questions(self.open_questions())),
             None => study,
         };
         match self.day.as_deref().and_then(Date::parse) {

@@ -314,6 +314,14 @@ impl Report {
         Report { linked, earlier, ..self }
     }
 
+    /// The warnings with this code, each with its file.
+    #[doc(hidden)]
+    pub fn warnings<'a>(&'a self, code: &'a str) -> impl Iterator<Item = (&'a str, &'a Warning)> {
+        let all =
+            self.files.iter().flat_map(|file| file.warnings.iter().map(|it| (&*file.path, it)));
+        all.filter(move |(_, warning)| warning.code == code)
+    }
+
     /// Adds the highest privacy loss of a person.
     #[must_use]
     pub fn of_persons(self, loss: Loss) -> Report {

@@ -32,6 +32,7 @@ impl Warning {
     pub const ATTENTION: &[&str] = &[
         "residual",
         "stray-cells",
+        Self::CHANGED_BY_CHECK,
         "join-lost",
         "join-orphans",
         "two-patients",
@@ -51,6 +52,24 @@ impl Warning {
     pub const RECODED: &str = "locally-recoded";
     /// The code of the warning that a released DICOM study lacks images.
     pub const INCOMPLETE_STUDY: &str = "incomplete-study";
+    /// The code of the note that a join holds in the release.
+    #[doc(hidden)]
+    pub const JOIN_CHECKED: &str = "join-checked";
+    /// The code of the warning that the check has protected or joined a column.
+    #[doc(hidden)]
+    pub const CHANGED_BY_CHECK: &str = "changed-by-check";
+    /// The code of the note that names the columns which inference emptied or pseudonymised.
+    #[doc(hidden)]
+    pub const GUESSED: &str = "guessed";
+    /// The code of the warning that a pseudonymised key references no table.
+    #[doc(hidden)]
+    pub const LOOSE_KEY: &str = "loose-key";
+    /// The code of an open question about a column.
+    #[doc(hidden)]
+    pub const QUESTION: &str = "question";
+    /// The code of the warning that counts the open questions.
+    #[doc(hidden)]
+    pub const QUESTIONS_OPEN: &str = "questions-open";
 
     /// Whether the warning says whom the figures count. They can't be understood without it.
     pub fn is_about_persons(&self) -> bool {
@@ -84,7 +103,8 @@ impl Warning {
         matches!(
             self.code,
             "residual" | "stray-cells" | "formulas" | "join-orphans" | "zeros-restored" | "note"
-        )
+        ) || [Self::CHANGED_BY_CHECK, Self::GUESSED, Self::LOOSE_KEY, Self::QUESTION]
+            .contains(&self.code)
     }
 
     /// The same warning without counts of raw values.

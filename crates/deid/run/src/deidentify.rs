@@ -8,6 +8,7 @@ use medveil_deid_core::receipt::Receipt;
 use medveil_errors::phrase;
 use medveil_report::Document;
 
+use crate::check::Question;
 use crate::error::DatasetError;
 use crate::identity;
 use crate::request::{Released, Request};
@@ -24,6 +25,13 @@ pub fn deidentify(
     job: &Job<'_>,
 ) -> Result<Released, DatasetError> {
     deidentify_and_deliver(request, out, overwrite, job, &mut |_, _| Ok(()))
+}
+
+/// The questions that a run of this request would leave open, the most urgent first. It reads the
+/// tables once, and writes nothing.
+#[doc(hidden)]
+pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, DatasetError> {
+    crate::pipeline::questions(request, &mut crate::prepare::for_run(request, job)?, job)
 }
 
 /// As [`deidentify`]. Before the release is put in place, `deliver` gets its receipt and the folder

@@ -10,6 +10,7 @@
 //! - [`formats`] lists the formats, with a file for each. `tables.rs` releases tables, and
 //!   `records.rs` all others.
 //! - `schema.rs` profiles and indexes tables. `review.rs` and `dictionary.rs` describe the results.
+//! - `check` compares the release with the input, and asks the steward about doubtful columns.
 //! - `kinds.rs` recognises columns from samples, and `limits.rs` bounds their number.
 //! - `identity` links the patients of all formats, and saves the crosswalk.
 //! - `listing.rs` collects the entries of the files for report and receipt.
@@ -23,6 +24,7 @@
 
 mod anonymize;
 mod assess;
+mod check;
 mod check_titles;
 mod cluster;
 mod columns;
@@ -69,7 +71,11 @@ mod withhold;
 
 pub use anonymize::{Anonymization, Table, count, count_at, count_by};
 pub use assess::{Assessed, assess, measure};
+#[doc(hidden)]
+pub use check::{Answer, Question};
 pub use columns::{TableColumns, columns, select, select_counted};
+#[doc(hidden)]
+pub use deidentify::questions;
 pub use deidentify::{deidentify, deidentify_and_deliver};
 pub use dictionary::describe_table;
 pub use distinct::{distinct_values, distinct_values_in};

@@ -41,11 +41,15 @@ impl<'a> Tables<'a> {
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        self.decide(self.profile(classifier)?, declared, patient)
+        self.decide(self.profile(classifier, &mut |_, _| ())?, declared, patient)
     }
 
-    /// Samples every table.
-    pub(super) fn profile(&self, classifier: Classifier) -> Result<Inference, DatasetError> {
+    /// Samples every table. `each` sees the profile of each file.
+    pub(super) fn profile(
+        &self,
+        classifier: Classifier,
+        each: &mut dyn FnMut(&str, &Profile),
+    ) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
         for (source, job) in &self.tables {
             let findings = crate::kinds::for_profile(source, job);
@@ -59,6 +63,7 @@ impl<'a> Tables<'a> {
                 Some(spread) => spread.profile(&mut profile).map_err(cluster::failed)?,
                 None => crate::kinds::fill_profile(source, job, &mut profile)?,
             }
+            each(&source.name, &profile);
             inference.add(profile);
             inference.state_date_order(&source.name, job.hints.dates);
             if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {

@@ -42,6 +42,8 @@ pub struct RunOptions {
     pub need: Vec<String>,
     /// Declarations that override schema inference.
     pub schema: Option<Schema>,
+    /// Whether to refuse the run while a question about its columns is open.
+    pub require_reviewed: bool,
     /// The seed of the noise.
     pub seed: Option<[u8; 32]>,
     /// Facts about the recipient, for the risk assessment.
@@ -66,6 +68,9 @@ impl RunOptions {
             plan.head.subject.clone_from(&self.subject);
         }
         let plan = plan.with_need(&self.need).map_err(SetupError::Need)?;
+        if self.require_reviewed && !plan.infers_schema() {
+            return Err(SetupError::ReviewWithoutInference);
+        }
         if self.schema.is_some() && !plan.infers_schema() {
             return Err(SetupError::SchemaWithoutInference);
         }
@@ -105,9 +110,10 @@ impl Run {
         let now = chrono::Utc::now();
         let unix_seconds = now.timestamp().unsigned_abs();
         let id = options.study.as_deref().unwrap_or(&plan.head.name);
+        let declared = Extract::declared(options.schema.unwrap_or_default());
         let study = Study::new(&key, id, plan.head.suite, options.seed)
             .in_year_of(unix_seconds)
-            .with_extract(Extract::declared(options.schema.unwrap_or_default()))
+            .with_extract(declared.requiring_review(options.require_reviewed))
             .with_crosswalk(options.crosswalk.map(Crosswalk::new))
             .with_recipient(options.recipient)
             .with_workload(options.workload)
@@ -163,6 +169,10 @@ pub enum SetupError {
     #[error("--schema needs a plan with an `infer` rule, such as a built-in or drafted plan")]
     #[coded("schema.unused", "--schema 需要含 `infer` 规则的方案，如内置方案或方案草案")]
     SchemaWithoutInference,
+    /// A review is required, but the plan asks no questions.
+    #[error("a review of columns needs a plan with an `infer` rule, such as a built-in plan")]
+    #[coded("schema.unused", "确认存疑的列需要含 `infer` 规则的方案，如内置方案")]
+    ReviewWithoutInference,
     /// The key file or its table of codes is unusable.
     #[error(transparent)]
     Key(#[from] KeyFileError),

@@ -60,6 +60,7 @@ mod patients;
 mod profile;
 mod redcap;
 mod sample;
+mod sampled;
 pub mod screen;
 mod siblings;
 mod standards;
@@ -77,3 +78,5 @@ pub use infer::Inference;
 pub use joins::Join;
 pub use model::{Column, Schema, SchemaError, Table, ValueType, table_name};
 pub use profile::{Cells, Profile};
+#[doc(hidden)]
+pub use sampled::SampledColumn;

@@ -98,6 +98,12 @@ pub struct Column {
     /// Whether dates that many patients share are shifted too.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub shift_all: bool,
+    /// Whether it is emptied whatever the plan says, because it discloses a protected column.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub remove: bool,
+    /// Whether the steward has confirmed this entry. A run then neither questions nor changes it.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub reviewed: bool,
     /// The description for the data dictionary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,

@@ -204,6 +204,11 @@ impl Binding {
                 columns.push(BoundColumn { finding, rule: None, fate: Fate::Drop, level: 0 });
                 continue;
             }
+            if model.as_ref().is_some_and(|model| model.table.columns[i].remove) {
+                let fate = Modelled::emptied(&Site { study, kind: None, label: &finding.name });
+                columns.push(BoundColumn { finding, rule: None, fate, level: 0 });
+                continue;
+            }
             let rule = plan.rule_in_table(file, &finding.name, finding.kind);
             let rule = model.as_ref().map_or(rule, |model| model.rule(plan, i, rule));
             let fate = match rule {

@@ -32,7 +32,7 @@ const COMMANDS: &[Group] = &[
     Group::new(
         "De-identification",
         "去标识化",
-        "scan deid verify plan key assess anonymize clean-text reidentify pacs",
+        "scan review deid verify plan key assess anonymize clean-text reidentify pacs",
     ),
     Group::new("Data sharing", "数据共享", "dataset contract request release vault"),
     Group::new("Patients", "患者", "patient consent vitals"),
@@ -56,7 +56,11 @@ const DEID_OPTIONS: &[Group] = &[
     ),
     Group::new("Databases and PACS", "数据库与 PACS", "query table save_extract into"),
     Group::new("Patients", "患者", "subject patients crosswalk"),
-    Group::new("Risk and utility", "风险与可用性", "need earlier recipient workload seed"),
+    Group::new(
+        "Risk and utility",
+        "风险与可用性",
+        "require_reviewed need earlier recipient workload seed",
+    ),
     Group::new("Text and images", "文本与图像", "known explain quote image_decisions by_patient"),
     Group::new("Other output", "其他输出", "stdout refused_report steward_report"),
     Group::new("Performance", "性能", "threads memory max_record"),

@@ -65,7 +65,7 @@ pub fn wants_json_errors() -> bool {
             words.next().as_deref(),
             Some("import" | "record" | "extract" | "verify" | "letters")
         ),
-        command => matches!(command, Some("scan" | "deid" | "verify")),
+        command => matches!(command, Some("scan" | "review" | "deid" | "verify")),
     };
     has_codes && words.any(|word| word == "--json")
 }

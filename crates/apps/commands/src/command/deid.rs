@@ -25,7 +25,7 @@ use super::plan_file::{load_plan, plan_folder};
 use super::{extract_summary, image_review};
 use super::{job, known, read_key, total_size, write_new};
 use crate::args::DeidArgs;
-use crate::console::{Console, Lang, interruptible};
+use crate::console::{Console, Lang, interruptible, wrap};
 use crate::database;
 use crate::failure::Failure;
 use crate::resources::Resources;
@@ -141,6 +141,8 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
             "steward_report": steward,
             "contact_sheet": sheet,
             "skipped": released.skipped,
+            "verdict": released.report.verdict,
+            "open_questions": released.report.warnings(Warning::QUESTION).count(),
             "review": extract_summary::review(&released.report),
             "notes": released.notes.iter().map(|(file, notes)| (file.clone(), json!(notes)))
                 .collect::<serde_json::Map<_, _>>(),
@@ -154,6 +156,7 @@ pub fn run(args: &DeidArgs, console: &Console) -> Result<(), Failure> {
     }
     summary(&released, plan, console);
     extract_summary::conclusions(&document, console);
+    extract_summary::verdict(&released.report, console);
     if args.key.is_none() {
         console.note(console.text(
             "no key file was given: this release cannot be extended, restored or proven later",
@@ -200,6 +203,7 @@ fn options(args: &DeidArgs) -> Result<RunOptions, Failure> {
     options.subject.clone_from(&args.subject);
     options.need.clone_from(&args.need);
     options.schema = args.schema.as_deref().map(|path| load_schema(Some(path))).transpose()?;
+    options.require_reviewed = args.require_reviewed;
     options.seed = args.seed.as_ref().map(|seed| seed.0);
     options.recipient = args.recipient.unwrap_or_default();
     options.workload.clone_from(&args.workload);
@@ -261,7 +265,11 @@ fn refused(
     let mut message = console.text("the release is refused", "拒绝发布").to_owned();
     for reason in reasons {
         message += "\n  ";
-        message += reason;
+        // Only the refusal for open questions comes before any file is read to its end.
+        match report.files.is_empty() {
+            true => message += &wrap(&format!("  {reason}"), 4)[2..],
+            false => message += reason,
+        }
     }
     // The residual check gives its own advice.
     if report.reasons.is_empty() && report.files.iter().all(|file| file.reasons.is_empty()) {
@@ -342,7 +350,11 @@ fn summary(released: &Released, plan: &Plan, console: &Console) {
                 after.min_class,
             ));
         }
-        if let Some(found) = measured.and_then(|found| found.found.as_ref()) {
+        // Without quasi-identifiers the attack has nothing to use, and finds nobody.
+        let attack = measured.and_then(|table| {
+            table.found.as_ref().filter(|found| table.after.is_some() || found.certain > 0.0)
+        });
+        if let Some(found) = attack {
             console.note(format_args!(
                 "  {}: {:.1} % / {:.1} %",
                 console.text(

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use medveil_report::{Document, Item, LocalRecoding, Report, Warning};
+use medveil_report::{Document, Item, LocalRecoding, Report, Verdict, Warning};
 use medveil_run::Released;
 
 use crate::console::Console;
@@ -11,7 +11,9 @@ use crate::console::Console;
 pub(super) fn review(report: &Report) -> BTreeMap<&str, Vec<&Warning>> {
     let counts = |warning: &&Warning| {
         Warning::ATTENTION.contains(&warning.code)
-            || ["join-checked", Warning::COLUMNS_LOST, Warning::RECODED].contains(&warning.code)
+            || [Warning::JOIN_CHECKED, Warning::COLUMNS_LOST, Warning::RECODED]
+                .contains(&warning.code)
+            || [Warning::QUESTION, Warning::GUESSED].contains(&warning.code)
     };
     let files = report.files.iter();
     files.map(|file| (file.path.as_str(), file.warnings.iter().filter(counts).collect())).collect()
@@ -22,25 +24,63 @@ pub(super) fn attention(report: &Report, console: &Console) {
     const SHOWN: usize = 2;
     for &code in Warning::ATTENTION {
         let found = warnings(report, code, console);
-        found.iter().take(SHOWN).for_each(|line| console.note(line));
-        if let Some(more) = found.len().checked_sub(SHOWN).filter(|more| *more > 0) {
-            let place = console.text("more in the steward's report", "条，见数据管理员报告");
-            console.note(format_args!("  +{more} {place}"));
+        let wraps = [Warning::CHANGED_BY_CHECK, "join-lost"].contains(&code);
+        for line in found.iter().take(SHOWN) {
+            if wraps { console.wrapped(line) } else { console.note(line) }
         }
+        more(found.len().saturating_sub(SHOWN), console);
     }
 }
 
-/// Prints the columns that need review, and the joins.
+/// Prints the columns that inference took for identifiers, and the joins.
 pub(super) fn columns(report: &Report, console: &Console) {
-    let is_content =
-        |item: &Item| item.kind.is_none() && item.action == "keep" && item.counts.kept > 0;
-    let review = console.text("kept by their values, please review", "按取值判定后保留，请复核");
-    list(review, &places(report, is_content), console);
-    let [whole, partial] =
-        ["join-checked", "join-orphans"].map(|code| warnings(report, code, console).len());
-    if whole + partial > 0 {
+    const SHOWN: usize = 12;
+    let guesses = warnings(report, Warning::GUESSED, console);
+    guesses.iter().take(SHOWN).for_each(|line| console.wrapped(line));
+    more(guesses.len().saturating_sub(SHOWN), console);
+    let [whole, partial, lost] = [Warning::JOIN_CHECKED, "join-orphans", "join-lost"]
+        .map(|code| report.warnings(code).count());
+    if whole + partial + lost > 0 {
         let title = console.text("joins in which all rows match", "全部匹配的关联");
-        console.note(format_args!("{title}: {whole}/{}", whole + partial));
+        console.note(format_args!("{title}: {whole}/{}", whole + partial + lost));
+    }
+    if let loose @ 1.. = report.warnings(Warning::LOOSE_KEY).count() {
+        let title = console.text(
+            "keys that reference no table, and may have lost a join",
+            "未关联任何表、关联可能已失效的键",
+        );
+        console.note(format_args!("{title}: {loose}"));
+    }
+}
+
+/// Prints what the run could not settle: an unmeasured requirement, and the open questions.
+pub(super) fn verdict(report: &Report, console: &Console) {
+    if report.verdict == Verdict::NotMeasured {
+        let reason = console.text(
+            "the plan's requirements were not measured, because no quasi-identifier was found",
+            "未发现准标识符，方案的隐私要求未能度量",
+        );
+        console.wrapped(format_args!("{reason} ({})", report.plan.requirements.join(", ")));
+    }
+    for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
+        console.wrapped(open.words.in_language(console.language()));
+    }
+    let mut asked = Vec::new();
+    for (_, question) in report.warnings(Warning::QUESTION) {
+        // A question begins with its columns.
+        let text = question.words.in_language(console.language());
+        let columns = text.split(console.text(": ", "：")).next().unwrap_or(text);
+        asked.push(columns);
+    }
+    if !asked.is_empty() {
+        console.wrapped(format_args!("  {}", asked.join(console.text(", ", "、"))));
+    }
+}
+
+fn more(count: usize, console: &Console) {
+    if count > 0 {
+        let place = console.text("more in the steward's report", "条，见数据管理员报告");
+        console.note(format_args!("  +{count} {place}"));
     }
 }
 
@@ -104,10 +144,10 @@ pub(super) fn conclusions(document: &Document, console: &Console) {
 }
 
 fn warnings(report: &Report, code: &str, console: &Console) -> Vec<String> {
-    let all = report.files.iter().flat_map(|file| file.warnings.iter().map(move |w| (file, w)));
-    all.filter(|(_, warning)| warning.code == code)
-        .map(|(file, w)| format!("{}: {}", file.path, w.words.in_language(console.language())))
-        .collect()
+    let line = |(file, warning): (&str, &Warning)| {
+        format!("{file}: {}", warning.words.in_language(console.language()))
+    };
+    report.warnings(code).map(line).collect()
 }
 
 /// The columns of tables that pass a test, as `table.column`.

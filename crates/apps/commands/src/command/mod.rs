@@ -44,6 +44,7 @@ pub mod pacs;
 pub mod plan;
 pub mod plan_file;
 pub mod reidentify;
+pub mod review;
 pub mod scan;
 #[cfg(feature = "node")]
 pub mod syndromes;

@@ -17,7 +17,7 @@ use medveil_dicom as dicom;
 use medveil_errors::Coded;
 use medveil_fhir::FhirExecutor;
 use medveil_hl7 as hl7;
-use medveil_report::{Document, Report};
+use medveil_report::{Document, Report, Warning};
 use medveil_run::{self as dataset, DatasetError, Released, Run, RunOptions};
 use medveil_schema::Schema;
 use medveil_table::{Hints, Job};
@@ -99,10 +99,15 @@ pub(super) fn deidentify(
     }
     let released = outcome.map_err(|error| input.failure(&error))?;
     let figures = figures(&released, &write_report(STEWARD_REPORT, &released.report)?)?;
+    let questions = match released.report.warnings(Warning::QUESTION).next() {
+        Some(_) => dataset::questions(&request, &job).map_err(|error| input.failure(&error))?,
+        None => Vec::new(),
+    };
     let pending = request.study.image_review().map(|review| review.take()).unwrap_or_default();
     let mut tally = tally.into_inner().unwrap_or_else(PoisonError::into_inner);
     tally.drain(&decisions);
     Ok(Output {
+        questions,
         removals: tally.most_frequent(&figures.files),
         figures,
         images: pending.images.into_iter().map(Arc::new).collect(),

@@ -114,7 +114,9 @@ impl Run for Deidentify {
             "figures": {
                 "files": released.figures.files, "risk": released.figures.risk,
                 "utility": released.figures.utility, "grading": document.grading,
-                "lost_columns": document.lost_columns, "workload": document.workload
+                "lost_columns": document.lost_columns, "workload": document.workload,
+                "verdict": released.report.verdict,
+                "open_questions": released.report.warnings(Warning::QUESTION).count()
             },
             "skipped": released.skipped,
             "unused_rules": released.unused.iter().map(|rule| rule + 1).collect::<Vec<_>>(),

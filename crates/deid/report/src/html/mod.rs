@@ -1,7 +1,7 @@
 //! Writes `report.html`, a single page that loads nothing from elsewhere.
 //!
 //! `section` has most sections of the page. `case`, `generalisation`, `idle`, `joined`,
-//! `grading`, `risk`, `utility`, `workload` and `linkage` have one each.
+//! `grading`, `risk`, `utility`, `warnings`, `workload` and `linkage` have one each.
 //! `search` is the page of a search. `chart` and `figure` draw charts and format numbers.
 
 mod case;
@@ -16,6 +16,7 @@ mod risk;
 mod search;
 mod section;
 mod utility;
+mod warnings;
 mod workload;
 
 use maud::{Markup, html};

@@ -9,7 +9,7 @@ use medveil_deid_core::plan::{ReleaseModel, Unmatched};
 
 use super::figure::{bytes, count, loss, risk as write_risk};
 use super::{name, say, text, words};
-use crate::{FileReport, Grading, Item, LocalRecoding, Report, Verdict};
+use crate::{FileReport, Grading, Item, LocalRecoding, Report, Verdict, Warning};
 
 /// The title, the verdict, the key figures and the warnings.
 pub(super) fn head(report: &Report, grading: &Grading) -> Markup {
@@ -38,14 +38,7 @@ pub(super) fn head(report: &Report, grading: &Grading) -> Markup {
         }
         (verdict(report))
         (cards(report, grading))
-        @let warned = report.files.iter().filter(|file| !file.warnings.is_empty());
-        @if warned.clone().next().is_some() {
-            h3 { (say("Before you sign", "签署前须知")) }
-            @for file in warned {
-                @if report.files.len() > 1 { p .note { (name(&file.path)) } }
-                ul .warnings { @for warning in &file.warnings { li { (words(&warning.words)) } } }
-            }
-        }
+        (super::warnings::section(report))
     }
 }
 
@@ -142,6 +135,9 @@ fn verdict(report: &Report) -> Markup {
                 stroke-width="2.6" aria-hidden="true" { path d=(mark) {} }
             div {
                 p .say { (said) }
+                @for (_, open) in report.warnings(Warning::QUESTIONS_OPEN) {
+                    p { (words(&open.words)) }
+                }
                 @if !report.plan.requirements.is_empty() {
                     p .note { (say("Required: ", "要求："))
                         (name(&report.plan.requirements.join(" · "))) }

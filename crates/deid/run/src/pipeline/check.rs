@@ -30,7 +30,7 @@ pub(super) struct Check<'a> {
 
 impl<'a> Check<'a> {
     pub(super) fn new(release: Release<'a>) -> Result<Self, DatasetError> {
-        let Release { schema, folder, reports, files, assessments, details, recoding, .. } =
+        let Release { schema, folder, reports, files, mut assessments, details, recoding, .. } =
             release;
         let request = &schema.request();
         let report = new_report(request, reports, &details.unused_rules);
@@ -45,7 +45,10 @@ impl<'a> Check<'a> {
         if let Some(recoding) = recoding {
             add_recoding_refusals(request, recoding, &mut report);
         }
-        let report = refuse_if_breached(request, report)?;
+        let mut report = refuse_if_breached(request, report)?;
+        if report.verdict == Verdict::NotMeasured && schema.extract.open_questions().is_some() {
+            withdraw_unmeasured(&mut report, &mut assessments);
+        }
         Ok(Check { schema, folder, report, files, assessments, linked, earlier, details })
     }
 }
@@ -101,6 +104,17 @@ fn add_recoding_refusals(request: &Request<'_>, recoding: &LocalRecoding, report
     for refusal in refusals {
         report.reasons.push(refusal);
         report.verdict = Verdict::Breached;
+    }
+}
+
+/// Without quasi-identifiers nothing is breached and the attack finds nobody, which is no result.
+fn withdraw_unmeasured(report: &mut Report, assessments: &mut [(String, Assessment)]) {
+    for file in &mut report.files {
+        file.evaluation.iter_mut().for_each(|evaluation| evaluation.acceptable = false);
+    }
+    let of_report = report.files.iter_mut().flat_map(|file| &mut file.assessment);
+    for assessment in of_report.chain(assessments.iter_mut().map(|(_, assessment)| assessment)) {
+        assessment.found.take_if(|found| found.certain == 0.0);
     }
 }
 

@@ -31,6 +31,7 @@ use self::profile::Profile;
 use self::recoding::Recoding;
 use self::release::Release;
 use self::schema::Schema;
+use crate::check::Question;
 use crate::error::DatasetError;
 use crate::request::{Released, Request};
 use crate::source::Sources;
@@ -51,4 +52,14 @@ pub(crate) fn run(
     let release = Release::write(recoding, folder)?;
     let check = Check::new(release)?;
     receipt::seal(check)
+}
+
+/// Runs the stages only as far as the questions about the schema.
+pub(crate) fn questions(
+    request: &Request<'_>,
+    sources: &mut Sources,
+    job: &Job<'_>,
+) -> Result<Vec<Question>, DatasetError> {
+    let Profile { inputs, inference, samples } = Profile::new(Inputs::new(request, sources, job)?)?;
+    Ok(schema::decide(&inputs, inference, samples)?.1.questions().to_vec())
 }

@@ -3,6 +3,7 @@
 use medveil_schema::Inference;
 
 use super::inputs::Inputs;
+use crate::check::Samples;
 use crate::error::DatasetError;
 use crate::kinds;
 use crate::schema::Tables;
@@ -12,6 +13,8 @@ pub(super) struct Profile<'a> {
     pub(super) inputs: Inputs<'a>,
     /// `None` if the run uses no schema, or is given a complete one.
     pub(super) inference: Option<Inference>,
+    /// The values with which the release is compared.
+    pub(super) samples: Samples,
 }
 
 impl<'a> Profile<'a> {
@@ -19,12 +22,15 @@ impl<'a> Profile<'a> {
         let (request, job) = (inputs.request, inputs.job);
         kinds::settle(request, &mut inputs.sources.files, job)?;
         let is_given = request.study.extract().is_some_and(|given| given.is_final());
+        let mut samples = Samples::default();
         let inference = if request.plan.infers_schema() && !is_given && !request.is_partial() {
             let tables = Tables::of_run(request, &inputs.sources.files, job);
-            Some(tables.profile(request.rules().classifier)?)
+            Some(tables.profile(request.rules().classifier, &mut |file, profile| {
+                samples.add(file, profile)
+            })?)
         } else {
             None
         };
-        Ok(Profile { inputs, inference })
+        Ok(Profile { inputs, inference, samples })
     }
 }

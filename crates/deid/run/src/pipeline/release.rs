@@ -16,6 +16,7 @@ use medveil_words::Words;
 use super::bound_plan::BoundPlan;
 use super::recoding::Recoding;
 use super::schema::Schema;
+use crate::check::JoinOutputs;
 use crate::dictionary::{self, Dictionary};
 use crate::earlier::EarlierReleases;
 use crate::error::DatasetError;
@@ -128,6 +129,7 @@ struct Writer<'a> {
     /// The columns of all tables, and the rules that matched them.
     columns: BTreeSet<(String, Option<Kind>)>,
     used_rules: BTreeSet<usize>,
+    joins: JoinOutputs,
     patients: ReleasedPatients,
     details: Details,
 }
@@ -141,6 +143,7 @@ impl<'a> Writer<'a> {
             tracking: Tracking::new(&schema.request(), schema.sources.files.len()),
             columns: BTreeSet::new(),
             used_rules: BTreeSet::new(),
+            joins: JoinOutputs::default(),
             patients: ReleasedPatients::default(),
             details: Details::default(),
         }
@@ -167,6 +170,7 @@ impl<'a> Writer<'a> {
             ties: (self.tracking == Tracking::FollowPatients).then_some(&bound.earlier.ties[..]),
         };
         let mut outcome = tables::release(request, source, &terms, beside, protection, place, job)?;
+        self.joins.observe(&schema.findings, &source.name, &outcome, request.study);
         bound.tables.alike.leave_out(take(&mut outcome.left_out));
         if let Some(trial) = request.study.workload() {
             trial.finish_table(&source.name);
@@ -220,7 +224,8 @@ impl<'a> Writer<'a> {
 
     /// Adds what concerns the whole run to the entries of the files.
     fn finish(self, listing: Listing) -> Release<'a> {
-        let Writer { recoding, folder, columns, used_rules, patients, mut details, .. } = self;
+        let Writer { recoding, folder, columns, used_rules, joins, patients, mut details, .. } =
+            self;
         let Recoding { bound: BoundPlan { schema, formats, earlier, .. }, local, of_formats } =
             recoding;
         let request = &schema.request();
@@ -228,6 +233,7 @@ impl<'a> Writer<'a> {
         if let Some(first) = reports.first_mut() {
             first.warnings.extend(schema.identity_warnings.iter().cloned());
         }
+        schema.findings.add_warnings(&joins, &mut reports);
         earlier.warn_of_changed_pseudonyms(request, &mut reports);
         let assessed = |file: &FileReport| Some((file.path.clone(), file.assessment.clone()?));
         let mut assessments: Vec<_> = reports.iter().filter_map(assessed).collect();

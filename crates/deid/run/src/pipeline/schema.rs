@@ -12,6 +12,7 @@ use medveil_table::Spread;
 
 use super::inputs::Inputs;
 use super::profile::Profile;
+use crate::check::{self, Findings, Samples};
 use crate::error::DatasetError;
 use crate::formats::text_names;
 use crate::packing::Packing;
@@ -30,11 +31,15 @@ pub(super) struct Schema<'a> {
     /// For a plan without `infer`, its schema is empty.
     pub(super) extract: Arc<Extract>,
     pub(super) identity_warnings: Vec<Warning>,
+    pub(super) findings: Findings,
 }
 
 impl<'a> Schema<'a> {
-    pub(super) fn new(Profile { inputs, inference }: Profile<'a>) -> Result<Self, DatasetError> {
-        let extract = Arc::new(extract(&inputs, inference)?);
+    pub(super) fn new(profile: Profile<'a>) -> Result<Self, DatasetError> {
+        let Profile { inputs, inference, samples } = profile;
+        let (model, findings) = decide(&inputs, inference, samples)?;
+        check::require_review(inputs.request, &findings)?;
+        let extract = Arc::new(extract(&inputs, model, &findings)?);
         let Inputs { request, sources, job } = inputs;
         let (study, identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
@@ -46,7 +51,7 @@ impl<'a> Schema<'a> {
             // The folders of notes are named after pseudonyms, which links may have changed.
             text_names::rename(sources, request.plan, &study)?;
         }
-        Ok(Schema { request, study, sources, job, extract, identity_warnings })
+        Ok(Schema { request, study, sources, job, extract, identity_warnings, findings })
     }
 
     /// The request, with a study that carries this stage's results to every action.
@@ -55,18 +60,37 @@ impl<'a> Schema<'a> {
     }
 }
 
-fn extract(inputs: &Inputs<'_>, inference: Option<Inference>) -> Result<Extract, DatasetError> {
+/// The schema to release with, and what the check has found in it.
+pub(super) fn decide(
+    inputs: &Inputs<'_>,
+    inference: Option<Inference>,
+    samples: Samples,
+) -> Result<(Model, Findings), DatasetError> {
+    let (request, sources) = (inputs.request, &inputs.sources.files);
+    let given = request.study.extract();
+    let Some(inference) = inference else {
+        let complete = given.filter(|given| request.plan.infers_schema() && given.is_final());
+        let model = complete.map(|given| given.schema().clone());
+        return Ok((model.unwrap_or_default(), Findings::default()));
+    };
+    let nothing = Model::default();
+    let declared = given.map_or(&nothing, |given| given.schema());
+    check::check_answers(declared, &samples)?;
+    let tables = Tables::of_run(request, sources, inputs.job);
+    let inferred = tables.decide(inference, declared, request.plan.head.subject.as_deref())?;
+    Ok(check::inspect(request, sources, (declared, &inferred), &samples))
+}
+
+fn extract(
+    inputs: &Inputs<'_>,
+    model: Model,
+    findings: &Findings,
+) -> Result<Extract, DatasetError> {
     let (request, sources) = (inputs.request, &inputs.sources.files);
     let tables = Tables::of_run(request, sources, inputs.job);
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
-    let model = match inference {
-        Some(inference) => {
-            tables.decide(inference, given.schema(), request.plan.head.subject.as_deref())?
-        }
-        None if request.plan.infers_schema() && given.is_final() => given.schema().clone(),
-        None => Model::default(),
-    };
+    let questions = findings.open_questions().filter(|_| request.rules().checks_release);
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
     let index = if request.plan.infers_schema() && is_whole {
         index(inputs, &tables, &model)?
@@ -77,6 +101,7 @@ fn extract(inputs: &Inputs<'_>, inference: Option<Inference>) -> Result<Extract,
     Ok(Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .with_waived(given.waived().clone())
+        .with_open_questions(questions.or(given.open_questions()))
         .with_index(index)
         .with_workbooks(sheets.map(|source| source.name.clone()).collect()))
 }

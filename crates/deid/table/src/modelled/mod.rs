@@ -111,6 +111,12 @@ impl Modelled {
         breaks_join.then(pseudonyms).flatten().or(matched)
     }
 
+    /// The fate of a column that the schema removes. It keeps its header, so that the table loads.
+    pub(super) fn emptied(site: &Site<'_>) -> Fate {
+        let fate = parsed("redact", json!({})).and_then(|action| Fate::new(&*action, site));
+        fate.unwrap_or(Fate::Drop)
+    }
+
     /// Prepares an action that changes a column.
     pub(super) fn fate(
         &self,

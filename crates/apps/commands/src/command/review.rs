@@ -1,0 +1,170 @@
+//! `medveil review`: shows the open questions about an extract, and records the answers.
+
+use std::io::{self, IsTerminal, Write};
+use std::path::Path;
+
+use medveil_errors::message;
+use medveil_run::{self as dataset, Answer, Question, Run, RunOptions};
+use medveil_schema::Schema;
+use serde_json::json;
+
+use super::plan_file::{load_plan, load_schema};
+use super::{job, write_new};
+use crate::args::ReviewArgs;
+use crate::console::{Console, interruptible, wrap};
+use crate::failure::Failure;
+
+/// Lists the questions, after applying the answers from the command line. At a terminal it asks.
+pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
+    let file = args.schema.as_deref();
+    let mut schema = load_schema(file.filter(|file| file.exists()))?;
+    let mut questions = find_questions(args, &schema, console)?;
+    let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal() && !args.json;
+    let answers = match &args.answer[..] {
+        [] if is_interactive && file.is_some() => prompt(&questions, console)?,
+        given => given.iter().map(|text| parse(text, &questions)).collect::<Result<_, _>>()?,
+    };
+    if let Some(file) = file {
+        schema = answers.iter().fold(schema, |schema, answer| answer.apply(&schema));
+        if !answers.is_empty() {
+            // Answers that contradict each other fail here, before the file is changed.
+            questions = find_questions(args, &schema, console)?;
+        }
+        if !answers.is_empty() || !file.exists() {
+            write_new(file, schema.to_toml().as_bytes(), true, false)?;
+        }
+    }
+    if args.json {
+        return console.json(&json!({ "answered": answers.len(), "questions": questions }));
+    }
+    if !(is_interactive && file.is_some() && args.answer.is_empty()) {
+        for (number, question) in (1..).zip(&questions) {
+            console.print(describe(number, question, console))?;
+        }
+    }
+    conclude(&questions, file.filter(|_| !answers.is_empty()), console);
+    Ok(())
+}
+
+fn find_questions(
+    args: &ReviewArgs,
+    schema: &Schema,
+    console: &Console,
+) -> Result<Vec<Question>, Failure> {
+    let mut options = RunOptions::default();
+    (options.schema, options.require_reviewed) = (Some(schema.clone()), true);
+    options.subject.clone_from(&args.subject);
+    let run = Run::new(load_plan(&args.plan)?, options).map_err(Failure::invalid)?;
+    let request = run.request(&args.inputs, console.language()).map_err(Failure::invalid)?;
+    let cancelled = interruptible();
+    Ok(dataset::questions(&request, &job(&args.run, &cancelled, &|_| ()))?)
+}
+
+/// Reads `TABLE.COLUMN=ANSWER`, or `NUMBER=ANSWER`. Without an answer, the proposed one applies.
+fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
+    let find = |name: &str| {
+        let by_number = || questions.get(name.parse::<usize>().ok()?.checked_sub(1)?);
+        questions.iter().find(|it| it.columns.iter().any(|own| own == name)).or_else(by_number)
+    };
+    let (name, answer) = match text.rsplit_once('=') {
+        Some(parts) if find(text).is_none() => parts,
+        _ => (text, ""),
+    };
+    let Some(question) = find(name) else {
+        let name = name.escape_debug().to_string();
+        return Err(Failure::invalid(message!(
+            "table.no_column",
+            "--answer: no open question is about `{name}`; the column is gone, misspelt or \
+             already answered",
+            "--answer：没有关于 `{name}` 的待确认问题；该列可能已不存在、拼写有误或已回答"
+        )));
+    };
+    choose(question, answer).ok_or_else(|| {
+        let names: Vec<&str> = question.answers.iter().map(|it| it.name.as_str()).collect();
+        let (name, names) = (&question.columns[0], names.join(", "));
+        Failure::invalid(message!(
+            "schema.syntax",
+            "--answer: the answers for `{name}` are {names}, or a kind such as `age`",
+            "--answer：`{name}` 的可选回答为 {names}，或某一种类（如 `age`）"
+        ))
+    })
+}
+
+fn choose(question: &Question, name: &str) -> Option<Answer> {
+    if name.is_empty() { question.answers.first().cloned() } else { question.answer(name) }
+}
+
+/// Asks each question in turn, until the input ends.
+fn prompt(questions: &[Question], console: &Console) -> Result<Vec<Answer>, Failure> {
+    let request = console.text(
+        "    answer (Enter: the proposed one; skip; quit)> ",
+        "    回答（回车：采用建议；skip：跳过；quit：结束）> ",
+    );
+    let (mut answers, mut lines) = (Vec::new(), io::stdin().lines());
+    for (number, question) in (1..).zip(questions) {
+        console.print(describe(number, question, console))?;
+        loop {
+            let mut out = io::stdout();
+            write!(out, "{request}").and_then(|()| out.flush()).map_err(Failure::invalid)?;
+            let line = lines.next().transpose().map_err(Failure::invalid)?;
+            match line.as_deref().map(str::trim) {
+                None | Some("quit") => return Ok(answers),
+                Some("skip") => break,
+                Some(name) => {
+                    if let Some(answer) = choose(question, name) {
+                        answers.push(answer);
+                        break;
+                    }
+                }
+            }
+        }
+    }
+    Ok(answers)
+}
+
+fn describe(number: usize, question: &Question, console: &Console) -> String {
+    let (language, comma) = (console.language(), console.text(", ", "、"));
+    let answer = |answer: &Answer| {
+        let meaning = answer.meaning.in_language(language);
+        format!("{}{}{meaning}{}", answer.name, console.text(" (", "（"), console.text(")", "）"))
+    };
+    let others: Vec<String> = question.answers.iter().skip(1).map(answer).collect();
+    let lines = [
+        (console.text("evidence: ", "依据："), question.evidence.in_language(language).to_owned()),
+        (console.text("values:   ", "取值："), question.samples.join(comma)),
+        (console.text("for now:  ", "目前："), question.meanwhile.in_language(language).to_owned()),
+        (
+            console.text("proposed: ", "建议："),
+            question.answers.iter().take(1).map(answer).collect(),
+        ),
+        (console.text("or:       ", "其他："), others.join(comma)),
+    ];
+    let indent = 4 + console::measure_text_width(lines[0].0);
+    let lines = lines.iter().filter(|(_, text)| !text.is_empty());
+    let body = lines.map(|(label, text)| wrap(&format!("    {label}{text}"), indent) + "\n");
+    let title = wrap(&format!("{number:>2}. {}", question.columns.join(comma)), 4);
+    format!("{title}\n{}", body.collect::<String>())
+}
+
+fn conclude(questions: &[Question], written: Option<&Path>, console: &Console) {
+    if let Some(file) = written {
+        let advice = console.text(
+            "has the answers; pass it to `deid --schema`, also with later extracts",
+            "已保存回答；请交给 `deid --schema`，以后的数据也可沿用",
+        );
+        console.wrapped(format_args!("{} {advice}", file.display()));
+    }
+    if questions.is_empty() {
+        return console.note(console.text("no question is open", "没有待确认的问题"));
+    }
+    console.wrapped(format_args!(
+        "{}{}",
+        console.count(questions.len(), ["question is open", "questions are open", "个问题待确认"]),
+        console.text(
+            "; answer with --schema FILE, at a terminal or with --answer TABLE.COLUMN=ANSWER. \
+             The values shown are patient data.",
+            "；请加 --schema FILE，在终端中逐一回答，或用 --answer 表.列=回答。\
+             所示取值为患者数据。"
+        )
+    ));
+}

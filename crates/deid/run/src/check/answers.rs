@@ -1,0 +1,122 @@
+//! Puts questions together, with the answers that every column can have.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::Kind;
+use medveil_schema::{Column, ValueType};
+use medveil_words::Words;
+
+use super::question::{Answer, Question, Urgency};
+use super::sample::number;
+use super::{Inspection, Place, edited, words};
+
+impl Inspection<'_> {
+    /// Asks about a column, unless that is done or answered. The first answer is the proposed one.
+    pub(super) fn ask(
+        &mut self,
+        place: Place,
+        urgency: Urgency,
+        evidence: Words,
+        mut answers: Vec<Answer>,
+    ) -> Option<&mut Question> {
+        if self.is_reviewed(place) || !self.asked.insert(place) {
+            return None;
+        }
+        let mut general = vec![self.confirming(place)];
+        if !self.is_link(place) {
+            let removal = self.declaration(place, self.emptied(place));
+            general.extend([self.keeping(place), Answer::remove().declaring(removal)]);
+        }
+        for answer in general {
+            let is_listed = |other: &Answer| {
+                other.name == answer.name
+                    || other.declarations.first() == answer.declarations.first()
+            };
+            if !answers.iter().any(is_listed) {
+                answers.push(answer);
+            }
+        }
+        let mut question = Question {
+            columns: vec![self.name(place)],
+            evidence,
+            meanwhile: self.describe_treatment(place),
+            samples: Vec::new(),
+            answers,
+            urgency,
+            file: self.tables[place.0].file.clone(),
+            content: vec![self.declaration(place, self.as_content(place))],
+        };
+        question.show(self.sample(place));
+        self.questions.push(question);
+        self.questions.last_mut()
+    }
+
+    /// An entry of the schema file that closes the questions about a column.
+    pub(super) fn declaration(&self, place: Place, mut column: Column) -> (String, Column) {
+        // An entry with neither kind nor type would be inferred again.
+        if column.kind.is_none() && column.value_type == ValueType::Mixed {
+            column.value_type = ValueType::Category;
+        }
+        // The file's own label is read again with each extract.
+        column.label = self.declared(place).and_then(|declared| declared.label.clone());
+        column.reviewed = true;
+        (self.input_name(place.0).to_owned(), column)
+    }
+
+    pub(super) fn as_content(&self, place: Place) -> Column {
+        let (old, is_number) = (self.column(place), |text: &str| number(text).is_some());
+        let value_type = match old.value_type {
+            ValueType::Code | ValueType::Category => old.value_type,
+            _ if self.sample(place).percent(is_number) >= 90 => ValueType::Number,
+            _ => ValueType::Category,
+        };
+        edited(Column::default(), |new| {
+            (new.name, new.label) = (old.name.clone(), old.label.clone());
+            (new.value_type, new.required) = (value_type, old.required);
+        })
+    }
+
+    pub(super) fn emptied(&self, place: Place) -> Column {
+        edited(self.as_content(place), |column| column.remove = true)
+    }
+
+    /// The answer that leaves the treatment as it is.
+    pub(super) fn confirming(&self, place: Place) -> Answer {
+        let (column, treatment) = (self.column(place), self.treatment(place));
+        let answer = match column.kind {
+            _ if column.remove => Answer::remove(),
+            _ if treatment.is_kept() => Answer::keep(),
+            Some(kind) => Answer::kind(kind, &[]),
+            None => Answer::new("confirm", self.describe_treatment(place)),
+        };
+        answer.declaring(self.declaration(place, column.clone()))
+    }
+
+    pub(super) fn keeping(&self, place: Place) -> Answer {
+        Answer::keep().declaring(self.declaration(place, self.as_content(place)))
+    }
+
+    pub(super) fn with_kind(&self, place: Place, kind: Kind) -> Answer {
+        Answer::kind(kind, &[self.declaration(place, self.as_content(place))])
+    }
+
+    /// The answer that gives a column a more protective model.
+    pub(super) fn protection(&self, place: Place, column: Column) -> Answer {
+        let answer = column.kind.map_or_else(Answer::remove, |kind| Answer::kind(kind, &[]));
+        answer.declaring(self.declaration(place, column))
+    }
+
+    pub(super) fn describe_treatment(&self, place: Place) -> Words {
+        let treatment = self.treatment(place);
+        match treatment.change {
+            Change::Kept if treatment.is_modelled => {
+                words!("it counts as a quasi-identifier", "按准标识符处理")
+            }
+            Change::Kept => words!("it is released unchanged", "原样发布"),
+            Change::Removed => words!("it is emptied", "清空该列"),
+            Change::Coarser => words!("it is generalised", "予以泛化"),
+            Change::Shifted => words!("its dates are shifted", "平移其日期"),
+            change if change.is_token() => words!("it gets pseudonyms", "替换为假名"),
+            _ => words!("its values are changed", "变换其取值"),
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! Statistical tests of whether one column follows from another.
+//!
+//! Each test demands more agreement than chance gives, so a small table, a unique column or a
+//! nearly constant one proves nothing. Each gives up after a few counterexamples, so unrelated
+//! columns cost little.
+
+/// The labels of two columns in one row.
+pub(super) type Pair = (u16, u16);
+
+/// How many of the compared rows support a finding.
+#[derive(Clone, Copy)]
+pub(super) struct Support {
+    pub(super) agreeing: usize,
+    pub(super) compared: usize,
+}
+
+/// The number of counterexamples that independent columns must be expected to give. Seeing none
+/// then has a probability of about 6 in a million, or less.
+const EXPECTED_ERRORS: f64 = 12.0;
+
+/// The counterexamples after which a test gives up, unless as many rows agreed.
+const EARLY_ERRORS: usize = 4;
+
+/// Whether four in five rows pass a test, with `distinct` different first labels among them. The
+/// test returns `None` for a row that says nothing.
+pub(super) fn mostly(
+    pairs: &[Pair],
+    distinct: usize,
+    test: impl Fn(Pair) -> Option<bool>,
+) -> Option<Support> {
+    let (mut agreeing, mut errors) = (Vec::new(), 0);
+    for pair in pairs {
+        match test(*pair) {
+            Some(true) => agreeing.push(pair.0),
+            Some(false) if errors >= EARLY_ERRORS + agreeing.len() => return None,
+            Some(false) => errors += 1,
+            None => {}
+        }
+    }
+    let support = Support { agreeing: agreeing.len(), compared: agreeing.len() + errors };
+    (errors * 4 <= agreeing.len() && count_distinct(agreeing) >= distinct).then_some(support)
+}
+
+/// Whether rows with the same first label have the same second one. It allows a tenth of the
+/// errors that independent columns would give (Goodman and Kruskal's tau is at least 0.9).
+pub(super) fn determines(pairs: impl Iterator<Item = Pair>) -> Option<Support> {
+    let (mut last, mut counts) = (Vec::<Option<u16>>::new(), Vec::<f64>::new());
+    let (mut predictions, mut errors, mut rows) = (Vec::<u16>::new(), 0, 0.0_f64);
+    for (from, to) in pairs {
+        *slot(&mut counts, to) += 1.0;
+        rows += 1.0;
+        if let Some(predicted) = Option::replace(slot(&mut last, from), to) {
+            predictions.push(predicted);
+            errors += usize::from(predicted != to);
+            if errors > EARLY_ERRORS + predictions.len() / 8 {
+                return None;
+            }
+        }
+    }
+    let expected: f64 = predictions.iter().map(|to| 1.0 - counts[usize::from(*to)] / rows).sum();
+    let support = Support { agreeing: predictions.len() - errors, compared: predictions.len() };
+    is_significant(errors, expected).then_some(support)
+}
+
+/// Whether each label covers one interval of the numbers, as age groups do.
+pub(super) fn forms_bands(points: impl Iterator<Item = (f64, u16)> + Clone) -> Option<Support> {
+    // The distinct points, their number of labels, and the changes of label beyond those of bands.
+    let sorted = |limit: usize| {
+        let mut points: Vec<_> = points.clone().take(limit).collect();
+        points.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
+        points.dedup();
+        let labels = count_distinct(points.iter().map(|point| point.1).collect());
+        let errors = points.chunk_by(|a, b| a.1 == b.1).count() - labels;
+        (points, labels, errors)
+    };
+    if sorted(32).2 > EARLY_ERRORS {
+        return None;
+    }
+    let (points, labels, errors) = sorted(usize::MAX);
+    let mut shares: Vec<f64> = Vec::new();
+    points.iter().for_each(|point| *slot(&mut shares, point.1) += 1.0 / points.len() as f64);
+    let diversity = 1.0 - shares.iter().map(|share| share * share).sum::<f64>();
+    let expected = (points.len() - labels) as f64 * diversity;
+    let support = Support { agreeing: points.len() - errors, compared: points.len() };
+    is_significant(errors, expected).then_some(support)
+}
+
+/// A straight line through most of some points.
+#[derive(Clone, Copy)]
+pub(super) struct Line {
+    pub(super) slope: f64,
+    pub(super) intercept: f64,
+    /// The typical distance between a low and a high `x`.
+    pub(super) spread: f64,
+}
+
+impl Line {
+    /// Fits by medians, so that codes such as 999 do not matter. `None` for too few points.
+    pub(super) fn fit(points: impl Iterator<Item = (f64, f64)>) -> Option<Line> {
+        let mut points: Vec<_> = points.take(32).collect();
+        points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let (low, high) = points.split_at(points.len() / 2);
+        let steps = || low.iter().zip(high).map(|(a, b)| (b.0 - a.0, b.1 - a.1));
+        let slope = median(steps().filter(|step| step.0 > 0.0).map(|(dx, dy)| dy / dx))?;
+        let intercept = median(points.iter().map(|(x, y)| y - slope * x))?;
+        let spread = median(steps().map(|step| step.0))?;
+        (points.len() >= 12 && slope != 0.0).then_some(Line { slope, intercept, spread })
+    }
+
+    /// The `x` that the line gives for `y`.
+    pub(super) fn invert(self, y: f64) -> f64 {
+        (y - self.intercept) / self.slope
+    }
+}
+
+pub(super) fn count_distinct<T: Ord>(mut items: Vec<T>) -> usize {
+    items.sort_unstable();
+    items.dedup();
+    items.len()
+}
+
+fn is_significant(errors: usize, expected: f64) -> bool {
+    expected >= EXPECTED_ERRORS && errors as f64 * 10.0 <= expected - EXPECTED_ERRORS / 2.0
+}
+
+fn median(numbers: impl Iterator<Item = f64>) -> Option<f64> {
+    let mut numbers: Vec<f64> = numbers.collect();
+    numbers.sort_by(f64::total_cmp);
+    numbers.get(numbers.len() / 2).copied()
+}
+
+fn slot<T: Clone + Default>(slots: &mut Vec<T>, label: u16) -> &mut T {
+    let label = usize::from(label);
+    if slots.len() <= label {
+        slots.resize(label + 1, T::default());
+    }
+    &mut slots[label]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unique_or_nearly_constant_columns_prove_no_dependence() {
+        assert!(determines((0..1000).map(|row| (row, row % 2))).is_none());
+        assert!(determines((0..1000).map(|row| (row % 7, u16::from(row == 500)))).is_none());
+    }
+
+    #[test]
+    fn dependence_needs_enough_rows() {
+        assert!(determines((0..10).map(|row| (row % 2, row % 2))).is_none());
+        assert!(determines((0..60).map(|row| (row % 2, row % 2))).is_some());
+    }
+
+    #[test]
+    fn bands_are_intervals() {
+        let ages = || (0..70_u16).map(|row| row * 37 % 70);
+        assert!(forms_bands(ages().map(|age| (age.into(), age / 10))).is_some());
+        assert!(forms_bands(ages().map(|age| (age.into(), age % 7))).is_none());
+    }
+}

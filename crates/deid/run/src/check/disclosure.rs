@@ -1,0 +1,362 @@
+//! Finds how a kept column discloses a protected one in the same row.
+//!
+//! Only the values of the kept column count, never its header. The protected column's kind says
+//! what there is to hide: a name determines its patient's blood group, and that is no disclosure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::action::{Change, Site};
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::study::Study;
+use medveil_schema::{Column, dates};
+
+use super::dependence::{Line, Pair, Support, count_distinct, determines, forms_bands, mostly};
+use super::sample::{ColumnSample, number};
+use super::treatment::{Basis, Treatment, class, released};
+
+/// How a kept column relates to a protected one, the closest relation first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Relation {
+    Copies,
+    /// The same age in this unit.
+    Converts(&'static str),
+    Contains,
+    IsPart,
+    IsLinear,
+    /// Other labels for the same groups.
+    Relabels,
+    Determines,
+    /// Coarser groups, which the released values do not show.
+    Groups,
+}
+
+pub(super) struct Disclosure {
+    pub(super) relation: Relation,
+    pub(super) support: Support,
+    /// Whether the evidence justifies changing the column. Otherwise it only raises a question.
+    pub(super) is_firm: bool,
+}
+
+pub(super) struct Kept<'a> {
+    sample: &'a ColumnSample,
+    basis: Basis,
+    numbers: Vec<Option<f64>>,
+}
+
+pub(super) struct Protected<'a> {
+    sample: &'a ColumnSample,
+    column: &'a Column,
+    treatment: Treatment<'a>,
+    /// The rows with a value. A patient's repetitions of a value count once.
+    rows: Vec<usize>,
+    patients: usize,
+    /// Whether different rows are known to be different patients.
+    has_patients: bool,
+    commonest: u16,
+    /// By label; empty unless the column has dates.
+    days: Vec<Option<Date>>,
+    /// By label: the number, or the day's number.
+    numbers: Vec<Option<f64>>,
+    /// By label, the class that the release shows.
+    classes: Vec<u16>,
+}
+
+impl<'a> Kept<'a> {
+    pub(super) fn new(sample: &'a ColumnSample, basis: Basis) -> Self {
+        Kept { sample, basis, numbers: sample.labels.iter().map(number).collect() }
+    }
+}
+
+impl<'a> Protected<'a> {
+    /// `owners` is the column that best tells whose each row is, and whether it names patients.
+    pub(super) fn new(
+        (sample, column): (&'a ColumnSample, &'a Column),
+        treatment: Treatment<'a>,
+        owners: Option<(&ColumnSample, bool)>,
+        study: &Study,
+    ) -> Self {
+        let owner = |row: usize| owners.and_then(|(owners, _)| owners.rows[row]).ok_or(row);
+        let (mut seen, mut counts) = (BTreeSet::new(), vec![0; sample.labels.len()]);
+        let is_new = |row: &usize| sample.rows[*row].is_some_and(|l| seen.insert((owner(*row), l)));
+        let rows: Vec<usize> = (0..sample.rows.len()).filter(is_new).collect();
+        seen.iter().for_each(|(_, label)| counts[usize::from(*label)] += 1);
+        let labels = || sample.labels.iter();
+        let day = |text: &str| dates::day_of(column.value_type, text);
+        let mut days: Vec<_> = labels().take_while(|_| column.is_date()).map(day).collect();
+        if days.iter().flatten().count() * 2 < days.len() {
+            days.clear();
+        }
+        let numbers = match days.is_empty() {
+            true => labels().map(number).collect(),
+            false => days.iter().map(|day| Some(day.as_ref()?.day_number().into())).collect(),
+        };
+        Protected {
+            patients: count_distinct(rows.iter().map(|row| owner(*row)).collect()),
+            has_patients: owners.is_some_and(|(_, names_patients)| names_patients),
+            commonest: (0..counts.len()).max_by_key(|label| counts[*label]).unwrap_or(0) as u16,
+            classes: released_classes(sample, &days, (column, treatment), study),
+            sample,
+            column,
+            treatment,
+            rows,
+            days,
+            numbers,
+        }
+    }
+
+    /// Whether many patients have several values.
+    pub(super) fn varies_within_patients(&self) -> bool {
+        self.has_patients && self.rows.len() >= self.patients + (self.patients / 5).max(3)
+    }
+
+    pub(super) fn disclosed_by(&self, kept: &Kept<'_>) -> Option<Disclosure> {
+        let pair = |row: &usize| self.sample.rows[*row].zip(kept.sample.rows[*row]);
+        let pairs: Vec<Pair> = self.rows.iter().filter_map(pair).collect();
+        let literal = self.copied(kept, &pairs).or_else(|| self.contained(kept, &pairs));
+        // A plan that keeps ages or places accepts what they imply about dates and addresses.
+        let is_accepted =
+            matches!(kept.basis, Basis::Kind(kind) if kind.class() == Class::QuasiIdentifier);
+        if literal.is_some() || is_accepted || !self.is_hidden() {
+            return literal;
+        }
+        let found = self.linear(kept, &pairs).or_else(|| self.excerpted(kept, &pairs));
+        found.or_else(|| self.date_part(kept, &pairs)).or_else(|| self.dependent(kept, &pairs))
+    }
+
+    /// Whether the release is meant to hide who somebody is, or a fact that others know of them.
+    fn is_hidden(&self) -> bool {
+        let is_shown = self.treatment.change == Change::Coarser
+            && !self.is_age()
+            && count_distinct(self.classes.clone()) == self.classes.len();
+        !is_shown && (self.is_identifier() || self.is_attribute())
+    }
+
+    fn is_identifier(&self) -> bool {
+        class(self.column) == Some(Class::DirectIdentifier)
+    }
+
+    fn is_attribute(&self) -> bool {
+        // Years and times of day pass through most actions on dates.
+        (!self.column.is_date() || !self.days.is_empty())
+            && (class(self.column) == Some(Class::QuasiIdentifier)
+                || self.column.kind == Some(Kind::Institution))
+    }
+
+    fn is_age(&self) -> bool {
+        self.column.kind == Some(Kind::Age) && self.column.unit.is_none()
+    }
+
+    fn texts<'k>(&self, kept: &Kept<'k>, (own, other): Pair) -> (&str, &'k str) {
+        (self.sample.labels.get(own), kept.sample.labels.get(other))
+    }
+
+    /// `None` for the commonest value: two columns that are mostly 0 agree for no reason.
+    fn numbers(&self, kept: &Kept<'_>, (own, other): Pair) -> Option<(f64, f64)> {
+        let numbers = self.numbers[usize::from(own)].zip(kept.numbers[usize::from(other)]);
+        numbers.filter(|_| own != self.commonest)
+    }
+
+    fn copied(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        let is_long = self.sample.labels.get(self.commonest).len() >= 5;
+        let is_equal = |pair: Pair| {
+            let (own, other) = self.texts(kept, pair);
+            let is_same_number = self.numbers(kept, pair).is_some_and(|(own, other)| own == other);
+            (pair.0 != self.commonest).then(|| is_same_number || own.eq_ignore_ascii_case(other))
+        };
+        // Ages at admission and discharge, or with decimals, differ by up to a year.
+        let is_near =
+            |pair| self.numbers(kept, pair).map(|(own, other)| (own - other).abs() <= 1.0);
+        let support = mostly(pairs, if is_long { 3 } else { 9 }, is_equal)
+            .or_else(|| self.is_age().then(|| mostly(pairs, 9, is_near))?)?;
+        Some(Disclosure { relation: Relation::Copies, support, is_firm: true })
+    }
+
+    fn contained(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        let is_long = self.sample.labels.get(self.commonest).len() >= 5;
+        let contains = |pair: Pair| {
+            let (own, other) = self.texts(kept, pair);
+            let Some(day) = self.days.get(usize::from(pair.0)) else {
+                return Some(if is_long { other.contains(own) } else { has_token(other, own) });
+            };
+            day.map(|day| spells(other, day))
+        };
+        let is_secret = self.is_identifier() || self.is_attribute();
+        let support =
+            is_secret.then(|| mostly(pairs, if is_long { 4 } else { 10 }, contains))??;
+        Some(Disclosure { relation: Relation::Contains, support, is_firm: true })
+    }
+
+    /// A surname, or the last digits of a number. Plans may keep the town of an address.
+    fn excerpted(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        if !self.is_identifier() || self.column.kind == Some(Kind::Address) {
+            return None;
+        }
+        let swapped: Vec<Pair> = pairs.iter().map(|(own, other)| (*other, *own)).collect();
+        let is_part = |(other, own): Pair| {
+            let (own, other) = self.texts(kept, (own, other));
+            Some(other.len() >= 3 && own.contains(other))
+        };
+        let support = mostly(&swapped, 8, is_part)?;
+        // A number may begin with the code of its site or year, which many patients share.
+        let is_personal = count_distinct(swapped.iter().map(|pair| pair.0).collect()) * 3
+            >= count_distinct(pairs.iter().map(|pair| pair.0).collect());
+        Some(Disclosure { relation: Relation::IsPart, support, is_firm: is_personal })
+    }
+
+    fn linear(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        // Within one patient, every study day is linear in its date.
+        let points = pairs.iter().filter_map(|pair| self.numbers(kept, *pair));
+        let line = (self.patients >= 10).then(|| Line::fit(points))??;
+        let tolerance = match self.days.is_empty() {
+            false if line.spread > 1000.0 => 16.0,
+            false => 1.5,
+            true if self.is_age() => 1.25,
+            true => 0.01,
+        };
+        let is_on_line =
+            |pair| self.numbers(kept, pair).map(|(x, y)| (line.invert(y) - x).abs() <= tolerance);
+        let support = (line.spread >= 8.0 * tolerance).then(|| mostly(pairs, 10, is_on_line))??;
+        // Any two counters are linear in each other.
+        let are_counters = self.sample.is_sorted && kept.sample.is_sorted;
+        if are_counters && self.is_identifier() && line.slope != 1.0 {
+            return None;
+        }
+        let units = [("months", 12.0), ("weeks", 52.18), ("days", 365.25)];
+        let unit = units.into_iter().find(|(_, per_year)| {
+            (line.slope / per_year - 1.0).abs() < 0.03 && line.invert(0.0).abs() < 2.5
+        });
+        let relation = match unit.filter(|_| self.is_age()) {
+            Some((unit, _)) => Relation::Converts(unit),
+            None => Relation::IsLinear,
+        };
+        Some(Disclosure { relation, support, is_firm: !are_counters })
+    }
+
+    /// The month, day, day of the year, quarter or weekday of a date, in any spelling.
+    fn date_part(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        let parts: [fn(Date) -> i32; 5] = [
+            |day| day.month().into(),
+            |day| day.day().into(),
+            |day| {
+                Date::new(day.year(), 1, 1).map_or(0, |new| day.day_number() - new.day_number() + 1)
+            },
+            |day| i32::from(day.month() + 2) / 3,
+            |day| day.day_number().rem_euclid(7) + 1,
+        ];
+        let found = |part: fn(Date) -> i32| {
+            let part = |own: u16| Some(part((*self.days.get(usize::from(own))?)?) as u16);
+            let parts = || pairs.iter().filter_map(|(own, other)| Some((part(*own)?, *other)));
+            let is_equal = |(own, other): Pair| {
+                Some(f64::from(part(own)?) == kept.numbers[usize::from(other)]?)
+            };
+            let has_variety = || count_distinct(parts().map(|pair| pair.0).collect()) >= 6;
+            let relabelled = || determines(parts()).and_then(|_| determines(parts().map(swap)));
+            mostly(pairs, 10, is_equal).filter(|_| has_variety()).or_else(relabelled)
+        };
+        let support = (!self.days.is_empty()).then(|| parts.into_iter().find_map(found))??;
+        let disclosure = Disclosure { relation: Relation::IsPart, support, is_firm: true };
+        self.splits_classes(pairs).then_some(disclosure)
+    }
+
+    fn dependent(&self, kept: &Kept<'_>, pairs: &[Pair]) -> Option<Disclosure> {
+        if !self.is_attribute() {
+            return None;
+        }
+        let own = || count_distinct(pairs.iter().map(|pair| pair.0).collect());
+        let other = || count_distinct(pairs.iter().map(|pair| pair.1).collect());
+        // Without a patient column, small groups may be the repeated rows of one person.
+        let are_many = |groups: usize| self.has_patients || pairs.len() >= 12 * groups;
+        let follows = determines(pairs.iter().copied());
+        if let Some(support) = determines(pairs.iter().copied().map(swap)) {
+            let (relation, is_close) = match follows {
+                Some(_) => (Relation::Relabels, true),
+                // A ward implies its hospital and a reference range a sex, yet both say more.
+                None => (
+                    Relation::Determines,
+                    own() >= 5 && self.column.kind != Some(Kind::Institution),
+                ),
+            };
+            return are_many(other()).then_some(Disclosure {
+                relation,
+                support,
+                is_firm: is_close,
+            });
+        }
+        if self.treatment.change == Change::Removed || !self.splits_classes(pairs) {
+            return None;
+        }
+        let point = |(own, other): &Pair| Some((self.numbers[usize::from(*own)]?, *other));
+        let is_ordered = self.is_age() || !self.days.is_empty();
+        let bands = is_ordered.then(|| forms_bands(pairs.iter().filter_map(point))).flatten();
+        let support = bands.or(follows.filter(|_| are_many(own())))?;
+        let is_firm = if self.days.is_empty() {
+            self.treatment.is_modelled || bands.is_some() || other() * 2 >= own()
+        } else {
+            // Periods of about a year, such as the phases of a study, say no more than the year.
+            let years = count_distinct(self.days.iter().flatten().map(|day| day.year()).collect());
+            if other() <= years + 1 {
+                return None;
+            }
+            bands.is_some() && other() >= 3 * years && !kept.sample.is_sorted
+        };
+        Some(Disclosure { relation: Relation::Groups, support, is_firm })
+    }
+
+    /// Whether the kept column separates rows that the release puts into one class.
+    fn splits_classes(&self, pairs: &[Pair]) -> bool {
+        let mut first = BTreeMap::new();
+        pairs.iter().any(|(own, other)| {
+            first.entry(self.classes[usize::from(*own)]).or_insert(other) != &other
+        })
+    }
+}
+
+/// Only a generalisation has classes that are known before the release.
+fn released_classes(
+    sample: &ColumnSample,
+    days: &[Option<Date>],
+    (column, treatment): (&Column, Treatment<'_>),
+    study: &Study,
+) -> Vec<u16> {
+    let is_fixed = treatment.change == Change::Coarser && !treatment.is_modelled;
+    let site = Site { study, kind: column.kind, label: &column.name };
+    let action = treatment.action.filter(|_| is_fixed);
+    let Some(transform) = action.and_then(|action| action.prepare(&site).ok()) else {
+        return vec![0; sample.labels.len()];
+    };
+    let mut classes = BTreeMap::new();
+    let class = |(label, text): (usize, &str)| {
+        let day = days.get(label).copied().flatten().map(Date::to_iso);
+        let next = classes.len() as u16;
+        *classes.entry(released(&*transform, study, day.as_deref().unwrap_or(text))).or_insert(next)
+    };
+    sample.labels.iter().enumerate().map(class).collect()
+}
+
+/// Whether a text has a short value with no digit before or after it.
+fn has_token(text: &str, token: &str) -> bool {
+    let is_digit = |c: char| c.is_ascii_digit() || c == '.';
+    text.match_indices(token).any(|(at, _)| {
+        !text[..at].trim_end_matches('0').ends_with(is_digit)
+            && !text[at + token.len()..].starts_with(is_digit)
+    })
+}
+
+/// Whether the digits of a text include a day, with year, month and day in a usual order.
+fn spells(text: &str, day: Date) -> bool {
+    let digits: String = text.chars().filter(char::is_ascii_digit).collect();
+    let (year, month, day) = (day.year(), day.month(), day.day());
+    digits.len() >= 6
+        && [
+            format!("{:02}{month:02}{day:02}", year % 100),
+            format!("{day:02}{month:02}{year}"),
+            format!("{month:02}{day:02}{year}"),
+        ]
+        .iter()
+        .any(|spelling| digits.contains(spelling))
+}
+
+fn swap((a, b): Pair) -> Pair {
+    (b, a)
+}

@@ -1,0 +1,102 @@
+//! Questions about columns whose treatment does not fit their values.
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_deid_core::plan::Privacy;
+use medveil_schema::dates;
+
+use super::outcome::Join;
+use super::question::{Answer, Urgency};
+use super::sample::number;
+use super::treatment::{Basis, is_impersonal};
+use super::{Inspection, Place, words};
+
+impl Inspection<'_> {
+    /// Whether only inference says that a column must be emptied or pseudonymised.
+    pub(super) fn is_guess(&self, place: Place) -> bool {
+        let treatment = self.treatment(place);
+        (treatment.change == Change::Removed || treatment.change.is_token())
+            && matches!(treatment.basis, Basis::Kind(_))
+            && self.declared(place).is_none()
+            && self.sample(place).labels.len() > 0
+    }
+
+    pub(super) fn check_guesses(&mut self, joins: &[Join]) {
+        let sides = joins.iter().flat_map(|join| [&join.child, &join.parent]);
+        let joined: std::collections::BTreeSet<_> = sides.map(|it| (&it.file, it.column)).collect();
+        for place in self.places().collect::<Vec<_>>() {
+            let table = &self.tables[place.0];
+            if !self.is_guess(place) || table.standard.is_some() || self.is_link(place) {
+                continue;
+            }
+            if self.treatment(place).change == Change::Removed {
+                self.check_emptied(place);
+            } else if !joined.contains(&(&table.file, place.1)) {
+                self.check_pseudonymised(place);
+            }
+        }
+    }
+
+    /// Names, telephones and the like are neither small numbers nor dates.
+    fn check_emptied(&mut self, place: Place) {
+        let identifies = |kind: &Kind| kind.class() == Class::DirectIdentifier;
+        let kind = self.column(place).kind.filter(identifies).filter(|kind| *kind != Kind::Address);
+        let (Some(kind), sample) = (kind, self.sample(place)) else { return };
+        let is_small = |text: &str| number(text).is_some_and(|number| number.abs() < 10_000.0);
+        let (en, zh, proposed) = if sample.percent(is_small) >= 90 {
+            ("small numbers", "较小的数字", self.keeping(place))
+        } else if sample.percent(|text| dates::day(text).is_some()) >= 90 {
+            ("dates", "日期", self.with_kind(place, Kind::EventDate))
+        } else {
+            return;
+        };
+        let title = kind.title().zh;
+        let evidence = words!(
+            "is emptied as `{kind}`, but its values are {en}",
+            "按“{title}”清空，但其取值是{zh}"
+        );
+        self.ask(place, Urgency::Loss, evidence, vec![proposed]);
+    }
+
+    /// Short codes with letters are more often diagnoses or procedures than serial numbers.
+    fn check_pseudonymised(&mut self, place: Place) {
+        let is_code = |text: &str| text.len() <= 6 && text.starts_with(char::is_alphabetic);
+        if self.sample(place).percent(is_code) >= 90 && place.1 > 0 {
+            let evidence = words!(
+                "gets pseudonyms, but joins nothing, and its values look like short codes",
+                "将替换为假名，但不关联任何列，且取值像是简短的编码"
+            );
+            self.ask(place, Urgency::Loss, evidence, vec![self.confirming(place)]);
+        }
+    }
+
+    /// A privacy model without quasi-identifiers measures nothing. Asks about the likeliest ones.
+    pub(super) fn check_measurability(&mut self) {
+        const ASKED: usize = 8;
+        let is_required = self.plan.privacy.as_ref().is_some_and(Privacy::asks);
+        if !is_required || self.places().any(|place| self.treatment(place).is_modelled) {
+            return;
+        }
+        let may_be_known = |place: &Place| {
+            let sample = self.sample(*place);
+            self.treatment(*place).is_kept()
+                && !is_impersonal(&self.tables[place.0], self.column(*place))
+                && self.column(*place).kind.is_none()
+                && (2..=120).contains(&sample.labels.len())
+                && !sample.values.hashes.is_empty()
+        };
+        for place in self.places().filter(may_be_known).take(ASKED).collect::<Vec<_>>() {
+            let evidence = words!(
+                "may be known to a recipient: no quasi-identifier was found, so the plan's \
+                 privacy model measures nothing",
+                "可能为接收方所知：未发现准标识符，方案的隐私模型无从度量"
+            );
+            let kinds = [Kind::Age, Kind::Sex, Kind::Ethnicity, Kind::MaritalStatus];
+            let answers: Vec<Answer> = [self.keeping(place)]
+                .into_iter()
+                .chain(kinds.map(|kind| self.with_kind(place, kind)))
+                .collect();
+            self.ask(place, Urgency::PossibleLeak, evidence, answers);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Finds the columns that include another column's values, and judges whether that is chance.
+
+use std::collections::BTreeSet;
+
+use foldhash::{HashMap, HashMapExt};
+
+use super::Place;
+use super::sample::{ColumnSample, Values};
+
+/// A column that may take part in a join.
+pub(super) struct Candidate<'a> {
+    pub(super) place: Place,
+    pub(super) values: &'a Values,
+    /// Whether other columns may reference it.
+    pub(super) is_parent: bool,
+    /// The sorted values, if all are whole numbers.
+    integers: Option<Vec<u64>>,
+    /// Whether it numbers all rows consecutively.
+    is_counter: bool,
+}
+
+/// How much an inclusion says, the strongest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Strength {
+    /// Unrelated columns do not share such values.
+    Distinctive,
+    /// The numbers lie in a narrow block far from zero, such as 70001 to 70500.
+    SameBlock,
+    /// The numbers reach from the first to the last of the parent's running numbers.
+    SameRange,
+    /// Any small numbers lie within running numbers.
+    Chance,
+}
+
+pub(super) struct Inclusion {
+    /// The index of the including candidate.
+    pub(super) parent: usize,
+    pub(super) strength: Strength,
+    /// The number of sampled values that both columns have.
+    pub(super) shared: usize,
+}
+
+/// The candidates, with an index from values to the parents that have them.
+pub(super) struct Candidates<'a> {
+    pub(super) all: Vec<Candidate<'a>>,
+    parents: HashMap<u64, Vec<usize>>,
+}
+
+/// Bounds the work for each column where many tables number their rows from 1.
+const PARENTS_PER_VALUE: usize = 64;
+
+impl<'a> Candidate<'a> {
+    pub(super) fn new(place: Place, sample: &'a ColumnSample, is_key: bool) -> Self {
+        let values = &sample.values;
+        let mut integers: Option<Vec<u64>> = values.texts.iter().map(integer).collect();
+        integers.iter_mut().for_each(|integers| integers.sort_unstable());
+        let range = integers.as_ref().and_then(|all| Some(all.last()? - all.first()?));
+        let is_counter = values.is_unique
+            && sample.rows.len() >= 3
+            && sample.rows.iter().all(Option::is_some)
+            && range.is_some_and(|range| range < values.distinct() * 5 / 4);
+        Candidate { place, values, is_parent: is_key || values.is_unique, integers, is_counter }
+    }
+}
+
+impl<'a> Candidates<'a> {
+    pub(super) fn new(all: Vec<Candidate<'a>>) -> Self {
+        let mut parents: HashMap<u64, Vec<usize>> = HashMap::new();
+        for (at, parent) in all.iter().enumerate().filter(|(_, column)| column.is_parent) {
+            for hash in &parent.values.hashes {
+                let holders = parents.entry(*hash).or_default();
+                holders.extend((holders.len() < PARENTS_PER_VALUE).then_some(at));
+            }
+        }
+        Candidates { all, parents }
+    }
+
+    /// The parents that have nine in ten of a column's values: the strongest, then the smallest.
+    pub(super) fn including(&self, child: usize) -> Vec<Inclusion> {
+        // The smallest hashes are in the sample of every column that has the value.
+        let probes = self.all[child].values.hashes.iter().take(4);
+        let holders = probes.filter_map(|hash| self.parents.get(hash)).flatten();
+        let parents: BTreeSet<usize> = holders.copied().filter(|at| *at != child).collect();
+        let inclusion = |parent: usize| {
+            let (own, other) = (&self.all[child], &self.all[parent]);
+            let (mut shared, mut missing) = (Vec::new(), 0);
+            for (at, found) in lookups(own.values, other.values) {
+                match found {
+                    Some(_) => shared.push(own.values.texts.get(at)),
+                    None if missing > 4 + shared.len() => return None,
+                    None => missing += 1,
+                }
+            }
+            let strength =
+                (missing * 9 <= shared.len()).then(|| strength(own, other, &shared))??;
+            Some(Inclusion { parent, strength, shared: shared.len() })
+        };
+        let mut found: Vec<Inclusion> = parents.into_iter().filter_map(inclusion).collect();
+        found.sort_by_key(|found| (found.strength, self.all[found.parent].values.distinct()));
+        found
+    }
+}
+
+/// Each value of `child` that `parent` would have sampled, with its index there.
+pub(super) fn lookups<'a>(
+    child: &'a Values,
+    parent: &'a Values,
+) -> impl Iterator<Item = (u16, Option<u16>)> + 'a {
+    let comparable = child.hashes.iter().take_while(|hash| hash.leading_zeros() >= parent.level);
+    let find = |hash| parent.hashes.binary_search(hash).ok().map(|at| at as u16);
+    (0..).zip(comparable.map(find))
+}
+
+/// `None` for two counters that start alike: one of them always includes the other.
+fn strength(child: &Candidate<'_>, parent: &Candidate<'_>, shared: &[&str]) -> Option<Strength> {
+    let (Some(_), Some(all)) = (&child.integers, &parent.integers) else {
+        let is_long = shared.iter().all(|text| text.len() >= 3);
+        return (is_long && shared.len() >= 3).then_some(Strength::Distinctive);
+    };
+    let numbers = || shared.iter().filter_map(|text| integer(text));
+    let (low, high) = numbers().min().zip(numbers().max())?;
+    let (below, up_to) = (all.partition_point(|n| *n < low), all.partition_point(|n| *n <= high));
+    let (count, scale) = (shared.len() as i32, (1_u64 << parent.values.level) as f64);
+    let density = (up_to - below) as f64 * scale / (high - low + 1) as f64;
+    if density <= 0.1 && low >= 100 && density.powi(count - 1) <= 1e-5 {
+        return Some(Strength::Distinctive);
+    }
+    let is_from_start = below * 50 <= all.len() && (below == 0 || scale > 1.0);
+    if child.is_counter && (is_from_start || low < 1000) {
+        return None;
+    }
+    // The chance that as many values, drawn from the parent, stay within so many of its ranks.
+    let chance = |ranks: usize| (ranks as f64 / all.len() as f64).powi(count);
+    Some(if count >= 3 && low >= 1000 && parent.values.distinct() * 2 <= low {
+        Strength::SameBlock
+    } else if count >= 5 && chance(up_to).min(chance(all.len() - below)) >= 0.01 {
+        Strength::SameRange
+    } else {
+        Strength::Chance
+    })
+}
+
+fn integer(text: &str) -> Option<u64> {
+    text.strip_suffix(".0").unwrap_or(text).parse().ok()
+}

@@ -1,0 +1,286 @@
+//! Finds the joins of the input, and repairs or questions those that the release would break.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_report::Warning;
+use medveil_schema::{Column, Table, table_name};
+use medveil_words::Words;
+
+use super::inclusion::{Candidate, Candidates, Inclusion, Strength, lookups};
+use super::outcome::{Join, JoinSide};
+use super::question::{Answer, Urgency};
+use super::treatment::{Basis, class};
+use super::{Inspection, Place, edited, words};
+
+/// The number of shared values whose released forms are compared.
+const COMPARED_VALUES: usize = 16;
+
+impl<'a> Inspection<'a> {
+    pub(super) fn check_joins(&mut self) -> Vec<Join> {
+        let candidates =
+            Candidates::new(self.places().filter_map(|at| self.candidate(at)).collect());
+        let (mut primaries, mut referenced) = (BTreeMap::new(), BTreeSet::new());
+        for place in self.places() {
+            match self.column(place) {
+                Column { key: Some(key), primary: true, .. } => {
+                    primaries.entry(key.clone()).or_insert(place);
+                }
+                column => referenced.extend(column.key.clone()),
+            }
+        }
+        let mut joins = BTreeSet::new();
+        for (at, child) in candidates.all.iter().enumerate() {
+            let column = self.column(child.place);
+            let declared = column.key.as_ref().and_then(|key| primaries.get(key));
+            let is_anchor = self.is_link(child.place)
+                || column.primary && column.key.as_ref().is_some_and(|k| referenced.contains(k));
+            let parent = match declared.filter(|_| !column.primary) {
+                Some(parent) => Some(*parent),
+                None => self.find_parent(&candidates, at, is_anchor),
+            };
+            let is_new = |parent: &Place| !joins.contains(&(*parent, child.place));
+            joins.extend(parent.filter(is_new).map(|parent| (child.place, parent)));
+        }
+        joins.into_iter().map(|(child, parent)| self.join(child, parent)).collect()
+    }
+
+    fn candidate(&self, place: Place) -> Option<Candidate<'a>> {
+        let (column, treatment) = (self.column(place), self.treatment(place));
+        let is_secret = class(column) == Some(Class::DirectIdentifier);
+        let may_join = treatment.is_kept() || is_secret || column.key.is_some();
+        let is_key = column.primary || self.is_link(place);
+        let sample = self.sample(place);
+        (may_join && !sample.values.hashes.is_empty())
+            .then(|| Candidate::new(place, sample, is_key))
+    }
+
+    /// The parent of a column for which the schema has none. Others depend on the pseudonyms of an
+    /// anchor, so it is never changed.
+    fn find_parent(&mut self, all: &Candidates<'_>, at: usize, is_anchor: bool) -> Option<Place> {
+        let child = all.all[at].place;
+        let place = |found: &Inclusion| all.all[found.parent].place;
+        let mut found = all.including(at);
+        let own = self.treatment(child);
+        let agrees = |found: &&Inclusion| {
+            let other = (&self.treatment(place(found)), self.column(place(found)));
+            own.agrees(self.column(child), other)
+        };
+        let is_join = |found: &&Inclusion| match own.change {
+            Change::Removed => false,
+            Change::Kept => {
+                let (table, column) = place(found);
+                found.strength == Strength::Distinctive && table != child.0 && column == 0
+            }
+            _ => {
+                found.strength <= Strength::SameRange
+                    || self.column(child).key == self.column(place(found)).key
+            }
+        };
+        if let Some(holding) = found.iter().filter(agrees).find(is_join) {
+            return Some(place(holding)).filter(|_| !self.column(child).primary || is_anchor);
+        }
+        if self.is_reviewed(child) || own.change == Change::Removed {
+            return None;
+        }
+        found.retain(|found| {
+            !agrees(&found) && self.is_plausible(child, place(found), found, is_anchor)
+        });
+        let (best, parent) = found.first().map(|best| (best, place(best)))?;
+        let is_firm = match best.strength {
+            Strength::Distinctive => true,
+            Strength::SameBlock => own.change.is_token() || best.shared >= 5,
+            Strength::SameRange => {
+                let size = |found: &Inclusion| all.all[found.parent].values.distinct() as f64;
+                let is_rival = |other| (size(best) / size(other)).powi(best.shared as i32) > 0.01;
+                own.change.is_token() && !self.is_link(parent) && !found[1..].iter().any(is_rival)
+            }
+            Strength::Chance => false,
+        };
+        let is_broken = is_firm || best.strength == Strength::SameRange && own.change.is_token();
+        let mut parents: Vec<Place> = found.iter().map(place).collect();
+        if best.strength == Strength::Chance {
+            // The values cannot choose here, so names order the suggestions. They decide nothing.
+            parents.sort_by_cached_key(|parent| Reverse(self.resemblance(child, *parent)));
+        }
+        parents.truncate(3);
+        if self.treatment(parent).change == Change::Removed {
+            self.protect_identifiers(child, parent, is_firm);
+            return None;
+        }
+        self.ask_about_join(child, &parents, is_broken, is_firm && !is_anchor);
+        is_broken.then_some(parent)
+    }
+
+    /// Whether an inclusion between columns with different treatments deserves attention.
+    fn is_plausible(
+        &self,
+        child: Place,
+        parent: Place,
+        found: &Inclusion,
+        is_anchor: bool,
+    ) -> bool {
+        let (own, other) = (self.treatment(child), self.treatment(parent));
+        let is_year = |text: &str| text.parse().is_ok_and(|year: u32| (1900..2100).contains(&year));
+        if other.change == Change::Removed {
+            let is_personal = !self.tables[parent.0].reference && !self.tables[child.0].reference;
+            return own.is_kept() && is_personal && found.strength == Strength::Distinctive;
+        }
+        match found.strength {
+            Strength::Distinctive => true,
+            _ if is_anchor => false,
+            Strength::SameBlock if own.is_kept() => self.sample(child).percent(is_year) < 100,
+            Strength::SameBlock => other.change.is_token() || parent.1 == 0,
+            // A parent with running numbers is its table's key, in another table.
+            _ if parent.0 == child.0 || !self.sample(parent).values.is_unique => false,
+            _ if !other.change.is_token() && parent.1 > 0 => false,
+            Strength::SameRange if own.is_kept() => {
+                found.shared >= 8 && found.shared * 2 >= self.sample(parent).values.hashes.len()
+            }
+            _ => own.change.is_token() && !self.column(child).primary,
+        }
+    }
+
+    /// A kept column has the values of an identifier that the plan removes.
+    fn protect_identifiers(&mut self, child: Place, parent: Place, is_firm: bool) {
+        let name = self.name(parent);
+        let evidence =
+            words!("has the values of the removed column `{name}`", "含有已删除的列“{name}”的取值");
+        let keep = Answer::keep().declaring(self.declaration(child, self.column(child).clone()));
+        let protect = self.protection(child, self.emptied(child));
+        let is_changed = is_firm && self.may_change && self.treatment(child).basis != Basis::Name;
+        if is_changed {
+            self.change(child, self.emptied(child), &evidence);
+        }
+        let urgency = if is_changed { Urgency::Protected } else { Urgency::Leak };
+        self.ask(child, urgency, evidence, vec![protect, keep]);
+    }
+
+    fn ask_about_join(&mut self, child: Place, parents: &[Place], is_broken: bool, is_firm: bool) {
+        let (parent, name) = (parents[0], self.name(parents[0]));
+        let (own, other) = (self.treatment(child), self.treatment(parent));
+        let mut answers: Vec<Answer> = parents.iter().map(|at| self.joining(child, *at)).collect();
+        let unchanged = self.declaration(child, self.column(child).clone());
+        let separate = if own.is_kept() { Answer::keep() } else { Answer::separate() };
+        let is_likely = is_broken || self.resemblance(child, parent) > 0;
+        answers.insert(usize::from(is_likely), separate.declaring(unchanged));
+        let evidence = if is_broken || own.is_kept() {
+            words!("has only values that `{name}` has", "其取值均见于“{name}”")
+        } else {
+            words!(
+                "gets pseudonyms, but references no table; `{name}` has its values",
+                "将替换为假名，但未关联任何表；“{name}”含有其取值"
+            )
+        };
+        let joined = referencing(self.column(child), self.column(parent));
+        let can_repair = other.change.is_token()
+            && own.basis != Basis::Name
+            && self.treatment_of(child.0, &joined).agrees(&joined, (&other, self.column(parent)));
+        let urgency = if is_firm && can_repair && self.may_change {
+            for (place, column) in self.joined_columns(child, parent) {
+                self.tables[place.0].columns[place.1] = column;
+            }
+            let Words { en, zh } = &evidence;
+            let change = words!("{en}, so it gets the same pseudonyms", "{zh}，因此使用相同的假名");
+            self.warn(child, Warning::CHANGED_BY_CHECK, &change);
+            self.connect_patients(parent);
+            Urgency::Protected
+        } else if is_broken {
+            if own.is_kept() { Urgency::Leak } else { Urgency::BrokenJoin }
+        } else {
+            if !own.is_kept() {
+                self.warn(child, Warning::LOOSE_KEY, &evidence);
+            }
+            Urgency::LooseKey
+        };
+        self.ask(child, urgency, evidence, answers);
+    }
+
+    /// The number of words in a column's name that the name of another's table has, too.
+    fn resemblance(&self, child: Place, parent: Place) -> usize {
+        let table = table_name(&self.tables[parent.0].file).to_lowercase();
+        let name = self.column(child).name.to_lowercase();
+        let words = name.split(|c: char| !c.is_alphanumeric());
+        let stems = words.map(|word| word.trim_end_matches("id").trim_end_matches(['编', '号']));
+        stems.filter(|stem| stem.len() >= 3 && table.contains(stem)).count()
+    }
+
+    /// The answer that makes a column reference another.
+    pub(super) fn joining(&self, child: Place, parent: Place) -> Answer {
+        let answer = Answer::join(&self.name(parent));
+        if self.treatment(parent).is_kept() {
+            return answer.declaring(self.declaration(child, self.as_content(child)));
+        }
+        self.joined_columns(child, parent).into_iter().fold(answer, |answer, (place, column)| {
+            let (file, mut column) = self.declaration(place, column);
+            column.reviewed = place != parent;
+            answer.declaring((file, column))
+        })
+    }
+
+    /// The new models of the parent, the child, and the columns that already join the child.
+    fn joined_columns(&self, child: Place, parent: Place) -> Vec<(Place, Column)> {
+        let target = edited(self.column(parent).clone(), |column| {
+            column.key.get_or_insert_with(|| self.tables[parent.0].qualify(&column.name));
+            column.primary |= self.sample(parent).values.is_unique;
+        });
+        let key = &self.column(child).key;
+        let moves = |at: &Place| *at == child || key.is_some() && self.column(*at).key == *key;
+        let moved =
+            self.places().filter(moves).map(|at| (at, referencing(self.column(at), &target)));
+        let mut columns: Vec<_> = moved.collect();
+        columns.push((parent, target));
+        columns
+    }
+
+    /// Lets the tables that had no path to a patient use a new join.
+    fn connect_patients(&mut self, parent: Place) {
+        let mut parents = vec![parent];
+        while let Some(parent) = parents.pop() {
+            let (table, column) = (&self.tables[parent.0], self.column(parent));
+            if table.link().is_none() || !column.primary || column.key.is_none() {
+                continue;
+            }
+            let (key, is_patient) = (column.key.clone(), self.is_patient(parent));
+            for (at, table) in self.tables.iter_mut().enumerate() {
+                let is_open = |table: &Table| table.link().is_none() && !table.reference;
+                let link = table.columns.iter().find(|column| column.key == key);
+                if let Some(name) = link.filter(|_| is_open(table)).map(|link| link.name.clone()) {
+                    *(if is_patient { &mut table.patient } else { &mut table.through }) =
+                        Some(name);
+                    parents.extend((0..table.columns.len()).map(|column| (at, column)));
+                }
+            }
+        }
+    }
+
+    fn is_patient(&self, place: Place) -> bool {
+        self.is_link(place) && self.tables[place.0].through.is_none()
+    }
+
+    fn join(&self, child: Place, parent: Place) -> Join {
+        let (own, other) = (&self.sample(child).values, &self.sample(parent).values);
+        let shared = lookups(own, other).filter_map(|(at, found)| Some((at, found?)));
+        let texts = |(a, b)| (own.texts.get(a).to_owned(), other.texts.get(b).to_owned());
+        let (ours, theirs) = shared.take(COMPARED_VALUES).map(texts).unzip();
+        let side = |place: Place, values| JoinSide::new(&self.tables[place.0], place.1, values);
+        let treatment = self.treatment(child);
+        let is_planned = treatment.change != Change::Removed
+            && treatment.agrees(self.column(child), (&self.treatment(parent), self.column(parent)));
+        Join { child: side(child, ours), parent: side(parent, theirs), is_planned }
+    }
+}
+
+/// The model under which a column's values are released like those of `target`.
+pub(super) fn referencing(column: &Column, target: &Column) -> Column {
+    edited(target.clone(), |new| {
+        (new.name, new.label) = (column.name.clone(), column.label.clone());
+        (new.required, new.reviewed, new.primary) = (column.required, false, false);
+        // As a second number of the row's patient, a mother's number would merge her with her baby.
+        if new.kind.map(Kind::namespace) == Some(Kind::UniqueId.namespace()) {
+            new.kind = Some(Kind::UniqueId);
+        }
+    })
+}

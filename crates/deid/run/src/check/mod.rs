@@ -1,0 +1,253 @@
+//! Compares a release with its input, and asks the steward where the evidence is thin.
+//!
+//! Inference judges a column by its header and the form of its values. This check shares none of
+//! those judgements. It looks at how the values of columns relate, and at what the plan does to
+//! each. Its changes go into the schema before the release, so the receipt repeats them.
+//!
+//! | module | job |
+//! |---|---|
+//! | `sample`, `treatment` | the input's values; the plan's action on each column |
+//! | `dependence`, `disclosure`, `copies` | kept columns that disclose a protected one |
+//! | `inclusion`, `joins` | joins that the release must preserve |
+//! | `guesses`, `doubts` | treatments that do not fit the values; the classifier's own doubts |
+//! | `question`, `answers` | questions, and what their answers declare |
+//! | `outcome` | compares the released values, and words the findings |
+
+mod answers;
+mod copies;
+mod dependence;
+mod disclosure;
+mod doubts;
+mod guesses;
+mod inclusion;
+mod joins;
+mod outcome;
+mod question;
+mod sample;
+mod treatment;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::plan::Plan;
+use medveil_deid_core::study::Study;
+use medveil_errors::{Message, io_error, message, phrase};
+use medveil_report::{Report, Warning};
+use medveil_schema::{Column, Schema, Table};
+use medveil_words::Words;
+
+pub(crate) use self::outcome::{Findings, JoinOutputs};
+pub use self::question::{Answer, Question};
+use self::sample::ColumnSample;
+pub(crate) use self::sample::Samples;
+use self::treatment::Treatment;
+use crate::Request;
+use crate::error::DatasetError;
+use crate::source::Source;
+
+/// Formats a sentence in English and Chinese.
+macro_rules! words {
+    ($en:literal, $zh:literal) => {
+        medveil_words::Words {
+            en: std::fmt::format(format_args!($en)),
+            zh: std::fmt::format(format_args!($zh)),
+        }
+    };
+}
+use words;
+
+/// Checks what the plan would make of the tables under the `inferred` schema. Returns the schema
+/// to release with: from rules version 4 on, it protects and joins what the check has found.
+pub(crate) fn inspect(
+    request: &Request<'_>,
+    sources: &[Source],
+    (declared, inferred): (&Schema, &Schema),
+    samples: &Samples,
+) -> (Schema, Findings) {
+    let mut inspection = Inspection {
+        plan: request.plan,
+        study: request.study,
+        may_change: request.rules().checks_release,
+        tables: inferred.tables().to_vec(),
+        declared,
+        samples,
+        input_names: sources.iter().map(|it| (it.name.as_str(), it.input_name())).collect(),
+        asked: BTreeSet::new(),
+        questions: Vec::new(),
+        warnings: Vec::new(),
+    };
+    inspection.apply_removals();
+    for table in 0..inspection.tables.len() {
+        inspection.name_guesses(table);
+    }
+    let joins = inspection.check_joins();
+    for table in 0..inspection.tables.len() {
+        inspection.check_copies(table);
+    }
+    inspection.ask_about_doubts(&inferred.doubts());
+    inspection.check_guesses(&joins);
+    inspection.check_measurability();
+    let Inspection { tables, questions, warnings, .. } = inspection;
+    let findings = Findings {
+        is_checked: !tables.is_empty(),
+        questions: question::rank(questions),
+        joins,
+        warnings,
+    };
+    (Schema::new(tables), findings)
+}
+
+/// Refuses an answer about a column that its table no longer has.
+pub(crate) fn check_answers(declared: &Schema, samples: &Samples) -> Result<(), DatasetError> {
+    for table in declared.tables() {
+        let columns = samples.table(&table.file);
+        let is_gone = |answer: &&Column| {
+            let is_same = |name: &str| medveil_deid_core::cell::same_header(name, &answer.name);
+            answer.reviewed && !columns.is_empty() && !columns.iter().any(|it| is_same(&it.name))
+        };
+        if let Some(answer) = table.columns.iter().find(is_gone) {
+            let (file, name) = (&table.file, answer.name.escape_debug().to_string());
+            let error = io_error(message!(
+                "schema.no_column",
+                "it has an answer about `{name}`, but {file} no longer has this column; correct \
+                 the name if the column was renamed, or delete its line",
+                "其中有关于 `{name}` 的回答，但 {file} 已没有此列；若该列已改名请更正列名，\
+                 否则请删除该行"
+            ));
+            return Err(DatasetError::File {
+                file: phrase!("schema", "结构文件").into(), error
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Refuses a run that requires answers to all questions, while any is open.
+pub(crate) fn require_review(request: &Request<'_>, found: &Findings) -> Result<(), DatasetError> {
+    let is_required = request.study.extract().is_some_and(|given| given.requires_review());
+    let Some(summary) = found.summary().filter(|_| is_required) else { return Ok(()) };
+    let reasons = [summary].into_iter().chain(found.questions().iter().map(outcome::describe));
+    Err(DatasetError::Refused {
+        reasons: reasons.map(|words| Message::from(words).into_string(request.language)).collect(),
+        report: Box::new(Report::new(request.plan, request.study.id(), Vec::new())),
+    })
+}
+
+/// The index of a table in the schema, and of a column in it.
+type Place = (usize, usize);
+
+/// The state of one check.
+struct Inspection<'a> {
+    plan: &'a Plan,
+    study: &'a Study,
+    /// Older rules must repeat their releases, so under them the check only reports.
+    may_change: bool,
+    tables: Vec<Table>,
+    /// The steward's declarations, by input file.
+    declared: &'a Schema,
+    samples: &'a Samples,
+    /// The name of each file in the input, by its name in the release.
+    input_names: BTreeMap<&'a str, &'a str>,
+    asked: BTreeSet<Place>,
+    questions: Vec<Question>,
+    warnings: Vec<(String, Warning)>,
+}
+
+impl<'a> Inspection<'a> {
+    fn places(&self) -> impl Iterator<Item = Place> {
+        let columns = |table| (0..self.samples(table).len()).map(move |column| (table, column));
+        (0..self.tables.len()).flat_map(columns)
+    }
+
+    fn samples(&self, table: usize) -> &'a [ColumnSample] {
+        let table = &self.tables[table];
+        let columns = self.samples.table(&table.file);
+        if columns.len() == table.columns.len() { columns } else { &[] }
+    }
+
+    fn sample(&self, (table, column): Place) -> &'a ColumnSample {
+        &self.samples(table)[column]
+    }
+
+    fn column(&self, (table, column): Place) -> &Column {
+        &self.tables[table].columns[column]
+    }
+
+    /// `table.column`, safe for a terminal.
+    fn name(&self, place: Place) -> String {
+        self.tables[place.0].qualify(&self.column(place).name).escape_debug().to_string()
+    }
+
+    fn input_name(&self, table: usize) -> &str {
+        let file = self.tables[table].file.as_str();
+        self.input_names.get(file).copied().unwrap_or(file)
+    }
+
+    fn treatment(&self, place: Place) -> Treatment<'a> {
+        self.treatment_of(place.0, self.column(place))
+    }
+
+    fn treatment_of(&self, table: usize, column: &Column) -> Treatment<'a> {
+        Treatment::new(self.plan, &self.tables[table], column)
+    }
+
+    fn is_link(&self, place: Place) -> bool {
+        self.tables[place.0].link().is_some_and(|link| link.name == self.column(place).name)
+    }
+
+    fn declared(&self, place: Place) -> Option<&'a Column> {
+        let by_release_name = || self.declared.table(&self.tables[place.0].file);
+        let table = self.declared.table(self.input_name(place.0)).or_else(by_release_name)?;
+        Some(&table.columns[table.position(&self.column(place).name)?])
+    }
+
+    fn is_reviewed(&self, place: Place) -> bool {
+        self.declared(place).is_some_and(|column| column.reviewed)
+    }
+
+    /// `remove` holds also in an entry that leaves the rest to inference.
+    fn apply_removals(&mut self) {
+        let is_removed = |place: &Place| self.declared(*place).is_some_and(|column| column.remove);
+        for place in self.places().filter(is_removed).collect::<Vec<_>>() {
+            self.tables[place.0].columns[place.1].remove = true;
+        }
+    }
+
+    fn change(&mut self, place: Place, column: Column, Words { en, zh }: &Words) {
+        self.tables[place.0].columns[place.1] = column;
+        let Words { en: now, zh: now_zh } = self.describe_treatment(place);
+        self.warn(
+            place,
+            Warning::CHANGED_BY_CHECK,
+            &words!("{en}, so {now}", "{zh}，因此{now_zh}"),
+        );
+    }
+
+    fn warn(&mut self, place: Place, code: &'static str, Words { en, zh }: &Words) {
+        let name = self.column(place).name.escape_debug();
+        let words = words!("{name} {en}", "{name}：{zh}");
+        self.warnings.push((self.tables[place.0].file.clone(), Warning { code, words }));
+    }
+
+    fn name_guesses(&mut self, table: usize) {
+        let guessed = (0..self.samples(table).len()).filter(|at| self.is_guess((table, *at)));
+        let (pseudonymised, emptied): (Vec<_>, Vec<_>) =
+            guessed.partition(|at| self.treatment((table, *at)).change.is_token());
+        for (columns, what, what_zh) in
+            [(emptied, "emptied", "清空"), (pseudonymised, "pseudonymised", "替换为假名")]
+        {
+            let name = |at: &usize| self.column((table, *at)).name.escape_debug().to_string();
+            let names: Vec<String> = columns.iter().map(name).collect();
+            let (list, list_zh) = (names.join(", "), names.join("、"));
+            let words = words!("{what} by inference: {list}", "经推断后{what_zh}：{list_zh}");
+            let warning =
+                (self.tables[table].file.clone(), Warning { code: Warning::GUESSED, words });
+            self.warnings.extend((!names.is_empty()).then_some(warning));
+        }
+    }
+}
+
+/// `Column` cannot be built with `..` outside its crate.
+fn edited(mut column: Column, edit: impl FnOnce(&mut Column)) -> Column {
+    edit(&mut column);
+    column
+}

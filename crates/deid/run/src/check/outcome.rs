@@ -1,0 +1,192 @@
+//! The output's side of the check: compares what the actions did, and words the result.
+
+use std::collections::BTreeMap;
+
+use medveil_deid_core::action::Change;
+use medveil_deid_core::study::Study;
+use medveil_report::{FileReport, Warning};
+use medveil_schema::Table;
+use medveil_table::{Fate, TableOutcome};
+use medveil_words::{Words, counted};
+
+use super::question::{MAX_QUESTIONS, Question};
+use super::treatment::released;
+use super::words;
+
+/// What the check has found. It holds patient data.
+#[derive(Default)]
+pub(crate) struct Findings {
+    /// Whether the tables were sampled. A run with a complete schema has nothing to compare.
+    pub(super) is_checked: bool,
+    /// The most urgent first.
+    pub(super) questions: Vec<Question>,
+    pub(super) joins: Vec<Join>,
+    /// The changes that the check has made, and the guesses, each with its file.
+    pub(super) warnings: Vec<(String, Warning)>,
+}
+
+/// A column whose values another column includes.
+pub(super) struct Join {
+    pub(super) child: JoinSide,
+    pub(super) parent: JoinSide,
+    /// Whether the plan treats both alike. This decides where no released values can be compared.
+    pub(super) is_planned: bool,
+}
+
+pub(super) struct JoinSide {
+    pub(super) file: String,
+    pub(super) column: usize,
+    name: String,
+    qualified: String,
+    /// Values that both sides have, as this side spells them.
+    values: Vec<String>,
+}
+
+/// The released values of each join's child and parent, by the index of the join.
+#[derive(Default)]
+pub(crate) struct JoinOutputs(BTreeMap<usize, [Output; 2]>);
+
+/// What the release has in place of the shared values.
+#[derive(Default, PartialEq)]
+enum Output {
+    #[default]
+    Unknown,
+    Unchanged,
+    Nothing,
+    Values(Vec<String>),
+}
+
+impl JoinSide {
+    pub(super) fn new(table: &Table, column: usize, values: Vec<String>) -> JoinSide {
+        let name = &table.columns[column].name;
+        JoinSide {
+            file: table.file.clone(),
+            column,
+            name: name.escape_debug().to_string(),
+            qualified: table.qualify(name).escape_debug().to_string(),
+            values,
+        }
+    }
+}
+
+impl JoinOutputs {
+    /// Passes the values of a table's joins through the very actions that released them.
+    pub(crate) fn observe(
+        &mut self,
+        found: &Findings,
+        file: &str,
+        done: &TableOutcome,
+        study: &Study,
+    ) {
+        for (at, join) in found.joins.iter().enumerate() {
+            let sides = [&join.child, &join.parent].into_iter().enumerate();
+            for (index, side) in sides.filter(|(_, side)| side.file == file) {
+                if let Some((column, _)) = done.columns.get(side.column) {
+                    self.0.entry(at).or_default()[index] = Output::new(side, &column.fate, study);
+                }
+            }
+        }
+    }
+
+    fn holds(&self, at: usize, join: &Join) -> bool {
+        match self.0.get(&at) {
+            Some([Output::Nothing, _] | [_, Output::Nothing]) => false,
+            Some([Output::Unknown, _] | [_, Output::Unknown]) | None => join.is_planned,
+            Some([child, parent]) => child == parent,
+        }
+    }
+}
+
+impl Output {
+    fn new(side: &JoinSide, fate: &Fate, study: &Study) -> Output {
+        match fate {
+            Fate::Keep => Output::Unchanged,
+            Fate::Apply { action, transform, .. } if Change::of(action) != Change::Removed => {
+                let values = side.values.iter().map(|value| released(&**transform, study, value));
+                let values: Option<Vec<String>> = values.collect();
+                values.filter(|all| !all.is_empty()).map_or(Output::Unknown, Output::Values)
+            }
+            Fate::Apply { .. } | Fate::Drop => Output::Nothing,
+        }
+    }
+}
+
+impl Findings {
+    /// The questions to ask now.
+    pub(crate) fn questions(&self) -> &[Question] {
+        &self.questions[..self.questions.len().min(MAX_QUESTIONS)]
+    }
+
+    /// The number of open questions; `None` if nothing was checked.
+    pub(crate) fn open_questions(&self) -> Option<usize> {
+        self.is_checked.then(|| self.questions().len())
+    }
+
+    /// Adds the findings to the reports. They replace the verdicts on the schema's own joins.
+    pub(crate) fn add_warnings(&self, outputs: &JoinOutputs, reports: &mut [FileReport]) {
+        if !self.is_checked || reports.is_empty() {
+            return;
+        }
+        for report in &mut *reports {
+            report.warnings.retain(|it| ![Warning::JOIN_CHECKED, "join-lost"].contains(&it.code));
+        }
+        let index: BTreeMap<String, usize> =
+            reports.iter().enumerate().map(|(at, report)| (report.path.clone(), at)).collect();
+        // In a run of very many files, similar ones share a report.
+        let position = |file: &str| index.get(file).copied().unwrap_or(0);
+        for (at, join) in self.joins.iter().enumerate() {
+            let warnings = &mut reports[position(&join.child.file)].warnings;
+            let arrow = format!("{} -> {}", join.child.name, join.parent.qualified);
+            let is_own = |warning: &Warning| warning.words.en.starts_with(&format!("{arrow}:"));
+            if !outputs.holds(at, join) {
+                warnings.retain(|warning| !is_own(warning));
+                warnings.push(lost_join(join));
+            } else if !warnings.iter().any(is_own) {
+                let words = words!("{arrow}: all rows match", "{arrow}：全部匹配");
+                warnings.push(Warning { code: Warning::JOIN_CHECKED, words });
+            }
+        }
+        for (file, warning) in &self.warnings {
+            reports[position(file)].warnings.push(warning.clone());
+        }
+        for question in self.questions() {
+            let warning = Warning { code: Warning::QUESTION, words: describe(question) };
+            reports[position(&question.file)].warnings.push(warning);
+        }
+        let summary = self.summary().map(|words| Warning { code: Warning::QUESTIONS_OPEN, words });
+        reports[0].warnings.extend(summary);
+    }
+
+    /// Says how many questions are open, if any is.
+    pub(crate) fn summary(&self) -> Option<Words> {
+        let open = self.questions().len();
+        let questions = counted(open, "question about columns is", "questions about columns are");
+        let (more, more_zh) = match self.questions.len() > open {
+            true => (", and weaker ones follow", "，其后还有较次要的问题"),
+            false => ("", ""),
+        };
+        (open > 0).then(|| {
+            words!(
+                "{questions} open{more}; the steward answers with `medveil review`",
+                "有 {open} 个关于列的问题尚待确认{more_zh}；请数据管理员用 `medveil review` 回答"
+            )
+        })
+    }
+}
+
+/// A question in one sentence, without its sample values.
+pub(super) fn describe(question: &Question) -> Words {
+    let (columns, columns_zh) = (question.columns.join(", "), question.columns.join("、"));
+    let (Words { en, zh }, Words { en: now, zh: now_zh }) =
+        (&question.evidence, &question.meanwhile);
+    words!("{columns}: {en}; for now {now}", "{columns_zh}：{zh}；目前{now_zh}")
+}
+
+fn lost_join(join: &Join) -> Warning {
+    let (name, other) = (&join.child.name, &join.parent.qualified);
+    let words = words!(
+        "{name} no longer joins {other}; give both columns the same key and action",
+        "{name} 与 {other} 不再能关联；请对两列使用同一关联键和处理方式"
+    );
+    Warning { code: "join-lost", words }
+}

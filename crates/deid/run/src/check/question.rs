@@ -1,0 +1,189 @@
+//! Questions for the steward, and the declarations that their answers add to a schema.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use medveil_deid_core::cell::same_header;
+use medveil_deid_core::kind::{Class, Kind};
+use medveil_schema::{Column, Schema, Table, ValueType};
+use medveil_words::Words;
+use serde::Serialize;
+
+use super::sample::ColumnSample;
+use super::{edited, words};
+
+/// The most questions that are asked at once. Weaker ones follow when these are answered.
+pub(super) const MAX_QUESTIONS: usize = 20;
+
+/// A doubt about a column, or about several that are alike.
+///
+/// It holds patient data, and so has no `Debug`.
+#[doc(hidden)]
+#[derive(Clone, Serialize)]
+#[non_exhaustive]
+pub struct Question {
+    /// The columns, as `table.column`.
+    pub columns: Vec<String>,
+    /// Why the column is doubtful. It continues the column's name, and has no values.
+    pub evidence: Words,
+    /// What a run does to the column while the question is open.
+    pub meanwhile: Words,
+    /// Values of the input, for the steward's eyes only.
+    pub samples: Vec<String>,
+    /// The possible answers. The first is the proposed one.
+    pub answers: Vec<Answer>,
+    #[serde(skip)]
+    pub(super) urgency: Urgency,
+    /// The file in the release that has the first column.
+    #[serde(skip)]
+    pub(super) file: String,
+    /// The columns as study content, each with its input file.
+    #[serde(skip)]
+    pub(super) content: Vec<(String, Column)>,
+}
+
+/// One way to settle a [`Question`].
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Answer {
+    /// The word that selects it.
+    pub name: String,
+    pub meaning: Words,
+    /// The entries for the schema file, each with its input file.
+    #[serde(skip)]
+    pub declarations: Vec<(String, Column)>,
+}
+
+/// The rank of a question, the most urgent first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Urgency {
+    /// Protected values leave in a kept column.
+    Leak,
+    BrokenJoin,
+    /// The check has changed the column.
+    Protected,
+    PossibleLeak,
+    /// A column may be destroyed for nothing.
+    Loss,
+    LooseKey,
+}
+
+impl Question {
+    /// The answer with this name. Any kind is an answer, too.
+    pub fn answer(&self, name: &str) -> Option<Answer> {
+        let listed = self.answers.iter().find(|answer| answer.name == name).cloned();
+        listed.or_else(|| Some(Answer::kind(Kind::from_name(name)?, &self.content)))
+    }
+
+    /// Shows a few values of the column.
+    pub(super) fn show(&mut self, column: &ColumnSample) {
+        self.samples = column.labels.iter().take(SAMPLES).map(excerpt).collect();
+    }
+
+    /// Shows a few values, each with the value of another column in its row.
+    pub(super) fn show_beside(&mut self, column: &ColumnSample, other: &ColumnSample) {
+        let mut seen = BTreeSet::new();
+        let pairs = (0..column.rows.len()).map(|row| (column.text(row), other.text(row)));
+        let pairs = pairs.filter(|(a, b)| !a.is_empty() && !b.is_empty() && seen.insert(*a));
+        let show = |(own, other)| format!("{} ({})", excerpt(own), excerpt(other));
+        self.samples = pairs.take(SAMPLES).map(show).collect();
+    }
+
+    pub(super) fn absorb(&mut self, other: Question) {
+        for answer in &mut self.answers {
+            let same = other.answers.iter().filter(|other| other.name == answer.name);
+            answer.declarations.extend(same.flat_map(|other| other.declarations.clone()));
+        }
+        self.columns.extend(other.columns);
+        self.content.extend(other.content);
+    }
+}
+
+impl Answer {
+    pub(super) fn new(name: &str, meaning: Words) -> Answer {
+        Answer { name: name.to_owned(), meaning, declarations: Vec::new() }
+    }
+
+    pub(super) fn keep() -> Answer {
+        Answer::new("keep", words!("release it as study content", "作为研究内容保留"))
+    }
+
+    pub(super) fn remove() -> Answer {
+        Answer::new("remove", words!("empty it", "清空该列"))
+    }
+
+    pub(super) fn separate() -> Answer {
+        Answer::new("separate", words!("it joins nothing", "不关联任何列"))
+    }
+
+    pub(super) fn join(parent: &str) -> Answer {
+        Answer::new(parent, words!("it references this column", "关联到此列"))
+    }
+
+    /// `content` has the columns as study content.
+    pub(super) fn kind(kind: Kind, content: &[(String, Column)]) -> Answer {
+        let title = kind.title();
+        let meaning = Words { en: title.en.to_owned(), zh: title.zh.to_owned() };
+        let declare = |(file, column): &(String, Column)| {
+            let value_type = match kind {
+                Kind::BirthDate | Kind::EventDate => ValueType::Date,
+                Kind::FreeText => ValueType::Text,
+                _ if kind.class() == Class::DirectIdentifier => ValueType::Code,
+                _ => column.value_type,
+            };
+            let edit = |new: &mut Column| (new.kind, new.value_type) = (Some(kind), value_type);
+            (file.clone(), edited(column.clone(), edit))
+        };
+        let declarations = content.iter().map(declare).collect();
+        Answer { declarations, ..Answer::new(kind.name(), meaning) }
+    }
+
+    pub(super) fn declaring(mut self, declaration: (String, Column)) -> Answer {
+        self.declarations.push(declaration);
+        self
+    }
+
+    /// The schema with this answer. It keeps other answers, also about a referenced column.
+    pub fn apply(&self, schema: &Schema) -> Schema {
+        let by_file = |table: &Table| (table.file.clone(), table.clone());
+        let mut tables: BTreeMap<_, _> = schema.tables().iter().map(by_file).collect();
+        for (file, column) in &self.declarations {
+            let table = tables.entry(file.clone()).or_default();
+            table.file.clone_from(file);
+            match table.columns.iter_mut().find(|old| same_header(&old.name, &column.name)) {
+                Some(old) if old.reviewed && !column.reviewed && old.key != column.key => {
+                    (old.key, old.primary) = (column.key.clone(), column.primary);
+                }
+                Some(old) if old.reviewed && !column.reviewed => {}
+                Some(old) => old.clone_from(column),
+                None => table.columns.push(column.clone()),
+            }
+        }
+        Schema::new(tables.into_values().collect())
+    }
+}
+
+/// Orders the questions, and merges those about numbered siblings, or one column in several files.
+pub(super) fn rank(mut questions: Vec<Question>) -> Vec<Question> {
+    questions.sort_by_key(|question| question.urgency);
+    let (mut ranked, mut groups) = (Vec::<Question>::new(), BTreeMap::new());
+    for question in questions {
+        let stem = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+        let names: Vec<_> = question.answers.iter().map(|answer| answer.name.clone()).collect();
+        let group = (question.urgency, stem(&question.content[0].1.name), names);
+        let at = *groups.entry((group, stem(&question.evidence.en))).or_insert(ranked.len());
+        match ranked.get_mut(at) {
+            Some(first) => first.absorb(question),
+            None => ranked.push(question),
+        }
+    }
+    ranked
+}
+
+fn excerpt(text: &str) -> String {
+    const LENGTH: usize = 24;
+    let shown = text.chars().take(LENGTH).map(|c| if c.is_control() { ' ' } else { c });
+    shown.chain(text.chars().nth(LENGTH).map(|_| '…')).collect()
+}
+
+const SAMPLES: usize = 4;

@@ -1,0 +1,333 @@
+//! The check of a release against its input, and its questions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
+
+use medveil_deid_core::code::calendar::Date;
+use medveil_deid_core::detect::Language;
+use medveil_deid_core::plan::{Plan, builtin};
+use medveil_deid_core::study::MasterKey;
+use medveil_report::{Verdict, Warning};
+use medveil_run::{self as dataset, DatasetError, Question, Released, Rerun, Run, RunOptions};
+use medveil_schema::Schema;
+
+use crate::common::runs::job;
+
+const LIMITED: &str = "hipaa-limited-data-set";
+const SAFE_HARBOR: &str = "hipaa-safe-harbor";
+const CONTROLLED: &str = "gbt-37964-controlled";
+const KEY: [u8; 32] = [9; 32];
+
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, limit: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(0x1405_7b7e_f767_814f);
+        (self.0 >> 33) as usize % limit
+    }
+}
+
+struct Patient {
+    id: usize,
+    age: usize,
+    sex: usize,
+    seen: Date,
+    phone: usize,
+    score: usize,
+}
+
+fn patients(random: &mut Random, count: usize) -> Vec<Patient> {
+    let patient = |row: usize| Patient {
+        id: 4_000 + row * 7 + random.below(7),
+        age: 20 + random.below(85),
+        sex: random.below(2),
+        seen: Date::from_day_number(19_000 + random.below(700) as i32).expect("a day of 2022"),
+        phone: 1_000 + random.below(9_000),
+        score: 40 + random.below(400),
+    };
+    (0..count).map(patient).collect()
+}
+
+type Derive = fn(&Patient) -> String;
+
+/// Columns that disclose what Safe Harbor protects.
+const DERIVED: [Derive; 13] = [
+    |p| p.age.to_string(),
+    |p| format!("{}.{}", p.age, p.score % 10),
+    |p| (p.age * 12 + p.score % 12).to_string(),
+    |p| (3_000 - p.age * 7).to_string(),
+    |p| (p.age / 5).to_string(),
+    |p| format!("{} y", p.age),
+    |p| (p.seen.day_number() - 18_950).to_string(),
+    |p| p.seen.day().to_string(),
+    |p| format!("m{}", p.seen.month()),
+    |p| format!("w{}", p.seen.to_iso().replace('-', "")),
+    |p| p.id.to_string(),
+    |p| format!("{}a", p.id),
+    |p| p.phone.to_string(),
+];
+
+struct Extract {
+    folder: tempfile::TempDir,
+    schema: Schema,
+    require_reviewed: bool,
+}
+
+impl Extract {
+    fn new() -> Extract {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        fs::create_dir(folder.path().join("in")).expect("it is writable");
+        fs::write(folder.path().join("key"), MasterKey::from_bytes(KEY).to_text()).expect("a key");
+        Extract { folder, schema: Schema::default(), require_reviewed: false }
+    }
+
+    fn of_patients(patients: &[Patient], extra: &[(String, Derive)]) -> Extract {
+        let names: String = extra.iter().map(|(name, _)| format!(",{name}")).collect();
+        let row = |p: &Patient| {
+            let cells: String = extra.iter().map(|(_, cell)| format!(",{}", cell(p))).collect();
+            let (sex, seen) = (["F", "M"][p.sex], p.seen.to_iso());
+            format!("{},{},{sex},{seen},617-555-{},{}{cells}", p.id, p.age, p.phone, p.score)
+        };
+        let header = format!("patient_id,age,sex,visit_date,phone,score{names}");
+        Extract::new().table("t", &header, patients.iter().map(row))
+    }
+
+    /// 200 patients, with one more column `zq`.
+    fn with_column(derive: Derive) -> Extract {
+        Extract::of_patients(&patients(&mut Random(1), 200), &[("zq".to_owned(), derive)])
+    }
+
+    fn table(self, name: &str, header: &str, rows: impl Iterator<Item = String>) -> Extract {
+        let text = format!("{header}\n{}\n", rows.collect::<Vec<_>>().join("\n"));
+        fs::write(self.path(&format!("in/{name}.csv")), text).expect("it is writable");
+        self
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn set_up(&self, plan: &str) -> Run {
+        let mut options = RunOptions::default();
+        (options.key, options.schema) = (Some(self.path("key")), Some(self.schema.clone()));
+        options.require_reviewed = self.require_reviewed;
+        let plan = Plan::from_toml(builtin::text(plan).expect("it is built in"));
+        Run::new(plan.expect("a valid plan"), options).expect("valid options")
+    }
+
+    fn run(&self, plan: &str) -> Result<Released, DatasetError> {
+        let (run, inputs) = (self.set_up(plan), [self.path("in")]);
+        let request = run.request(&inputs, Language::En).expect("a request");
+        dataset::deidentify(&request, &self.path("out"), true, &job(&AtomicBool::new(false)))
+    }
+
+    fn questions(&self, plan: &str) -> Vec<Question> {
+        let (run, inputs) = (self.set_up(plan), [self.path("in")]);
+        let request = run.request(&inputs, Language::En).expect("a request");
+        dataset::questions(&request, &job(&AtomicBool::new(false))).expect("readable tables")
+    }
+
+    /// The cells of a column, sorted.
+    fn cells(&self, side: &str, place: &str) -> Vec<String> {
+        let (table, column) = place.split_once('.').expect("table.column");
+        let text = fs::read_to_string(self.path(&format!("{side}/{table}.csv"))).expect(place);
+        let mut rows = text.lines().map(|line| line.split(',').collect::<Vec<_>>());
+        let at = rows.next().and_then(|names| names.iter().position(|name| *name == column));
+        let mut cells: Vec<_> = rows.map(|row| row[at.expect(place)].to_owned()).collect();
+        cells.sort();
+        cells
+    }
+
+    fn is_kept(&self, place: &str) -> bool {
+        self.cells("in", place) == self.cells("out", place)
+    }
+
+    fn joins(&self, child: &str, parent: &str) -> bool {
+        let keys = self.cells("out", parent);
+        self.cells("out", child).iter().all(|key| !key.is_empty() && keys.contains(key))
+    }
+}
+
+fn warnings(released: &Released, code: &str) -> String {
+    released.report.warnings(code).map(|(_, warning)| warning.words.en.clone() + "\n").collect()
+}
+
+/// Returns how many derived columns there were, and how many of them were only questioned.
+fn release_derived_columns(seeds: std::ops::Range<u64>) -> (usize, usize) {
+    let (mut derived, mut questioned) = (0, 0);
+    for seed in seeds {
+        let random = &mut Random(seed);
+        let count = 80 + random.below(200);
+        let people = patients(random, count);
+        let mut chosen = BTreeMap::new();
+        for _ in 0..3 {
+            let name: String = (0..3).map(|_| char::from(b"qxzjkvw"[random.below(7)])).collect();
+            chosen.insert(name, random.below(DERIVED.len()));
+        }
+        let extra: Vec<_> = chosen.iter().map(|(name, at)| (name.clone(), DERIVED[*at])).collect();
+        let extract = Extract::of_patients(&people, &extra);
+        let asked = warnings(&extract.run(SAFE_HARBOR).expect("a release"), Warning::QUESTION);
+        for (name, derivation) in chosen {
+            let place = format!("t.{name}");
+            let is_kept = extract.is_kept(&place);
+            assert!(!is_kept || asked.contains(&place), "seed {seed}, derivation {derivation}");
+            (derived, questioned) = (derived + 1, questioned + usize::from(is_kept));
+        }
+        assert!(extract.is_kept("t.score") && extract.is_kept("t.sex"), "seed {seed}");
+    }
+    (derived, questioned)
+}
+
+#[test]
+fn no_derived_copy_leaves_unless_a_question_names_it() {
+    let (derived, questioned) = release_derived_columns(0..40);
+    assert!(questioned * 10 <= derived, "{questioned} of {derived} were left unprotected");
+}
+
+#[test]
+#[ignore = "a measurement: 1,000 releases"]
+fn no_derived_copy_leaves_in_a_thousand_cases() {
+    let (derived, questioned) = release_derived_columns(0..1000);
+    assert!(questioned * 10 <= derived, "{questioned} of {derived} were left unprotected");
+}
+
+#[test]
+fn unrelated_columns_raise_no_alarm_in_tables_of_any_size() {
+    for (seed, count) in (0..).zip([3, 8, 15, 30, 60, 400, 3000]) {
+        let extra: [(String, Derive); 3] = [
+            ("smoker".to_owned(), |p| (p.score % 2).to_string()),
+            ("stage".to_owned(), |p| (p.score % 5).to_string()),
+            ("ldl".to_owned(), |p| format!("{}.{}", p.score % 7, p.score)),
+        ];
+        let extract = Extract::of_patients(&patients(&mut Random(seed), count), &extra);
+        let released = extract.run(SAFE_HARBOR).unwrap();
+        assert_eq!(warnings(&released, Warning::CHANGED_BY_CHECK), "", "{count} rows");
+        assert!(!warnings(&released, Warning::QUESTION).contains("protected"), "{count} rows");
+    }
+}
+
+#[test]
+fn copy_of_an_age_is_top_coded_and_the_receipt_repeats_it() {
+    let extract = Extract::with_column(DERIVED[0]);
+    let released = extract.run(SAFE_HARBOR).unwrap();
+    assert_eq!(extract.cells("out", "t.zq"), extract.cells("out", "t.age"));
+    assert!(!extract.is_kept("t.zq") && released.receipt.open_questions().is_some());
+    let (inputs, key) = (&[extract.path("in")], &MasterKey::from_bytes(KEY));
+    let rerun = Rerun { inputs, key, seed: None, folder: None, earlier: &[] };
+    let (receipt, never) = (extract.path("out/receipt.json"), AtomicBool::new(false));
+    assert!(dataset::verify(&receipt, Some(&rerun), &job(&never)).unwrap().holds());
+}
+
+#[test]
+fn earlier_plans_only_report_a_copy() {
+    let extract = Extract::with_column(DERIVED[0]);
+    let released = extract.run("hipaa-safe-harbor@3").unwrap();
+    assert!(extract.is_kept("t.zq") && released.receipt.open_questions().is_none());
+    assert!(warnings(&released, Warning::QUESTION).contains("t.zq: repeats"));
+}
+
+#[test]
+fn answer_closes_its_question_also_for_the_next_extract() {
+    let mut extract = Extract::with_column(DERIVED[3]);
+    extract.require_reviewed = true;
+    let error = extract.run(SAFE_HARBOR).err().unwrap();
+    assert!(matches!(error, DatasetError::Refused { .. }), "{error}");
+    assert_eq!(fs::read_dir(extract.path("")).unwrap().count(), 2, "only the input and the key");
+    let answer = |schema: Schema, question: &Question| match question.columns[0].as_str() {
+        "t.zq" => question.answer("keep").unwrap().apply(&schema),
+        _ => question.answers[0].apply(&schema),
+    };
+    let answers = extract.questions(SAFE_HARBOR).iter().fold(Schema::default(), answer);
+    let mut next =
+        Extract::of_patients(&patients(&mut Random(2), 150), &[("zq".into(), DERIVED[3])]);
+    (next.schema, next.require_reviewed) = (Schema::from_toml(&answers.to_toml()).unwrap(), true);
+    assert_eq!(next.run(SAFE_HARBOR).unwrap().receipt.open_questions(), Some(0));
+    assert!(next.is_kept("t.zq"));
+
+    let mut without = Extract::of_patients(&patients(&mut Random(3), 20), &[]);
+    without.schema = answers;
+    let error = without.run(SAFE_HARBOR).err().unwrap().to_string();
+    assert!(error.contains("answer about `zq`, but t.csv no longer has this column"), "{error}");
+}
+
+#[test]
+fn sample_values_reach_only_the_questions() {
+    let extract = Extract::with_column(|p| (77_000 - p.age * 13).to_string() + ".25");
+    let released = extract.run(SAFE_HARBOR).unwrap();
+    let question = &extract.questions(SAFE_HARBOR)[0];
+    assert_eq!(question.columns, ["t.zq"]);
+    let value = question.samples[0].split(' ').next().unwrap();
+    let mut texts = vec![released.report.to_json_text(), released.report.to_html(Language::En)];
+    let files = fs::read_dir(extract.path("out")).unwrap();
+    texts.extend(files.map(|file| fs::read_to_string(file.unwrap().path()).unwrap()));
+    assert!(texts.iter().all(|text| !text.contains(value)));
+    let report = fs::read_to_string(extract.path("out/report.html")).unwrap();
+    assert!(report.contains("open; the steward answers"));
+}
+
+#[test]
+fn other_codings_of_quasi_identifiers_do_not_undo_k() {
+    let extra: [(String, Derive); 2] =
+        [("zq".into(), |p| (p.sex + 1).to_string()), ("zx".into(), |p| (p.age / 3).to_string())];
+    let extract = Extract::of_patients(&patients(&mut Random(5), 300), &extra);
+    extract.run(CONTROLLED).unwrap();
+    let text = fs::read_to_string(extract.path("out/t.csv")).unwrap();
+    let mut classes = BTreeMap::<_, usize>::new();
+    for row in text.lines().skip(1).map(|line| line.split(',').collect::<Vec<_>>()) {
+        *classes.entry([1, 2, 6, 7].map(|at| row[at])).or_default() += 1;
+    }
+    assert!(classes.values().all(|size| *size >= 5));
+}
+
+#[test]
+fn unmeasured_requirement_is_not_met_and_raises_questions() {
+    let rows = (0..60).map(|row| format!("{},{},{}.5", 500 + row, row * 7 % 5, row));
+    let extract = Extract::new().table("t", "patient_id,zq,ldl", rows);
+    let released = extract.run(CONTROLLED).unwrap();
+    assert_eq!(released.report.verdict, Verdict::NotMeasured);
+    assert!(!released.report.to_json_text().contains("\"acceptable\": true"));
+    assert!(released.receipt.risk["t.csv"]["found"].is_null());
+    assert!(warnings(&released, Warning::QUESTION).contains("t.zq"));
+}
+
+#[test]
+fn patients_numbers_join_under_any_header() {
+    let people = patients(&mut Random(4), 60);
+    let rows = (0..20).map(|row| format!("{},{}", people[row].id, people[59 - 2 * row].id));
+    let extract = Extract::of_patients(&people, &[]).table("grafts", "patient_id,zq", rows);
+    assert!(
+        warnings(&extract.run("hipaa-limited-data-set@3").unwrap(), "join-lost").contains("zq")
+    );
+    let released = extract.run(LIMITED).unwrap();
+    assert!(extract.joins("grafts.zq", "t.patient_id") && !extract.is_kept("grafts.zq"));
+    assert_eq!(released.report.warnings(Warning::JOIN_CHECKED).count(), 2);
+}
+
+#[test]
+fn running_numbers_join_the_only_table_that_they_fill() {
+    let random = &mut Random(6);
+    let orders = (1..=40).map(|id| format!("{id},{}", 1 + random.below(25)));
+    let extract = Extract::new()
+        .table("patients", "id,sex", (1..=25).map(|id| format!("{id},F")))
+        .table("orders", "id,patient_id", orders);
+    let item = |id| format!("{id},{},{},2024-03-{}", 1 + id * 7 % 40, 1 + id % 3, 10 + id % 19);
+    let extract = extract.table("items", "id,zq_id,days,start_date", (1..=90).map(item));
+    extract.run(LIMITED).unwrap();
+    assert!(extract.joins("items.zq_id", "orders.id") && extract.is_kept("items.days"));
+    assert!(extract.cells("out", "items.start_date").iter().all(|day| day.len() == 10));
+}
+
+#[test]
+fn columns_taken_for_identifiers_are_named_and_questions_are_few() {
+    let names = (b'a'..=b'z').map(|letter| format!("z{}", char::from(letter)));
+    let extra: Vec<_> = names.map(|name| (name, DERIVED[3])).collect();
+    let extract = Extract::of_patients(&patients(&mut Random(7), 100), &extra);
+    let released = extract.run(SAFE_HARBOR).unwrap();
+    let guessed = warnings(&released, Warning::GUESSED);
+    assert!(guessed.contains("phone") && guessed.contains("patient_id"), "{guessed}");
+    assert_eq!(released.receipt.open_questions(), Some(20));
+    let cells = extra.iter().flat_map(|(name, _)| extract.cells("out", &format!("t.{name}")));
+    assert_eq!(cells.collect::<BTreeSet<_>>(), [String::new()].into());
+}

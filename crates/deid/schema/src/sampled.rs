@@ -1,0 +1,33 @@
+//! The samples of a profile, for checks that must not depend on the inferred schema.
+
+use crate::profile::Profile;
+
+/// The samples of one column. They hold patient data.
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct SampledColumn<'a> {
+    pub name: &'a str,
+    /// The cells of evenly spaced rows; empty if missing.
+    pub cells: &'a [String],
+    /// Distinct values as hash, text and count, sorted by hash.
+    pub values: Vec<(u64, &'a str, u64)>,
+    /// `values` has exactly the values whose hash has this many leading zeros or more.
+    pub level: u32,
+}
+
+#[doc(hidden)]
+impl Profile {
+    /// The samples of each column, in the order of the file.
+    pub fn sampled_columns(&self) -> impl Iterator<Item = SampledColumn<'_>> {
+        self.columns.iter().map(|column| {
+            let entries = column.values.entries.iter();
+            let mut values: Vec<_> = entries
+                .filter(|(_, (text, _))| !text.is_empty())
+                .map(|(hash, (text, count))| (*hash, text.as_str(), *count))
+                .collect();
+            values.sort_unstable();
+            let level = column.values.scale().trailing_zeros();
+            SampledColumn { name: &column.finding.name, cells: &column.cells, values, level }
+        })
+    }
+}
