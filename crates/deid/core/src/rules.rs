@@ -7,13 +7,14 @@
 //! | version | selected by | adds |
 //! |---|---|---|
 //! | 2 | a plan without `infer` | |
-//! | 3 | `infer` | the schema stage |
+//! | 3 | `infer` | the schema stage; safe file names and cells |
 //! | 4 | `infer = { rules = 4 }` | the evidence classifier; the check of output against input |
 
 use medveil_schema::Classifier;
 use serde_json::{Value, json};
 
 use crate::plan::{Plan, builtin};
+use crate::receipt::repeats;
 use crate::study::Study;
 
 /// The version of an `infer` rule that states none.
@@ -34,6 +35,20 @@ pub struct Rules {
     pub checks_release: bool,
     /// Whether an extract with too many tables or columns is refused.
     pub limits_size: bool,
+    /// Whether files are taken for data by their content, and not only by their names.
+    pub finds_data_by_content: bool,
+    /// Whether the files of a DICOM CD are chosen by their names alone.
+    pub lists_discs_by_name: bool,
+    /// Whether identifiers in the names of files are replaced.
+    pub renames_files: bool,
+    /// Whether the numbers and dates of a sheet keep their types.
+    pub keeps_sheet_types: bool,
+    /// Whether cells that a spreadsheet would run are escaped, and not only reported.
+    pub escapes_formulas: bool,
+    /// Whether conditional FHIR references are resolved across files.
+    pub resolves_conditional_references: bool,
+    /// Whether the report repeats the steward's notes on tables.
+    pub reports_table_notes: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
     pub uses_first_text_model: bool,
     /// Whether a patient's numbers are linked across issuers and formats.
@@ -45,6 +60,8 @@ pub struct Rules {
 /// What a receipt tells about the rules of its run, beyond its plan. The default is a new run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Recorded {
+    /// Whether its engine had other rules than this one.
+    is_other_engine: bool,
     /// Whether Medveil 0.2 or earlier made it.
     is_before_0_3: bool,
     /// Whether it names no version of local recoding.
@@ -70,7 +87,7 @@ impl Rules {
     }
 
     fn resolve(plan: &Plan, recorded: Recorded) -> Rules {
-        let Recorded { is_before_0_3, has_first_recoding, .. } = recorded;
+        let Recorded { is_other_engine, is_before_0_3, has_first_recoding, .. } = recorded;
         let version = version(plan);
         let is_from_0_2 = is_builtin_of_0_2(plan);
         Rules {
@@ -78,6 +95,13 @@ impl Rules {
             classifier: if version >= 4 { Classifier::Evidence } else { Classifier::Version3 },
             checks_release: version >= 4,
             limits_size: version >= 4,
+            finds_data_by_content: version >= 3,
+            lists_discs_by_name: is_other_engine,
+            renames_files: version >= 3,
+            keeps_sheet_types: version >= 3,
+            escapes_formulas: version >= 3,
+            resolves_conditional_references: version >= 3,
+            reports_table_notes: version >= 3,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.
             resolves_identity: !(is_before_0_3 || is_from_0_2 || plan.links()),
@@ -90,10 +114,13 @@ impl Rules {
 impl Recorded {
     /// `entry` is the first file's part of the receipt's `utility`.
     pub(crate) fn read(engine: &str, entry: &Value) -> Recorded {
+        let is_other_engine = !repeats(engine);
+        let stated = entry[RULES_KEY]["tables_as_stored"].as_bool();
         Recorded {
+            is_other_engine,
             is_before_0_3: is_engine(engine, "0.1") || is_engine(engine, "0.2"),
             has_first_recoding: entry.get(RECODING_KEY).is_none(),
-            tables_as_stored: entry[RULES_KEY]["tables_as_stored"].as_bool(),
+            tables_as_stored: stated.or(is_other_engine.then_some(true)),
         }
     }
 

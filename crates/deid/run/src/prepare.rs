@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use medveil_deid_core::csv::dialect::Dialect;
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::Plan;
-use medveil_deid_core::receipt::{Receipt, repeats};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::Study;
 use medveil_table::ParquetDescription;
 
@@ -31,10 +32,13 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
         text_names::rename(&mut sources, plan, study)?;
         return Ok(sources);
     }
-    let mut sources = intake::list(inputs, scope(plan))?;
+    let rules = request.rules();
+    let mut sources = intake::list(inputs, scope(rules))?;
     text_names::rename(&mut sources, plan, study)?;
-    if plan.infers_schema() {
+    if rules.renames_files {
         file_names::rename(&mut sources, plan, study, &|_| false)?;
+    }
+    if rules.keeps_sheet_types {
         sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
     }
     documents::rename(&mut sources)?;
@@ -52,12 +56,8 @@ pub(super) fn for_receipt(
 ) -> Result<Sources, DatasetError> {
     let files: BTreeMap<&str, _> =
         receipt.files.iter().map(|file| (file.path.as_str(), file)).collect();
-    let scope = match scope(plan) {
-        // Earlier versions chose the files of a CD by name alone.
-        Scope::Media if !repeats(&receipt.engine) => Scope::ByName,
-        scope => scope,
-    };
-    let mut sources = intake::list_as(inputs, scope, as_stored)?;
+    let rules = Rules::of_run(plan, study);
+    let mut sources = intake::list_as(inputs, scope(rules), as_stored)?;
     if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
         && (source.parquet.is_some() || source.is_joined)
         && is_inside(&file.path)
@@ -66,7 +66,7 @@ pub(super) fn for_receipt(
         source.rename(file.path.clone());
     }
     text_names::rename(&mut sources, plan, study)?;
-    if plan.infers_schema() {
+    if rules.renames_files {
         file_names::rename(&mut sources, plan, study, &|name| files.contains_key(name))?;
     }
     documents::rename(&mut sources)?;
@@ -82,7 +82,7 @@ pub(super) fn for_receipt(
         let Some(dialect) = Dialect::of_source(&file.format) else { continue };
         intake::quote_as_recorded(source, dialect.delimiter)
             .map_err(|error| read_error(&source.path, error))?;
-        if plan.infers_schema() {
+        if rules.keeps_sheet_types {
             sheets::keep_types(source, &Job { hints: dialect.hints(), ..*job });
         }
     }
@@ -96,13 +96,14 @@ pub(super) fn read_as_stored(receipt: &Receipt, study: &Study) -> Option<bool> {
         |format| receipt.files.iter().find(|it| Format::described(&it.format) == Some(format));
     match find(Format::Parquet) {
         Some(file) => Some(!ParquetDescription::parse(&file.format).by_value),
-        None if !repeats(&receipt.engine) => Some(true),
-        None if find(Format::Csv).is_none() => Some(false),
-        None => study.reads_tables_as_stored(),
+        None => study.reads_tables_as_stored().or(find(Format::Csv).is_none().then_some(false)),
     }
 }
 
-/// Other plans must not start to release tables and notes that they used to skip.
-fn scope(plan: &Plan) -> Scope {
-    if plan.infers_schema() { Scope::ByContent } else { Scope::Media }
+fn scope(rules: Rules) -> Scope {
+    match (rules.finds_data_by_content, rules.lists_discs_by_name) {
+        (true, _) => Scope::ByContent,
+        (false, true) => Scope::ByName,
+        (false, false) => Scope::Media,
+    }
 }

@@ -6,6 +6,7 @@ use medveil_deid_core::action::Change;
 use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
+use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
 use medveil_schema::{Column, Join, Table};
 use medveil_words::Words;
@@ -170,7 +171,7 @@ fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
             format!("cells of another kind ({kind}) were removed or cleaned"),
             format!("已删除或清理其他种类的单元格（{}）", kind.title().zh),
         ),
-        _ if plan.infers_schema() => (
+        _ if Rules::of_plan(plan).escapes_formulas => (
             "formulas",
             "an apostrophe was put before cells that a spreadsheet would run".to_owned(),
             "已在会被电子表格当作公式的单元格前加上单引号".to_owned(),

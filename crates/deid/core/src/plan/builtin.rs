@@ -62,8 +62,8 @@ macro_rules! earlier {
     ($($name:literal)*) => {
         /// Built-in plans of earlier versions. A released plan is never edited. Whoever changes a
         /// built-in plan adds the old file here.
-        const EARLIER:
-            &[&str] = &[$(include_str!(concat!("../../../../../plans/earlier/", $name, ".toml")),)*];
+        const EARLIER: &[&str] =
+            &[$(include_str!(concat!("../../../../../plans/earlier/", $name, ".toml")),)*];
     };
 }
 

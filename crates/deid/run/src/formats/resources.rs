@@ -262,9 +262,7 @@ impl RecordFormat for Resources {
         sources: &[&Source],
         job: &Job<'_>,
     ) -> Result<(), DatasetError> {
-        // An auditor repeats single records of a part, so they must not depend on other records.
-        let in_parts = request.settled.values().any(|settled| !settled.positions.is_empty());
-        if in_parts || !request.plan.infers_schema() {
+        if request.is_partial() || !request.rules().resolves_conditional_references {
             return Ok(());
         }
         let mut references = ConditionalReferences::default();

@@ -201,7 +201,7 @@ impl<'a> Writer<'a> {
         let mut report = FileReport::of_table(&source.name, request.plan, &outcome);
         report.warnings.extend(intake::parts::warnings(source));
         report.warnings.extend(hidden.into_iter().map(|words| Warning { code: "hidden", words }));
-        if request.plan.infers_schema() {
+        if request.rules().reports_table_notes {
             report.warnings.extend(notes.into_iter().map(|words| Warning { code: "note", words }));
         }
         (report, tables::receipt(request.plan, source, &outcome))

@@ -1,6 +1,7 @@
 //! Cells that a spreadsheet would run as formulas (CWE-1236).
 
 use medveil_deid_core::extract::Notice;
+use medveil_deid_core::rules::Rules;
 
 use crate::alike::Terms;
 use crate::bind::Binding;
@@ -27,7 +28,7 @@ pub(super) fn check(
             .collect();
         let Some((row, _)) = formulas.first() else { continue };
         extract.notice(file, &column.finding.name, Notice::Formula, first + *row as u64);
-        if terms.plan.infers_schema() {
+        if Rules::of_plan(terms.plan).escapes_formulas {
             let cells: Vec<_> = formulas.iter().map(|(row, text)| (*row, Some(&**text))).collect();
             done.amend(at, &cells);
         }
@@ -36,7 +37,7 @@ pub(super) fn check(
 
 /// The safe spelling of a column name, if it needs one.
 pub(super) fn header(terms: &Terms<'_>, name: &str) -> Option<String> {
-    let extract = terms.study.extract().filter(|_| terms.plan.infers_schema())?;
+    let extract = terms.study.extract().filter(|_| Rules::of_plan(terms.plan).escapes_formulas)?;
     neutralised(name).filter(|_| !extract.is_workbook(terms.beside.file))
 }
 
