@@ -60,12 +60,9 @@ fn find_questions(
     Ok(dataset::questions(&request, &job(&args.run, &cancelled, &|_| ()))?)
 }
 
-/// Reads `TABLE.COLUMN=ANSWER`, or `NUMBER=ANSWER`. Without an answer, the proposed one applies.
+/// Reads `TABLE.COLUMN=ANSWER`. Without an answer, the proposed one applies.
 fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
-    let find = |name: &str| {
-        let by_number = || questions.get(name.parse::<usize>().ok()?.checked_sub(1)?);
-        questions.iter().find(|it| it.columns.iter().any(|own| own == name)).or_else(by_number)
-    };
+    let find = |name: &str| questions.iter().find(|it| it.columns.iter().any(|own| own == name));
     let (name, answer) = match text.rsplit_once('=') {
         Some(parts) if find(text).is_none() => parts,
         _ => (text, ""),

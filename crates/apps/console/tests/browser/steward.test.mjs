@@ -199,8 +199,8 @@ task("tabs", "two people's edits merge, and a run outlives its tab", async ({ ac
 });
 
 /** Opens a table at a desk without a node. @param {import("node:test").TestContext} t */
-async function openByPath(t) {
-  const [desk, folder] = [await startDesk(), data.linkedFiles()];
+async function openByPath(t, folder = data.linkedFiles()) {
+  const desk = await startDesk();
   t.after(desk.stop);
   const entry = await fetch(desk.address, { redirect: "manual" });
   const { origin } = new URL(desk.address);
@@ -229,6 +229,18 @@ test("a changed input or plan discards the release", async (t) => {
     await change();
     assert.deepEqual(await statuses(), [404, 404, 404]);
   }
+});
+
+test("an answer closes its question, and decides about its column", async (t) => {
+  const rows = data.PATIENTS.map(({ id, age }) => [id, age, 7000 - 3 * age]);
+  const table = data.csv([["patient_id", "age", "zq"], ...rows]);
+  const { ask } = await openByPath(t, data.folderOf({ "就诊.csv": table }));
+  await ask("/data/1/purpose", { plan: "hipaa-safe-harbor" }, "manual");
+  const page = await (await ask("/data/1/questions")).text();
+  assert.ok(page.includes("就诊.zq") && page.includes(`${rows[0][2]} (${rows[0][1]})`));
+  const revision = page.match(/name="revision" value="(\d+)"/)?.[1] ?? "";
+  const next = await ask("/data/1/questions", { revision, "answer.就诊.zq": "keep" });
+  assert.ok(next.ok && !(await next.text()).includes("就诊.zq"));
 });
 
 test("a desk without a node registers a fingerprint, once", async (t) => {
