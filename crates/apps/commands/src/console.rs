@@ -193,3 +193,19 @@ pub fn interruptible() -> Arc<AtomicBool> {
     });
     Arc::clone(flag)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::wrap;
+
+    #[test]
+    fn wrapped_text_fits_eighty_columns_and_loses_nothing() {
+        let bare = |text: &str| text.replace([' ', '\n'], "");
+        for text in ["some words, ".repeat(30), "尚待确认的问题，".repeat(20), "x".repeat(200)]
+        {
+            let wrapped = wrap(&text, 4);
+            assert!(wrapped.lines().all(|line| console::measure_text_width(line) <= 80));
+            assert_eq!(bare(&wrapped), bare(&text));
+        }
+    }
+}

@@ -1,5 +1,7 @@
 //! Gives a kept column that discloses a protected one that column's treatment.
 
+use std::cmp::Reverse;
+
 use medveil_deid_core::action::Change;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_schema::{Column, ValueType};
@@ -7,40 +9,46 @@ use medveil_words::Words;
 
 use super::disclosure::{Disclosure, Kept, Protected, Relation};
 use super::question::{Answer, Urgency};
+use super::sample::ColumnSample;
 use super::treatment::{Basis, class, is_impersonal};
 use super::{Inspection, Place, words};
 
-impl Inspection<'_> {
-    pub(super) fn check_copies(&mut self, table: usize) {
-        let (model, samples) = (self.tables[table].clone(), self.samples(table));
-        let varied = (0..samples.len()).filter(|at| {
-            samples[*at].labels.len() > 1 && !is_impersonal(&model, &model.columns[*at])
-        });
-        let treated = varied.map(|at| (at, self.treatment((table, at))));
-        let (kept, mut protected): (Vec<_>, Vec<_>) = treated.partition(|(_, how)| how.is_kept());
-        // Cleaned text is mostly released, and a column that no rule asks for is no secret.
-        protected
-            .retain(|(_, how)| how.action.map_or(how.is_modelled, |action| !action.is_heuristic()));
+/// Bounds the comparisons in a very wide table. The columns with the most values come first.
+const MAX_PROTECTED: usize = 256;
+
+impl<'a> Inspection<'a> {
+    /// Compares each kept column with the protected ones of its row, and of the row that `parent`
+    /// finds for it in the table of patients or visits.
+    pub(super) fn check_copies(&mut self, table: usize, parent: Option<Place>) {
+        let samples = self.samples(table);
         let owners = self.owners(table).map(|(at, names_patients)| (&samples[at], names_patients));
-        let protected: Vec<_> = protected
-            .into_iter()
-            .map(|(at, how)| {
-                (at, Protected::new((&samples[at], &model.columns[at]), how, owners, self.study))
+        let own = self.protected_columns(table).into_iter().map(|at| (at, self.sample(at)));
+        let joined =
+            parent.zip(owners).map(|(parent, (link, _))| self.joined_samples(link, parent));
+        let joined = joined.iter().flatten().map(|(place, sample)| (*place, sample));
+        let sources: Vec<_> =
+            own.chain(joined).map(|(at, sample)| (at, sample, self.column(at).clone())).collect();
+        let protected: Vec<_> = sources
+            .iter()
+            .map(|(at, sample, column)| {
+                (*at, Protected::new((sample, column), self.treatment(*at), owners, self.study))
             })
             .collect();
-        for (at, treatment) in kept {
-            if self.is_reviewed((table, at)) || protected.is_empty() {
+        for place in self.varied_columns(table).collect::<Vec<_>>() {
+            let treatment = self.treatment(place);
+            if protected.is_empty() || !treatment.is_kept() || self.is_reviewed(place) {
                 continue;
             }
-            let kept = Kept::new(&samples[at], treatment.basis);
-            let found =
-                protected.iter().filter_map(|(of, it)| Some((*of, it.disclosed_by(&kept)?)));
-            if let Some((of, found)) = found.min_by_key(|(_, it)| (!it.is_firm, it.relation)) {
-                self.protect((table, at), (table, of), &found);
+            let kept = Kept::new(self.sample(place), treatment.basis);
+            let found = protected.iter().filter_map(|of| Some((of, of.1.disclosed_by(&kept)?)));
+            if let Some(((source, of), found)) =
+                found.min_by_key(|(_, it)| (!it.is_firm, it.relation))
+            {
+                self.protect(place, (*source, of.sample), &found);
             }
         }
         let has_several_births = protected.iter().any(|(at, column)| {
-            model.columns[*at].kind == Some(Kind::BirthDate) && column.varies_within_patients()
+            self.column(*at).kind == Some(Kind::BirthDate) && column.varies_within_patients()
         });
         if let Some((at, _)) = self.owners(table).filter(|_| has_several_births) {
             let evidence = words!(
@@ -51,6 +59,35 @@ impl Inspection<'_> {
             );
             self.ask((table, at), Urgency::BrokenJoin, evidence, Vec::new());
         }
+    }
+
+    fn varied_columns(&self, table: usize) -> impl Iterator<Item = Place> {
+        (0..self.samples(table).len()).map(move |column| (table, column)).filter(move |place| {
+            self.sample(*place).labels.len() > 1
+                && !is_impersonal(&self.tables[table], self.column(*place))
+        })
+    }
+
+    /// Cleaned text is mostly released, and a column that no rule asks for is no secret.
+    fn protected_columns(&self, table: usize) -> Vec<Place> {
+        let is_protected = |place: &Place| {
+            let how = self.treatment(*place);
+            !how.is_kept() && how.action.map_or(how.is_modelled, |action| !action.is_heuristic())
+        };
+        let mut places: Vec<Place> = self.varied_columns(table).filter(is_protected).collect();
+        if places.len() > MAX_PROTECTED {
+            let filled = |place: &Place| self.sample(*place).rows.iter().flatten().count();
+            places.sort_by_cached_key(|place| Reverse(filled(place)));
+            places.truncate(MAX_PROTECTED);
+        }
+        places
+    }
+
+    /// The protected columns of the parent's table, in the rows of the table that has `link`.
+    fn joined_samples(&self, link: &ColumnSample, parent: Place) -> Vec<(Place, ColumnSample)> {
+        let rows = link.rows_in(self.sample(parent));
+        let others = self.protected_columns(parent.0).into_iter().filter(|place| *place != parent);
+        others.map(|place| (place, self.sample(place).rearranged(&rows))).collect()
     }
 
     /// The column that best tells whose each row is, and whether it names the patients.
@@ -64,10 +101,18 @@ impl Inspection<'_> {
         at.map(|at| (at, false))
     }
 
-    fn protect(&mut self, place: Place, source: Place, found: &Disclosure) {
+    fn protect(
+        &mut self,
+        place: Place,
+        (source, other): (Place, &ColumnSample),
+        found: &Disclosure,
+    ) {
         let (before, after) =
             (self.column(place).clone(), self.like(place, source, found.relation));
-        let evidence = describe(found, &self.column(source).name);
+        let evidence = match source.0 == place.0 {
+            true => describe(found, &self.column(source).name.escape_debug().to_string()),
+            false => describe(found, &self.name(source)),
+        };
         let protect = self.protection(place, after.clone());
         // The plan's author has decided about a column that a rule names.
         let is_free = self.treatment(place).basis != Basis::Name && !before.required;
@@ -81,7 +126,7 @@ impl Inspection<'_> {
         };
         let keep = Answer::keep().declaring(self.declaration(place, before));
         let answers = if found.is_firm { vec![protect, keep] } else { vec![keep, protect] };
-        let (own, other) = (self.sample(place), self.sample(source));
+        let own = self.sample(place);
         if let Some(question) = self.ask(place, urgency, evidence, answers) {
             question.show_beside(own, other);
         }
@@ -97,6 +142,8 @@ impl Inspection<'_> {
             _ if treatment.change == Change::Removed => None,
             // Pseudonyms would make a key of a row counter, and text of its numbers.
             _ if treatment.change.is_token() && self.sample(place).is_sorted => None,
+            // `of` and `unit` may name columns that only the other table has.
+            _ if source.0 != place.0 && (other.of.is_some() || other.unit.is_some()) => None,
             Relation::Copies => Some(super::joins::referencing(own, other)),
             Relation::Converts(unit) => Some(super::edited(bare, |column| {
                 (column.kind, column.value_type) = (other.kind, ValueType::Number);
@@ -125,7 +172,6 @@ fn describe(found: &Disclosure, source: &str) -> Words {
         Relation::Groups => ("groups the values of", "分组表示了"),
     };
     let percent = found.support.agreeing * 100 / found.support.compared.max(1);
-    let source = source.escape_debug();
     words!(
         "{en} the protected column `{source}` in {percent} % of the compared rows",
         "在 {percent}% 的比对行中{zh}受保护的列“{source}”"

@@ -45,7 +45,7 @@ pub(super) struct Kept<'a> {
 }
 
 pub(super) struct Protected<'a> {
-    sample: &'a ColumnSample,
+    pub(super) sample: &'a ColumnSample,
     column: &'a Column,
     treatment: Treatment<'a>,
     /// The rows with a value. A patient's repetitions of a value count once.
@@ -60,6 +60,8 @@ pub(super) struct Protected<'a> {
     numbers: Vec<Option<f64>>,
     /// By label, the class that the release shows.
     classes: Vec<u16>,
+    /// Whether the action leaves all sampled values apart, as it does with states.
+    keeps_labels: bool,
 }
 
 impl<'a> Kept<'a> {
@@ -91,11 +93,13 @@ impl<'a> Protected<'a> {
             true => labels().map(number).collect(),
             false => days.iter().map(|day| Some(day.as_ref()?.day_number().into())).collect(),
         };
+        let classes = released_classes(sample, &days, (column, treatment), study);
         Protected {
+            keeps_labels: count_distinct(classes.clone()) == classes.len(),
             patients: count_distinct(rows.iter().map(|row| owner(*row)).collect()),
             has_patients: owners.is_some_and(|(_, names_patients)| names_patients),
             commonest: (0..counts.len()).max_by_key(|label| counts[*label]).unwrap_or(0) as u16,
-            classes: released_classes(sample, &days, (column, treatment), study),
+            classes,
             sample,
             column,
             treatment,
@@ -126,9 +130,7 @@ impl<'a> Protected<'a> {
 
     /// Whether the release is meant to hide who somebody is, or a fact that others know of them.
     fn is_hidden(&self) -> bool {
-        let is_shown = self.treatment.change == Change::Coarser
-            && !self.is_age()
-            && count_distinct(self.classes.clone()) == self.classes.len();
+        let is_shown = self.keeps_labels && !self.is_age();
         !is_shown && (self.is_identifier() || self.is_attribute())
     }
 

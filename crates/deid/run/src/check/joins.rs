@@ -19,7 +19,8 @@ use super::{Inspection, Place, edited, words};
 const COMPARED_VALUES: usize = 16;
 
 impl<'a> Inspection<'a> {
-    pub(super) fn check_joins(&mut self) -> Vec<Join> {
+    /// Returns each referencing column with its parent.
+    pub(super) fn check_joins(&mut self) -> BTreeMap<Place, Place> {
         let candidates =
             Candidates::new(self.places().filter_map(|at| self.candidate(at)).collect());
         let (mut primaries, mut referenced) = (BTreeMap::new(), BTreeSet::new());
@@ -31,7 +32,7 @@ impl<'a> Inspection<'a> {
                 column => referenced.extend(column.key.clone()),
             }
         }
-        let mut joins = BTreeSet::new();
+        let mut joins = BTreeMap::new();
         for (at, child) in candidates.all.iter().enumerate() {
             let column = self.column(child.place);
             let declared = column.key.as_ref().and_then(|key| primaries.get(key));
@@ -41,10 +42,10 @@ impl<'a> Inspection<'a> {
                 Some(parent) => Some(*parent),
                 None => self.find_parent(&candidates, at, is_anchor),
             };
-            let is_new = |parent: &Place| !joins.contains(&(*parent, child.place));
+            let is_new = |parent: &Place| joins.get(parent) != Some(&child.place);
             joins.extend(parent.filter(is_new).map(|parent| (child.place, parent)));
         }
-        joins.into_iter().map(|(child, parent)| self.join(child, parent)).collect()
+        joins
     }
 
     fn candidate(&self, place: Place) -> Option<Candidate<'a>> {
@@ -260,7 +261,7 @@ impl<'a> Inspection<'a> {
         self.is_link(place) && self.tables[place.0].through.is_none()
     }
 
-    fn join(&self, child: Place, parent: Place) -> Join {
+    pub(super) fn join(&self, child: Place, parent: Place) -> Join {
         let (own, other) = (&self.sample(child).values, &self.sample(parent).values);
         let shared = lookups(own, other).filter_map(|(at, found)| Some((at, found?)));
         let texts = |(a, b)| (own.texts.get(a).to_owned(), other.texts.get(b).to_owned());

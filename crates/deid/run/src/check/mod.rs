@@ -79,9 +79,16 @@ pub(crate) fn inspect(
     for table in 0..inspection.tables.len() {
         inspection.name_guesses(table);
     }
-    let joins = inspection.check_joins();
+    let parents = inspection.check_joins();
+    let joins: Vec<_> =
+        parents.iter().map(|(child, parent)| inspection.join(*child, *parent)).collect();
     for table in 0..inspection.tables.len() {
-        inspection.check_copies(table);
+        let mut links = parents.range((table, 0)..(table + 1, 0));
+        let parent =
+            links.find(|(child, _)| inspection.is_link(**child)).map(|(_, parent)| *parent);
+        let is_usable =
+            |parent: &Place| parent.0 != table && inspection.sample(*parent).values.is_unique;
+        inspection.check_copies(table, parent.filter(is_usable));
     }
     inspection.ask_about_doubts(&inferred.doubts());
     inspection.check_guesses(&joins);

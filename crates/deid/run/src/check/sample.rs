@@ -50,7 +50,7 @@ pub(super) struct Values {
 }
 
 /// Many short texts in one allocation.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Texts {
     text: String,
     ends: Vec<u32>,
@@ -74,6 +74,24 @@ impl ColumnSample {
             rows,
             is_sorted: keys().is_sorted() || keys().map(Reverse).is_sorted(),
             values: Values::new(column),
+        }
+    }
+
+    /// For each sampled row, the sampled row of `parent` with the same text.
+    pub(super) fn rows_in(&self, parent: &ColumnSample) -> Vec<Option<usize>> {
+        let filled = (0..parent.rows.len()).filter(|row| parent.rows[*row].is_some());
+        let rows: HashMap<&str, usize> = filled.map(|row| (parent.text(row), row)).collect();
+        (0..self.rows.len()).map(|row| rows.get(self.text(row)).copied()).collect()
+    }
+
+    /// A sample of these rows, without distinct values.
+    pub(super) fn rearranged(&self, rows: &[Option<usize>]) -> ColumnSample {
+        ColumnSample {
+            name: self.name.clone(),
+            labels: self.labels.clone(),
+            rows: rows.iter().map(|row| self.rows[(*row)?]).collect(),
+            is_sorted: self.is_sorted,
+            values: Values::default(),
         }
     }
 

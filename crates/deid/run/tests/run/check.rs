@@ -221,6 +221,17 @@ fn copy_of_an_age_is_top_coded_and_the_receipt_repeats_it() {
 }
 
 #[test]
+fn copy_in_a_joined_table_is_found() {
+    let people = patients(&mut Random(8), 80);
+    let row = |p: &Patient| format!("{},{},{}", p.id, DERIVED[3](p), p.score);
+    let rows = people.iter().chain(&people).map(row);
+    let extract = Extract::of_patients(&people, &[]).table("labs", "patient_id,zq,ldl", rows);
+    let changes = warnings(&extract.run(SAFE_HARBOR).unwrap(), Warning::CHANGED_BY_CHECK);
+    assert!(changes.contains("`t.age`"), "{changes}");
+    assert!(extract.cells("out", "labs.zq").concat().is_empty() && extract.is_kept("labs.ldl"));
+}
+
+#[test]
 fn earlier_plans_only_report_a_copy() {
     let extract = Extract::with_column(DERIVED[0]);
     let released = extract.run("hipaa-safe-harbor@3").unwrap();
