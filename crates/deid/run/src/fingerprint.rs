@@ -96,7 +96,7 @@ impl Fingerprint {
         let mut columns = self.files.iter().flat_map(|file| &file.columns);
         let patient = patient.filter(|patient| columns.any(|(name, _)| same_header(name, patient)));
         let schema = tables.infer(classifier, &Schema::default(), patient)?;
-        Ok(self.schema_text(&schema, &tables.index(&schema, None)?.finish()))
+        Ok(self.schema_text(&schema, &tables.index(&schema, None)?.0.finish()))
     }
 
     fn schema_text(&self, schema: &Schema, index: &Index) -> String {

@@ -1,18 +1,23 @@
 //! Reads all tables before any is changed: once to infer their schema, and once to index their
 //! patients.
 
+use std::collections::BTreeMap;
+
 use medveil_deid_core::action::Change;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
+use medveil_table::HighAges;
 
 use crate::cluster;
 use crate::error::DatasetError;
 use crate::request::Request;
 use crate::source::{Source, open};
 use crate::terms::FileTerms;
+
+pub(super) type AgesByFile = BTreeMap<String, HighAges>;
 
 /// The tables of an input, sorted by name, each with the way to read it.
 pub(super) struct Tables<'a> {
@@ -90,7 +95,8 @@ impl<'a> Tables<'a> {
         &self,
         schema: &Schema,
         plan: Option<&Plan>,
-    ) -> Result<Indexer, DatasetError> {
+    ) -> Result<(Indexer, AgesByFile), DatasetError> {
+        let mut high_ages = AgesByFile::new();
         let mut indexer = Indexer::new(schema);
         for table in schema.parents_first().map_err(invalid)? {
             let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
@@ -108,10 +114,17 @@ impl<'a> Tables<'a> {
                 Some(spread) => {
                     spread.index(schema, table, kept, &mut indexer).map_err(cluster::failed)?
                 }
-                None => read(source, job, &mut |block| indexer.add(table, &kept, block))?,
+                None => {
+                    let mut ages = plan.and_then(|plan| HighAges::new(plan, table));
+                    read(source, job, &mut |block| {
+                        indexer.add(table, &kept, block);
+                        ages.iter_mut().for_each(|ages| ages.add(block));
+                    })?;
+                    high_ages.extend(ages.map(|ages| (table.file.clone(), ages)));
+                }
             }
         }
-        Ok(indexer)
+        Ok((indexer, high_ages))
     }
 }
 

@@ -175,7 +175,7 @@ impl Alike {
 
     /// Adds the facts that were gathered from a block.
     fn absorb(&mut self, part: BlockFacts) {
-        self.oldest.extend(part.oldest.into_iter().map(|person| (person, ())));
+        self.add_oldest(part.oldest);
         if let Some(noised) = &mut self.noised {
             part.noised.into_iter().for_each(|(person, rank)| noised.add(person, rank));
         }
@@ -201,6 +201,12 @@ impl Alike {
         let over = noised.iter().filter(|ranks| ranks.len() > most);
         self.last_noisy_rank = over.map(|ranks| (ranks[0].0, ranks[most - 1].1)).collect();
         Ok(())
+    }
+
+    /// Remembers persons who are among the oldest.
+    #[doc(hidden)]
+    pub fn add_oldest(&mut self, persons: Vec<u64>) {
+        self.oldest.extend(persons.into_iter().map(|person| (person, ())));
     }
 
     /// Remembers the persons and visits that a table left out.
@@ -544,18 +550,32 @@ impl Visitor for FactGatherer {
     }
 }
 
+/// Tells whether an age falls into the class of the oldest, for an entry of [`Binding::oldest`].
+pub(super) fn is_among_oldest<'a>(
+    study: &Study,
+    binding: &'a Binding,
+    (column, class): &'a (usize, String),
+) -> impl Fn(&str) -> bool + use<'a> {
+    let noise = study.noise("ages");
+    move |text| {
+        let Fate::Apply { transform, .. } = &binding.columns[*column].fate else { return false };
+        let record = noise.record(0, [0; 32]);
+        let cell = Cell { value: Secret(text), subject: None, record: &record, occurrence: 0 };
+        let mut released = String::new();
+        transform.apply(&cell, &mut released) == Ok(Effect::Replaced) && released == *class
+    }
+}
+
+/// The fingerprint of the patient to whom a cell of the column `at` leads.
+pub(super) fn patient_id(binding: &Binding, at: usize, cell: &str) -> Option<u64> {
+    Some(id(identity_space(binding, at), &binding.patient_of(cell))).filter(|id| *id != NOBODY)
+}
+
 /// The persons of a block who are among the oldest.
 fn oldest(study: &Study, binding: &Binding, patient: usize, rows: &impl Rows) -> Vec<u64> {
-    let noise = study.noise("ages");
-    let record = noise.record(0, [0; 32]);
     let (mut found, space) = (Vec::new(), identity_space(binding, patient));
-    for (column, class) in &binding.oldest {
-        let Fate::Apply { transform, .. } = &binding.columns[*column].fate else { continue };
-        let is_old = |text: &str| {
-            let cell = Cell { value: Secret(text), subject: None, record: &record, occurrence: 0 };
-            let mut released = String::new();
-            transform.apply(&cell, &mut released) == Ok(Effect::Replaced) && released == *class
-        };
+    for pooled @ (column, _) in &binding.oldest {
+        let is_old = is_among_oldest(study, binding, pooled);
         // A table has only about a hundred different ages.
         let mut known: FingerprintMap<bool> = FingerprintMap::default();
         for (row, text) in rows.column(*column).enumerate().filter(|(_, text)| !text.is_empty()) {

@@ -26,6 +26,7 @@ use crate::columns::Filter;
 use crate::distinct::Distinct;
 use crate::execute::Attributes;
 use crate::generalise::Generalisation;
+use crate::high_ages::HighAges;
 use crate::local::Observations;
 use crate::outcome::{Protection, TableOutcome};
 use crate::recode::{Counted, Recoded, Roles};
@@ -179,6 +180,18 @@ pub trait TableFormat: Debug + Sync {
 
     /// Describes the table by its first records, for the other tables of a run.
     fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError>;
+
+    /// Like [`look`](Self::look), with the oldest patients if `ages` tells them.
+    #[doc(hidden)]
+    fn look_with_ages(
+        &self,
+        input: File,
+        terms: &Terms<'_>,
+        _ages: Option<&HighAges>,
+        job: &Job<'_>,
+    ) -> Result<(Look, Option<Vec<u64>>), TableError> {
+        Ok((self.look(input, terms, job)?, None))
+    }
 
     /// Gathers the facts about this table that other tables need.
     fn gather(

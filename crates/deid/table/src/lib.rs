@@ -35,6 +35,7 @@ mod distinct;
 mod execute;
 mod format;
 mod generalise;
+mod high_ages;
 mod linkage;
 mod local;
 mod measure;
@@ -74,6 +75,8 @@ pub use crate::distinct::Distinct;
 pub use crate::execute::Attributes;
 pub use crate::format::{TableFormat, Written};
 pub use crate::generalise::Generalisation;
+#[doc(hidden)]
+pub use crate::high_ages::HighAges;
 pub use crate::linkage::{Tie, fingerprint_in};
 pub use crate::local::{LabelCheck, LocalRecoding, Observations, may_omit_rows};
 pub use crate::outcome::{Protection, TableOutcome};

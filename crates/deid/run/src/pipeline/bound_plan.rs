@@ -36,7 +36,7 @@ impl<'a> BoundPlan<'a> {
         let (request, sources, job) = (&schema.request(), &schema.sources.files, schema.job);
         let formats = RecordFormats::new(request, sources, job)?;
         let earlier = EarlierReleases::read(request.earlier, request.key, job)?;
-        let tables = BoundTables::new(request, sources, job)?;
+        let tables = BoundTables::new(schema)?;
         Ok(BoundPlan { schema, formats, tables, earlier })
     }
 }
@@ -44,27 +44,32 @@ impl<'a> BoundPlan<'a> {
 impl BoundTables {
     /// A table that cannot be read is left to the release, which reports the first fault in the
     /// order of the files.
-    fn new(request: &Request<'_>, sources: &[Source], job: &Job<'_>) -> Result<Self, DatasetError> {
+    fn new(schema: &Schema<'_>) -> Result<Self, DatasetError> {
+        let (request, sources) = (&schema.request(), &schema.sources.files);
         let contributions = request.plan.privacy.as_ref().and_then(|privacy| privacy.contributions);
-        let job = &Job { progress: &|_| (), ..*job };
-        let look = |source| {
+        let job = &Job { progress: &|_| (), ..*schema.job };
+        let look = |source: &Source| {
             read(request, source, Beside::default(), job, |table, file, terms, job| {
-                table.look(file, terms, job)
+                table.look_with_ages(file, terms, schema.high_ages.get(&source.name), job)
             })
         };
-        let looks: Vec<Look> =
-            sources.iter().map(|source| look(source).unwrap_or_default()).collect();
+        let (looks, mut oldest): (Vec<Look>, Vec<_>) =
+            sources.iter().map(|source| look(source).unwrap_or_default()).unzip();
         let mut alike = Alike::new(contributions);
         let others = |at: usize| looks.iter().enumerate().filter(move |(other, _)| *other != at);
         let tables = sources.iter().filter(|source| source.format.table().is_some()).count();
         for (at, (source, look)) in sources.iter().zip(&looks).enumerate() {
-            let wanted = Wanted {
+            let mut wanted = Wanted {
                 // A person with a single record has only one age.
                 ages: look.ages && (tables > 1 || look.grain != Grain::Person),
                 noise: look.noise && contributions.is_some(),
                 changed: !look.changed.is_empty()
                     && others(at).any(|(_, other)| !other.kept.is_empty()),
             };
+            if let Some(persons) = oldest[at].take().filter(|_| wanted.ages) {
+                alike.add_oldest(persons);
+                wanted.ages = false;
+            }
             if wanted != Wanted::default() {
                 let beside = Beside { file: &source.name, ..Beside::default() };
                 read(request, source, beside, job, |table, file, terms, job| {

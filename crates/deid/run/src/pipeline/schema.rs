@@ -17,7 +17,7 @@ use crate::error::DatasetError;
 use crate::formats::text_names;
 use crate::packing::Packing;
 use crate::request::Request;
-use crate::schema::Tables;
+use crate::schema::{AgesByFile, Tables};
 use crate::source::{Source, Sources};
 use crate::{cluster, identity, residual};
 
@@ -32,6 +32,7 @@ pub(super) struct Schema<'a> {
     pub(super) extract: Arc<Extract>,
     pub(super) identity_warnings: Vec<Warning>,
     pub(super) findings: Findings,
+    pub(super) high_ages: AgesByFile,
 }
 
 impl<'a> Schema<'a> {
@@ -39,7 +40,8 @@ impl<'a> Schema<'a> {
         let Profile { inputs, inference, samples } = profile;
         let (model, findings) = decide(&inputs, inference, samples)?;
         check::require_review(inputs.request, &findings)?;
-        let extract = Arc::new(extract(&inputs, model, &findings)?);
+        let (extract, high_ages) = extract(&inputs, model, &findings)?;
+        let extract = Arc::new(extract);
         let Inputs { request, sources, job } = inputs;
         let (study, identity_warnings) =
             identity::resolve(request, &sources.files, extract.schema(), job)?;
@@ -51,7 +53,7 @@ impl<'a> Schema<'a> {
             // The folders of notes are named after pseudonyms, which links may have changed.
             text_names::rename(sources, request.plan, &study)?;
         }
-        Ok(Schema { request, study, sources, job, extract, identity_warnings, findings })
+        Ok(Schema { request, study, sources, job, extract, identity_warnings, findings, high_ages })
     }
 
     /// The request, with a study that carries this stage's results to every action.
@@ -85,36 +87,42 @@ fn extract(
     inputs: &Inputs<'_>,
     model: Model,
     findings: &Findings,
-) -> Result<Extract, DatasetError> {
+) -> Result<(Extract, AgesByFile), DatasetError> {
     let (request, sources) = (inputs.request, &inputs.sources.files);
     let tables = Tables::of_run(request, sources, inputs.job);
     let nothing = Extract::default();
     let given = request.study.extract().map_or(&nothing, |given| &**given);
     let questions = findings.open_questions().filter(|_| request.rules().checks_release);
     let is_whole = !request.is_partial() && !sources.iter().any(|source| source.in_parts);
-    let index = if request.plan.infers_schema() && is_whole {
+    let (index, high_ages) = if request.plan.infers_schema() && is_whole {
         index(inputs, &tables, &model)?
     } else {
-        request.study.extract().map(|given| given.index().record_local()).unwrap_or_default()
+        let index = request.study.extract().map(|given| given.index().record_local());
+        (index.unwrap_or_default(), AgesByFile::new())
     };
     let sheets = sources.iter().filter(|source| matches!(source.packing, Packing::Sheet));
-    Ok(Extract::fixed(model)
+    let extract = Extract::fixed(model)
         .with_withheld(given.withheld().clone())
         .with_waived(given.waived().clone())
         .with_open_questions(questions.or(given.open_questions()))
         .with_index(index)
-        .with_workbooks(sheets.map(|source| source.name.clone()).collect()))
+        .with_workbooks(sheets.map(|source| source.name.clone()).collect());
+    Ok((extract, high_ages))
 }
 
-/// Reads all rows for the patients, their identifiers and the joins.
-fn index(inputs: &Inputs<'_>, tables: &Tables<'_>, model: &Model) -> Result<Index, DatasetError> {
+/// Reads all rows for the patients, their identifiers and high ages, and the joins.
+fn index(
+    inputs: &Inputs<'_>,
+    tables: &Tables<'_>,
+    model: &Model,
+) -> Result<(Index, AgesByFile), DatasetError> {
     let sources = &inputs.sources.files;
-    let mut indexer = tables.index(model, Some(inputs.request.plan))?;
+    let (mut indexer, high_ages) = tables.index(model, Some(inputs.request.plan))?;
     residual::collect(sources, indexer.identifiers(), inputs.job)?;
     if let Some(cluster) = cluster::of(sources) {
         share_index(cluster, sources, model).map_err(cluster::failed)?;
     }
-    Ok(indexer.finish())
+    Ok((indexer.finish(), high_ages))
 }
 
 /// Completes the part of the index that stays on the cluster.

@@ -26,6 +26,7 @@ use crate::alike::{Beside, Look, Terms};
 use crate::bind::Binding;
 use crate::execute::transform;
 use crate::generalise::Generalisation;
+use crate::high_ages::HighAges;
 use crate::outcome::{Protection, TableOutcome};
 use crate::release::{BlockFigures, Executor, Input, UTILITY_ROWS};
 use crate::survey::{Survey, SurveyPart};
@@ -108,13 +109,19 @@ pub(super) fn bind<R: Read>(
     Ok(binding)
 }
 
-/// Describes a table by its first records.
-pub(super) fn look(input: impl Read, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
+/// Describes a table by its first records, and finds its oldest patients if `ages` tells them.
+pub(super) fn look(
+    input: impl Read,
+    terms: &Terms<'_>,
+    ages: Option<&HighAges>,
+    job: &Job<'_>,
+) -> Result<(Look, Option<Vec<u64>>), TableError> {
     let job = &Job { hints: job.hints.with(terms.plan), ..*job };
     let mut opened = open(input, job)?;
     let binding = bind(&mut opened, terms)?;
-    let Some(raw) = &opened.first else { return Ok(Look::default()) };
-    Ok(Look::new(&binding, &Block::parse(raw, &opened.dialect, Some(opened.names.len()))?))
+    let Some(raw) = &opened.first else { return Ok((Look::default(), None)) };
+    let block = Block::parse(raw, &opened.dialect, Some(opened.names.len()))?;
+    Ok((Look::new(&binding, &block), ages.and_then(|ages| ages.oldest(terms.study, &binding))))
 }
 
 /// De-identifies one CSV file, and generalises it by the result of its [search]. A release that

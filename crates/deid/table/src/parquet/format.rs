@@ -18,6 +18,7 @@ use super::{look, recode, run};
 use crate::alike::{Look, Terms};
 use crate::format::{TableFormat, Written, reader_methods};
 use crate::generalise::Generalisation;
+use crate::high_ages::HighAges;
 use crate::linkage;
 use crate::outcome::{Protection, TableOutcome};
 use crate::recode::{Counted, Recoded, Roles};
@@ -88,7 +89,17 @@ impl TableFormat for Parquet {
     }
 
     fn look(&self, input: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
-        run::look(input, terms, job)
+        Ok(run::look(input, terms, None, job)?.0)
+    }
+
+    fn look_with_ages(
+        &self,
+        input: File,
+        terms: &Terms<'_>,
+        ages: Option<&HighAges>,
+        job: &Job<'_>,
+    ) -> Result<(Look, Option<Vec<u64>>), TableError> {
+        run::look(input, terms, ages, job)
     }
 
     fn search(

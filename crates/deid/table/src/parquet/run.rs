@@ -44,6 +44,7 @@ use crate::alike::{Beside, Look, Terms};
 use crate::bind::{Binding, Fate};
 use crate::execute::{NewColumn, Rows, Transformed, Value, transform};
 use crate::generalise::Generalisation;
+use crate::high_ages::HighAges;
 use crate::outcome::{Protection, TableOutcome};
 use crate::reading::Reading;
 use crate::release::{BlockFigures, Executor, Input, UTILITY_ROWS};
@@ -135,14 +136,18 @@ pub(super) fn bind(
     Ok((binding, cut))
 }
 
-/// Describes a table by its first records.
-pub(super) fn look(file: File, terms: &Terms<'_>, job: &Job<'_>) -> Result<Look, TableError> {
+/// Describes a table by its first records, and finds its oldest patients if `ages` tells them.
+pub(super) fn look(
+    file: File,
+    terms: &Terms<'_>,
+    ages: Option<&HighAges>,
+    job: &Job<'_>,
+) -> Result<(Look, Option<Vec<u64>>), TableError> {
     let source = Source::open(file)?;
     let (binding, _) = bind(&source, terms, job)?;
-    match next(&mut source.head()?, job)? {
-        Some(batch) => Ok(Look::new(&binding, &BatchText::of_readable(&batch, job.max_record)?)),
-        None => Ok(Look::default()),
-    }
+    let Some(batch) = next(&mut source.head()?, job)? else { return Ok((Look::default(), None)) };
+    let text = BatchText::of_readable(&batch, job.max_record)?;
+    Ok((Look::new(&binding, &text), ages.and_then(|ages| ages.oldest(terms.study, &binding))))
 }
 
 /// De-identifies one Parquet file, and generalises it by the result of its [search]. A release that

@@ -139,6 +139,25 @@ pub fn late_columns() -> Table {
         .with("field_2", |row| if row < 4200 { String::new() } else { date(2023, row, 4) })
 }
 
+/// Visits over which some patients turn 90, with ages in several spellings.
+pub fn ageing_patients() -> [Table; 2] {
+    let age = |row: usize| 80 + row % 11 + row / 110;
+    let spelt = |row| match row % 7 {
+        0 => format!("{}.5", age(row)),
+        1 => format!("0{}Y", age(row)),
+        2 if row > 200 => String::new(),
+        _ => age(row).to_string(),
+    };
+    let visits = Table::new("visits", 330)
+        .with("visit_id", |row| 5001 + row)
+        .with("mrn", |row| record_number(row % 110))
+        .with("age", spelt);
+    let operations = Table::new("operations", 110)
+        .with("visit_id", |row| 5001 + row)
+        .with("age", |row| age(row) + row % 2 * 4);
+    [visits, operations]
+}
+
 /// The same patients as FHIR resources, HL7 v2 messages and a table, and two notes.
 pub fn write_records(folder: &Path) {
     let (mut resources, mut messages) = (String::new(), String::new());

@@ -59,6 +59,15 @@ fn columns_that_begin_late_keep_their_releases() {
 }
 
 #[test]
+fn patients_who_turn_ninety_keep_their_releases() {
+    assert_pinned("ageing", |raw| {
+        let [visits, operations] = corpus::ageing_patients();
+        visits.write_csv(raw);
+        operations.write_parquet(raw);
+    });
+}
+
+#[test]
 fn resources_messages_and_notes_keep_their_releases() {
     assert_pinned("records", corpus::write_records);
 }
