@@ -38,6 +38,8 @@ pub enum Notice {
     Stray(Kind),
     /// A spreadsheet would run the cell as a formula.
     Formula,
+    /// An age was removed, because it and a later date show the patient to be among the oldest.
+    ImpliedAge,
 }
 
 impl Extract {

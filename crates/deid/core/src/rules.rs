@@ -49,6 +49,11 @@ pub struct Rules {
     pub resolves_conditional_references: bool,
     /// Whether the report repeats the steward's notes on tables.
     pub reports_table_notes: bool,
+    /// Whether comment lines above a header, cut characters and ranges of doses are recognised, and
+    /// an unreadable data dictionary stops the run.
+    pub corrects_reading: bool,
+    /// Whether an age is removed if a later date shows its patient to be among the oldest.
+    pub removes_implied_ages: bool,
     /// Whether notes, DICOM descriptions and textual HL7 results are read by text model 1.
     pub uses_first_text_model: bool,
     /// Whether a patient's numbers are linked across issuers and formats.
@@ -102,6 +107,8 @@ impl Rules {
             escapes_formulas: version >= 3,
             resolves_conditional_references: version >= 3,
             reports_table_notes: version >= 3,
+            corrects_reading: version >= 4,
+            removes_implied_ages: version >= 4,
             uses_first_text_model: plan.text_model().map_or(is_from_0_2, |model| model == 1),
             // Consortium pseudonyms are computed from the plain numbers.
             resolves_identity: !(is_before_0_3 || is_from_0_2 || plan.links()),

@@ -35,10 +35,12 @@ impl Warning {
         Self::CHANGED_BY_CHECK,
         "join-lost",
         "join-orphans",
+        "merged-patients",
         "two-patients",
         "no-patient",
         "part-missing",
         "time-zone",
+        "implied-ages",
         "common-dates",
         "zeros-restored",
         "formulas",
@@ -105,6 +107,7 @@ impl Warning {
             "residual" | "stray-cells" | "formulas" | "join-orphans" | "zeros-restored" | "note"
         ) || [Self::CHANGED_BY_CHECK, Self::GUESSED, Self::LOOSE_KEY, Self::QUESTION]
             .contains(&self.code)
+            || matches!(self.code, "merged-patients" | "implied-ages")
     }
 
     /// The same warning without counts of raw values.

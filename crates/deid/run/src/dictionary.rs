@@ -145,6 +145,8 @@ fn type_label(value_type: ValueType, language: Language) -> &'static str {
         ValueType::Month => language.say("month", "年月"),
         ValueType::Year => language.say("year", "年份"),
         ValueType::DatePart => language.say("month or day", "月或日"),
+        ValueType::Period => language.say("week, month or quarter", "周、月或季度"),
+        ValueType::Area => language.say("area code", "区域代码"),
         ValueType::DayNumber => language.say("day number", "日序号"),
         ValueType::UnixTime => language.say("Unix time", "Unix 时间戳"),
         ValueType::Time => language.say("time of day", "时刻"),

@@ -34,6 +34,9 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
     }
     let rules = request.rules();
     let mut sources = intake::list(inputs, scope(rules))?;
+    if rules.corrects_reading {
+        intake::correct_reading(&mut sources)?;
+    }
     text_names::rename(&mut sources, plan, study)?;
     if rules.renames_files {
         file_names::rename(&mut sources, plan, study, &|_| false)?;
@@ -58,6 +61,9 @@ pub(super) fn for_receipt(
         receipt.files.iter().map(|file| (file.path.as_str(), file)).collect();
     let rules = Rules::of_run(plan, study);
     let mut sources = intake::list_as(inputs, scope(rules), as_stored)?;
+    if rules.corrects_reading && !as_stored {
+        intake::correct_reading(&mut sources)?;
+    }
     if let ([source], [file]) = (&mut sources.files[..], &receipt.files[..])
         && (source.parquet.is_some() || source.is_joined)
         && is_inside(&file.path)

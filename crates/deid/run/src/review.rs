@@ -8,7 +8,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
-use medveil_schema::{Column, Join, Table};
+use medveil_schema::{Assessment, Clue, Column, Join, Table};
 use medveil_words::Words;
 use serde_json::Value;
 
@@ -66,6 +66,7 @@ impl<'a> Review<'a> {
             warnings.push(Warning { code, words: describe_join(join) });
         }
         warnings.extend(self.second_patient(table));
+        warnings.extend(self.merged_patients(table));
         // Patients are counted by the key that `through` leads to.
         warnings.retain(|warning| table.through.is_none() || warning.code != "several-numbers");
         let mut is_unshifted = false;
@@ -95,6 +96,25 @@ impl<'a> Review<'a> {
                     .to_owned(),
             ));
         }
+    }
+
+    fn merged_patients(&self, table: &Table) -> Option<Warning> {
+        let is_merged = |column: &&Assessment| {
+            column.evidence.contains(&Clue::SeveralBirths) && column.file == table.file
+        };
+        let merged = self.extract.schema().assessments().iter().find(is_merged)?;
+        let name = merged.column.name.escape_debug();
+        Some(warning(
+            "merged-patients",
+            format!(
+                "{name} has several birth dates for one number, so several people may share a \
+                 pseudonym; if each site counts from 1, export the site as part of the number"
+            ),
+            format!(
+                "{name} 的同一编号对应多个出生日期，多人可能共用一个假名；\
+                 若各中心分别编号，请在导出时把中心代码加在编号之前"
+            ),
+        ))
     }
 
     fn second_patient(&mut self, table: &'a Table) -> Option<Warning> {
@@ -170,6 +190,11 @@ fn notice(plan: &Plan, column: &str, notice: Notice, record: u64) -> Warning {
             "stray-cells",
             format!("cells of another kind ({kind}) were removed or cleaned"),
             format!("已删除或清理其他种类的单元格（{}）", kind.title().zh),
+        ),
+        Notice::ImpliedAge => (
+            "implied-ages",
+            "removed the ages of patients whom later dates show to be among the oldest".to_owned(),
+            "部分患者的年龄结合之后的日期可推出其属于最高龄组，已删除这些年龄".to_owned(),
         ),
         _ if Rules::of_plan(plan).escapes_formulas => (
             "formulas",

@@ -97,7 +97,10 @@ impl<'a> Tables<'a> {
         plan: Option<&Plan>,
     ) -> Result<(Indexer, AgesByFile), DatasetError> {
         let mut high_ages = AgesByFile::new();
-        let mut indexer = Indexer::new(schema);
+        let has_ages =
+            schema.tables().iter().flat_map(|table| &table.columns).any(|c| c.at.is_some());
+        let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
+        let mut indexer = Indexer::new(schema).with_implied_ages(has_ages && hides_oldest);
         for table in schema.parents_first().map_err(invalid)? {
             let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
             let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
@@ -154,6 +157,7 @@ fn invalid(error: SchemaError) -> DatasetError {
         SchemaError::UnknownPatient(_) => {
             phrase!("`--subject` or the plan's `subject`", "`--subject` 或方案中的 `subject`")
         }
+        SchemaError::UnusedDictionary(_) => phrase!("input", "输入"),
         _ => phrase!("schema", "结构文件"),
     };
     DatasetError::File { file: origin.into(), error: io_error(error) }

@@ -67,6 +67,10 @@ pub struct Source {
     pub(super) origin: Option<String>,
     /// The encoding of `text`, if it is known.
     pub(super) encoding: Option<Encoding>,
+    /// The encoding and labels of a statistical file, if a cut character has hidden them.
+    pub(super) uncut: Option<(Encoding, BTreeMap<String, String>)>,
+    /// The number of rows above the header, if it is known.
+    pub(super) rows_above: Option<u32>,
     /// Whether `text` is CSV that was made from parts, JSON lines or a statistical file.
     pub(super) is_converted: bool,
     /// The container of a note, unless it is plain text.
@@ -131,6 +135,8 @@ impl Source {
             labels: BTreeMap::new(),
             typed_columns: Vec::new(),
             typed_names: Vec::new(),
+            uncut: None,
+            rows_above: None,
             unpacked_images: NamedCopies::default(),
         }
     }
@@ -197,6 +203,7 @@ impl Source {
             Some(Encoding::Utf8) => self.encoding,
             detected => hints.encoding.or(detected),
         };
+        let hints = Hints { skip_rows: hints.skip_rows.or(self.rows_above), ..hints };
         match self.packing {
             Packing::Sheet => {
                 Hints { encoding: Some(Encoding::Utf8), delimiter: Some(b','), ..hints }

@@ -7,9 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
 
-use crate::classify::is_record_number;
+use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::header::compact;
-use crate::infer::{Draft, Field, Origin};
 use crate::keys::{Place, entity};
 use crate::model::ValueType;
 

@@ -42,6 +42,39 @@ pub(crate) fn is_month(text: &str) -> bool {
         })
 }
 
+/// The year of a week, month or quarter: `2023Q2`, `2023-W19`, `Q2 2023`, `Apr 1968`, `041968`.
+#[doc(hidden)]
+pub fn year_of_period(text: &str) -> Option<i32> {
+    let text = text.trim();
+    let year = |digits: &str| {
+        integer(digits)?.parse::<i32>().ok().filter(|year| (1880..2100).contains(year))
+    };
+    let is_part = |part: &str| {
+        let part = part.trim_matches([' ', '-', '/', '_', '.', '年', '第']).to_lowercase();
+        let is_up_to = |digits: Option<&str>, last: u8| {
+            digits.and_then(|digits| digits.parse().ok()).is_some_and(|n| (1..=last).contains(&n))
+        };
+        part.len() == 2 && is_up_to(Some(&part), 12)
+            || is_up_to(part.strip_suffix('月'), 12)
+            || is_up_to(part.strip_prefix('q').or(part.strip_suffix("季度")), 4)
+            || is_up_to(part.strip_prefix('w').or(part.strip_suffix('周')), 53)
+            || is_month_name(&part)
+    };
+    let leading = text.split_at_checked(4).filter(|(_, part)| is_part(part));
+    let trailing = || {
+        let (part, digits) = text.split_at_checked(text.len().checked_sub(4)?)?;
+        year(digits).filter(|_| is_part(part))
+    };
+    leading.and_then(|(digits, _)| year(digits)).or_else(trailing)
+}
+
+/// Whether a word names a month: `April`, `apr`.
+pub(crate) fn is_month_name(word: &str) -> bool {
+    (3..=9).contains(&word.len())
+        && word.bytes().all(|byte| byte.is_ascii_alphabetic())
+        && day(&format!("15 {word} 2020")).is_some()
+}
+
 /// Whether a day is the first or the last of its month.
 pub fn is_month_edge(day: Date) -> bool {
     day.day() == 1 || day.shifted(1).is_none_or(|next| next.day() == 1)

@@ -94,12 +94,13 @@ clues! {
     Derived, 90, "it follows from other columns of the table", "可由同表其他列推出";
     Neighbours, 10, "the other columns of the table suggest it", "同表其他列提示此种类";
     Rare, 50, "few patients share a value", "很少有患者取值相同";
+    Prose, 55, "the values are sentences", "取值为成句的文字";
     Shared, 10, "many patients share each value", "每个取值为多名患者共有";
     Unrecognised, 40, "nothing marks it as identifying", "未发现可识别个人的迹象";
     Opaque, 0, "the header says nothing", "列名不含可用信息";
     Lacking, 10, "no other column has this kind", "没有其他列属于此种类";
     Included, 80, "another key includes its values", "其取值包含在另一个键中";
-    CodeList, 90, "it is the key of a code list", "它是字典表的键";
+    CodeList, 90, "it belongs to a code list", "它属于字典表";
     Unreferenced, 0, "it looks like a foreign key, but references no table",
         "它像外键，但未关联到任何表";
     SeveralParents, 0, "several tables include its values", "多个表都包含其取值";
@@ -122,6 +123,13 @@ impl Schema {
     /// The assessment of each column. Only a schema that was just inferred by evidence has any.
     pub fn assessments(&self) -> &[Assessment] {
         &self.assessments
+    }
+
+    /// Keeps the assessments of the schema that this one corrects.
+    #[must_use]
+    pub fn with_assessments(mut self, inferred: &Schema) -> Schema {
+        self.assessments.clone_from(&inferred.assessments);
+        self
     }
 
     /// The doubtful columns and keys, the most doubtful first. A declared column is never doubtful.

@@ -4,16 +4,39 @@
 //! the last word.
 
 use medveil_identifiers::cell;
+use serde::Deserialize;
 
 /// The lower-case words of a column name, without its numbers.
 #[derive(Clone)]
 pub(crate) struct Header {
-    words: Vec<String>,
-    joined: String,
+    pub(crate) words: Vec<String>,
+    pub(crate) joined: String,
+    /// `joined` without the words that only seem to contain a listed one.
+    searchable: String,
+    pub(crate) roles: &'static Roles,
+}
+
+/// The words that give a header its role. `words/headers.toml` explains each list.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct Roles {
+    pub(crate) key: String,
+    key_lookalikes: String,
+    pub(crate) number: String,
+    pub(crate) patient: String,
+    pub(crate) entity: String,
+    provider: String,
+    code_system: String,
+    category: String,
+    description: String,
+    result: String,
+    date: String,
+    birth: String,
+    false_friends: String,
 }
 
 impl Header {
-    pub(crate) fn new(name: &str) -> Header {
+    pub(crate) fn new(name: &str, roles: &'static Roles) -> Header {
         let (mut spaced, mut previous) = (String::new(), ' ');
         for c in cell::header(name).chars() {
             if c.is_uppercase() && previous.is_lowercase() || c.is_ascii() != previous.is_ascii() {
@@ -23,19 +46,23 @@ impl Header {
             previous = c;
         }
         let words: Vec<String> = spaced.split_whitespace().map(str::to_owned).collect();
-        Header { joined: words.concat(), words }
+        let joined = words.concat();
+        let hidden = roles.false_friends.split_whitespace().filter(|word| joined.contains(word));
+        let searchable = hidden.fold(joined.clone(), |text, word| text.replace(word, " "));
+        Header { words, joined, searchable, roles }
     }
 
     /// Whether it has one of these words. Long and Chinese words also count inside others.
     pub(crate) fn has(&self, list: &str) -> bool {
-        list.split(' ').any(|word| {
-            word.len() >= 5 && self.joined.contains(word) || self.words.iter().any(|w| w == word)
+        list.split_whitespace().any(|word| {
+            word.len() >= 5 && self.searchable.contains(word)
+                || self.words.iter().any(|w| w == word)
         })
     }
 
     /// Whether it ends in one of these words.
     pub(crate) fn ends(&self, list: &str) -> bool {
-        list.split(' ').any(|word| {
+        list.split_whitespace().any(|word| {
             (word.len() >= 4 || !word.is_ascii()) && self.joined.ends_with(word)
                 || self.words.last().is_some_and(|last| last == word)
         })
@@ -43,20 +70,20 @@ impl Header {
 
     /// The name without its word for "id": `visit` for `visit_no`.
     pub(crate) fn stem(&self) -> &str {
-        let mut ends = KEY.split(' ').chain(NUMBER.split(' ')).chain(["code", "编码"]);
+        let keys = self.roles.key.split_whitespace().chain(self.roles.number.split_whitespace());
+        let mut ends = keys.chain(["code", "编码"]);
         ends.find_map(|end| self.joined.strip_suffix(end)).unwrap_or(&self.joined)
     }
 
     pub(crate) fn is_key(&self) -> bool {
         let is_glued = |word: &String| {
-            let mut lookalikes =
-                "oid aid acid luid lipid covid valid morbid amid zid olid ravid".split(' ');
+            let mut lookalikes = self.roles.key_lookalikes.split_whitespace();
             word.len() >= 4
                 && word.ends_with("id")
-                && (self.stem_ends(ENTITY)
+                && (self.stem_ends(&self.roles.entity)
                     || !crate::text::is_common(word) && !lookalikes.any(|end| word.ends_with(end)))
         };
-        self.ends(KEY)
+        self.ends(&self.roles.key)
             || self.ends("barcode")
             || self.names_patient()
             || self.words.last().is_some_and(is_glued)
@@ -64,18 +91,18 @@ impl Header {
 
     /// Whether it says "number", which may be a key or a count.
     pub(crate) fn is_number(&self) -> bool {
-        self.ends(NUMBER)
+        self.ends(&self.roles.number)
     }
 
     pub(crate) fn names_patient(&self) -> bool {
         let stem = self.stem();
         stem.len() < self.joined.len()
-            && (matches!(stem, "p" | "pt" | "pat" | "bene") || self.stem_ends(PATIENT))
+            && (matches!(stem, "p" | "pt" | "pat" | "bene") || self.stem_ends(&self.roles.patient))
     }
 
     /// Whether it names staff or a place, which many patients share.
     pub(crate) fn names_provider(&self) -> bool {
-        self.has(PROVIDER) || self.stem_ends(PROVIDER)
+        self.has(&self.roles.provider) || self.stem_ends(&self.roles.provider)
     }
 
     /// Whether it could be the key of any table.
@@ -89,25 +116,23 @@ impl Header {
     }
 
     pub(crate) fn is_code(&self) -> bool {
-        let names_code = self.ends("code codes cd 编码 代码") && !self.stem_ends(ENTITY)
+        let names_code = self.ends("code codes cd 编码 代码")
+            && !self.stem_ends(&self.roles.entity)
             || self.ends("codeid typeid unitid statusid") && !self.has("barcode");
         (names_code || self.names_code_system()) && !self.names_patient() && !self.names_provider()
     }
 
     pub(crate) fn names_code_system(&self) -> bool {
-        self.has("icd snomed sct loinc rxnorm rxcui ndc cpt hcpcs drg atc meddra concept cvx dgns")
+        self.has(&self.roles.code_system)
     }
 
     /// Whether a key with this name may be a local code: `admission_type_id`.
     pub(crate) fn names_category(&self) -> bool {
-        self.stem_ends(
-            "type class category status item concept code test component drug medication unit \
-             disposition source reason method route race dx diagnosis department specialty",
-        )
+        self.stem_ends(&self.roles.category)
     }
 
     pub(crate) fn is_description(&self) -> bool {
-        self.ends("description desc descr name nam label display title term 名称 描述")
+        self.ends(&self.roles.description)
             || self.ends("text") && (self.names_code_system() || self.has("code option choice"))
     }
 
@@ -123,30 +148,27 @@ impl Header {
     }
 
     pub(crate) fn is_result(&self) -> bool {
-        self.has("value val result answer response 结果 答案 取值 内容")
-            && !self.ends("unit units uom")
-            || self.joined == "值"
+        self.has(&self.roles.result) && !self.ends("unit units uom") || self.joined == "值"
     }
 
     /// Whether it clearly names a date. `time` and `day` may be durations.
     pub(crate) fn is_date(&self) -> bool {
-        self.has("date dt dte dat dtc dttm dtm dob dod datetime timestamp birthday 日期 生日")
-            || self.ends("date")
+        self.has(&self.roles.date) || self.ends("date")
     }
 
     pub(crate) fn is_birth(&self) -> bool {
-        self.has("birth born dob yob byear brthdtc 出生 生日")
+        self.has(&self.roles.birth)
     }
 
-    fn stem_ends(&self, list: &str) -> bool {
-        list.split(' ').any(|word| self.stem().ends_with(word))
+    pub(crate) fn stem_ends(&self, list: &str) -> bool {
+        list.split_whitespace().any(|word| self.stem().ends_with(word))
     }
 }
 
 /// Whether the name of a column or table has one of these lower-case words, which spaces separate.
 /// Words of five bytes or more also count inside others.
 pub fn has_word(name: &str, words: &str) -> bool {
-    Header::new(name).has(words)
+    crate::frozen::header(name).has(words)
 }
 
 /// A name in lower case, with only letters and digits.
@@ -158,19 +180,15 @@ pub(crate) fn compact(name: &str) -> String {
 /// The name that numbered siblings share: `diag` for `DIAG_01` and `DIAG_02`. Columns that are only
 /// numbered, such as `q1` and `var2`, have nothing in common.
 pub(crate) fn family(name: &str) -> Option<String> {
-    const ANONYMOUS: &str = "var variable col column field item question unnamed feature attr \
-                             attribute value val 字段 变量 问题";
     let name = compact(name);
     let stem = name.replace(char::is_numeric, "");
-    let is_named = stem.len() >= 2 && !ANONYMOUS.split(' ').any(|word| word == stem);
+    let is_named = !is_anonymous(&stem);
     (is_named && stem.len() < name.len()).then_some(stem)
 }
 
-const KEY: &str = "uuid guid identifier ident id uid csn key 编号 流水号";
-const NUMBER: &str = "number num nbr no nr 号码 号";
-const PATIENT: &str = "patient subject subj person participant beneficiary 患者 病人 受试者";
-const ENTITY: &str = "case visit enc encounter stay adm sample specimen bar record rec row study \
-                      order claim account member family fam hh household access item 就诊 标本";
-const PROVIDER: &str = "provider prov doctor physician nurse staff user clinician practitioner \
-                        hospital facility organization organisation fac payer payor \
-                        医生 医师 护士 机构";
+/// Whether a name without its numbers says only that this is a column.
+pub(crate) fn is_anonymous(stem: &str) -> bool {
+    const WORDS: &str = "var variable col column field item question unnamed feature attr \
+                         attribute 字段 变量 问题 列";
+    stem.len() < 2 || WORDS.split(' ').any(|word| word == stem)
+}

@@ -11,6 +11,7 @@ use crate::common_dates::DayCounts;
 use crate::dates;
 use crate::identifiers::Identifiers;
 use crate::joins::{Join, Joins};
+use crate::lifespans::Lifespans;
 use crate::model::{Column, Schema, Table, ValueType};
 use crate::profile::Cells;
 use crate::sample::{Map, hash};
@@ -25,6 +26,8 @@ pub struct Index {
     pub(crate) common_dates: BTreeMap<String, Vec<Date>>,
     pub(crate) identifiers: Identifiers,
     joins: Vec<Join>,
+    /// For old patients, by hash: the highest age that a row states, and that which dates imply.
+    pub(crate) implied_ages: BTreeMap<u64, (i16, i16)>,
 }
 
 /// Builds an [`Index`]. Tables must come in the order of [`Schema::parents_first`].
@@ -32,6 +35,8 @@ pub struct Indexer {
     pub(crate) index: Index,
     pub(crate) joins: Joins,
     pub(crate) days: BTreeMap<String, DayCounts>,
+    /// It grows with the patients, so it exists only once an age needs it.
+    pub(crate) lifespans: Option<Lifespans>,
 }
 
 impl Index {
@@ -63,6 +68,14 @@ impl Index {
         self.common_dates.get(&column.name).filter(|_| !column.shift_all).map_or(&[], Vec::as_slice)
     }
 
+    /// Whether all stated ages of a patient are below `top`, but one of them and a later date show
+    /// that the patient has reached it.
+    #[doc(hidden)]
+    pub fn outlives(&self, patient: &str, top: f64) -> bool {
+        let ages = self.implied_ages.get(&hash(patient));
+        ages.is_some_and(|(stated, reached)| f64::from(*stated) < top && f64::from(*reached) >= top)
+    }
+
     /// The identifiers of the extract's people.
     pub fn identifiers(&self) -> &Identifiers {
         &self.identifiers
@@ -81,7 +94,14 @@ impl Indexer {
         let keys = indirect.filter_map(|table| table.link()?.key.clone());
         let owners = keys.map(|key| (key, Map::default())).collect();
         let index = Index { owners, ..Index::default() };
-        Indexer { index, joins: Joins::new(schema), days: BTreeMap::new() }
+        Indexer { index, joins: Joins::new(schema), days: BTreeMap::new(), lifespans: None }
+    }
+
+    /// Sets whether it also finds the ages that dates imply, for [`Index::outlives`].
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_implied_ages(self, is_wanted: bool) -> Indexer {
+        Indexer { lifespans: is_wanted.then(Lifespans::new), ..self }
     }
 
     /// The identifiers, for adding those of records that are not in tables.
@@ -97,6 +117,7 @@ impl Indexer {
             return;
         }
         let patients = self.patients(table, block);
+        self.lifespans.iter_mut().for_each(|lifespans| lifespans.add(table, block, &patients));
         let mut secrets = Vec::new();
         for (at, column) in table.columns.iter().enumerate() {
             let cells = patients.iter().enumerate().map(|(row, who)| (block.text(row, at), who));
@@ -130,7 +151,8 @@ impl Indexer {
         if self.days.values().map(DayCounts::days).sum::<usize>() <= 1 {
             common_dates.clear();
         }
-        Index { common_dates, joins: self.joins.finish(), ..self.index }
+        let implied_ages = self.lifespans.map(Lifespans::finish).unwrap_or_default();
+        Index { common_dates, joins: self.joins.finish(), implied_ages, ..self.index }
     }
 
     fn patients(&self, table: &Table, block: &dyn Cells) -> Vec<Arc<str>> {

@@ -2,25 +2,20 @@
 //!
 //! A declaration beats a standard, a standard beats a REDCap dictionary, and all beat inference.
 
-use std::collections::BTreeMap;
-
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::code::calendar::{Order, Orders};
 use medveil_identifiers::kind::Kind;
-use medveil_identifiers::{cell, pattern};
+use medveil_identifiers::pattern;
 
-use crate::classify::{Verdict, classify, is_record_number};
 use crate::constraints::{self, Constraints};
-use crate::header::Header;
-use crate::keys::{KeyValues, Keys};
+use crate::draft::{Draft, Field, Origin, Verdict, is_record_number};
+use crate::keys::KeyValues;
 use crate::model::{Column, Schema, SchemaError, Table, ValueType};
-use crate::patients;
 use crate::profile::Profile;
 use crate::redcap::Dictionary;
-use crate::sample::Map;
-use crate::siblings::Siblings;
 use crate::standards::Standard;
+use crate::{classifier, frozen};
 
 /// What decides the kinds and keys of columns. A plan's rules select it.
 #[doc(hidden)]
@@ -34,43 +29,20 @@ pub enum Classifier {
 }
 
 /// Collects tables, and infers their schema.
+///
+/// The default guesses as rules versions 1 to 3 do, so that their releases can be repeated.
 #[derive(Default)]
 pub struct Inference {
     classifier: Classifier,
     tables: Vec<Draft>,
-    dictionaries: Vec<Dictionary>,
+    /// Each with its file.
+    dictionaries: Vec<(String, Dictionary)>,
     /// By file.
     constraints: BTreeMap<String, Constraints>,
     /// The orders of day and month that fit all dates so far.
     orders: Option<Orders>,
     /// The orders that the user states, by file.
     stated: BTreeMap<String, Order>,
-}
-
-/// A table whose model is not final.
-pub(crate) struct Draft {
-    /// The model, without its columns.
-    pub(crate) table: Table,
-    pub(crate) standard: Option<&'static Standard>,
-    pub(crate) fields: Vec<Field>,
-    /// The field that leads to the patient.
-    pub(crate) link: Option<usize>,
-}
-
-/// A column whose model is not final. Of its profile, only hashes remain.
-pub(crate) struct Field {
-    pub(crate) verdict: Verdict,
-    pub(crate) header: Header,
-    pub(crate) origin: Origin,
-    pub(crate) values: KeyValues,
-    pub(crate) rows: Vec<Option<u64>>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Origin {
-    Declared,
-    Standard,
-    Inferred,
 }
 
 impl Inference {
@@ -87,18 +59,14 @@ impl Inference {
     /// Adds a table whose rows have all been profiled.
     pub fn add(&mut self, mut profile: Profile) {
         profile.finish();
+        let weighs_evidence = self.classifier == Classifier::Evidence;
         let profiles = &profile.columns;
         let names: Vec<&str> = profiles.iter().map(|column| &*column.finding.name).collect();
-        let headers: Vec<Header> = names.iter().map(|name| Header::new(name)).collect();
-        let mut verdicts: Vec<Verdict> = profiles
-            .iter()
-            .zip(&headers)
-            .map(|(column, header)| classify(column, header))
-            .collect();
-        let table = crate::model::table_name(&profile.file);
-        Siblings { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
-
-        let standard = Standard::recognise(&names);
+        let (standard, (headers, verdicts)) = if weighs_evidence {
+            (Standard::recognise(&names, classifier::standards()), classifier::columns(&profile))
+        } else {
+            (Standard::recognise(&names, frozen::standards()), frozen::columns(&profile))
+        };
         let mut fields = Vec::with_capacity(names.len());
         for ((mut verdict, header), values) in verdicts.into_iter().zip(headers).zip(profiles) {
             let known = standard.and_then(|standard| standard.column(&verdict.column.name));
@@ -107,7 +75,7 @@ impl Inference {
             let known = known.filter(|known| !has_ids || is_record_number(known.kind));
             let origin = if known.is_some() { Origin::Standard } else { Origin::Inferred };
             if let Some(known) = known {
-                verdict = Verdict { column: complete(known, verdict.column), if_shared: None };
+                verdict = Verdict::new(complete(known, verdict.column));
             }
             verdict.column.label =
                 profile.labels.remove(&verdict.column.name).or(verdict.column.label);
@@ -120,16 +88,18 @@ impl Inference {
                 && column.kind != Some(Kind::EventDate)
                 || values.is_unique();
             let rows = if is_compared { values.row_hashes() } else { Vec::new() };
-            fields.push(Field { values: KeyValues::new(values), verdict, header, origin, rows });
+            let glimpse = weighs_evidence.then(|| values.glimpse());
+            let values = KeyValues::new(values);
+            fields.push(Field { values, verdict, header, origin, rows, glimpse });
         }
+        self.dictionaries.extend(profile.dictionary.map(|found| (profile.file.clone(), found)));
         let table = Table {
             file: profile.file,
             standard: standard.map(|standard| standard.name.clone()),
             keep_types: standard.is_some_and(|standard| standard.keep_types),
             ..Table::default()
         };
-        self.tables.push(Draft { table, standard, fields, link: None });
-        self.dictionaries.extend(profile.dictionary);
+        self.tables.push(Draft { table, standard, fields, link: None, items: profile.items.found });
     }
 
     /// Adds the keys that a database declares for the table in a file.
@@ -150,6 +120,7 @@ impl Inference {
     /// # Errors
     /// The declarations contradict the tables or each other.
     pub fn finish(self, declared: &Schema, patient: Option<&str>) -> Result<Schema, SchemaError> {
+        let weighs_evidence = self.classifier == Classifier::Evidence;
         let Inference { mut tables, dictionaries, constraints, orders, stated, .. } = self;
         // A schema may cover more than the input. But beside a table that it omits, that is a typo.
         let files: BTreeSet<&str> = tables.iter().map(|draft| draft.table.file.as_str()).collect();
@@ -158,13 +129,12 @@ impl Inference {
         {
             return Err(SchemaError::UnknownTable(extra.file.clone()));
         }
+        if weighs_evidence {
+            classifier::apply_dictionaries(&dictionaries, &mut tables)?;
+        } else {
+            frozen::apply_dictionaries(&dictionaries, &mut tables);
+        }
         for draft in &mut tables {
-            for dictionary in &dictionaries {
-                if dictionary.record_id.as_ref().is_some_and(|id| draft.position(id).is_some()) {
-                    draft.fields.iter_mut().for_each(|field| dictionary.apply(&mut field.verdict));
-                    draft.table.standard = Some("REDCap".to_owned());
-                }
-            }
             if let Some(table) = declared.table(&draft.table.file) {
                 draft.declare(table)?;
             }
@@ -177,101 +147,16 @@ impl Inference {
             name_patient(&mut tables, name)?;
         }
         constraints::apply(&constraints, &mut tables);
-        let keys = Keys::find(&mut tables);
-        patients::link(&mut tables, &keys);
-        keys.apply(&mut tables);
-        let schema = Schema::new(tables.into_iter().map(Draft::finish).collect());
+        let mut assessments = Vec::new();
+        if weighs_evidence {
+            assessments = classifier::relate(&mut tables);
+        } else {
+            frozen::relate(&mut tables);
+        }
+        let mut schema = Schema::new(tables.into_iter().map(Draft::into_table).collect());
+        schema.assessments = assessments;
         schema.check()?;
         Ok(schema)
-    }
-}
-
-impl Draft {
-    pub(crate) fn position(&self, name: &str) -> Option<usize> {
-        self.fields.iter().position(|field| cell::same_header(&field.verdict.column.name, name))
-    }
-
-    fn declare(&mut self, table: &Table) -> Result<(), SchemaError> {
-        let unknown = |name: &String| SchemaError::UnknownColumn(table.file.clone(), name.clone());
-        for column in &table.columns {
-            let at = self.position(&column.name).ok_or_else(|| unknown(&column.name))?;
-            let field = &mut self.fields[at];
-            let name = field.verdict.column.name.clone();
-            let is_link = [&table.patient, &table.through].contains(&&Some(column.name.clone()));
-            let kind = column.kind.or(match column.value_type {
-                _ if column.key.is_some() => Some(Kind::UniqueId),
-                // An entry that says neither what a column is nor how it is written is inferred.
-                ValueType::Mixed if column.kind.is_none() => {
-                    let inferred = &mut field.verdict.column;
-                    inferred.label = column.label.clone().or(inferred.label.take());
-                    inferred.unit = column.unit.clone().or(inferred.unit.take());
-                    inferred.of = column.of.clone().or(inferred.of.take());
-                    inferred.required |= column.required;
-                    inferred.shift_all |= column.shift_all;
-                    continue;
-                }
-                _ if is_link => Some(Kind::UniqueId),
-                ValueType::Mixed
-                | ValueType::Number
-                | ValueType::Code
-                | ValueType::Category
-                | ValueType::Text
-                | ValueType::Public => None,
-                _ => Some(Kind::EventDate),
-            });
-            let column = Column { name, kind, ..column.clone() };
-            (field.verdict, field.origin) = (Verdict { column, if_shared: None }, Origin::Declared);
-        }
-        if let Some(name) = table.through.as_ref().or(table.patient.as_ref()) {
-            self.link = Some(self.position(name).ok_or_else(|| unknown(name))?);
-        }
-        let is_complete = table.columns.len() == self.fields.len();
-        self.table = Table {
-            standard: self.table.standard.take(),
-            keep_types: table.keep_types || self.table.keep_types && !is_complete,
-            columns: Vec::new(),
-            ..table.clone()
-        };
-        Ok(())
-    }
-
-    /// The percentage of a column's cells whose value several patients have.
-    pub(crate) fn shared(&self, at: usize) -> usize {
-        let owner = |row: usize| match self.link {
-            Some(link) => self.fields[link].rows.get(row).copied().flatten(),
-            None => Some(row as u64),
-        };
-        let mut values: Map<u64, (usize, Vec<u64>)> = Map::default();
-        for (row, value) in self.fields[at].rows.iter().enumerate() {
-            let Some(value) = value else { continue };
-            let (cells, owners) = values.entry(*value).or_default();
-            *cells += 1;
-            let new = owner(row).filter(|owner| owners.len() < SEVERAL && !owners.contains(owner));
-            owners.extend(new);
-        }
-        let count = |owners_needed: usize| -> usize {
-            let values = values.values().filter(|(_, owners)| owners.len() >= owners_needed);
-            values.map(|(cells, _)| cells).sum()
-        };
-        count(SEVERAL) * 100 / count(0).max(1)
-    }
-
-    fn finish(mut self) -> Table {
-        for at in 0..self.fields.len() {
-            let Some((value_type, kind)) = self.fields[at].verdict.if_shared else { continue };
-            let shared = if self.table.reference { 100 } else { self.shared(at) };
-            let verdict = &mut self.fields[at].verdict;
-            match shared {
-                90.. => verdict.set(value_type, kind),
-                // A list with typed entries among it.
-                50.. if verdict.column.kind == Some(Kind::FreeText) => {
-                    verdict.set(ValueType::Mixed, kind)
-                }
-                _ => {}
-            }
-        }
-        let columns = self.fields.into_iter().map(|field| field.verdict.column).collect();
-        Table { columns, ..self.table }
     }
 }
 
@@ -296,6 +181,3 @@ fn name_patient(tables: &mut [Draft], name: &str) -> Result<(), SchemaError> {
     }
     if is_found { Ok(()) } else { Err(SchemaError::UnknownPatient(name.to_owned())) }
 }
-
-/// The number of patients who make a value a category. Two may be relatives.
-const SEVERAL: usize = 3;

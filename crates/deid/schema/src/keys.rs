@@ -1,16 +1,15 @@
-//! Finds the columns that join, and gives each key its pseudonym space.
+//! Groups the columns that join into keys, and gives each key its pseudonym space.
 //!
-//! Columns with one name join. Others join if the values of one are included in the other, and that
-//! is no accident: the values are distinctive, or the names agree. Running numbers are always
-//! included in each other.
+//! Columns with one name join, and so do those with the same distinctive values. A classifier names
+//! further pairs. All rules versions name and space their keys alike, so that a study keeps its
+//! pseudonyms from one delivery to the next.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use medveil_identifiers::kind::{Class, Kind};
 
-use crate::classify::is_record_number;
+use crate::draft::{Draft, Field, Origin, is_record_number};
 use crate::header::{Header, compact};
-use crate::infer::{Draft, Field, Origin};
 use crate::model::{ValueType, table_name};
 use crate::profile::{ColumnProfile, VALUES};
 use crate::sample::{Map, Sample};
@@ -25,6 +24,8 @@ pub(crate) struct KeyValues {
     /// The fewest and the most digits, if all values are whole numbers.
     digits: Option<(usize, usize)>,
     has_leading_zeros: bool,
+    /// The lowest and the highest value, if all are whole numbers.
+    pub(crate) range: Option<(u128, u128)>,
 }
 
 /// The keys of an extract.
@@ -39,7 +40,7 @@ pub(crate) struct Key {
     pub(crate) header: Header,
     pub(crate) members: Vec<Place>,
     pub(crate) kind: Kind,
-    values: Sample<()>,
+    pub(crate) values: Sample<()>,
 }
 
 /// The index of a table, and of a field in it.
@@ -62,17 +63,22 @@ impl KeyValues {
             is_distinctive: is_sparse && profile.rough_percent(text::is_token) >= 60,
             digits: lengths().min().zip(lengths().max()),
             has_leading_zeros: integers.iter().any(|n| n.len() > 1 && n.starts_with('0')),
+            range,
             sample,
         }
     }
 }
 
 impl Keys {
-    pub(crate) fn find(tables: &mut [Draft]) -> Keys {
+    /// `pairs` names the keys that join although their names differ.
+    pub(crate) fn find(
+        tables: &mut [Draft],
+        pairs: impl FnOnce(&[Key], &[Draft]) -> Vec<(usize, usize)>,
+    ) -> Keys {
         let mut keys = by_name(tables);
-        let pairs = [by_values(&keys, tables), by_stems(&keys), by_generic_name(&keys, tables)];
+        let pairs = pairs(&keys, tables);
         let mut roots: Vec<usize> = (0..keys.len()).collect();
-        for (a, b) in pairs.into_iter().flatten() {
+        for (a, b) in pairs {
             let (a, b) = (roots[a], roots[b]);
             let rank = |at: usize| (keys[at].origin(tables), keys[at].name.len(), at);
             let (kept, merged) = if rank(a) < rank(b) { (a, b) } else { (b, a) };
@@ -95,6 +101,11 @@ impl Keys {
             kept.values.merge(&merged.values);
             kept.kind = stronger(kept.kind, merged.kind);
         }
+        Keys::new(keys)
+    }
+
+    /// Indexes the keys that have members.
+    pub(crate) fn new(mut keys: Vec<Key>) -> Keys {
         keys.retain(|key| !key.members.is_empty());
         let places = keys.iter().enumerate();
         let by_field =
@@ -159,7 +170,7 @@ impl Key {
         self.members.iter().map(|(table, at)| &tables[*table].fields[*at])
     }
 
-    fn origin(&self, tables: &[Draft]) -> Origin {
+    pub(crate) fn origin(&self, tables: &[Draft]) -> Origin {
         self.fields(tables).map(|field| field.origin).min().unwrap_or(Origin::Inferred)
     }
 
@@ -168,7 +179,7 @@ impl Key {
             || self.header.names_patient()
     }
 
-    fn is_patient(&self, tables: &[Draft]) -> bool {
+    pub(crate) fn is_patient(&self, tables: &[Draft]) -> bool {
         self.members.iter().any(|(table, at)| {
             tables[*table].link == Some(*at) && tables[*table].table.through.is_none()
         })
@@ -182,23 +193,24 @@ impl Key {
     fn is_code(&self, tables: &[Draft]) -> bool {
         self.fields(tables).all(|field| field.verdict.if_shared.is_some())
             && self.members.iter().any(|(table, at)| {
-                tables[*table].link.is_some() && tables[*table].shared(*at) >= 50
+                let (draft, needed) = (&tables[*table], tables[*table].fields[*at].verdict.sharing);
+                (draft.link.is_some() || needed < 50) && draft.shared(*at) >= needed.min(50)
             })
     }
 
-    fn is_within(&self, other: &Key) -> bool {
+    pub(crate) fn is_within(&self, other: &Key) -> bool {
         let (found, compared) = self.values.found_in(&other.values);
         found > 0 && found * 10 >= compared * 7
     }
 
-    fn shares_table(&self, other: &Key) -> bool {
+    pub(crate) fn shares_table(&self, other: &Key) -> bool {
         let has = |table: &usize| other.members.binary_search_by_key(table, |p| p.0).is_ok();
         self.members.iter().any(|(table, _)| has(table))
     }
 
     /// The column that the others reference: one with unique values, best in the table that is
     /// named after the key.
-    fn primary(&self, tables: &[Draft]) -> Option<Place> {
+    pub(crate) fn primary(&self, tables: &[Draft]) -> Option<Place> {
         let rank = |(table, at): Place| {
             let (draft, field) = (&tables[table], &tables[table].fields[at]);
             let is_named = field.verdict.column.primary
@@ -284,7 +296,8 @@ fn by_name(tables: &mut [Draft]) -> Vec<Key> {
                 None => compact(&column.name),
             };
             let key = keys.entry(name.clone()).or_insert_with(|| {
-                let (header, values) = (Header::new(&name), Sample::new(4 * VALUES));
+                let header = Header::new(&name, field.header.roles);
+                let values = Sample::new(4 * VALUES);
                 Key { name, header, members: Vec::new(), kind, values }
             });
             key.members.push((table, at));
@@ -296,7 +309,7 @@ fn by_name(tables: &mut [Draft]) -> Vec<Key> {
 }
 
 /// Pairs of a key and a distinctive one that includes it.
-fn by_values(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
+pub(crate) fn by_values(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
     let mut holders: Map<u64, Vec<usize>> = Map::default();
     for (at, key) in keys.iter().enumerate() {
         if key.fields(tables).any(|field| field.values.is_distinctive) {
@@ -315,55 +328,6 @@ fn by_values(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
         pairs.extend(others.into_iter().filter(|o| key.is_within(&keys[*o])).map(|o| (at, o)));
     }
     pairs
-}
-
-/// Pairs with related names and common values: `prior_visit_id` and `visit_id`, `enc` and
-/// `encounter_id`, `pid` and `patient_no`.
-fn by_stems(keys: &[Key]) -> Vec<(usize, usize)> {
-    let mut stems: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (at, key) in keys.iter().enumerate() {
-        stems.entry(key.header.stem()).or_default().push(at);
-    }
-    let patients: Vec<usize> = (0..keys.len()).filter(|at| keys[*at].names_patient()).collect();
-    let named = |stem: &str| stems.get(stem).filter(|_| stem.len() >= 3).into_iter().flatten();
-    let mut pairs = Vec::new();
-    for (at, key) in keys.iter().enumerate() {
-        let stem = key.header.stem();
-        let cuts = || stem.char_indices().skip(1).map(|(cut, _)| cut);
-        let roles = cuts().flat_map(|cut| named(&stem[cut..]));
-        pairs.extend(roles.filter(|other| key.is_within(&keys[**other])).map(|other| (at, *other)));
-        let synonyms = (cuts().take(4).flat_map(|cut| named(&stem[..cut])))
-            .chain(named(stem))
-            .chain(patients.iter().filter(|_| key.names_patient()));
-        for other in synonyms.filter(|other| !key.shares_table(&keys[**other])) {
-            if key.is_within(&keys[*other]) || keys[*other].is_within(key) {
-                pairs.push((at, *other));
-            }
-        }
-    }
-    pairs
-}
-
-/// Pairs of columns called `id` that mean the same thing in each table, as in study exports.
-fn by_generic_name(keys: &[Key], tables: &[Draft]) -> Vec<(usize, usize)> {
-    let is_candidate = |key: &Key| {
-        !key.header.names_provider()
-            && key.members.iter().all(|(table, at)| {
-                let fields = &tables[*table].fields;
-                let is_key = |field: &&Field| field.header.is_key();
-                let Field { header, values, .. } = &fields[*at];
-                header.is_generic()
-                    && !header.numbers_rows()
-                    && (!values.is_unique || fields.iter().filter(is_key).count() <= 1)
-            })
-    };
-    let candidates: Vec<usize> = (0..keys.len()).filter(|at| is_candidate(&keys[*at])).collect();
-    let Some(parent) = candidates.iter().copied().max_by_key(|at| keys[*at].values.distinct())
-    else {
-        return Vec::new();
-    };
-    let children = candidates.into_iter().filter(|at| keys[*at].is_within(&keys[parent]));
-    children.map(|child| (child, parent)).collect()
 }
 
 /// What a row of a table is, by the table's name: `visit` for `Visits_2024.csv`.

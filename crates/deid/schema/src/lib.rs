@@ -34,35 +34,38 @@
 //! | `model` | the schema and its file |
 //! | `sample`, `profile` | bounded samples of a table |
 //! | `header`, `text`, [`dates`] | read column names, words and dates |
-//! | `classify`, `siblings` | judge a column by its values, then by the rest of its table |
-//! | `standards`, `redcap` | known schemas; REDCap data dictionaries |
+//! | `classifier`, `evidence` | weigh what each column is and how tables join; doubtful choices |
+//! | `frozen` | the guessing of rules versions 1 to 3, to repeat their releases |
+//! | `standards`, `redcap`, `items` | known schemas; REDCap data dictionaries; lookup tables |
 //! | `constraints` | the keys that a database declares |
-//! | `infer`, `keys`, `patients` | the whole extract: joins, and paths to the patient |
-//! | `index`, `joins`, `common_dates` | facts from all rows |
+//! | `infer`, `draft`, `keys` | the whole extract: declarations, keys and pseudonym spaces |
+//! | `index`, `joins`, `common_dates`, `lifespans` | facts from all rows |
 //! | `parts` | profiles and indexes of partitions, and their merging |
 //! | `identifiers`, [`screen`] | the residual check; unexpected cells in kept columns |
 
-mod classify;
+mod classifier;
 mod common_dates;
 mod constraints;
 pub mod dates;
+mod draft;
 mod evidence;
+mod frozen;
 mod header;
 mod identifiers;
 mod index;
 mod infer;
+mod items;
 mod joins;
 mod keys;
+mod lifespans;
 mod model;
 #[doc(hidden)]
 pub mod parts;
-mod patients;
 mod profile;
 mod redcap;
 mod sample;
 mod sampled;
 pub mod screen;
-mod siblings;
 mod standards;
 mod text;
 
@@ -78,5 +81,7 @@ pub use infer::Inference;
 pub use joins::Join;
 pub use model::{Column, Schema, SchemaError, Table, ValueType, table_name};
 pub use profile::{Cells, Profile};
+#[doc(hidden)]
+pub use redcap::is_dictionary_header;
 #[doc(hidden)]
 pub use sampled::SampledColumn;

@@ -92,6 +92,14 @@ pub struct Column {
     /// For a year: the column with the whole date. For results: the column that names the item.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub of: Option<String>,
+    /// For an age: the column with the date on which the patient had it.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at: Option<String>,
+    /// For results: the identifying kind that each code in the column `of` stands for.
+    #[doc(hidden)]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub items: BTreeMap<String, Kind>,
     /// Whether a released cell must not be empty.
     #[serde(default, skip_serializing_if = "Not::not")]
     pub required: bool,
@@ -143,6 +151,10 @@ pub enum ValueType {
     Time,
     /// Published data, such as a vocabulary. Only the residual check applies.
     Public,
+    /// A week, month or quarter with its year, in any order: `2023Q2`, `041968`.
+    Period,
+    /// Codes of small areas, such as census tracts. They cannot be made coarser.
+    Area,
 }
 
 /// Why a schema cannot be used.
@@ -189,6 +201,17 @@ pub enum SchemaError {
         "{_0} 与 {_1} 的 `key` 相同；两者的 `kind`、`space` 和 `integer` 也须相同"
     )]
     KeyMismatch(String, String),
+    /// A data dictionary describes none of the tables beside it.
+    #[error(
+        "the data dictionary {0} describes no table of the input, so the identifiers that it \
+         flags cannot be found; add its export, or leave the dictionary out"
+    )]
+    #[coded(
+        "schema.unused_dictionary",
+        "数据字典 {_0} 与输入中的任何表都不对应，无法找到其标记的标识符；\
+         请加入对应的导出文件，或去掉该字典"
+    )]
+    UnusedDictionary(String),
 }
 
 impl Schema {
@@ -293,7 +316,7 @@ impl Schema {
     pub(crate) fn check(&self) -> Result<(), SchemaError> {
         let mut keys = BTreeMap::new();
         for table in &self.tables {
-            let others = table.columns.iter().flat_map(|column| &column.of);
+            let others = table.columns.iter().flat_map(|c| c.of.iter().chain(&c.at));
             let mut named = table.patient.iter().chain(&table.through).chain(others);
             if let Some(name) = named.find(|name| table.position(name).is_none()) {
                 return Err(SchemaError::UnknownColumn(table.file.clone(), name.clone()));

@@ -1,7 +1,7 @@
 //! Profiles and indexes of a table's partitions. Merged in order, they equal those of the table.
 //!
 //! [`Owners`] and [`IdentifierShard`] grow with the data, so they are split into shards by hash.
-//! The other parts are bounded.
+//! The other parts are bounded, except for a few bytes a patient where dates can imply an age.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,7 +13,9 @@ use medveil_identifiers::kind::Kind;
 
 use crate::common_dates::DayCounts;
 use crate::identifiers::FILTER_WORDS;
+use crate::items::Item;
 use crate::joins::Joins;
+use crate::lifespans::Lifespans;
 use crate::profile::{ColumnProfile, ROWS};
 use crate::redcap::Dictionary;
 use crate::sample::{Map, Sample, hash, shard};
@@ -25,6 +27,7 @@ pub struct ProfilePart {
     values: Vec<Sample<(String, u64)>>,
     cells: Vec<Vec<String>>,
     dictionary: Option<Dictionary>,
+    items: Vec<Item>,
 }
 
 #[doc(hidden)]
@@ -39,7 +42,7 @@ impl Profile {
     pub fn into_part(self) -> ProfilePart {
         let samples = |column: ColumnProfile| (column.values, column.cells);
         let (values, cells) = self.columns.into_iter().map(samples).unzip();
-        ProfilePart { values, cells, dictionary: self.dictionary }
+        ProfilePart { values, cells, dictionary: self.dictionary, items: self.items.found }
     }
 
     /// Adds the next partition.
@@ -48,6 +51,7 @@ impl Profile {
             column.values.absorb(values, |(_, count), (_, more)| *count += more);
             column.cells.extend(cells);
         }
+        self.items.found.extend(part.items);
         if let Some((own, later)) = self.dictionary.as_mut().zip(part.dictionary) {
             own.absorb(later);
         }
@@ -60,6 +64,7 @@ pub struct IndexPart {
     joins: Joins,
     days: BTreeMap<String, DayCounts>,
     identifiers: IdentifierShard,
+    lifespans: Option<Lifespans>,
 }
 
 #[doc(hidden)]
@@ -83,14 +88,21 @@ impl Indexer {
         split
     }
 
+    pub fn finds_implied_ages(&self) -> bool {
+        self.lifespans.is_some()
+    }
+
     pub fn into_part(self) -> IndexPart {
         let identifiers = self.index.identifiers.to_shard();
-        IndexPart { joins: self.joins, days: self.days, identifiers }
+        IndexPart { joins: self.joins, days: self.days, identifiers, lifespans: self.lifespans }
     }
 
     /// Adds the next partition.
     pub fn absorb(&mut self, part: IndexPart) {
         self.joins.absorb(part.joins);
+        if let Some((own, later)) = self.lifespans.as_mut().zip(part.lifespans) {
+            own.absorb(later);
+        }
         for (column, days) in part.days {
             self.days.entry(column).or_default().absorb(days);
         }
@@ -102,6 +114,7 @@ impl Indexer {
 #[derive(Default, BorshSerialize, BorshDeserialize)]
 pub struct SharedIndex {
     common_days: BTreeMap<String, Vec<i32>>,
+    implied_ages: BTreeMap<u64, (i16, i16)>,
     identifiers: IdentifierShard,
 }
 
@@ -112,7 +125,8 @@ impl Index {
             (column.clone(), dates.iter().map(|date| date.day_number()).collect())
         };
         let common_days = self.common_dates.iter().map(numbers).collect();
-        SharedIndex { common_days, identifiers: self.identifiers.to_shard() }
+        let implied_ages = self.implied_ages.clone();
+        SharedIndex { common_days, implied_ages, identifiers: self.identifiers.to_shard() }
     }
 
     /// The index of a partition. `identifiers` are those from the cluster's shards.
@@ -122,7 +136,7 @@ impl Index {
         };
         let common_dates = shared.common_days.into_iter().map(dates).collect();
         let mut index = Index::from_common_dates(common_dates);
-        index.identifiers = identifiers;
+        (index.identifiers, index.implied_ages) = (identifiers, shared.implied_ages);
         index.identifiers.append(&shared.identifiers);
         index
     }

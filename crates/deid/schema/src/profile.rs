@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use medveil_detect::ColumnFinding;
 use medveil_identifiers::cell;
 
+use crate::items::Items;
 use crate::redcap::Dictionary;
 use crate::sample::{Sample, hash};
 
@@ -23,6 +24,7 @@ pub struct Profile {
     pub(crate) file: String,
     pub(crate) columns: Vec<ColumnProfile>,
     pub(crate) dictionary: Option<Dictionary>,
+    pub(crate) items: Items,
     pub(crate) labels: BTreeMap<String, String>,
     pub(crate) rows: usize,
     pub(crate) stride: usize,
@@ -40,6 +42,7 @@ impl Profile {
     /// Starts on a table. `findings` are the detector's proposals for its columns.
     pub fn new(file: &str, findings: Vec<ColumnFinding>) -> Profile {
         let dictionary = Dictionary::recognise(&findings);
+        let items = Items::new(&findings);
         let column =
             |finding| ColumnProfile { finding, values: Sample::new(VALUES), cells: Vec::new() };
         let columns = findings.into_iter().map(column).collect();
@@ -47,6 +50,7 @@ impl Profile {
             file: file.to_owned(),
             columns,
             dictionary,
+            items,
             labels: BTreeMap::new(),
             rows: 0,
             stride: 1,
@@ -62,6 +66,7 @@ impl Profile {
     /// Adds the next block.
     pub fn add(&mut self, block: &dyn Cells) {
         let rows = block.rows();
+        self.items.add(block, self.rows);
         for (at, column) in self.columns.iter_mut().enumerate().take(block.columns()) {
             for row in 0..rows {
                 let text = block.text(row, at);
@@ -132,6 +137,12 @@ impl ColumnProfile {
         repeated * 50 < self.values.entries.len()
     }
 
+    /// A copy with few values and no rows.
+    pub(crate) fn glimpse(&self) -> ColumnProfile {
+        let values = self.values.thinned(64);
+        ColumnProfile { finding: self.finding.clone(), values, cells: Vec::new() }
+    }
+
     /// A hash of each sampled cell; `None` if it is missing.
     pub(crate) fn row_hashes(&self) -> Vec<Option<u64>> {
         self.cells.iter().map(|text| (!text.is_empty()).then(|| loose_hash(text))).collect()
@@ -140,7 +151,7 @@ impl ColumnProfile {
 
 /// A hash that ignores what spreadsheets do to keys: `007`, `7` and `7.0` are equal.
 #[inline]
-fn loose_hash(text: &str) -> u64 {
+pub(crate) fn loose_hash(text: &str) -> u64 {
     let text = text.trim_ascii();
     hash(text.strip_suffix(".0").unwrap_or(text).trim_start_matches('0'))
 }

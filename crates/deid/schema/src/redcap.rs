@@ -6,7 +6,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use medveil_detect::ColumnFinding;
 use medveil_identifiers::kind::{Class, Kind};
 
-use crate::classify::Verdict;
+use crate::draft::Verdict;
 use crate::header::compact;
 use crate::model::ValueType;
 use crate::profile::Cells;
@@ -17,16 +17,35 @@ pub(crate) struct Dictionary {
     positions: Vec<usize>,
     /// The first field, which identifies the record.
     pub(crate) record_id: Option<String>,
-    fields: BTreeMap<String, Field>,
+    pub(crate) fields: BTreeMap<String, Field>,
 }
 
 #[derive(BorshSerialize, BorshDeserialize)]
-struct Field {
+pub(crate) struct Field {
     widget: String,
-    label: String,
+    pub(crate) label: String,
     choices: String,
     validation: String,
-    is_identifier: bool,
+    pub(crate) is_identifier: bool,
+}
+
+/// The field that a column of a raw export holds. Each box of a checkbox field is a column:
+/// `meds___2`.
+pub(crate) fn field_name(column: &str) -> &str {
+    column.split("___").next().unwrap_or_default()
+}
+
+/// Whether a row is the header of a REDCap data dictionary.
+pub fn is_dictionary_header(cells: &[&str]) -> bool {
+    positions(cells).is_some()
+}
+
+fn positions(names: &[&str]) -> Option<Vec<usize>> {
+    let position = |starts: &&[&str]| {
+        let mut names = names.iter().map(|name| compact(name));
+        names.position(|name| starts.iter().any(|start| name.starts_with(start)))
+    };
+    COLUMNS.iter().map(position).collect()
 }
 
 /// How the headers begin, in a download and from the API.
@@ -41,11 +60,8 @@ const COLUMNS: [&[&str]; 6] = [
 
 impl Dictionary {
     pub(crate) fn recognise(findings: &[ColumnFinding]) -> Option<Dictionary> {
-        let position = |starts: &&[&str]| {
-            let mut names = findings.iter().map(|finding| compact(&finding.name));
-            names.position(|name| starts.iter().any(|start| name.starts_with(start)))
-        };
-        let positions = COLUMNS.iter().map(position).collect::<Option<_>>()?;
+        let names: Vec<&str> = findings.iter().map(|finding| &*finding.name).collect();
+        let positions = positions(&names)?;
         Some(Dictionary { positions, record_id: None, fields: BTreeMap::new() })
     }
 
@@ -64,10 +80,8 @@ impl Dictionary {
         self.fields.extend(later.fields);
     }
 
-    /// Corrects the verdict on a column that the dictionary lists.
-    pub(crate) fn apply(&self, verdict: &mut Verdict) {
-        // Each box of a checkbox field is a column: `meds___2`.
-        let name = verdict.column.name.split("___").next().unwrap_or_default();
+    /// Corrects the verdict on a column, if it holds the field with this name.
+    pub(crate) fn apply(&self, name: &str, verdict: &mut Verdict) {
         let Some(field) = self.fields.get(name) else { return };
         let (kind, is_date) = (verdict.column.kind, verdict.column.is_date());
         let class = kind.map(Kind::class);

@@ -30,6 +30,11 @@ impl<T> Sample<T> {
         hash.leading_zeros() >= self.level
     }
 
+    /// Whether the column may have the value with this hash.
+    pub(crate) fn may_have(&self, hash: u64) -> bool {
+        !self.admits(hash) || self.entries.contains_key(&hash)
+    }
+
     #[inline]
     pub(crate) fn add(&mut self, hash: u64, new: impl FnOnce() -> T, update: impl FnOnce(&mut T)) {
         if self.admits(hash) {
@@ -52,6 +57,18 @@ impl<T> Sample<T> {
         while self.entries.len() > self.capacity {
             self.raise(self.level + 1);
         }
+    }
+
+    /// The sample that a smaller capacity would have given.
+    pub(crate) fn thinned(&self, capacity: usize) -> Sample<T>
+    where
+        T: Clone,
+    {
+        let admitted = |level| self.entries.iter().filter(move |(h, _)| h.leading_zeros() >= level);
+        let level = (self.level..64).find(|level| admitted(*level).count() <= capacity);
+        let level = level.unwrap_or(64);
+        let entries = admitted(level).map(|(hash, entry)| (*hash, entry.clone())).collect();
+        Sample { entries, level, capacity }
     }
 
     /// The number of values that each entry stands for.
@@ -97,6 +114,17 @@ pub(crate) fn hash(text: &str) -> u64 {
 pub(crate) fn mix(state: u64, word: u64) -> u64 {
     let product = u128::from(state ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     product as u64 ^ (product >> 64) as u64
+}
+
+/// Whether equal values of one column come with equal values of another, in this percentage of
+/// the rows that have both.
+pub(crate) fn determines(from: &[Option<u64>], to: &[Option<u64>], percent: usize) -> bool {
+    let (mut first, mut rows, mut agree) = (Map::default(), 0, 0);
+    for (from, to) in from.iter().zip(to).filter_map(|(from, to)| from.zip(*to)) {
+        rows += 1;
+        agree += usize::from(*first.entry(from).or_insert(to) == to);
+    }
+    rows > 0 && agree * 100 >= rows * percent
 }
 
 /// The shard of a hash. Shards are consecutive ranges of hashes.

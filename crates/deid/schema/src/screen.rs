@@ -6,7 +6,6 @@ use medveil_detect::{header_kind, hidden_identifier};
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::{cell, pattern};
 
-use crate::header::Header;
 use crate::model::{Column, ValueType};
 use crate::{dates, text};
 
@@ -94,7 +93,7 @@ fn has_street(value: &str) -> bool {
 
 /// The identifying kind that an item's name announces for its result: `Home ZIP code`.
 pub fn announced(item: &str) -> Option<Kind> {
-    let header = Header::new(item);
+    let header = crate::frozen::header(item);
     let kind = header_kind(item).filter(|kind| {
         kind.class() == Class::DirectIdentifier
             || matches!(kind, Kind::BirthDate | Kind::Postcode | Kind::Age | Kind::Employer)
@@ -118,6 +117,22 @@ pub fn can_be(kind: Kind, result: &str) -> bool {
         Kind::Postcode => digits >= 2,
         _ => digits >= 4,
     }
+}
+
+/// Whether a cell is a range of round quantities, such as the dose `600-1200`. A telephone number
+/// of seven digits is rarely round in both halves.
+#[doc(hidden)]
+pub fn is_range(cell: &str) -> bool {
+    let end = |digits: &str| {
+        let is_plain = digits.len() <= 6 && !digits.starts_with('0');
+        text::integer(digits)?
+            .parse::<u32>()
+            .ok()
+            .filter(|n| is_plain && (n.is_multiple_of(10) || n.is_multiple_of(25)))
+    };
+    let ends = cell.split_once(['-', '~', '–']);
+    let ends = ends.and_then(|(low, high)| end(low.trim()).zip(end(high.trim())));
+    ends.is_some_and(|(low, high)| low < high && high <= 20 * low)
 }
 
 /// How many of a unit of age make a year.

@@ -27,10 +27,17 @@ pub(crate) struct Standard {
 }
 
 impl Standard {
-    pub(crate) fn recognise(names: &[&str]) -> Option<&'static Standard> {
+    pub(crate) fn parse(text: &str) -> Standard {
+        toml::from_str(text).expect("every test of a schema parses these files")
+    }
+
+    pub(crate) fn recognise(
+        names: &[&str],
+        mut known: impl Iterator<Item = &'static Standard>,
+    ) -> Option<&'static Standard> {
         let names: Vec<String> = names.iter().map(|name| name.trim().to_lowercase()).collect();
         let is_present = |pattern: &str| names.iter().any(|name| fits(pattern, name));
-        STANDARDS.iter().find(|standard| {
+        known.find(|standard| {
             standard.signatures.iter().any(|columns| columns.split_whitespace().all(is_present))
         })
     }
@@ -52,7 +59,8 @@ fn fits(pattern: &str, name: &str) -> bool {
     }
 }
 
-static STANDARDS: LazyLock<[Standard; 6]> = LazyLock::new(|| {
+/// The standards that all rules versions know.
+pub(crate) static STANDARDS: LazyLock<[Standard; 6]> = LazyLock::new(|| {
     [
         include_str!("../standards/omop.toml"),
         include_str!("../standards/omop-vocabulary.toml"),
@@ -61,5 +69,5 @@ static STANDARDS: LazyLock<[Standard; 6]> = LazyLock::new(|| {
         include_str!("../standards/sdtm.toml"),
         include_str!("../standards/redcap-dictionary.toml"),
     ]
-    .map(|text| toml::from_str(text).expect("every test of a schema parses these files"))
+    .map(Standard::parse)
 });

@@ -182,8 +182,11 @@ impl Binding {
         file: &str,
         mut findings: Vec<ColumnFinding>,
     ) -> Result<Binding, TableError> {
-        let model =
-            if plan.infers_schema() { Modelled::find(study, file, &mut findings)? } else { None };
+        let model = if plan.infers_schema() {
+            Modelled::find(plan, study, file, &mut findings)?
+        } else {
+            None
+        };
         for finding in &mut findings {
             if let Some(name) = plan_spelling(plan, &finding.name) {
                 finding.name = name;

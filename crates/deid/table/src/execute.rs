@@ -349,6 +349,12 @@ pub(super) fn transform_some(
             outcome.count(counts);
         }
         done.columns.push(Some(new));
+        if let Some(model) = binding.model.as_ref().filter(|_| failure.is_none()) {
+            let mut telling = model.telling_ages(c, rows, &patients, records);
+            let new = done.columns[c].as_ref();
+            telling.retain(|row| new.is_some_and(|new| !matches!(new.get(*row), Value::Removed)));
+            done.amend(c, &telling.into_iter().map(|row| (row, None)).collect::<Vec<_>>());
+        }
     }
     match failure {
         Some((_, error)) => Err(error),

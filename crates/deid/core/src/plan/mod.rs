@@ -446,6 +446,15 @@ impl Plan {
         self.rules.iter().any(Rule::infers)
     }
 
+    /// The age that dates must not imply, if the plan pools the oldest in ages and in dates alike.
+    #[doc(hidden)]
+    pub fn top_implied_age(&self) -> Option<f64> {
+        let top = |kind| self.rules[self.rule_for_column("", Some(kind))?].action.top();
+        top(Kind::EventDate)
+            .and(top(Kind::Age))
+            .filter(|_| crate::rules::Rules::of_plan(self).removes_implied_ages)
+    }
+
     /// The rules for named columns that match none of these columns, by index.
     pub fn unused_column_rules(&self, columns: &[String]) -> Vec<usize> {
         let unused = |rule: &Rule| {

@@ -100,7 +100,7 @@ pub(crate) fn inspect(
         joins,
         warnings,
     };
-    (Schema::new(tables), findings)
+    (Schema::new(tables).with_assessments(inferred), findings)
 }
 
 /// Refuses an answer about a column that its table no longer has.

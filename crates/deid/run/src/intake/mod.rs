@@ -27,12 +27,14 @@ use crate::formats::{images, sheets};
 use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::Spool;
+pub(super) use headers::correct_reading;
 
 mod archive;
 pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
 mod entry;
+mod headers;
 pub(super) mod known;
 pub(super) mod parts;
 mod side_files;

@@ -421,3 +421,58 @@ fn formulas_are_neutralised_by_current_plans_and_reported_by_others() {
     folder.release(SAFE_HARBOR);
     assert_eq!(folder.out("t.status")[..3], ["'=SUM(A1)", "-2.5", "++"]);
 }
+
+#[test]
+fn age_that_a_later_visit_puts_over_89_is_removed() {
+    let folder = Folder::new()
+        .table("people", "patient_id,enrolled,age", |n| {
+            format!("{n},2009-03-{:02},{}", n + 2, [85, 60, 93][n % 3])
+        })
+        .table("visits", "patient_id,seen", |n| format!("{n},{}", date(n)));
+    assert!(folder.release(SAFE_HARBOR).contains("implied-ages"));
+    assert_eq!(folder.out("people.age")[..3], ["", "60", "90+"]);
+}
+
+#[test]
+fn small_areas_and_parts_of_dates_go_and_dose_ranges_stay() {
+    let folder = Folder::new().table("t", "patient_id,precinct,stay_qtr,dose", |n| {
+        format!("{n},{},2022Q{},{}", 11 + n % 3, 1 + n % 4, ["5", "500-1500", "20"][n / 8])
+    });
+    folder.release(SAFE_HARBOR);
+    assert_eq!(
+        (folder.out("t.precinct").concat(), &*folder.out("t.stay_qtr")[1]),
+        (String::new(), "2022")
+    );
+    assert!(folder.is_kept("t.dose"));
+}
+
+#[test]
+fn items_of_a_lookup_table_are_removed_from_an_attribute_table() {
+    let folder = hospital()
+        .file("trait_types.csv", "trait_type_id,name\n1,Children\n2,Home ZIP code\n")
+        .table("traits", "patient_id,trait_type_id,value", |n| {
+            format!("{},{}", n + 1, ["1,2", "2,60614"][n % 2])
+        });
+    folder.release(SAFE_HARBOR);
+    assert_eq!(folder.out("traits.value")[..2], ["2", ""]);
+}
+
+#[test]
+fn comment_lines_above_the_header_are_no_records() {
+    let header = "#Number,Pulse\n#STRING,NUMBER\n#1,1\npatient_id,pulse";
+    let folder = Folder::new().table("t", header, |n| format!("{},{}", n + 100, 60 + n));
+    folder.release(LIMITED);
+    let released = folder.text("out/t.csv");
+    assert!(released.starts_with("patient_id,pulse") && released.lines().count() == ROWS + 1);
+}
+
+#[test]
+fn unreadable_dictionary_stops_the_run() {
+    let dictionary = "field_name,field_type,field_label,select_choices_or_calculations,\
+                      text_validation_type_or_show_slider_number,identifier\n\
+                      patient_id,text,Record\0,,,\n";
+    let folder = hospital().file("fields.csv", dictionary);
+    let error = folder.run(SAFE_HARBOR, "", Schema::default()).err().unwrap();
+    assert!(error.to_string().contains("fields.csv"), "{error}");
+    assert!(!folder.0.path().join("out").exists());
+}

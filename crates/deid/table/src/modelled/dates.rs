@@ -25,7 +25,9 @@ pub(super) fn shifted(
     match column.value_type {
         ValueType::Time if action.parameters()["keep-time"] != false => unchanged(is_time),
         ValueType::Year if column.of.is_none() || model.link.is_none() => unchanged(is_year),
-        ValueType::DatePart | ValueType::Time => Fate::new(&*parsed("redact", json!({}))?, site),
+        ValueType::DatePart | ValueType::Period | ValueType::Time => {
+            Fate::new(&*parsed("redact", json!({}))?, site)
+        }
         _ if model.link.is_none() => {
             let years = parsed("generalize", json!({ "to": "year", "top": 90 }))?;
             coarser(model, column, &*years, site)
@@ -189,6 +191,10 @@ impl Transform for Coarsen {
                 Some(year) => Some(year.to_owned()),
                 None => return Ok(Effect::Removed),
             },
+            ValueType::Period => {
+                let year = medveil_schema::dates::year_of_period(&cell.value.text());
+                Some(year.ok_or(Refusal::NotADate)?.to_string())
+            }
             _ => None,
         };
         let (start, value) = (out.len(), date.as_deref().map_or(cell.value, Secret));

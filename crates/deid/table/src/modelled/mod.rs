@@ -19,10 +19,10 @@ use medveil_deid_core::action;
 use medveil_deid_core::action::{Action, Change, ParameterError, Site, Transform};
 use medveil_deid_core::detect::{ColumnFinding, revise};
 use medveil_deid_core::error::{TableError, Trouble};
-use medveil_deid_core::extract::Extract;
+use medveil_deid_core::extract::{Extract, Notice};
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::{Match, Plan};
-use medveil_deid_core::study::Study;
+use medveil_deid_core::study::{Record, Study};
 use medveil_schema::screen::units_per_year;
 use medveil_schema::{Column, Table, ValueType};
 use serde_json::{Value, json};
@@ -39,11 +39,14 @@ pub(super) struct Modelled {
     pub(super) table: Table,
     /// The column that leads to the patient.
     pub(super) link: Option<usize>,
+    /// The age that no dates may imply.
+    top_age: Option<f64>,
 }
 
 impl Modelled {
     /// The model of a file, if the run has one. It replaces the detected kinds.
     pub(super) fn find(
+        plan: &Plan,
         study: &Study,
         file: &str,
         findings: &mut [ColumnFinding],
@@ -58,7 +61,12 @@ impl Modelled {
         let columns: Option<Vec<Column>> = findings.iter_mut().map(column).collect();
         table.columns = columns.ok_or_else(|| TableError::new(Trouble::Changed))?;
         let link = table.link().and_then(|link| table.position(&link.name));
-        Ok(Some(Modelled { extract: Arc::clone(extract), table, link }))
+        Ok(Some(Modelled {
+            extract: Arc::clone(extract),
+            table,
+            link,
+            top_age: plan.top_implied_age(),
+        }))
     }
 
     /// The patient that a cell of the link column leads to; empty if there is none.
@@ -131,6 +139,13 @@ impl Modelled {
                 keys::fate(column, is_subject, action, site)
             }
             Change::Shifted => dates::shifted(self, column, action, site),
+            // A census tract's code would be misread as that of a Chinese province.
+            Change::Coarser
+                if column.value_type == ValueType::Area
+                    && action.parameters()["to"].is_string() =>
+            {
+                Fate::new(&*parsed("redact", json!({}))?, site)
+            }
             Change::Coarser if column.is_date() => dates::coarser(self, column, action, site),
             Change::Coarser if column.kind == Some(Kind::Age) => {
                 wrapped(action, site, ages::AgeGroups)
@@ -140,6 +155,30 @@ impl Modelled {
             }
             _ => Fate::new(action, site),
         }
+    }
+
+    /// The rows whose age must go, because it and a later date show the patient to be among the
+    /// oldest. `patients` has the patient of each row.
+    pub(super) fn telling_ages(
+        &self,
+        at: usize,
+        rows: &impl Rows,
+        patients: &[Cow<'_, str>],
+        records: &[Record<'_>],
+    ) -> Vec<usize> {
+        let column = &self.table.columns[at];
+        let Some(top) = self.top_age.filter(|_| column.kind == Some(Kind::Age)) else {
+            return Vec::new();
+        };
+        let tells = |row: &usize| {
+            !rows.text(*row, at).is_empty() && self.extract.index().outlives(&patients[*row], top)
+        };
+        let telling: Vec<usize> = (0..patients.len()).filter(tells).collect();
+        if let Some(first) = telling.first().and_then(|row| records.get(*row)) {
+            let (file, record) = (&self.table.file, first.origin().1);
+            self.extract.notice(file, &column.name, Notice::ImpliedAge, record);
+        }
+        telling
     }
 
     /// What an action reads in place of a column's cells: ages in years, or the whole date of a

@@ -9,11 +9,13 @@ use std::sync::{Mutex, PoisonError};
 use medveil_anonymity::fingerprint::{SEED, push};
 use medveil_anonymity::tally::FingerprintMap;
 use medveil_deid_core::action::{Cell, Change, Effect, Secret, Site, Transform};
+use medveil_deid_core::cell::identity;
 use medveil_deid_core::extract::Notice;
 use medveil_deid_core::kind::{Class, Kind};
 use medveil_deid_core::plan::{Match, Plan, Unmatched};
+use medveil_deid_core::rules::Rules;
 use medveil_deid_core::study::{Record, Study};
-use medveil_schema::screen::{announced, can_be, stray};
+use medveil_schema::screen::{announced, can_be, is_range, stray};
 
 use super::{FILLER, Modelled};
 use crate::bind::{Binding, BoundColumn};
@@ -26,6 +28,8 @@ pub(crate) struct Screen {
     actions: BTreeMap<Kind, Box<dyn Transform>>,
     /// Whether a rule keeps each column by name. Then only direct identifiers are removed.
     named: Vec<bool>,
+    /// Whether `600-1200` is a range, and no serial number.
+    keeps_ranges: bool,
     /// Fingerprints of recent cells that are harmless with any patient.
     harmless: Vec<AtomicU64>,
     /// What recent item names announce.
@@ -52,6 +56,7 @@ impl Screen {
             kept: Kind::ALL.iter().copied().filter(is_kept).collect(),
             actions: [Kind::Age, Kind::FreeText].into_iter().filter_map(prepared).collect(),
             named: columns.iter().map(is_named).collect(),
+            keeps_ranges: Rules::of_plan(plan).corrects_reading,
             harmless: (0..CACHE).map(|_| AtomicU64::new(0)).collect(),
             items: Mutex::default(),
         }
@@ -70,7 +75,13 @@ impl Screen {
     ) -> Vec<(usize, Option<String>)> {
         let (column, identifiers) = (&model.table.columns[at], model.extract.index().identifiers());
         let items = column.of.as_ref().and_then(|items| model.table.position(items));
-        let items = items.map(|items| self.announcements(rows, items)).unwrap_or_default();
+        let items = match items {
+            Some(names) if column.items.is_empty() => self.announcements(rows, names),
+            Some(codes) => {
+                rows.column(codes).map(|code| column.items.get(&*identity(code)).copied()).collect()
+            }
+            None => Vec::new(),
+        };
         let matters = |kind: &Kind| {
             !self.kept.contains(kind)
                 && (!self.named[at] || kind.class() == Class::DirectIdentifier)
@@ -86,7 +97,8 @@ impl Screen {
             {
                 continue;
             }
-            let kind = item.or_else(|| stray(column, text, matters));
+            let is_quantity = || self.keeps_ranges && is_range(text);
+            let kind = item.or_else(|| stray(column, text, matters).filter(|_| !is_quantity()));
             if kind.is_none() && !identifiers.may_be_in(text) {
                 slot.store(fingerprint, Ordering::Relaxed);
                 continue;

@@ -18,6 +18,8 @@ mod spss;
 mod stata;
 mod table;
 
+pub(crate) use table::repair_text;
+
 /// The package that wrote a file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Package {

@@ -1,7 +1,8 @@
 //! Writes the variables and values of a statistical package as CSV.
 
+use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::PathBuf;
 
 use chrono::{Datelike, NaiveDate, NaiveTime, TimeDelta};
@@ -117,6 +118,26 @@ impl Table {
             Err(_) => Dialect::detect(&self.sample, true, Hints::default())
                 .map_or(Encoding::Other(encoding_rs::WINDOWS_1252), |dialect| dialect.encoding),
         });
+        let labels = self.labels(encoding);
+        let uncut = self.encoding.is_none().then(|| encoding_despite_cuts(&self.sample)).flatten();
+        let uncut = uncut.map(|encoding| {
+            let whole =
+                |label: String| label.trim_end_matches(char::REPLACEMENT_CHARACTER).to_owned();
+            (
+                encoding,
+                self.labels(encoding)
+                    .into_iter()
+                    .map(|(name, label)| (name, whole(label)))
+                    .collect(),
+            )
+        });
+        let text = self.out.into_inner().map_err(io::IntoInnerError::into_error)?;
+        let source = Source::new(path, name, Format::Csv, text.metadata()?.len());
+        let (text, encoding) = (Some(Spool::new(text)), Some(encoding));
+        Ok(Source { text, encoding, labels, uncut, is_converted: true, ..source })
+    }
+
+    fn labels(&self, encoding: Encoding) -> BTreeMap<String, String> {
         let decoder = match encoding {
             Encoding::Utf8 => encoding_rs::UTF_8,
             Encoding::Gb18030 => encoding_rs::GB18030,
@@ -125,11 +146,7 @@ impl Table {
         let decode = |text: &[u8]| decoder.decode_without_bom_handling(text).0.trim().to_owned();
         let labels =
             self.variables.iter().map(|variable| (decode(&variable.name), decode(&variable.label)));
-        let labels = labels.filter(|(_, label)| !label.is_empty()).collect();
-        let text = self.out.into_inner().map_err(io::IntoInnerError::into_error)?;
-        let source = Source::new(path, name, Format::Csv, text.metadata()?.len());
-        let (text, encoding) = (Some(Spool::new(text)), Some(encoding));
-        Ok(Source { text, encoding, labels, is_converted: true, ..source })
+        labels.filter(|(_, label)| !label.is_empty()).collect()
     }
 
     fn add_to_sample(&mut self, text: &[u8]) {
@@ -137,6 +154,48 @@ impl Table {
             self.sample.extend(text.iter().chain(b"\n"));
         }
     }
+}
+
+/// The encoding of texts, one a line, some of which end inside a character. Fields have a fixed
+/// number of bytes, and writers cut longer texts there. `None` if no text is cut.
+fn encoding_despite_cuts(sample: &[u8]) -> Option<Encoding> {
+    if std::str::from_utf8(sample).is_ok() {
+        return None;
+    }
+    let lines = || sample.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
+    let is_utf8 = |line: &[u8]| {
+        std::str::from_utf8(line).err().is_none_or(|error| error.error_len().is_none())
+    };
+    // A Latin-1 `é` at the end also looks like the start of a character.
+    let has_whole_character = sample.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
+    if lines().all(is_utf8) && has_whole_character {
+        return Some(Encoding::Utf8);
+    }
+    // Chinese characters have two bytes each in GBK.
+    let is_cut = |line: &[u8]| {
+        let high = line.iter().rev().take_while(|byte| !byte.is_ascii()).count();
+        high >= 5 && high % 2 == 1
+    };
+    let whole = lines().map(|line| &line[..line.len() - usize::from(is_cut(line))]);
+    let whole = whole.collect::<Vec<_>>().join(&b'\n');
+    let detected = Dialect::detect(&whole, true, Hints::default()).ok()?.encoding;
+    (lines().any(is_cut) && detected == Encoding::Gb18030).then_some(detected)
+}
+
+/// Reads a table in the encoding that a cut character has hidden, without the fragments.
+pub(crate) fn repair_text(source: &mut Source) -> io::Result<()> {
+    let Some((encoding, labels)) = source.uncut.take() else { return Ok(()) };
+    if encoding == Encoding::Utf8 {
+        let mut out = BufWriter::new(tempfile::tempfile()?);
+        for line in BufReader::new(source.open()?).split(b'\n') {
+            line?.utf8_chunks().try_for_each(|chunk| out.write_all(chunk.valid().as_bytes()))?;
+            out.write_all(b"\n")?;
+        }
+        let text = out.into_inner().map_err(io::IntoInnerError::into_error)?;
+        (source.size, source.text) = (text.metadata()?.len(), Some(Spool::new(text)));
+    }
+    (source.encoding, source.labels) = (Some(encoding), labels);
+    Ok(())
 }
 
 impl Meaning {
@@ -165,5 +224,17 @@ impl Meaning {
             Meaning::Padded(width) => format!("{number:0width$}", width = usize::from(width)),
             Meaning::Number | Meaning::Time => number.to_string(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cut_character_does_not_change_the_encoding() {
+        let cut = [&"入院时的主要诊断".as_bytes()[..22], "\n高血压\n".as_bytes()].concat();
+        assert_eq!(encoding_despite_cuts(&cut), Some(Encoding::Utf8));
+        assert_eq!(encoding_despite_cuts(b"caf\xe9\n"), None);
     }
 }

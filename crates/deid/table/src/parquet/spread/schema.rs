@@ -26,6 +26,7 @@ pub(super) struct Target {
     schema: String,
     file: String,
     shards: usize,
+    finds_implied_ages: bool,
 }
 
 #[doc(hidden)]
@@ -43,8 +44,10 @@ impl Spread {
         kept: Vec<bool>,
         indexer: &mut Indexer,
     ) -> Result<(), TableError> {
+        let (shards, finds_implied_ages) = (self.shards(), indexer.finds_implied_ages());
+        let file = || table.file.clone();
         let target =
-            || Target { schema: schema.to_toml(), file: table.file.clone(), shards: self.shards() };
+            || Target { schema: schema.to_toml(), file: file(), shards, finds_implied_ages };
         if table.through.is_some() {
             self.send(&step(READ, SchemaErrand::Links(target()))?)?;
             self.join(table, false)?;
@@ -138,7 +141,7 @@ impl Target {
     fn index(&self, kept: &[bool], task: &Task<'_>) -> Result<Indexer, TableError> {
         let schema = parse(&self.schema)?;
         let table = schema.table(&self.file).ok_or_else(incomplete)?;
-        let mut indexer = Indexer::new(&schema);
+        let mut indexer = Indexer::new(&schema).with_implied_ages(self.finds_implied_ages);
         task.each(Topic::EarlyOwners(&self.file), |owners| indexer.add_owners(owners))?;
         cells(task, &mut |block| indexer.add(table, kept, block))?;
         if task.executor.is_some() {

@@ -3,23 +3,26 @@
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name;
 
-use crate::classify::{Verdict, is_record_number};
+use super::derived;
+use super::words::{lists, words};
+use crate::draft::{Verdict, is_record_number};
+use crate::evidence::Clue;
 use crate::header::Header;
 use crate::model::ValueType;
 use crate::profile::ColumnProfile;
-use crate::sample::Map;
+use crate::sample::determines;
 use crate::{dates, screen, text};
 
-pub(crate) struct Siblings<'a> {
+pub(super) struct Neighbours<'a> {
     /// The name of the table.
-    pub(crate) table: &'a str,
-    pub(crate) profiles: &'a [ColumnProfile],
-    pub(crate) headers: &'a [Header],
-    pub(crate) verdicts: &'a mut [Verdict],
+    pub(super) table: &'a str,
+    pub(super) profiles: &'a [ColumnProfile],
+    pub(super) headers: &'a [Header],
+    pub(super) verdicts: &'a mut [Verdict],
 }
 
-impl Siblings<'_> {
-    pub(crate) fn revise(&mut self) {
+impl Neighbours<'_> {
+    pub(super) fn revise(&mut self) {
         (0..self.verdicts.len()).for_each(|at| self.diagnosis(at));
         let has = |kinds: &[Kind]| {
             self.verdicts.iter().filter_map(|v| v.column.kind).any(|kind| kinds.contains(&kind))
@@ -32,7 +35,11 @@ impl Siblings<'_> {
                 (ValueType::Text | ValueType::Mixed, None | Some(Kind::FreeText))
                     if self.has_rare_names(at, lists_people) =>
                 {
-                    self.verdicts[at].set(ValueType::Text, Some(Kind::PersonName));
+                    self.verdicts[at].revise(
+                        ValueType::Text,
+                        Some(Kind::PersonName),
+                        &[Clue::Header, Clue::Fit],
+                    );
                 }
                 (ValueType::Text | ValueType::Mixed, _)
                     if self.headers[at].is_description()
@@ -52,6 +59,7 @@ impl Siblings<'_> {
                 _ => {}
             }
         }
+        self.derived_columns();
         for at in (0..self.verdicts.len()).filter(|at| self.headers[*at].is_result()) {
             self.result(at);
         }
@@ -61,8 +69,7 @@ impl Siblings<'_> {
     fn diagnosis(&mut self, at: usize) {
         let (header, column) = (&self.headers[at], &self.verdicts[at].column);
         let is_listed = ["code", "description"].contains(&&*column.name.to_lowercase())
-            && Header::new(self.table)
-                .has("condition conditions diagnosis diagnoses problem problems");
+            && super::header(self.table).has(&words().diagnosis_table);
         let is_named = |other: usize| {
             self.verdicts.get(other).is_some_and(|name| name.column.kind == Some(Kind::Diagnosis))
                 && {
@@ -75,16 +82,24 @@ impl Siblings<'_> {
             (ValueType::Code, None)
                 if is_listed || is_named(at + 1) || is_named(at.wrapping_sub(1)) =>
             {
-                self.verdicts[at].set(ValueType::Code, Some(Kind::DiagnosisCode));
+                self.verdicts[at].revise(
+                    ValueType::Code,
+                    Some(Kind::DiagnosisCode),
+                    &[Clue::Derived],
+                );
             }
             (ValueType::Category, None) if is_listed => {
-                self.verdicts[at].set(ValueType::Category, Some(Kind::Diagnosis));
+                self.verdicts[at].revise(
+                    ValueType::Category,
+                    Some(Kind::Diagnosis),
+                    &[Clue::Derived],
+                );
             }
             (_, Some(Kind::Diagnosis))
                 if header.ends("days weeks months years")
                     && self.profiles[at].all(|value| value.parse::<f64>().is_ok()) =>
             {
-                self.verdicts[at].set(ValueType::Number, None);
+                self.verdicts[at].revise(ValueType::Number, None, &[Clue::Derived]);
             }
             _ => {}
         }
@@ -97,7 +112,14 @@ impl Siblings<'_> {
                 && (lists_people
                     || !text::is_lone_word(value) && !text::words(value).any(text::is_common))
         };
-        self.headers[at].stem() == "name" && self.profiles[at].rough_percent(may_be_name) >= 60
+        let (header, table) = (&self.headers[at], super::header(self.table));
+        let owner = header.joined.strip_suffix("name").map(|owner| match owner {
+            "" => table.words.last().map_or("", |word| word.trim_end_matches('s')),
+            owner => owner,
+        });
+        // Among people, the name of a patient is one whatever it looks like.
+        lists_people && owner.is_some_and(|owner| lists(&header.roles.patient, owner))
+            || header.stem() == "name" && self.profiles[at].rough_percent(may_be_name) >= 60
     }
 
     /// A description that a code determines is that code's name, however long it is.
@@ -126,38 +148,41 @@ impl Siblings<'_> {
             Some(Kind::Diagnosis | Kind::DiagnosisCode) => Some(Kind::Diagnosis),
             kind => kind.filter(|kind| matches!(kind, Kind::Procedure | Kind::Drug)),
         };
-        self.verdicts[at].set(ValueType::Category, kind);
+        self.verdicts[at].revise(ValueType::Category, kind, &[Clue::Derived]);
     }
 
     fn age_unit(&mut self, at: usize) {
         let is_unit = |other: &usize| {
             (*other == at + 1 || self.headers[*other].has("age ageu 年龄"))
                 && self.profiles[*other].all(|unit| screen::units_per_year(unit).is_some())
-                && self.headers[*other].has("unit units ageu uom cod 单位")
+                && self.headers[*other].has(&words().age_unit)
         };
         if let Some(unit) = (0..self.verdicts.len()).find(is_unit) {
             self.verdicts[at].column.unit = Some(self.verdicts[unit].column.name.clone());
-            self.verdicts[unit].set(ValueType::Category, Some(Kind::Measure));
+            self.verdicts[unit].revise(ValueType::Category, Some(Kind::Measure), &[Clue::Derived]);
         }
     }
 
-    /// Coordinates, and the month or day beside a year.
+    /// Coordinates, and the parts of a date beside its year.
     fn number(&mut self, at: usize, has_year: bool) {
         let is_degrees = |at: usize| self.profiles.get(at).is_some_and(is_coordinate);
         let is_part = |value: &str| text::integer(value).is_some_and(|digits| digits.len() <= 2);
-        let header = &self.headers[at];
+        let (header, words) = (&self.headers[at], words());
+        let is_bare_period =
+            header.ends(&words.quarter) || header.words.len() == 1 && header.ends(&words.week);
         if is_degrees(at)
             && (header.has("lat lon lng long")
                 || is_degrees(at + 1)
                 || is_degrees(at.wrapping_sub(1)))
         {
-            self.verdicts[at].set(ValueType::Number, Some(Kind::Address));
+            self.verdicts[at].revise(ValueType::Number, Some(Kind::Address), &[Clue::Derived]);
         } else if has_year
-            && header.ends("month mo mon mm day dd 月 月份 日")
+            && (header.ends(&words.month) || header.ends(&words.day) || is_bare_period)
             && !header.has("per a")
             && self.profiles[at].all(is_part)
         {
-            self.verdicts[at].set(ValueType::DatePart, Some(Kind::EventDate));
+            let clues = [Clue::HeaderHint, Clue::Fit, Clue::Neighbours];
+            self.verdicts[at].revise(ValueType::DatePart, Some(Kind::EventDate), &clues);
         }
     }
 
@@ -170,7 +195,7 @@ impl Siblings<'_> {
             && profile.values.distinct() >= 10
             && !self.headers[at].names_code_system()
         {
-            self.verdicts[at].set(ValueType::Code, Some(Kind::UniqueId));
+            self.verdicts[at].revise(ValueType::Code, Some(Kind::UniqueId), &[Clue::Rare]);
         }
     }
 
@@ -197,6 +222,17 @@ impl Siblings<'_> {
         };
         let date = (0..self.verdicts.len()).find(repeats);
         self.verdicts[at].column.of = date.map(|date| self.verdicts[date].column.name.clone());
+    }
+
+    /// Kept numbers that repeat an age or a part of a date are one too, whatever their header.
+    fn derived_columns(&mut self) {
+        let sources = derived::Sources::new(self.profiles, self.verdicts);
+        for (profile, verdict) in self.profiles.iter().zip(self.verdicts.iter_mut()) {
+            let is_guess = verdict.grounds.clues == [Clue::Rare];
+            if is_guess || !verdict.column.kind.is_some_and(super::weigh::is_identifying) {
+                sources.revise(profile, verdict);
+            }
+        }
     }
 
     /// Finds the column that says what each result is.
@@ -230,15 +266,4 @@ fn is_coordinate(profile: &ColumnProfile) -> bool {
     let numbers = || profile.texts().filter_map(text::number).map(f64::abs);
     let (low, high) = (numbers().fold(f64::MAX, f64::min), numbers().fold(0.0, f64::max));
     high <= 180.0 && low > 1.0 && high - low < low / 5.0
-}
-
-/// Whether equal values of one column come with equal values of another, in this percentage of
-/// the rows that have both.
-pub(crate) fn determines(from: &[Option<u64>], to: &[Option<u64>], percent: usize) -> bool {
-    let (mut first, mut rows, mut agree) = (Map::default(), 0, 0);
-    for (from, to) in from.iter().zip(to).filter_map(|(from, to)| from.zip(*to)) {
-        rows += 1;
-        agree += usize::from(*first.entry(from).or_insert(to) == to);
-    }
-    rows > 0 && agree * 100 >= rows * percent
 }

@@ -5,24 +5,34 @@ use std::collections::BTreeSet;
 
 use medveil_identifiers::kind::{Class, Kind};
 
+use super::words::words;
+use crate::draft::{Draft, Field, Origin};
+use crate::evidence::{Clue, Topic};
 use crate::header::compact;
-use crate::infer::{Draft, Field, Origin};
-use crate::keys::{Key, Keys};
+use crate::keys::{Key, Keys, Place};
 use crate::model::ValueType;
-use crate::sample::{Map, Sample};
-use crate::siblings::determines;
+use crate::sample::{Map, Sample, determines};
 
-/// Links every table that has a path to a patient, and marks the reference tables.
-pub(crate) fn link(tables: &mut [Draft], keys: &Keys) {
+/// Links every table that has a path to a patient.
+pub(super) fn link(tables: &mut [Draft], keys: &Keys) {
     let mut candidates: Vec<_> =
         keys.keys.iter().filter_map(|key| Some((rank(key, tables)?, key))).collect();
     candidates.sort_by_key(|(rank, _)| *rank);
     // A later candidate serves only the tables that no path reaches.
-    for (_, key) in candidates {
+    for ((reason, ..), key) in candidates {
+        // A guess from a table that has found its patient by now would only mislead others.
+        let is_witness = |(table, at): &(usize, usize)| {
+            let draft = &tables[*table];
+            is_open(draft) && (identifies_people(draft, *at) || is_only_key(draft, *at))
+        };
+        if reason >= Reason::Demographics && !key.members.iter().any(is_witness) {
+            continue;
+        }
         let mut members = key.members.clone();
         members.sort_by_cached_key(|(table, at)| {
-            let Field { verdict, values, .. } = &tables[*table].fields[*at];
-            (values.sample.distinct() == 0, verdict.column.kind != Some(key.kind))
+            let Field { verdict, values, header, .. } = &tables[*table].fields[*at];
+            let is_relative = header.has(&words().relative) && !header.names_patient();
+            (values.sample.distinct() == 0, verdict.column.kind != Some(key.kind), is_relative)
         });
         let mut is_used = false;
         for (table, at) in members {
@@ -30,17 +40,29 @@ pub(crate) fn link(tables: &mut [Draft], keys: &Keys) {
             if is_open(draft) {
                 draft.table.patient = Some(draft.fields[at].verdict.column.name.clone());
                 draft.link = Some(at);
+                if reason >= Reason::Demographics {
+                    let reservation = (Topic::Patient, Clue::Neighbours, 65);
+                    draft.fields[at].verdict.grounds.reservation = Some(reservation);
+                }
             }
             is_used |= draft.link == Some(at);
         }
         while is_used && tables.iter().any(is_open) && extend_paths(tables, keys) {}
     }
+}
+
+/// Marks the reference tables, and draws what follows from each table's patient.
+pub(super) fn complete(tables: &mut [Draft], keys: &Keys) {
     for table in 0..tables.len() {
         if is_open(&tables[table]) && is_reference(table, tables, keys) {
             tables[table].table.reference = true;
         }
     }
-    tables.iter_mut().for_each(mark_copies);
+    for draft in tables {
+        mark_copies(draft);
+        question_merged_patients(draft);
+        date_ages(draft);
+    }
 }
 
 fn is_open(draft: &Draft) -> bool {
@@ -58,7 +80,10 @@ enum Reason {
     OnlyKey,
 }
 
-fn rank(key: &Key, tables: &[Draft]) -> Option<impl Ord + Copy + use<>> {
+/// The reason, then what decides among keys with the same reason.
+type Rank = (Reason, u64, Reverse<usize>, usize, Place);
+
+fn rank(key: &Key, tables: &[Draft]) -> Option<Rank> {
     const KINDS: [Kind; 3] = [Kind::PatientId, Kind::MedicalRecordNumber, Kind::CnResidentId];
     let any = |test: &dyn Fn(&Draft, usize) -> bool| {
         key.members.iter().any(|(table, at)| test(&tables[*table], *at))
@@ -109,10 +134,12 @@ fn identifies_people(draft: &Draft, at: usize) -> bool {
         && has([Kind::BirthDate, Kind::Sex]).all(|fact| determines(&field.rows, &fact.rows, 97))
 }
 
-/// Whether a column is called `id` and repeats, as in a long table of measurements.
+/// Whether a column is called `id` or `record_id` and repeats, as in a long table of measurements.
 fn is_only_key(draft: &Draft, at: usize) -> bool {
     let Field { header, values, .. } = &draft.fields[at];
-    header.is_generic() && !header.numbers_rows() && !values.is_unique
+    (header.is_generic() && !header.numbers_rows() && !header.is_code()
+        || at == 0 && header.stem() == "record")
+        && !values.is_unique
 }
 
 /// Links the tables that are one join away from a linked one. Returns whether there were any.
@@ -127,7 +154,9 @@ fn extend_paths(tables: &mut [Draft], keys: &Keys) -> bool {
             let filled = field.rows.iter().flatten().count();
             let rows = (filled * found).checked_div(compared).unwrap_or(filled);
             // A number of patients serves better by itself than through a partial list.
-            let needed = if keys.keys[key].names_patient() { filled / 2 } else { 0 };
+            // And a table, such as a roster, is not one patient's because a visit references a row.
+            let is_own = field.header.is_generic() && field.values.is_unique;
+            let needed = if is_own || keys.keys[key].names_patient() { filled / 2 } else { 0 };
             (rows > needed).then_some((rows, Reverse(at)))
         };
         let best = draft.fields.iter().enumerate().filter_map(coverage).max();
@@ -199,7 +228,63 @@ fn mark_copies(draft: &mut Draft) {
             && field.values.sample.distinct() >= 10
             && field.rows == draft.fields[link].rows
         {
-            draft.fields[at].verdict.set(ValueType::Code, Some(Kind::UniqueId));
+            draft.fields[at].verdict.revise(
+                ValueType::Code,
+                Some(Kind::UniqueId),
+                &[Clue::Derived],
+            );
         }
+    }
+}
+
+/// Sites that each count from 1 give one number to several people. They would share a pseudonym
+/// and a date shift, and only the source can tell them apart.
+fn question_merged_patients(draft: &mut Draft) {
+    let Some(link) = draft.link.filter(|_| draft.table.through.is_none()) else { return };
+    let patients = &draft.fields[link];
+    // The babies of one mother have several birth dates, and a key of their own.
+    let is_own_birth = |field: &&Field| {
+        field.verdict.column.kind == Some(Kind::BirthDate)
+            && field.verdict.column.value_type != ValueType::DatePart
+            && (field.header.has("patient 患者") || !field.header.has(&words().relative))
+    };
+    let Some(births) = draft.fields.iter().find(is_own_birth) else { return };
+    let pairs = patients.rows.iter().zip(&births.rows).filter_map(|(who, born)| who.zip(*born));
+    let pairs: BTreeSet<(u64, u64)> = pairs.collect();
+    let numbers: BTreeSet<u64> = pairs.iter().map(|(who, _)| *who).collect();
+    let surplus = pairs.len() - numbers.len();
+    let outnumber = births.values.sample.distinct() * 2 > patients.values.sample.distinct() * 3;
+    // A few are typing errors.
+    if surplus >= 3 && surplus * 20 >= numbers.len() || outnumber && numbers.len() >= 3 {
+        let reservation = (Topic::Patient, Clue::SeveralBirths, 5);
+        draft.fields[link].verdict.grounds.reservation = Some(reservation);
+    }
+}
+
+/// Ties each age to the date on which it was taken, since any later date then implies an age.
+fn date_ages(draft: &mut Draft) {
+    let is_occasion = |field: &&Field| {
+        let column = &field.verdict.column;
+        column.kind == Some(Kind::EventDate)
+            && crate::lifespans::has_year(column.value_type)
+            && field.values.sample.distinct() > 0
+    };
+    let is_age = |field: &Field| field.verdict.column.kind == Some(Kind::Age);
+    for at in 0..draft.fields.len() {
+        let age = &draft.fields[at];
+        if draft.link.is_none() || !is_age(age) || age.origin == Origin::Declared {
+            continue;
+        }
+        // `age_at_diagnosis` belongs to `diagnosis_date`; a plain `age` to the first event.
+        let rank = |date: &&Field| {
+            let is_shared = |word: &String| word.len() > 3 && date.header.joined.contains(word);
+            let is_late =
+                date.header.has(&words().late_date) || date.header.has(&words().housekeeping);
+            (!age.header.words.iter().any(is_shared), is_late)
+        };
+        let date = draft.fields.iter().filter(is_occasion).min_by_key(rank);
+        let date = date.map(|date| date.verdict.column.name.clone());
+        let column = &mut draft.fields[at].verdict.column;
+        column.at = column.at.take().or(date);
     }
 }

@@ -4,29 +4,11 @@ use medveil_detect::Evidence;
 use medveil_identifiers::kind::{Class, Kind};
 use medveil_identifiers::pattern;
 
+use crate::draft::{Verdict, is_record_number};
 use crate::header::Header;
 use crate::model::{Column, ValueType};
 use crate::profile::ColumnProfile;
 use crate::{dates, text};
-
-/// What a column is, as far as its own values tell.
-#[derive(Clone)]
-pub(crate) struct Verdict {
-    pub(crate) column: Column,
-    /// What it is instead, if its values turn out to recur among patients. A code does; a serial
-    /// number or a remark does not.
-    pub(crate) if_shared: Option<(ValueType, Option<Kind>)>,
-}
-
-impl Verdict {
-    pub(crate) fn set(&mut self, value_type: ValueType, kind: Option<Kind>) {
-        (self.column.value_type, self.column.kind, self.if_shared) = (value_type, kind, None);
-    }
-
-    fn unless_shared(self, value_type: ValueType, kind: Option<Kind>) -> Verdict {
-        Verdict { if_shared: Some((value_type, kind)), ..self }
-    }
-}
 
 pub(crate) fn classify(profile: &ColumnProfile, header: &Header) -> Verdict {
     let is_header = |evidence: &Evidence| matches!(evidence, Evidence::Header { points: 40.., .. });
@@ -55,11 +37,6 @@ pub(crate) fn classify(profile: &ColumnProfile, header: &Header) -> Verdict {
         .unwrap_or_else(|| judge.content())
 }
 
-/// Whether values of this kind number records, and so join tables.
-pub(crate) fn is_record_number(kind: Option<Kind>) -> bool {
-    kind.is_some_and(|kind| kind.namespace() == Kind::UniqueId.namespace())
-}
-
 struct Judge<'a> {
     profile: &'a ColumnProfile,
     header: &'a Header,
@@ -73,7 +50,7 @@ impl Judge<'_> {
     fn verdict(&self, value_type: ValueType, kind: impl Into<Option<Kind>>) -> Verdict {
         let name = self.profile.finding.name.clone();
         let column = Column { name, value_type, kind: kind.into(), ..Column::default() };
-        Verdict { column, if_shared: None }
+        Verdict::new(column)
     }
 
     /// The percentage of values that are numbers in this range.

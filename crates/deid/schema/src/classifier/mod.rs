@@ -1,0 +1,96 @@
+//! Decides what each column holds and how tables join, by weighing evidence.
+//!
+//! ```text
+//! readers -> weigh -> neighbours -> dictionaries -> references -> patients -> assess
+//! one column          its table     the whole extract
+//! ```
+//!
+//! Each reader looks for one family of kinds, and gives a reading with its [clues](crate::Clue).
+//! The reading with the most points wins. Three rules hold throughout:
+//!
+//! - What the source declares comes first: a label, a dictionary or a lookup table.
+//! - A kind must fit the values. Small numbers are no names, whatever the header says.
+//! - A header word never lowers protection. Study content has a fixed, low weight, so any credible
+//!   reading of an identifying kind beats it.
+//!
+//! A close result becomes a [`Doubt`](crate::Doubt).
+
+mod assess;
+mod code_lists;
+mod derived;
+mod dictionaries;
+mod families;
+mod neighbours;
+mod patients;
+mod readers;
+mod references;
+mod relatives;
+#[cfg(test)]
+mod tests;
+mod weigh;
+mod words;
+
+use std::sync::LazyLock;
+
+use medveil_identifiers::kind::Kind;
+
+pub(crate) use self::dictionaries::apply_dictionaries;
+use self::neighbours::Neighbours;
+use crate::draft::{Draft, Verdict};
+use crate::evidence::Assessment;
+use crate::header::Header;
+use crate::keys::Keys;
+use crate::model::table_name;
+use crate::profile::Profile;
+use crate::standards::{STANDARDS, Standard};
+
+pub(crate) fn header(name: &str) -> Header {
+    Header::new(name, words::roles())
+}
+
+pub(crate) fn standards() -> impl Iterator<Item = &'static Standard> {
+    static HES: LazyLock<Standard> =
+        LazyLock::new(|| Standard::parse(include_str!("../../standards/hes.toml")));
+    STANDARDS.iter().chain([&*HES])
+}
+
+/// The identifying kind that the name of an item announces for its results.
+pub(crate) fn announced(item: &str) -> Option<Kind> {
+    let words = words::words();
+    crate::screen::announced(item).or_else(|| {
+        let header = header(item);
+        (header.ends(&words.area) || header.has("census precinct")).then_some(Kind::Geography)
+    })
+}
+
+/// Judges the columns of a table, each by itself and then beside the others.
+pub(crate) fn columns(profile: &Profile) -> (Vec<Header>, Vec<Verdict>) {
+    let (table, profiles) = (table_name(&profile.file), &profile.columns);
+    let headers: Vec<Header> = profiles.iter().map(|column| header(&column.finding.name)).collect();
+    let mut verdicts = Vec::with_capacity(profiles.len());
+    for (column, header) in profiles.iter().zip(&headers) {
+        let mut verdict = weigh::by_name(column, header);
+        if let Some(label) = profile.labels.get(&column.finding.name) {
+            weigh::by_label(column, label, &mut verdict);
+        }
+        verdicts.push(verdict);
+    }
+    Neighbours { table, profiles, headers: &headers, verdicts: &mut verdicts }.revise();
+    families::share_kinds(profiles, &headers, &mut verdicts);
+    (headers, verdicts)
+}
+
+/// Finds the keys and the patients of an extract, and assesses every column.
+pub(crate) fn relate(tables: &mut [Draft]) -> Vec<Assessment> {
+    let mut ambiguous = Vec::new();
+    let keys = Keys::find(tables, |keys, tables| references::pairs(keys, tables, &mut ambiguous));
+    code_lists::resolve_items(tables, &keys);
+    let keys = code_lists::release_keys(tables, keys);
+    patients::link(tables, &keys);
+    let keys = relatives::adopt(tables, keys);
+    patients::link(tables, &keys);
+    patients::complete(tables, &keys);
+    keys.apply(tables);
+    tables.iter_mut().for_each(Draft::settle);
+    assess::all(tables, &ambiguous)
+}

@@ -1,0 +1,317 @@
+use std::collections::BTreeMap;
+
+use medveil_detect::{Options, TableScanner};
+use medveil_identifiers::code::calendar::Date;
+use medveil_identifiers::kind::Kind;
+
+use crate::sample::{SEED, mix};
+use crate::{Cells, Classifier, Clue, Column, Inference, Profile, Schema, SchemaError, ValueType};
+
+struct Rows(Vec<Vec<String>>);
+
+impl Cells for Rows {
+    fn rows(&self) -> usize {
+        self.0.len()
+    }
+
+    fn columns(&self) -> usize {
+        self.0[0].len()
+    }
+
+    fn text(&self, row: usize, column: usize) -> &str {
+        &self.0[row][column]
+    }
+}
+
+fn profile(name: &str, header: &str, rows: usize, row: impl Fn(usize) -> String) -> Profile {
+    let rows = Rows((0..rows).map(|n| row(n).split(',').map(str::to_owned).collect()).collect());
+    let mut scanner = TableScanner::new(&header.split(',').collect::<Vec<_>>(), Options::default());
+    rows.0.iter().for_each(|row| scanner.row(row));
+    let mut profile = Profile::new(&format!("{name}.csv"), scanner.finish());
+    profile.add(&rows);
+    profile
+}
+
+fn try_infer(tables: impl IntoIterator<Item = Profile>) -> Result<Schema, SchemaError> {
+    let mut inference = Inference::new(Classifier::Evidence);
+    tables.into_iter().for_each(|table| inference.add(table));
+    inference.finish(&Schema::default(), None)
+}
+
+fn infer(tables: impl IntoIterator<Item = Profile>) -> Schema {
+    try_infer(tables).unwrap()
+}
+
+fn column<'a>(schema: &'a Schema, place: &str) -> &'a Column {
+    let (table, name) = place.split_once('.').unwrap();
+    let table = schema.table(&format!("{table}.csv")).unwrap();
+    &table.columns[table.position(name).unwrap()]
+}
+
+/// The model of one column beside the patient's number.
+fn judge(name: &str, value: impl Fn(usize) -> String) -> Column {
+    let row = |n| format!("P{:05},{}", n * 7, value(n));
+    let schema = infer([profile("t", &format!("patient_id,{name}"), 40, row)]);
+    column(&schema, &format!("t.{name}")).clone()
+}
+
+fn is_doubted(schema: &Schema, name: &str) -> bool {
+    let names = |doubt: &crate::Doubt| {
+        doubt.assessment.column.name == name || doubt.also.iter().any(|(_, other)| other == name)
+    };
+    schema.doubts().iter().take(20).any(names)
+}
+
+fn day(n: usize) -> Date {
+    Date::new(2021, 1, 3).unwrap().shifted(n as i32 * 17).unwrap()
+}
+
+fn adult(n: usize) -> String {
+    (21 + n * 37 % 79).to_string()
+}
+
+fn patients() -> Profile {
+    profile("patients", "patient_id,birth_date,sex", 30, |n| {
+        format!("{},19{}-04-{:02},{}", 7001 + n, 40 + n, 2 + n % 25, ["F", "M"][n % 2])
+    })
+}
+
+#[test]
+fn occasion_in_a_header_is_not_the_unit_of_an_age() {
+    for name in
+        ["age_on_day_of_transplant", "age_at_week_24", "age_at_6_months", "age_at_unit_entry"]
+    {
+        let age = judge(name, adult);
+        assert_eq!((age.kind, age.unit), (Some(Kind::Age), None), "{name}");
+    }
+    for name in ["age_days", "age_in_days", "日龄"] {
+        assert_eq!(judge(name, |n| (n * 3).to_string()).unit.as_deref(), Some("days"), "{name}");
+    }
+}
+
+#[test]
+fn abbreviated_ages_and_days_since_birth_are_ages() {
+    for name in ["ONSETAGE_CALC", "HSAGEYR", "fbnl"] {
+        assert_eq!(judge(name, adult).kind, Some(Kind::Age), "{name}");
+    }
+    for name in ["dosage", "TUMORPERCENTAGE", "weight_for_age_centile"] {
+        assert_ne!(judge(name, adult).kind, Some(Kind::Age), "{name}");
+    }
+    let days = judge("days_to_birth", |n| format!("-{}", 9000 + n * 613));
+    assert_eq!((days.kind, days.unit.as_deref()), (Some(Kind::Age), Some("days")));
+}
+
+#[test]
+fn header_word_does_not_make_a_code_of_a_date() {
+    for name in ["conception_date", "icd_implant_date", "icd_implanted", "dateOfLastContact"] {
+        assert!(judge(name, |n| day(n).to_iso().replace('-', "")).is_date(), "{name}");
+    }
+}
+
+#[test]
+fn quantities_are_no_names() {
+    for name in ["days_since_contact", "doctor_visits", "nurse_hours"] {
+        assert_ne!(judge(name, |n| (n * 9).to_string()).kind, Some(Kind::PersonName), "{name}");
+    }
+    assert_eq!(judge("surgeon", |n| (100 + n % 6).to_string()).kind, Some(Kind::UniqueId));
+}
+
+#[test]
+fn parts_of_dates_are_dates_and_durations_are_not() {
+    assert!(judge("onset_doy", |n| (1 + n * 9).to_string()).is_date());
+    assert!(judge("epi_week", |n| (1 + n).to_string()).is_date());
+    assert!(judge("入院月份", |n| (1 + n % 12).to_string()).is_date());
+    assert_eq!(judge("x", |n| format!("Q{} 2022", 1 + n % 4)).value_type, ValueType::Period);
+    assert!(!judge("week", |n| (n % 4 * 4).to_string()).is_date());
+    assert!(!judge("gestation_week", |n| (30 + n % 12).to_string()).is_date());
+}
+
+#[test]
+fn small_areas_are_places_under_any_header() {
+    let is_place = |name, values: [&str; 3]| {
+        judge(name, |n| values[n % 3].to_owned()).kind == Some(Kind::Geography)
+    };
+    assert!(is_place("home_tract", ["4101.02", "77", "812"]));
+    assert!(is_place("x1", ["E01000017", "E01020304", "W01000233"]));
+    assert!(is_place("x2", ["Framingham", "Schenectady", "Poughkeepsie"]));
+    assert!(is_place("x3", ["柳林镇", "双桥街道", "白沙乡"]));
+    assert!(!is_place("x4", ["一病区", "二病区", "急诊留观区"]));
+    assert!(!is_place("tract", ["upper", "lower", "both"]));
+}
+
+#[test]
+fn numbered_siblings_share_a_kind() {
+    let schema = infer([profile("t", "patient_id,tx_1,tx_2", 40, |n| {
+        format!("{n},KM{:03},KP{:03}", 100 + n % 2, n * 7)
+    })]);
+    assert_eq!(column(&schema, "t.tx_2").kind, None);
+}
+
+#[test]
+fn labels_name_kinds_that_the_values_fit() {
+    let labels = [("v1", "Gender"), ("v2", "Age at interview"), ("v3", "Times seen by a doctor")];
+    let labels = labels.map(|(name, label)| (name.to_owned(), label.to_owned())).into();
+    let row = |n: usize| format!("{},{},{}", 1 + n % 2, adult(n), n % 14);
+    let schema = infer([profile("t", "v1,v2,v3", 40, row).with_labels(labels)]);
+    let kinds = ["t.v1", "t.v2", "t.v3"].map(|place| column(&schema, place).kind);
+    assert_eq!(kinds, [Some(Kind::Sex), Some(Kind::Age), None]);
+}
+
+fn dictionary() -> Profile {
+    let header = "field_name,field_type,field_label,select_choices_or_calculations,\
+                  text_validation_type_or_show_slider_number,identifier";
+    let rows = ["rec,text,Entry,,,", "v1,text,<b>Peg</b>,,,y", "v2,text,Pain,,,"];
+    profile("dictionary", header, 3, |n| rows[n].to_owned())
+}
+
+#[test]
+fn dictionary_applies_to_an_export_with_labels() {
+    let export = profile("export", "Entry,Peg,Pain", 12, |n| format!("{n},{},{}", 40 + n, n % 5));
+    let schema = infer([dictionary(), export]);
+    let kinds = ["export.Entry", "export.Peg", "export.Pain"].map(|c| column(&schema, c).kind);
+    assert_eq!(kinds, [Some(Kind::PatientId), Some(Kind::UniqueId), None]);
+}
+
+#[test]
+fn dictionary_that_applies_to_nothing_is_refused() {
+    let result = try_infer([dictionary(), patients()]);
+    assert!(matches!(result, Err(SchemaError::UnusedDictionary(file)) if file == "dictionary.csv"));
+}
+
+#[test]
+fn foreign_keys_find_the_id_of_the_table_that_they_name() {
+    let drugs = ["Aspirin", "Metformin", "Warfarin", "Insulin"];
+    let schema = infer([
+        patients(),
+        profile("app_drug_dict", "id,name", 4, |n| format!("{},{}", n + 1, drugs[n])),
+        profile("app_order_record", "id,patient_id", 20, |n| format!("{},{}", n + 1, 7001 + n)),
+        profile("lines", "id,order_id,drug_id", 40, |n| {
+            format!("{n},{},{}", 1 + n % 20, 1 + n % 4)
+        }),
+    ]);
+    assert_eq!(column(&schema, "lines.order_id").key, column(&schema, "app_order_record.id").key);
+    assert_eq!(schema.table("lines.csv").unwrap().through.as_deref(), Some("order_id"));
+    assert_eq!(["lines.drug_id", "app_drug_dict.id"].map(|c| column(&schema, c).kind), [None; 2]);
+}
+
+#[test]
+fn id_of_a_table_of_findings_is_not_released_as_a_code() {
+    let people = profile("people", "id,age,sex", 30, |n| format!("{},{},F", n + 1, adult(n)));
+    let findings = profile("findings", "id,description", 30, |n| format!("{},grade {n}", n + 1));
+    let schema = infer([people, findings]);
+    assert_eq!(column(&schema, "findings.id").key, column(&schema, "people.id").key);
+}
+
+#[test]
+fn numbers_of_relatives_join_their_patients_and_measurements_do_not() {
+    let kin = profile("kin", "patient_id,father_id,x9,pulse", 10, |n| {
+        format!("{},{},{},{}", 7001 + n, 7011 + n, 7030 - n, 60 + n)
+    });
+    let schema = infer([patients(), kin]);
+    let key = &column(&schema, "patients.patient_id").key;
+    assert_eq!(["kin.father_id", "kin.x9"].map(|c| &column(&schema, c).key), [key; 2]);
+    assert_eq!(schema.table("kin.csv").unwrap().patient.as_deref(), Some("patient_id"));
+    assert_eq!(column(&schema, "kin.pulse").key, None);
+}
+
+#[test]
+fn code_of_a_case_is_a_key_under_any_header() {
+    let cases = profile("cases", "patient_id,case_code", 30, |n| {
+        format!("{},{}", 7001 + n, 820_001 + n / 3)
+    });
+    let bills =
+        profile("bills", "patient_id,code", 30, |n| format!("{},{}", 7001 + n, 820_001 + n / 3));
+    let schema = infer([patients(), cases, bills]);
+    let key = &column(&schema, "cases.case_code").key;
+    assert!(key.is_some() && *key == column(&schema, "bills.code").key);
+}
+
+#[test]
+fn lookup_table_names_the_items_of_an_attribute_table() {
+    let names = ["Shoe size", "ZIP code", "Smoker"];
+    let schema = infer([
+        patients(),
+        profile("traits", "trait_id,name", 3, |n| format!("{},{}", n + 1, names[n])),
+        profile("facts", "patient_id,trait_id,value", 30, |n| {
+            format!("{},{},{}", 7001 + n, 1 + n % 3, ["9", "60614", "no"][n % 3])
+        }),
+    ]);
+    assert_eq!(column(&schema, "facts.value").items, [("2".to_owned(), Kind::Postcode)].into());
+    assert_eq!(Schema::from_toml(&schema.to_toml()).unwrap(), schema);
+}
+
+#[test]
+fn number_with_several_birth_dates_is_the_first_doubt() {
+    let row = |n: usize| format!("{},{},19{}-05-06", n / 10, 1 + n % 10, 40 + n);
+    let schema = infer([profile("t", "centre,patient_id,birth_date", 30, row)]);
+    assert_eq!(schema.doubts()[0].assessment.evidence[0], Clue::SeveralBirths);
+    assert_eq!(infer([patients()]).doubts(), []);
+}
+
+/// A protected column: its plain name, its pinyin, and its values.
+type Protected = (&'static str, &'static str, fn(usize) -> String);
+
+const PROTECTED: [Protected; 12] = [
+    ("age", "nl", adult),
+    ("birth_date", "csrq", |n| format!("19{}-03-{:02}", 25 + n % 70, 2 + n % 26)),
+    ("visit_date", "jzrq", |n| day(n).to_iso().replace('-', "")),
+    ("birth_year", "csnf", |n| (1925 + n * 7 % 70).to_string()),
+    ("admit_month", "ryyf", |n| (1 + n % 12).to_string()),
+    ("admit_doy", "ryts", |n| (1 + n * 47 % 366).to_string()),
+    ("phone", "lxdh", |n| format!("139{:08}", 17_000_001 + n * 7919)),
+    ("mrn", "bah", |n| format!("Z{:07}", 310_007 + n * 131)),
+    ("zip", "yzbm", |n| ["60614", "60657", "73301", "94110"][n % 4].to_owned()),
+    ("tract", "pcq", |n| format!("1703106{:02}00", 11 + n % 4)),
+    ("town", "xzjd", |n| ["Framingham", "Oxbarrow", "Kellindale"][n % 3].to_owned()),
+    ("patient_name", "hzxm", |n| {
+        ["王", "李", "张", "刘", "陈"][n % 5].to_owned()
+            + ["建华", "秀兰", "志明", "丽娟", "国强", "玉梅", "海燕"][n % 7]
+    }),
+];
+
+#[test]
+fn renamed_columns_are_protected_or_doubted() {
+    const WORDS: [&str; 16] = [
+        "icd", "concept", "day", "week", "unit", "contact", "code", "score", "value", "status",
+        "type", "raw", "hospital", "drug", "result", "baseline",
+    ];
+    let (mut state, mut missed) = (SEED, BTreeMap::new());
+    let mut draw = |below: usize| {
+        state = mix(state, 1);
+        (state >> 16) as usize % below
+    };
+    for _ in 0..1000 {
+        let (plain, pinyin, value) = PROTECTED[draw(PROTECTED.len())];
+        let mut letters = |count: usize, alphabet: &[u8]| -> String {
+            (0..count).map(|_| char::from(alphabet[draw(alphabet.len())])).collect()
+        };
+        let (code, initials) = (letters(5, b"BCDFGKMPQRTVWXZ"), letters(2, b"bcfgjmstxz"));
+        let (word, start) = (WORDS[draw(WORDS.len())], draw(50));
+        let name = match draw(6) {
+            0 => format!("{word}_{plain}"),
+            1 => format!("{plain}_{word}"),
+            2 => format!("q{}", draw(400)),
+            3 => code,
+            4 => pinyin.to_owned(),
+            _ => initials + pinyin,
+        };
+        let row = |n: usize| format!("{n},{}", value(start + n));
+        let schema = infer([profile("t", &format!("patient_id,{name}"), 30, row)]);
+        let kind = schema.tables()[0].columns[1].kind;
+        if !kind.is_some_and(super::weigh::is_identifying) && !is_doubted(&schema, &name) {
+            missed.insert(name, (plain, kind));
+        }
+    }
+    assert_eq!(missed, BTreeMap::new());
+}
+
+#[test]
+fn copies_of_ages_and_dates_are_protected_under_any_header() {
+    let schema = infer([profile("t", "patient_id,born,seen,score,level,dose", 40, |n| {
+        let born = Date::new(1925 + n as i32, 1, 2).unwrap();
+        let age = day(n).year() - born.year();
+        format!("{n},{},{},{age},{},{}", born.to_iso(), day(n).to_iso(), day(n).month(), n % 12)
+    })]);
+    let kinds = ["t.score", "t.level", "t.dose"].map(|place| column(&schema, place).kind);
+    assert_eq!(kinds, [Some(Kind::Age), Some(Kind::EventDate), Some(Kind::Measure)]);
+}

@@ -1,0 +1,191 @@
+//! Tables and columns while their schema is inferred.
+
+use medveil_identifiers::cell;
+use medveil_identifiers::kind::Kind;
+
+use crate::evidence::{Clue, Topic};
+use crate::header::Header;
+use crate::items::Item;
+use crate::keys::KeyValues;
+use crate::model::{Column, SchemaError, Table, ValueType};
+use crate::profile::ColumnProfile;
+use crate::sample::Map;
+use crate::standards::Standard;
+
+/// A table whose model is not final.
+pub(crate) struct Draft {
+    /// The model, without its columns.
+    pub(crate) table: Table,
+    pub(crate) standard: Option<&'static Standard>,
+    pub(crate) fields: Vec<Field>,
+    /// The field that leads to the patient.
+    pub(crate) link: Option<usize>,
+    /// The entries that name an identifying item, if the table may be a code list.
+    pub(crate) items: Vec<Item>,
+}
+
+/// A column whose model is not final. Of its profile, little but hashes remains.
+pub(crate) struct Field {
+    pub(crate) verdict: Verdict,
+    pub(crate) header: Header,
+    pub(crate) origin: Origin,
+    pub(crate) values: KeyValues,
+    pub(crate) rows: Vec<Option<u64>>,
+    /// A few values, for evidence that only other tables give. The frozen classifier keeps none.
+    pub(crate) glimpse: Option<ColumnProfile>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Origin {
+    Declared,
+    Standard,
+    Inferred,
+}
+
+/// What a column is, as far as the evidence so far tells.
+#[derive(Clone)]
+pub(crate) struct Verdict {
+    pub(crate) column: Column,
+    /// What it is instead, if its values turn out to recur among patients. A code does; a serial
+    /// number or a remark does not.
+    pub(crate) if_shared: Option<Meaning>,
+    /// The percentage of its cells that must recur for that.
+    pub(crate) sharing: usize,
+    pub(crate) grounds: Grounds,
+}
+
+/// How a column is written, and what it holds.
+pub(crate) type Meaning = (ValueType, Option<Kind>);
+
+/// Why a verdict was reached. It becomes the column's [`Assessment`](crate::Assessment).
+#[derive(Clone, Default)]
+pub(crate) struct Grounds {
+    pub(crate) clues: Vec<Clue>,
+    /// The next best reading, with its clues.
+    pub(crate) runner_up: Option<(Meaning, Vec<Clue>)>,
+    /// An open point that the clues do not show, with the confidence that it leaves.
+    pub(crate) reservation: Option<(Topic, Clue, u8)>,
+}
+
+impl Verdict {
+    pub(crate) fn new(column: Column) -> Verdict {
+        Verdict { column, if_shared: None, sharing: 90, grounds: Grounds::default() }
+    }
+
+    pub(crate) fn set(&mut self, value_type: ValueType, kind: Option<Kind>) {
+        (self.column.value_type, self.column.kind, self.if_shared) = (value_type, kind, None);
+    }
+
+    /// Like [`Verdict::set`], on new evidence that replaces the old.
+    pub(crate) fn revise(&mut self, value_type: ValueType, kind: Option<Kind>, clues: &[Clue]) {
+        self.set(value_type, kind);
+        self.grounds = Grounds { clues: clues.to_vec(), ..Grounds::default() };
+    }
+
+    pub(crate) fn unless_shared(self, value_type: ValueType, kind: Option<Kind>) -> Verdict {
+        Verdict { if_shared: Some((value_type, kind)), ..self }
+    }
+}
+
+impl Draft {
+    pub(crate) fn position(&self, name: &str) -> Option<usize> {
+        self.fields.iter().position(|field| cell::same_header(&field.verdict.column.name, name))
+    }
+
+    pub(crate) fn declare(&mut self, table: &Table) -> Result<(), SchemaError> {
+        let unknown = |name: &String| SchemaError::UnknownColumn(table.file.clone(), name.clone());
+        for column in &table.columns {
+            let at = self.position(&column.name).ok_or_else(|| unknown(&column.name))?;
+            let field = &mut self.fields[at];
+            let name = field.verdict.column.name.clone();
+            let is_link = [&table.patient, &table.through].contains(&&Some(column.name.clone()));
+            let kind = column.kind.or(match column.value_type {
+                _ if column.key.is_some() => Some(Kind::UniqueId),
+                // An entry that says neither what a column is nor how it is written is inferred.
+                ValueType::Mixed if column.kind.is_none() => {
+                    let inferred = &mut field.verdict.column;
+                    inferred.label = column.label.clone().or(inferred.label.take());
+                    inferred.unit = column.unit.clone().or(inferred.unit.take());
+                    inferred.of = column.of.clone().or(inferred.of.take());
+                    inferred.at = column.at.clone().or(inferred.at.take());
+                    inferred.items.extend(column.items.clone());
+                    inferred.required |= column.required;
+                    inferred.shift_all |= column.shift_all;
+                    continue;
+                }
+                _ if is_link => Some(Kind::UniqueId),
+                ValueType::Mixed
+                | ValueType::Number
+                | ValueType::Code
+                | ValueType::Category
+                | ValueType::Text
+                | ValueType::Public => None,
+                _ => Some(Kind::EventDate),
+            });
+            let column = Column { name, kind, ..column.clone() };
+            (field.verdict, field.origin) = (Verdict::new(column), Origin::Declared);
+        }
+        if let Some(name) = table.through.as_ref().or(table.patient.as_ref()) {
+            self.link = Some(self.position(name).ok_or_else(|| unknown(name))?);
+        }
+        let is_complete = table.columns.len() == self.fields.len();
+        self.table = Table {
+            standard: self.table.standard.take(),
+            keep_types: table.keep_types || self.table.keep_types && !is_complete,
+            columns: Vec::new(),
+            ..table.clone()
+        };
+        Ok(())
+    }
+
+    /// The percentage of a column's cells whose value several patients have.
+    pub(crate) fn shared(&self, at: usize) -> usize {
+        let owner = |row: usize| match self.link {
+            Some(link) => self.fields[link].rows.get(row).copied().flatten(),
+            None => Some(row as u64),
+        };
+        let mut values: Map<u64, (usize, Vec<u64>)> = Map::default();
+        for (row, value) in self.fields[at].rows.iter().enumerate() {
+            let Some(value) = value else { continue };
+            let (cells, owners) = values.entry(*value).or_default();
+            *cells += 1;
+            let new = owner(row).filter(|owner| owners.len() < SEVERAL && !owners.contains(owner));
+            owners.extend(new);
+        }
+        let count = |owners_needed: usize| -> usize {
+            let values = values.values().filter(|(_, owners)| owners.len() >= owners_needed);
+            values.map(|(cells, _)| cells).sum()
+        };
+        count(SEVERAL) * 100 / count(0).max(1)
+    }
+
+    /// Decides the verdicts that depend on how many patients share a value.
+    pub(crate) fn settle(&mut self) {
+        for at in 0..self.fields.len() {
+            let Some((value_type, kind)) = self.fields[at].verdict.if_shared else { continue };
+            let shared = if self.table.reference { 100 } else { self.shared(at) };
+            let verdict = &mut self.fields[at].verdict;
+            match shared {
+                _ if shared >= verdict.sharing => verdict.set(value_type, kind),
+                // A list with typed entries among it.
+                50.. if verdict.column.kind == Some(Kind::FreeText) => {
+                    verdict.set(ValueType::Mixed, kind)
+                }
+                _ => {}
+            }
+        }
+    }
+
+    pub(crate) fn into_table(self) -> Table {
+        let columns = self.fields.into_iter().map(|field| field.verdict.column).collect();
+        Table { columns, ..self.table }
+    }
+}
+
+/// Whether values of this kind number records, and so join tables.
+pub(crate) fn is_record_number(kind: Option<Kind>) -> bool {
+    kind.is_some_and(|kind| kind.namespace() == Kind::UniqueId.namespace())
+}
+
+/// The number of patients who make a value a category. Two may be relatives.
+const SEVERAL: usize = 3;

@@ -1,0 +1,120 @@
+//! Finds the patients whose age, together with a later date in any table, shows them to be very
+//! old: 88 at enrolment in 2010, and a visit in 2022. 45 CFR 164.514(b)(2)(i)(C) covers all dates
+//! "indicative of such age".
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use medveil_identifiers::kind::Kind;
+
+use crate::model::{Table, ValueType};
+use crate::profile::Cells;
+use crate::sample::{Map, hash};
+use crate::{dates, screen, text};
+
+/// What the rows so far tell of each patient's age, by the hash of the patient.
+#[derive(BorshSerialize, BorshDeserialize)]
+pub(crate) struct Lifespans(Map<u64, Lifespan>);
+
+#[derive(Clone, Copy, BorshSerialize, BorshDeserialize)]
+struct Lifespan {
+    /// The earliest year that an age and its date give for the birth.
+    born: i16,
+    /// The latest year of an event.
+    seen: i16,
+    /// The highest age that a row states.
+    stated: i16,
+}
+
+impl Lifespans {
+    pub(crate) fn new() -> Lifespans {
+        Lifespans(Map::default())
+    }
+
+    /// Adds a block. `patients` has the patient of each row, empty if it is unknown.
+    pub(crate) fn add(&mut self, table: &Table, block: &dyn Cells, patients: &[Arc<str>]) {
+        let year = |row: usize, at: usize| year(table.columns[at].value_type, block.text(row, at));
+        let rows = || patients.iter().enumerate().filter(|(_, patient)| !patient.is_empty());
+        for (at, column) in table.columns.iter().enumerate() {
+            if column.kind == Some(Kind::EventDate) && has_year(column.value_type) {
+                let mut last = ("", None);
+                for (row, patient) in rows() {
+                    if block.text(row, at) != last.0 {
+                        last = (block.text(row, at), year(row, at));
+                    }
+                    let Some(seen) = last.1 else { continue };
+                    self.merge(hash(patient), Lifespan { seen, ..UNKNOWN });
+                }
+            }
+            let Some(dates) = column.at.as_ref().and_then(|name| table.position(name)) else {
+                continue;
+            };
+            let units = column.unit.as_ref().and_then(|name| table.position(name));
+            let units = units.filter(|units| *units != at);
+            for (row, patient) in rows() {
+                let unit = units.map(|units| block.text(row, units)).or(column.unit.as_deref());
+                let per_year = unit.and_then(screen::units_per_year).unwrap_or(1.0);
+                let age = youngest(block.text(row, at)).map(|age| age / per_year);
+                let Some(stated) = age.filter(|age| *age <= 130.0).map(|age| age as i16) else {
+                    continue;
+                };
+                let born = year(row, dates).map_or(i16::MAX, |year| year - stated);
+                self.merge(hash(patient), Lifespan { born, stated, ..UNKNOWN });
+            }
+        }
+    }
+
+    pub(crate) fn absorb(&mut self, later: Lifespans) {
+        later.0.into_iter().for_each(|(patient, lifespan)| self.merge(patient, lifespan));
+    }
+
+    /// For each patient who has certainly reached an old age, above all that are stated: the
+    /// highest stated age, and the age reached.
+    pub(crate) fn finish(self) -> BTreeMap<u64, (i16, i16)> {
+        let ages = |(patient, Lifespan { born, seen, stated })| {
+            // The birthday may be late in the one year, and the event early in the other.
+            let reached = seen.saturating_sub(born).saturating_sub(1);
+            (reached > stated && reached >= LOWEST_TOP).then_some((patient, (stated, reached)))
+        };
+        self.0.into_iter().filter_map(ages).collect()
+    }
+
+    fn merge(&mut self, patient: u64, more: Lifespan) {
+        let known = self.0.entry(patient).or_insert(UNKNOWN);
+        known.born = known.born.min(more.born);
+        known.seen = known.seen.max(more.seen);
+        known.stated = known.stated.max(more.stated);
+    }
+}
+
+/// Whether dates of this type have a known year.
+pub(crate) fn has_year(value_type: ValueType) -> bool {
+    use ValueType::{Date, Month, Period, ShortDate, UnixTime, Year};
+    matches!(value_type, Date | ShortDate | Month | Year | UnixTime | Period)
+}
+
+fn year(value_type: ValueType, cell: &str) -> Option<i16> {
+    let cell = cell.trim();
+    let year = match value_type {
+        ValueType::Year => text::integer(cell)?.parse().ok()?,
+        ValueType::Period => dates::year_of_period(cell)?,
+        _ => match dates::day_of(value_type, cell) {
+            Some(day) => Some(day.year()).filter(|_| !dates::is_placeholder(day))?,
+            None => dates::year_of_period(cell)?,
+        },
+    };
+    i16::try_from(year).ok().filter(|year| (1880..2250).contains(year))
+}
+
+/// The age in a cell, or the start of its group: `85`, `85岁`, `[80-90)`.
+fn youngest(cell: &str) -> Option<f64> {
+    let cell = cell.trim().trim_start_matches(['[', '(', '-']);
+    let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(cell.len());
+    let unit = cell[end..].trim();
+    Some(text::number(&cell[..end])? / screen::units_per_year(unit).unwrap_or(1.0))
+}
+
+const UNKNOWN: Lifespan = Lifespan { born: i16::MAX, seen: 0, stated: 0 };
+/// No plan pools ages below this one as the oldest.
+const LOWEST_TOP: i16 = 65;
