@@ -19,6 +19,8 @@ pub struct Extract {
     withheld: BTreeMap<String, BTreeSet<String>>,
     omitted: Vec<(String, Message)>,
     waived: BTreeSet<String>,
+    requires_review: bool,
+    open_questions: Option<usize>,
     /// By file.
     notices: Mutex<BTreeMap<String, FirstRecords>>,
 }
@@ -36,6 +38,8 @@ pub enum Notice {
     Stray(Kind),
     /// A spreadsheet would run the cell as a formula.
     Formula,
+    /// An age was removed, because it and a later date show the patient to be among the oldest.
+    ImpliedAge,
 }
 
 impl Extract {
@@ -93,6 +97,30 @@ impl Extract {
     #[doc(hidden)]
     pub fn waived(&self) -> &BTreeSet<String> {
         &self.waived
+    }
+
+    /// Makes the run refuse while a question about its columns is open.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn requiring_review(self, requires_review: bool) -> Extract {
+        Extract { requires_review, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn requires_review(&self) -> bool {
+        self.requires_review
+    }
+
+    /// Adds the number of open questions, for the receipt.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_open_questions(self, open_questions: Option<usize>) -> Extract {
+        Extract { open_questions, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn open_questions(&self) -> Option<usize> {
+        self.open_questions
     }
 
     /// The model of the tables.

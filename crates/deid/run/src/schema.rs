@@ -1,12 +1,15 @@
 //! Reads all tables before any is changed: once to infer their schema, and once to index their
 //! patients.
 
+use std::collections::BTreeMap;
+
 use medveil_deid_core::action::Change;
 use medveil_deid_core::error::{TableError, Trouble};
 use medveil_deid_core::job::Job;
 use medveil_deid_core::plan::{Plan, Unmatched};
 use medveil_errors::{io_error, phrase};
 use medveil_schema::{Cells, Classifier, Column, Indexer, Inference, Profile, Schema, SchemaError};
+use medveil_table::HighAges;
 
 use crate::cluster;
 use crate::error::DatasetError;
@@ -14,8 +17,13 @@ use crate::request::Request;
 use crate::source::{Source, open};
 use crate::terms::FileTerms;
 
+pub(super) type AgesByFile = BTreeMap<String, HighAges>;
+
 /// The tables of an input, sorted by name, each with the way to read it.
-pub(super) struct Tables<'a>(Vec<(&'a Source, Job<'a>)>);
+pub(super) struct Tables<'a> {
+    tables: Vec<(&'a Source, Job<'a>)>,
+    limits_size: bool,
+}
 
 impl<'a> Tables<'a> {
     pub(super) fn new(sources: &'a [Source], job: impl Fn(&Source) -> Job<'a>) -> Tables<'a> {
@@ -23,12 +31,13 @@ impl<'a> Tables<'a> {
         let mut tables: Vec<_> =
             tables.map(|source| (source, Job { progress: &|_| (), ..job(source) })).collect();
         tables.sort_by_key(|(source, _)| &source.name);
-        Tables(tables)
+        Tables { tables, limits_size: false }
     }
 
     /// The tables as a run reads them.
     pub(super) fn of_run(request: &Request<'_>, sources: &'a [Source], job: &Job<'a>) -> Self {
-        Tables::new(sources, |source| FileTerms::new(request, source, job).job(job))
+        let tables = Tables::new(sources, |source| FileTerms::new(request, source, job).job(job));
+        Tables { limits_size: request.rules().limits_size, ..tables }
     }
 
     pub(super) fn infer(
@@ -37,21 +46,29 @@ impl<'a> Tables<'a> {
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        self.decide(self.profile(classifier)?, declared, patient)
+        self.decide(self.profile(classifier, &mut |_, _| ())?, declared, patient)
     }
 
-    /// Samples every table.
-    pub(super) fn profile(&self, classifier: Classifier) -> Result<Inference, DatasetError> {
+    /// Samples every table. `each` sees the profile of each file.
+    pub(super) fn profile(
+        &self,
+        classifier: Classifier,
+        each: &mut dyn FnMut(&str, &Profile),
+    ) -> Result<Inference, DatasetError> {
         let mut inference = Inference::new(classifier);
-        for (source, job) in &self.0 {
-            let findings = crate::kinds::of_source(source, job);
+        for (source, job) in &self.tables {
+            let findings = crate::kinds::for_profile(source, job);
             let Some(findings) = tolerate(source, findings)? else { continue };
+            if self.limits_size {
+                crate::limits::check_columns(source, findings.len())?;
+            }
             let mut profile =
                 Profile::new(&source.name, findings).with_labels(source.labels().clone());
             match source.spread() {
                 Some(spread) => spread.profile(&mut profile).map_err(cluster::failed)?,
-                None => read(source, job, &mut |block| profile.add(block))?,
+                None => crate::kinds::fill_profile(source, job, &mut profile)?,
             }
+            each(&source.name, &profile);
             inference.add(profile);
             inference.state_date_order(&source.name, job.hints.dates);
             if let Some(keys) = source.text.as_ref().and_then(|text| text.constraints.as_deref()) {
@@ -68,7 +85,7 @@ impl<'a> Tables<'a> {
         declared: &Schema,
         patient: Option<&str>,
     ) -> Result<Schema, DatasetError> {
-        let sources = self.0.iter().map(|(source, _)| *source);
+        let sources = self.tables.iter().map(|(source, _)| *source);
         let declared = &crate::file_names::rename_in_schema(declared, sources);
         inference.finish(declared, patient).map_err(invalid)
     }
@@ -78,11 +95,15 @@ impl<'a> Tables<'a> {
         &self,
         schema: &Schema,
         plan: Option<&Plan>,
-    ) -> Result<Indexer, DatasetError> {
-        let mut indexer = Indexer::new(schema);
+    ) -> Result<(Indexer, AgesByFile), DatasetError> {
+        let mut high_ages = AgesByFile::new();
+        let has_ages =
+            schema.tables().iter().flat_map(|table| &table.columns).any(|c| c.at.is_some());
+        let hides_oldest = plan.and_then(Plan::top_implied_age).is_some();
+        let mut indexer = Indexer::new(schema).with_implied_ages(has_ages && hides_oldest);
         for table in schema.parents_first().map_err(invalid)? {
-            let at = self.0.binary_search_by_key(&&table.file, |(source, _)| &source.name);
-            let Ok((source, job)) = at.map(|at| &self.0[at]) else { continue };
+            let at = self.tables.binary_search_by_key(&&table.file, |(source, _)| &source.name);
+            let Ok((source, job)) = at.map(|at| &self.tables[at]) else { continue };
             let is_kept = |column: &Column| {
                 plan.is_none_or(|plan| {
                     match plan.rule_in_table(&table.file, &column.name, column.kind) {
@@ -96,10 +117,17 @@ impl<'a> Tables<'a> {
                 Some(spread) => {
                     spread.index(schema, table, kept, &mut indexer).map_err(cluster::failed)?
                 }
-                None => read(source, job, &mut |block| indexer.add(table, &kept, block))?,
+                None => {
+                    let mut ages = plan.and_then(|plan| HighAges::new(plan, table));
+                    read(source, job, &mut |block| {
+                        indexer.add(table, &kept, block);
+                        ages.iter_mut().for_each(|ages| ages.add(block));
+                    })?;
+                    high_ages.extend(ages.map(|ages| (table.file.clone(), ages)));
+                }
             }
         }
-        Ok(indexer)
+        Ok((indexer, high_ages))
     }
 }
 
@@ -129,6 +157,7 @@ fn invalid(error: SchemaError) -> DatasetError {
         SchemaError::UnknownPatient(_) => {
             phrase!("`--subject` or the plan's `subject`", "`--subject` 或方案中的 `subject`")
         }
+        SchemaError::UnusedDictionary(_) => phrase!("input", "输入"),
         _ => phrase!("schema", "结构文件"),
     };
     DatasetError::File { file: origin.into(), error: io_error(error) }

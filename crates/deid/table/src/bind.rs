@@ -182,8 +182,11 @@ impl Binding {
         file: &str,
         mut findings: Vec<ColumnFinding>,
     ) -> Result<Binding, TableError> {
-        let model =
-            if plan.infers_schema() { Modelled::find(study, file, &mut findings)? } else { None };
+        let model = if plan.infers_schema() {
+            Modelled::find(plan, study, file, &mut findings)?
+        } else {
+            None
+        };
         for finding in &mut findings {
             if let Some(name) = plan_spelling(plan, &finding.name) {
                 finding.name = name;
@@ -202,6 +205,11 @@ impl Binding {
         for (i, finding) in findings.into_iter().enumerate() {
             if withheld.into_iter().flatten().any(|name| same_header(name, &finding.name)) {
                 columns.push(BoundColumn { finding, rule: None, fate: Fate::Drop, level: 0 });
+                continue;
+            }
+            if model.as_ref().is_some_and(|model| model.table.columns[i].remove) {
+                let fate = Modelled::emptied(&Site { study, kind: None, label: &finding.name });
+                columns.push(BoundColumn { finding, rule: None, fate, level: 0 });
                 continue;
             }
             let rule = plan.rule_in_table(file, &finding.name, finding.kind);

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "these are tests")]
 
+mod check;
 mod common;
 mod differences;
 mod extracts;
@@ -12,6 +13,7 @@ mod fhir_rules;
 mod fhir_values;
 mod folders;
 mod later_years;
+mod limits;
 mod local_recoding;
 mod many_files;
 mod notes;
@@ -23,4 +25,5 @@ mod statistical;
 mod structure;
 mod times;
 mod together;
+mod typed_times;
 mod workbooks;
