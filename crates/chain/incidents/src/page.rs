@@ -359,7 +359,8 @@ fn time_line(checked: &Checked) -> Markup {
                 }
             }
             td {
-                (text(describe(checked, &act.body.action))) small { (name(&particulars(&act.body.action))) }
+                (text(describe(checked, &act.body.action)))
+                small { (name(&particulars(&act.body.action))) }
             }
             td { @match &act.outcome {
                 Outcome::Applied => span .tag { (say("carried out", "已执行")) },

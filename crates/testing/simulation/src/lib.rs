@@ -19,7 +19,7 @@
 //! | a member that proposes invalid blocks | its [`StateMachine`](medveil_engine::StateMachine) |
 //!
 //! This crate makes generic code concrete. It takes long to compile and rarely changes. The
-//! scenarios and their expected results are in `crates/testing/conformance/tests/conformance/simulation`.
+//! scenarios and their expected results are in `conformance/tests/conformance/simulation`.
 //!
 //! # Modules
 //! | module | subject |

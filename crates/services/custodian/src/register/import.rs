@@ -263,7 +263,7 @@ impl<'a> Import<'a> {
         self.holds.push(self.hold(HoldCause::UnreadableRow, place, patient, Some(field), ""));
     }
 
-    /// A hold on a row. With a patient and a `subject`, it is the same hold wherever the row stands.
+    /// A hold on a row. With a patient and a `subject`, the row's place does not change its id.
     fn hold(
         &self,
         cause: HoldCause,
