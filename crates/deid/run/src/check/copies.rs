@@ -144,7 +144,11 @@ impl<'a> Inspection<'a> {
             _ if treatment.change.is_token() && self.sample(place).is_sorted => None,
             // `of` and `unit` may name columns that only the other table has.
             _ if source.0 != place.0 && (other.of.is_some() || other.unit.is_some()) => None,
-            Relation::Copies => Some(super::joins::referencing(own, other)),
+            Relation::Copies => {
+                Some(super::edited(super::joins::referencing(own, other), |column| {
+                    column.at.take_if(|_| source.0 != place.0);
+                }))
+            }
             Relation::Converts(unit) => Some(super::edited(bare, |column| {
                 (column.kind, column.value_type) = (other.kind, ValueType::Number);
                 column.unit = Some(unit.to_owned());

@@ -252,9 +252,11 @@ impl<'a> Protected<'a> {
             let is_equal = |(own, other): Pair| {
                 Some(f64::from(part(own)?) == kept.numbers[usize::from(other)]?)
             };
-            let has_variety = || count_distinct(parts().map(|pair| pair.0).collect()) >= 6;
+            let variety = || count_distinct(parts().map(|pair| pair.0).collect());
             let relabelled = || determines(parts()).and_then(|_| determines(parts().map(swap)));
-            mostly(pairs, 10, is_equal).filter(|_| has_variety()).or_else(relabelled)
+            // With only two or three weekdays or months, any timetable would match.
+            let equal = mostly(pairs, 10, is_equal).filter(|_| variety() >= 6);
+            equal.or_else(|| relabelled().filter(|_| variety() >= 4))
         };
         let support = (!self.days.is_empty()).then(|| parts.into_iter().find_map(found))??;
         let disclosure = Disclosure { relation: Relation::IsPart, support, is_firm: true };

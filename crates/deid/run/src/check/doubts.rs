@@ -1,6 +1,7 @@
 //! Turns the classifier's doubts into questions.
 
 use medveil_deid_core::action::Change;
+use medveil_deid_core::kind::Kind;
 use medveil_schema::{Assessment, Doubt, Topic};
 use medveil_words::Words;
 
@@ -67,9 +68,17 @@ fn describe(doubt: &Assessment) -> Words {
     let clues = || doubt.evidence.iter().map(|clue| clue.text());
     let en = clues().map(|text| text.en).collect::<Vec<_>>().join("; ");
     let zh = clues().map(|text| text.zh).collect::<Vec<_>>().join("；");
-    let (taken, taken_zh) = match doubt.column.kind {
+    let reading = |kind: Option<Kind>| match kind {
         Some(kind) => (format!("`{kind}`"), kind.title().zh),
         None => ("study content".to_owned(), "研究内容"),
     };
-    words!("is taken for {taken} ({en})", "被判定为{taken_zh}（{zh}）")
+    let (taken, taken_zh) = reading(doubt.column.kind);
+    let runner_up = doubt.runner_up.as_ref().filter(|other| other.kind != doubt.column.kind);
+    match runner_up.map(|other| reading(other.kind)) {
+        Some((other, other_zh)) => words!(
+            "is taken for {taken}, but may be {other} ({en})",
+            "被判定为{taken_zh}，但也可能是{other_zh}（{zh}）"
+        ),
+        None => words!("is taken for {taken} ({en})", "被判定为{taken_zh}（{zh}）"),
+    }
 }
