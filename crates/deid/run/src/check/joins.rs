@@ -73,7 +73,10 @@ impl<'a> Inspection<'a> {
             Change::Removed => false,
             Change::Kept => {
                 let (table, column) = place(found);
-                found.strength == Strength::Distinctive && table != child.0 && column == 0
+                let is_code = self.tables[table].reference && found.strength <= Strength::SameRange;
+                (is_code || found.strength == Strength::Distinctive)
+                    && table != child.0
+                    && column == 0
             }
             _ => {
                 found.strength <= Strength::SameRange
