@@ -8,7 +8,7 @@ use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::FileReceipt;
 use medveil_deid_core::rules::Rules;
 use medveil_report::{FileReport, Warning};
-use medveil_schema::{Assessment, Clue, Column, Join, Table};
+use medveil_schema::{Clue, Column, Join, Table};
 use medveil_words::Words;
 use serde_json::Value;
 
@@ -42,11 +42,16 @@ pub(super) struct Review<'a> {
     treatments: BTreeMap<&'a str, (String, Option<Value>)>,
     /// The first column of patients, with its name.
     patient: Option<(&'a Column, String)>,
+    /// By file: the column of patients in which one number has several birth dates.
+    merged: BTreeMap<&'a str, &'a str>,
 }
 
 impl<'a> Review<'a> {
     pub(super) fn new(plan: &'a Plan, extract: &'a Extract) -> Self {
-        Review { plan, extract, treatments: BTreeMap::new(), patient: None }
+        let columns = extract.schema().assessments().iter();
+        let merged = columns.filter(|column| column.evidence.contains(&Clue::SeveralBirths));
+        let merged = merged.map(|found| (&*found.file, &*found.column.name)).collect();
+        Review { plan, extract, treatments: BTreeMap::new(), patient: None, merged }
     }
 
     pub(super) fn add_warnings(&mut self, file: &FileReceipt, report: &mut FileReport) {
@@ -99,11 +104,7 @@ impl<'a> Review<'a> {
     }
 
     fn merged_patients(&self, table: &Table) -> Option<Warning> {
-        let is_merged = |column: &&Assessment| {
-            column.evidence.contains(&Clue::SeveralBirths) && column.file == table.file
-        };
-        let merged = self.extract.schema().assessments().iter().find(is_merged)?;
-        let name = merged.column.name.escape_debug();
+        let name = self.merged.get(&*table.file)?.escape_debug();
         Some(warning(
             "merged-patients",
             format!(

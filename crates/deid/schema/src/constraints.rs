@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use medveil_identifiers::kind::{Class, Kind};
 
 use crate::draft::{Draft, Field, Origin, is_record_number};
+use crate::evidence::Clue;
 use crate::header::compact;
 use crate::keys::{Place, entity};
 use crate::model::ValueType;
@@ -82,7 +83,7 @@ fn mark_primary((table, at): Place, parents: &BTreeMap<Place, Place>, tables: &m
         return;
     };
     if is_personal && verdict.column.kind.is_none() && !header.is_code() {
-        verdict.set(ValueType::Code, Some(Kind::UniqueId));
+        verdict.revise(ValueType::Code, Some(Kind::UniqueId), &[Clue::Constraint]);
     }
     if is_record_number(verdict.column.kind) {
         verdict.column.primary = true;
@@ -103,7 +104,11 @@ fn join(child: Place, parent: Place, tables: &mut [Draft]) -> Option<String> {
         return None;
     }
     let are_numbers = is_record_number(own) && is_record_number(Some(kind));
-    verdict.set(ValueType::Code, if are_numbers { own } else { Some(kind) });
+    verdict.revise(
+        ValueType::Code,
+        if are_numbers { own } else { Some(kind) },
+        &[Clue::Constraint],
+    );
     verdict.if_shared = referenced.if_shared.filter(|_| !is_personal);
     verdict.column.key = Some(key.clone());
     Some(key)

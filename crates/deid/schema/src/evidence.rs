@@ -82,6 +82,7 @@ clues! {
     Declared, 100, "the schema file says so", "结构文件如此声明";
     Standard, 100, "the table follows a known standard", "该表符合已知标准";
     Dictionary, 100, "the data dictionary says so", "数据字典如此声明";
+    Constraint, 100, "the database declares it as a key", "数据库将其声明为键";
     Label, 5, "the source's label describes it", "数据源的变量标签有说明";
     Header, 50, "the header names this kind", "列名表明此种类";
     HeaderHint, 35, "part of the header suggests this kind", "列名的一部分提示此种类";

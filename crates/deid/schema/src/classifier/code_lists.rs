@@ -153,6 +153,8 @@ fn is_note(field: &Field) -> bool {
 /// Tells each column of results what the codes beside it stand for, where a lookup table names an
 /// identifying item.
 pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
+    let lookups: Vec<usize> =
+        (0..tables.len()).filter(|at| !tables[*at].items.is_empty()).collect();
     for table in 0..tables.len() {
         let is_open = |field: &Field| {
             let column = &field.verdict.column;
@@ -171,7 +173,7 @@ pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
         if results.is_empty() {
             continue;
         }
-        let items = (0..fields.len()).map(|at| (at, items((table, at), tables, keys)));
+        let items = (0..fields.len()).map(|at| (at, items((table, at), &lookups, tables, keys)));
         let best =
             items.filter(|(_, items)| !items.is_empty()).max_by_key(|(_, items)| items.len());
         let best = best.map(|(at, items)| (fields[at].verdict.column.name.clone(), items));
@@ -198,16 +200,20 @@ pub(super) fn resolve_items(tables: &mut [Draft], keys: &Keys) {
 }
 
 /// The identifying items among the codes of a column, from the tables that it references.
-fn items(place: (usize, usize), tables: &[Draft], keys: &Keys) -> BTreeMap<String, Kind> {
+fn items(
+    place: (usize, usize),
+    lookups: &[usize],
+    tables: &[Draft],
+    keys: &Keys,
+) -> BTreeMap<String, Kind> {
     let field = &tables[place.0].fields[place.1];
     let (key, name) = (keys.index(place), compact(&field.verdict.column.name));
     let mut found = BTreeMap::new();
     if !(field.header.is_key() || field.header.is_code()) || field.header.names_patient() {
         return found;
     }
-    let lists =
-        tables.iter().enumerate().filter(|(at, list)| *at != place.0 && !list.items.is_empty());
-    for (table, list) in lists {
+    for table in lookups.iter().copied().filter(|table| *table != place.0) {
+        let list = &tables[table];
         let joins: Vec<bool> = (list.fields.iter().enumerate())
             .map(|(at, codes)| {
                 key.is_some() && keys.index((table, at)) == key

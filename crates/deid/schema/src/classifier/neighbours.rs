@@ -168,6 +168,8 @@ impl Neighbours<'_> {
         let is_degrees = |at: usize| self.profiles.get(at).is_some_and(is_coordinate);
         let is_part = |value: &str| text::integer(value).is_some_and(|digits| digits.len() <= 2);
         let (header, words) = (&self.headers[at], words());
+        let is_length =
+            header.ends("mm") && header.has("size length width depth diameter thickness");
         let is_bare_period =
             header.ends(&words.quarter) || header.words.len() == 1 && header.ends(&words.week);
         if is_degrees(at)
@@ -179,6 +181,7 @@ impl Neighbours<'_> {
         } else if has_year
             && (header.ends(&words.month) || header.ends(&words.day) || is_bare_period)
             && !header.has("per a")
+            && !is_length
             && self.profiles[at].all(is_part)
         {
             let clues = [Clue::HeaderHint, Clue::Fit, Clue::Neighbours];

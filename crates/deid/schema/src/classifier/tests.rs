@@ -91,7 +91,7 @@ fn occasion_in_a_header_is_not_the_unit_of_an_age() {
 
 #[test]
 fn abbreviated_ages_and_days_since_birth_are_ages() {
-    for name in ["ONSETAGE_CALC", "HSAGEYR", "fbnl"] {
+    for name in ["died_at_age", "ONSETAGE_CALC", "HSAGEYR", "fbnl"] {
         assert_eq!(judge(name, adult).kind, Some(Kind::Age), "{name}");
     }
     for name in ["dosage", "TUMORPERCENTAGE", "weight_for_age_centile"] {
@@ -132,6 +132,8 @@ fn small_areas_are_places_under_any_header() {
         judge(name, |n| values[n % 3].to_owned()).kind == Some(Kind::Geography)
     };
     assert!(is_place("home_tract", ["4101.02", "77", "812"]));
+    assert!(is_place("RESCOUNTY", ["017", "021", "025"]));
+    assert!(!is_place("城乡", ["1", "2", "3"]));
     assert!(is_place("x1", ["E01000017", "E01020304", "W01000233"]));
     assert!(is_place("x2", ["Framingham", "Schenectady", "Poughkeepsie"]));
     assert!(is_place("x3", ["柳林镇", "双桥街道", "白沙乡"]));

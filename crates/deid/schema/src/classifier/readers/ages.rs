@@ -64,12 +64,18 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
 /// Whether the header mentions an age, but holds its unit, a pregnancy's length or a measurement.
 fn is_something_else(column: &Candidate<'_>) -> bool {
     let (header, words) = (column.header, words());
-    let qualifies = |pair: &[String]| lists("at for by", &pair[0]) && pair[1] == "age";
-    let is_measured = matches!(column.named, Some(Kind::LaboratoryValue | Kind::Amount));
+    let follows =
+        |list| header.words.windows(2).any(|pair| lists(list, &pair[0]) && pair[1] == "age");
+    // `weight_at_age_25` is a weight, and `died_at_age` an age.
+    let is_measured = header
+        .words
+        .iter()
+        .take_while(|word| *word != "age")
+        .any(|word| medveil_detect::header_kind(word) == Some(Kind::LaboratoryValue));
     let could_be_oldest = column.reaches(90.0, 130.0) && column.within(0.0, 130.0) >= 95;
     header.ends(&words.unit) && column.distinct() <= 8 && !could_be_oldest
         || header.has(&words.gestation) && (!could_be_oldest || header.has(&words.days))
-        || header.words.windows(2).any(qualifies) && (is_measured || header.words.len() > 2)
+        || follows("at for by") && is_measured
 }
 
 fn named_unit(header: &Header) -> Option<&'static str> {

@@ -41,6 +41,9 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
             })
     };
     let (_, last) = parts.into_iter().find(|(list, _)| names(list))?;
+    if header.ends("mm") && header.words.len() > 2 {
+        return None;
+    }
     // Durations, such as the weeks of a trial, begin at 0 or leave the calendar's range.
     if header.has(&words.not_a_part) || column.reaches(0.0, 0.0) || !is_up_to(last) {
         return None;
@@ -49,7 +52,8 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
     let clues = if header.has(&words.calendar) || header.is_birth() {
         NAMED
     } else if header.has(&words.dated_event) && (fills_range || last <= 12) {
-        if fills_range { NAMED } else { &[Clue::HeaderHint, Clue::Fit] }
+        // `discharge_day` may be the length of the stay.
+        if fills_range && last != 31 { NAMED } else { &[Clue::HeaderHint, Clue::Fit] }
     } else if fills_range && column.distinct() * 4 >= u64::from(last) * 3 {
         &[Clue::HeaderHint]
     } else {

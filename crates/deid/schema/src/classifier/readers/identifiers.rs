@@ -27,7 +27,7 @@ pub(super) fn read(column: &Candidate<'_>) -> Option<Reading> {
 /// steward should look.
 pub(super) fn refuted(column: &Candidate<'_>) -> Option<Reading> {
     let kind = proposed(column).filter(|kind| column.is_named && !fits(column, *kind))?;
-    let is_obvious = column.profile.all(text::is_flag) || column.header.has(&words().quantity);
+    let is_obvious = column.profile.all(text::is_flag) || column.names_quantity();
     (!is_obvious).then(|| column.reading(ValueType::Text, kind, &[Clue::Header, Clue::Misfit]))
 }
 
@@ -40,7 +40,7 @@ fn fits(column: &Candidate<'_>, kind: Kind) -> bool {
     let Candidate { profile, header, is_named, .. } = *column;
     let is_small = |value: &str| text::number(value).is_some_and(|n| n.abs() < 1000.0);
     let is_everyday = |value: &str| is_small(value) || text::is_common(value);
-    let is_counted = header.has(&words().quantity) && column.within(-1e5, 1e5) >= 90;
+    let is_counted = column.names_quantity() && column.within(-1e5, 1e5) >= 90;
     let is_refuted = match kind {
         _ if profile.all(text::is_flag) => !header.has("initial name mi middle"),
         _ if is_counted => true,
@@ -145,6 +145,6 @@ fn numbers_people(column: &Candidate<'_>) -> bool {
         && column.is_named
         && column.numbers() >= 90
         && !column.profile.all(text::is_flag)
-        && !header.has(&words().quantity)
-        && (is_person(&last[start..]) || is_person(last) || header.ends("by"))
+        && !column.names_quantity()
+        && (is_person(&last[start..]) || is_person(last) || header.ends("by code cd 编码 代码"))
 }

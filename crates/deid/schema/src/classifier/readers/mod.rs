@@ -83,6 +83,16 @@ impl Candidate<'_> {
         Reading { verdict }
     }
 
+    /// Whether the header says that its numbers count or measure something. Only whole words do:
+    /// `county` and `account` are no `count`.
+    fn names_quantity(&self) -> bool {
+        let has = |listed: &str| match listed.is_ascii() {
+            true => self.header.words.iter().any(|word| word == listed),
+            false => self.header.joined.contains(listed),
+        };
+        super::words::words().quantity.split_whitespace().any(has)
+    }
+
     fn distinct(&self) -> u64 {
         self.profile.values.distinct()
     }

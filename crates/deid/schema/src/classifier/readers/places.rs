@@ -69,7 +69,8 @@ fn is_named(column: &Candidate<'_>) -> bool {
         |value: &str| text::count_digits(value) == 0 && value.is_ascii() && text::is_plain(value);
     let is_measured = column.has_fractions() && !header.has("tract censustract");
     is_named
-        && !header.has(&words.quantity)
+        && !header.ends("城乡 农村 城镇")
+        && !column.names_quantity()
         && !is_measured
         && profile.rough_percent(|value| value.len() > 2 && is_word(value)) < 70
 }
