@@ -20,9 +20,12 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     let mut schema = load_schema(file.filter(|file| file.exists()))?;
     let mut questions = find_questions(args, &schema, console)?;
     let is_interactive = io::stdin().is_terminal() && io::stdout().is_terminal() && !args.json;
-    let answers = match &args.answer[..] {
-        [] if is_interactive && file.is_some() => prompt(&questions, console)?,
-        given => given.iter().map(|text| parse(text, &questions)).collect::<Result<_, _>>()?,
+    let prompts = is_interactive && file.is_some() && args.answer.is_empty();
+    let answers = match prompts {
+        true => prompt(&questions, console)?,
+        false => {
+            args.answer.iter().map(|text| parse(text, &questions)).collect::<Result<_, _>>()?
+        }
     };
     if let Some(file) = file {
         schema = answers.iter().fold(schema, |schema, answer| answer.apply(&schema));
@@ -37,7 +40,7 @@ pub fn run(args: &ReviewArgs, console: &Console) -> Result<(), Failure> {
     if args.json {
         return console.json(&json!({ "answered": answers.len(), "questions": questions }));
     }
-    if !(is_interactive && file.is_some() && args.answer.is_empty()) {
+    if !prompts {
         for (number, question) in (1..).zip(&questions) {
             console.print(describe(number, question, console))?;
         }
