@@ -48,26 +48,39 @@ fn head(source: &Source) -> std::io::Result<Vec<u8>> {
 /// The first rows of a table whose text is compatible with ASCII.
 fn rows(source: &Source, head: &[u8]) -> Vec<Row> {
     let text = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head);
-    if !text.starts_with(b"#") && !text.starts_with(b"\"#") && !mentions_fields(text) {
+    let mut lines = text.split(|byte| matches!(byte, b'\n' | b'\r')).take(2 * TITLES + 1);
+    if !lines.any(|line| line.starts_with(b"#") || line.starts_with(b"\"#"))
+        && !mentions_fields(text)
+    {
         return Vec::new();
     }
+    let mut text = text.to_vec();
+    if !text.contains(&b'\n') {
+        text.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+    }
+    let text = &text;
     let whole = (head.len() as u64) < HEAD;
     let dialect = Dialect::detect(text, whole, source.hints(Hints::default()));
     dialect.map(|dialect| first_rows(text, &dialect, whole, 200)).unwrap_or_default()
 }
 
-/// The number of comment lines above the header. A header may begin with `#` too, so the row below
-/// the comments must look like no record.
+/// The number of rows above a header that follows comment lines. A header may begin with `#` too,
+/// so the row below the comments must look like no record.
 fn comments(rows: &[Row]) -> Option<usize> {
-    let count = rows.iter().take_while(|row| row.cell(0).starts_with('#')).count();
+    let is_comment = |row: &Row| row.cell(0).starts_with('#');
+    let titles =
+        rows.iter().take(TITLES).take_while(|row| row.filled() <= 1 && !is_comment(row)).count();
+    let above = || rows[titles..].iter().take_while(|row| is_comment(row) || row.is_blank());
+    let (count, comments) =
+        (titles + above().count(), above().filter(|row| is_comment(row)).count());
     let [header, body @ ..] = &rows[count..] else { return None };
     let is_name = |cell: &String| {
         let digits = cell.bytes().filter(u8::is_ascii_digit).count();
         cell.contains(char::is_alphabetic) && digits * 2 <= cell.len()
     };
     let recurs = |column: usize| body.iter().any(|row| row.cell(column) == header.cell(column));
-    let is_only_header = count == 1 && rows[0].width() == header.width();
-    (count > 0
+    let is_only_header = comments == 1 && above().any(|row| row.width() == header.width());
+    (comments > 0
         && !is_only_header
         && header.width() > 1
         && header.cells[..header.width()].iter().all(is_name)
@@ -91,3 +104,5 @@ fn names_dictionary(file: &str) -> bool {
 
 /// The number of bytes that are examined.
 const HEAD: u64 = 1 << 17;
+/// The number of titles and blank lines that may precede the comments.
+const TITLES: usize = 4;

@@ -459,7 +459,7 @@ fn items_of_a_lookup_table_are_removed_from_an_attribute_table() {
 
 #[test]
 fn comment_lines_above_the_header_are_no_records() {
-    let header = "#Number,Pulse\n#STRING,NUMBER\n#1,1\npatient_id,pulse";
+    let header = "Ward 3\n#Number,Pulse\n\n#STRING,NUMBER\n#1,1\npatient_id,pulse";
     let folder = Folder::new().table("t", header, |n| format!("{},{}", n + 100, 60 + n));
     folder.release(LIMITED);
     let released = folder.text("out/t.csv");
