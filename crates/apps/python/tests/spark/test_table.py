@@ -224,7 +224,10 @@ def test_a_table_without_rows_is_released_without_rows(spread, visits, plan, key
 
 def test_workers_follow_the_schema(spread, years, key, tmp_path):
     plan, out = medveil.Plan("hipaa-limited-data-set"), tmp_path / "release"
-    table = years.append_column("qrs", years["glucose"]).append_column("qt", years["glucose"])
+    # A copy of the protected column would be emptied too, so it has values of its own.
+    draw = random.Random(1)
+    own = pyarrow.array([draw.randrange(40, 120) / 10 for _ in range(years.num_rows)])
+    table = years.append_column("qrs", years["glucose"]).append_column("qt", own)
     text = medveil.scan(table).schema.text.replace('"qt",', '"qt", kind = "phone",')
     schema = medveil.Schema.from_text(text)
     release = medveil.spark.deidentify(spread(*thirds(table)), plan, key, schema=schema, out=out)
