@@ -98,7 +98,11 @@ async fn save(
     let output = run.job.finished().await.unwrap_or_default();
     let answer = |question: &Question| question.answer(fields.find(&field_name(question))?);
     Ok(visitor.save(&work, &fields, "/questions", |draft| {
-        output.questions.iter().filter_map(answer).for_each(|it| draft.corrections.answer(&it));
+        output
+            .questions
+            .iter()
+            .filter_map(answer)
+            .for_each(|given| draft.corrections.answer(&given));
     }))
 }
 

@@ -317,8 +317,10 @@ impl Report {
     /// The warnings with this code, each with its file.
     #[doc(hidden)]
     pub fn warnings<'a>(&'a self, code: &'a str) -> impl Iterator<Item = (&'a str, &'a Warning)> {
-        let all =
-            self.files.iter().flat_map(|file| file.warnings.iter().map(|it| (&*file.path, it)));
+        let all = self
+            .files
+            .iter()
+            .flat_map(|file| file.warnings.iter().map(|warning| (&*file.path, warning)));
         all.filter(move |(_, warning)| warning.code == code)
     }
 

@@ -99,7 +99,9 @@ pub(super) fn settle(
     if request.plan.infers_schema() || !by_kind && request.plan.privacy.is_none() {
         return Ok(());
     }
-    for source in sources.iter_mut().filter(|it| it.format.table().is_some() && !it.as_stored) {
+    for source in
+        sources.iter_mut().filter(|source| source.format.table().is_some() && !source.as_stored)
+    {
         let job = &FileTerms::new(request, source, job).job(job);
         let Some(before) = tolerate(source, first(source, job))? else { continue };
         let after = tolerate(source, revised(source, before.clone(), is_open, job))?;

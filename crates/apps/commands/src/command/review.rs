@@ -65,7 +65,9 @@ fn find_questions(
 
 /// Reads `TABLE.COLUMN=ANSWER`. Without an answer, the proposed one applies.
 fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
-    let find = |name: &str| questions.iter().find(|it| it.columns.iter().any(|own| own == name));
+    let find = |name: &str| {
+        questions.iter().find(|question| question.columns.iter().any(|own| own == name))
+    };
     let (name, answer) = match text.rsplit_once('=') {
         Some(parts) if find(text).is_none() => parts,
         _ => (text, ""),
@@ -80,7 +82,7 @@ fn parse(text: &str, questions: &[Question]) -> Result<Answer, Failure> {
         )));
     };
     choose(question, answer).ok_or_else(|| {
-        let names: Vec<&str> = question.answers.iter().map(|it| it.name.as_str()).collect();
+        let names: Vec<&str> = question.answers.iter().map(|answer| answer.name.as_str()).collect();
         let (name, names) = (&question.columns[0], names.join(", "));
         Failure::invalid(message!(
             "schema.syntax",

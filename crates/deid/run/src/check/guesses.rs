@@ -23,7 +23,8 @@ impl Inspection<'_> {
 
     pub(super) fn check_guesses(&mut self, joins: &[Join]) {
         let sides = joins.iter().flat_map(|join| [&join.child, &join.parent]);
-        let joined: std::collections::BTreeSet<_> = sides.map(|it| (&it.file, it.column)).collect();
+        let joined: std::collections::BTreeSet<_> =
+            sides.map(|side| (&side.file, side.column)).collect();
         for place in self.places().collect::<Vec<_>>() {
             let table = &self.tables[place.0];
             if !self.is_guess(place) || table.standard.is_some() || self.is_link(place) {

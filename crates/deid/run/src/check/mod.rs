@@ -70,7 +70,10 @@ pub(crate) fn inspect(
         tables: inferred.tables().to_vec(),
         declared,
         samples,
-        input_names: sources.iter().map(|it| (it.name.as_str(), it.input_name())).collect(),
+        input_names: sources
+            .iter()
+            .map(|source| (source.name.as_str(), source.input_name()))
+            .collect(),
         asked: BTreeSet::new(),
         questions: Vec::new(),
         warnings: Vec::new(),
@@ -109,7 +112,9 @@ pub(crate) fn check_answers(declared: &Schema, samples: &Samples) -> Result<(), 
         let columns = samples.table(&table.file);
         let is_gone = |answer: &&Column| {
             let is_same = |name: &str| medveil_deid_core::cell::same_header(name, &answer.name);
-            answer.reviewed && !columns.is_empty() && !columns.iter().any(|it| is_same(&it.name))
+            answer.reviewed
+                && !columns.is_empty()
+                && !columns.iter().any(|column| is_same(&column.name))
         };
         if let Some(answer) = table.columns.iter().find(is_gone) {
             let (file, name) = (&table.file, answer.name.escape_debug().to_string());

@@ -128,7 +128,9 @@ impl Findings {
             return;
         }
         for report in &mut *reports {
-            report.warnings.retain(|it| ![Warning::JOIN_CHECKED, "join-lost"].contains(&it.code));
+            report
+                .warnings
+                .retain(|warning| ![Warning::JOIN_CHECKED, "join-lost"].contains(&warning.code));
         }
         let index: BTreeMap<String, usize> =
             reports.iter().enumerate().map(|(at, report)| (report.path.clone(), at)).collect();
