@@ -11,7 +11,7 @@ use medveil_ledger::state::key;
 use medveil_ledger::state::release::Release;
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
-use medveil_ledger::{ObjectRef, Outcome, ReleaseId};
+use medveil_ledger::{ObjectRef, Outcome, ReleaseId, Versioned};
 
 use crate::custodian::Custodian;
 use crate::error::{CustodianError, JobError};
@@ -26,7 +26,8 @@ use crate::vault::Vault;
 impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
     /// Makes the next version of a release if its consents have changed, or orders its destruction,
     /// depending on the contract. A release whose term has ended is destroyed. One whose data key
-    /// is retired gets its next version, which has a new key.
+    /// is retired gets its next version, which has a new key. One that an unresolved refusal may
+    /// concern is suspended.
     pub(crate) fn renew_releases(&mut self) -> Result<(), CustodianError> {
         for (id, version) in self.store.posted()? {
             let Some(release) = latest::<Release>(&self.ledger, &id)? else { continue };
@@ -46,19 +47,54 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 }
                 Err(JobError::Reason(_)) => continue,
             };
-            let is_stale = self.is_stale(&grant, release.value.figures.cohort_at)?;
+            let cohort_at = release.value.figures.cohort_at;
+            let changed_at = self.last_change(&grant)?;
+            let is_stale = changed_at > cohort_at;
             let destroys = grant.terms.on_withdrawal == OnWithdrawal::Destroy;
+            let is_cohort = grant.request.ask.subject == Subject::Cohort;
+            let is_held = self.holds_posted((id, version), &grant)?;
             let is_overruled = !is_stale && self.is_overruled(id, version, &grant)?;
-            if is_stale && destroys {
+            if is_stale && destroys && !self.is_only_suspended(&release, changed_at, &grant)? {
                 self.order(object, DestructionCause::Withdrawal)?;
-            } else if is_overruled && (destroys || grant.request.ask.subject != Subject::Cohort) {
+            } else if is_overruled && (destroys || !is_cohort) || is_held && !is_cohort {
                 self.order(object, DestructionCause::Owner)?;
+            } else if is_held && !is_stale {
+                self.suspend(&grant)?;
+            } else if is_held && destroys {
+                // The steward's decision shows whether it must be destroyed.
             } else if is_stale || is_overruled || self.is_retired(&release.value, version)? {
                 let progress = Progress::new(request, dataset);
                 self.store.add(JobKind::Release, id.0, version + 1, progress.to_text())?;
             }
         }
         Ok(())
+    }
+
+    /// Whether a hold has made a release stale, while all its patients still consent. A mistake in
+    /// an import must not destroy it.
+    fn is_only_suspended(
+        &mut self,
+        release: &Versioned<Release>,
+        changed_at: u64,
+        grant: &Grant,
+    ) -> Result<bool, CustodianError> {
+        let Release { request, dataset, figures, .. } = &release.value;
+        let key = (ReleaseId::derive(*request, *dataset), release.version);
+        if self.review.intact_at.get(&key) == Some(&changed_at) {
+            return Ok(true);
+        }
+        if !self.store.has_suspended_since(figures.cohort_at)? {
+            return Ok(false);
+        }
+        let rows = [Vec::from_iter(self.store.members(key.0, key.1)?.into_iter().map(Some))];
+        match self.consenting(&rows, grant, self.ledger.tip()?) {
+            Ok(admitted) if admitted.len() < rows[0].len() => return Ok(false),
+            Ok(_) => _ = self.review.intact_at.insert(key, changed_at),
+            // It is stale meanwhile, and the next turn tries again.
+            Err(JobError::Reason(_)) => {}
+            Err(JobError::Error(error)) => return Err(error),
+        }
+        Ok(true)
     }
 
     /// Whether a release has a patient whose forms have overruled their signed consent. The ledger
@@ -96,17 +132,18 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         Ok(retired.is_some_and(|retired| retired.value.version >= version))
     }
 
-    /// Whether a relevant consent has ended since the selection of a release's patients (REL-4).
-    fn is_stale(&self, grant: &Grant, cohort_at: u64) -> Result<bool, CustodianError> {
+    /// The height at which a relevant consent last ended. A release whose patients were selected
+    /// before it is stale (REL-4).
+    fn last_change(&self, grant: &Grant) -> Result<u64, CustodianError> {
         let counted = match grant.terms.consent {
-            ConsentMode::Waiver { .. } => return Ok(false),
+            ConsentMode::Waiver { .. } => return Ok(0),
             ConsentMode::Required => Withdrawals::OfPosted,
             ConsentMode::OptOut => Withdrawals::None,
         };
         if grant.request.ask.subject != Subject::Cohort
             && !(grant.terms.consent == ConsentMode::OptOut && self.posted_register()?.is_some())
         {
-            return Ok(false);
+            return Ok(0);
         }
         let owner = self.ledger.organisation();
         let changed_at = last_change(grant.request.ask.purposes.iter(), counted, |purpose| {
@@ -115,7 +152,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             };
             Coverage::decode(&bytes).map_err(|error| LedgerError(format!("no coverage: {error}")))
         })?;
-        Ok(changed_at > cohort_at)
+        Ok(changed_at)
     }
 
     pub(crate) fn order(

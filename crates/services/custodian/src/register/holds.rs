@@ -10,7 +10,7 @@ use rusqlite::params;
 use serde::{Deserialize, Serialize};
 
 use super::spelling::loose;
-use crate::store::{Store, StoreError, Tie, number};
+use crate::store::{Store, StoreError, Tie, integer, number};
 
 /// These tables are added to older files, whose readers ignore them.
 pub(crate) const TABLES: &str = "
@@ -26,6 +26,8 @@ pub(crate) const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS added_consent (digest BLOB PRIMARY KEY) WITHOUT ROWID;
     -- Counts the changes of holds and spellings, so that the custodian notices them.
     CREATE TABLE IF NOT EXISTS hold_revision (one INTEGER PRIMARY KEY, number INTEGER NOT NULL);
+    -- The height at which a hold last suspended the access to posted releases.
+    CREATE TABLE IF NOT EXISTS suspension (one INTEGER PRIMARY KEY, height INTEGER NOT NULL);
 ";
 
 /// A refusal, or something that may be one, which excludes nobody yet.
@@ -212,6 +214,17 @@ impl Store {
             Ok(Tie { patient: row.get(0)?, handle, salt })
         })?;
         Ok(rows.collect::<Result<_, _>>()?)
+    }
+
+    pub(super) fn note_suspension(&self, height: u64) -> Result<(), StoreError> {
+        self.db.execute("REPLACE INTO suspension VALUES (1, ?1)", [integer(height)])?;
+        Ok(())
+    }
+
+    /// Whether a hold has suspended releases at this height or later.
+    pub(crate) fn has_suspended_since(&self, height: u64) -> Result<bool, StoreError> {
+        let mut query = self.db.prepare_cached("SELECT 1 FROM suspension WHERE height >= ?1")?;
+        Ok(query.exists([integer(height)])?)
     }
 
     pub(super) fn hold_revision(&self) -> Result<u64, StoreError> {

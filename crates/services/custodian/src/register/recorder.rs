@@ -7,7 +7,7 @@ use std::path::Path;
 use medveil_errors::message;
 use medveil_ledger::action::ConsentRecord;
 use medveil_ledger::state::register::Register;
-use medveil_ledger::vocabulary::Effect;
+use medveil_ledger::vocabulary::{Effect, Purpose};
 use medveil_ledger::{Canonical as _, Digest, OrganisationId};
 use medveil_protocol::register::{RecordedDecision, tree};
 use rusqlite::{Transaction, params};
@@ -196,6 +196,11 @@ impl Batch<'_> {
         Ok(true)
     }
 
+    /// Makes the ledger refuse access to the releases for a purpose, as a refusal would.
+    pub(crate) fn suspend(&mut self, purpose: Purpose) {
+        self.action.denied.insert(purpose);
+    }
+
     /// Stores the batch, which is then [pending](Recorder::pending).
     ///
     /// A register that lacks posted batches accepts only decisions that restore one of their
@@ -221,7 +226,7 @@ impl Batch<'_> {
         if action.after_loss && !accept_loss {
             return Err(RegisterError::Incomplete { batch: summary.batch });
         }
-        if buckets.is_empty() && !action.after_loss && ahead.is_none() {
+        if buckets.is_empty() && action.denied.is_empty() && !action.after_loss && ahead.is_none() {
             return Ok(summary);
         }
         for bucket in buckets {

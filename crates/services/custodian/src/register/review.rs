@@ -16,7 +16,7 @@ use medveil_ledger::{Canonical as _, ReleaseId};
 use medveil_protocol::register::{RecordedDecision, narrowings};
 
 use super::database::{Database, Person};
-use super::{Hold, HoldCause, Recorder, RegisterError, Spellings};
+use super::{Batch, Hold, HoldCause, Recorder, RegisterError, Spellings};
 use crate::custodian::Custodian;
 use crate::eligibility::{Eligibility, prefetch, revoked};
 use crate::error::{CustodianError, JobError};
@@ -44,6 +44,10 @@ pub(crate) struct Review {
     /// The decisions that the register still lacks.
     additions: Vec<(String, RecordedDecision)>,
     holds: Vec<Reach>,
+    /// Whether one of `holds` concerns each posted version of a release.
+    held: HashMap<(ReleaseId, u64), bool>,
+    /// For suspended versions, the last change of consents that has left all their patients in.
+    pub(crate) intact_at: HashMap<(ReleaseId, u64), u64>,
     /// The patients whose forms may overrule a signed consent, in the order of their discovery.
     doubtful: Vec<String>,
     /// How many of `doubtful` were checked, for each version of a release.
@@ -124,21 +128,70 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if self.review.has_failed {
             return held("custodian.register_incomplete");
         }
+        let awaits_batch = self.review.additions.iter().any(|(id, _)| members.contains(id));
+        if awaits_batch || self.is_stopped(grant, tip, members, true) {
+            return held("custodian.unresolved_refusals");
+        }
+        Ok(())
+    }
+
+    /// Whether a hold concerns a posted version of a release. That about a single patient cannot be
+    /// suspended, only ended, so a hold must name them.
+    pub(crate) fn holds_posted(
+        &mut self,
+        (release, version): (ReleaseId, u64),
+        grant: &Grant,
+    ) -> Result<bool, CustodianError> {
+        let is_waived = matches!(grant.terms.consent, ConsentMode::Waiver { .. });
+        if is_waived || self.review.holds.is_empty() {
+            return Ok(false);
+        }
+        if let Some(known) = self.review.held.get(&(release, version)) {
+            return Ok(*known);
+        }
+        let (members, tip) = (self.store.members(release, version)?, self.ledger.tip()?);
+        let is_cohort = grant.request.ask.subject == Subject::Cohort;
+        let is_held = self.is_stopped(grant, tip, &members, is_cohort);
+        self.review.held.insert((release, version), is_held);
+        Ok(is_held)
+    }
+
+    /// Makes the ledger refuse access to the posted releases for a grant's purposes. The batch has
+    /// no decision, and tells nothing about a patient.
+    pub(crate) fn suspend(&self, grant: &Grant) -> Result<(), CustodianError> {
+        self.store.note_suspension(self.ledger.tip()?.height)?;
+        let purposes = grant.request.ask.purposes.iter();
+        let posted = self.post_batch(|batch| {
+            purposes.for_each(|purpose| batch.suspend(*purpose));
+            Ok(())
+        });
+        match posted {
+            Err(RegisterError::Custodian(error)) => return Err(error),
+            Err(RegisterError::Ledger(error)) => return Err(error.into()),
+            Err(error) => tracing::warn!(%error, "cannot suspend a release that a refusal holds"),
+            Ok(_) => {}
+        }
+        Ok(())
+    }
+
+    /// `by_anybody` tells whether holds count whose patient is unknown.
+    fn is_stopped(
+        &self,
+        grant: &Grant,
+        tip: Tip,
+        members: &BTreeSet<String>,
+        by_anybody: bool,
+    ) -> bool {
         // Treatment that a patient has signed for does not wait for the form of an unknown person.
         let ask = &grant.request.ask;
         let is_own_care = grant.terms.consent == ConsentMode::Required
             && ask.subject != Subject::Cohort
             && ask.purposes.iter().all(|purpose| purpose.is_within(Purpose::ClinicalCare));
         let rule = Eligibility::new(grant, self.ledger.organisation(), tip);
-        let stops = |Reach { patients, refusals }: &Reach| {
-            (patients.is_empty() && !is_own_care || !patients.is_disjoint(members))
+        self.review.holds.iter().any(|Reach { patients, refusals }| {
+            (patients.is_empty() && by_anybody && !is_own_care || !patients.is_disjoint(members))
                 && (refusals.is_empty() || refusals.iter().any(|one| rule.is_denied_by(one)))
-        };
-        let awaits_batch = self.review.additions.iter().any(|(id, _)| members.contains(id));
-        if awaits_batch || self.review.holds.iter().any(stops) {
-            return held("custodian.unresolved_refusals");
-        }
-        Ok(())
+        })
     }
 
     fn try_review(&mut self) -> Result<(), RegisterError> {
@@ -316,6 +369,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         }
         self.store.replace_holds(&Vec::from_iter(ended), &added)?;
         self.review.holds = reaches;
+        self.review.held.clear();
         Ok(())
     }
 
@@ -342,22 +396,32 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         if self.review.additions.is_empty() {
             return Ok(());
         }
+        let additions = &self.review.additions;
+        let add = |batch: &mut Batch<'_>| {
+            additions.iter().try_for_each(|(id, decision)| batch.add(id, decision))
+        };
+        if self.post_batch(add)? {
+            self.review.additions.clear();
+        }
+        Ok(())
+    }
+
+    /// Stores and posts a batch of the custodian's own. Returns whether the ledger has it.
+    fn post_batch(
+        &self,
+        fill: impl FnOnce(&mut Batch<'_>) -> Result<(), RegisterError>,
+    ) -> Result<bool, RegisterError> {
         let recorder = Recorder::open(&self.settings, &self.ledger, self.ledger.organisation())?;
         // `reconcile_register` posts a batch that is pending, this one too if it is refused now.
         if recorder.pending()?.is_some() {
-            return Ok(());
+            return Ok(false);
         }
         let mut batch = recorder.begin()?;
-        for (id, decision) in &self.review.additions {
-            batch.add(id, decision)?;
-        }
+        fill(&mut batch)?;
         batch.store(false)?;
         if let Some(action) = recorder.pending()? {
             self.act(action)?;
         }
-        if recorder.pending()?.is_none() {
-            self.review.additions.clear();
-        }
-        Ok(())
+        Ok(recorder.pending()?.is_none())
     }
 }

@@ -3,18 +3,19 @@
 
 use medveil_custodian::register::{Defaults, HoldCause, Import, Issue, Issues, Names, Recorder};
 use medveil_custodian::*;
-use medveil_ledger::action::{ConsentWithdraw, PatientEnrol};
+use medveil_ledger::action::{AccessRequest, ConsentWithdraw, PatientEnrol};
 use medveil_ledger::state::challenge::Verdict;
 use medveil_ledger::state::destruction::Destruction;
-use medveil_ledger::terms::ConsentMode;
+use medveil_ledger::terms::{ConsentMode, OnWithdrawal};
 use medveil_ledger::vocabulary::Purpose;
-use medveil_ledger::{Digest, ObjectRef, RequestId};
+use medveil_ledger::{Digest, ObjectRef, Outcome, RequestId};
 use medveil_synth::tumours::PLAN;
 use medveil_table::Job;
 use proptest::prelude::*;
 use serde_json::json;
 
 use crate::challenge::audited;
+use crate::common::key;
 use crate::restores::{absent, deny};
 use crate::scene::{DAY_MS, ask_about, consultation, permit, set, wallet};
 use crate::world::*;
@@ -314,6 +315,63 @@ fn an_unreadable_file_a_lone_page_and_a_draft_refusal_hold_releases() {
         import(&world, "forms.json", &whole).unwrap();
         world.keeper().turn().unwrap();
         assert_eq!(absent(&world, request, 1), [1, 2], "{cause:?}");
+    }
+}
+
+#[test]
+fn an_unreadable_refusal_suspends_a_posted_release_until_it_is_recorded() {
+    let world = hospital();
+    let request = release(&world, ConsentMode::OptOut);
+    import(&world, "forms.csv", &format!("{HEADER}P0002,withdrawal,soon,\n")).unwrap_err();
+    assert_eq!(access_after_turns(&world, request, 1), Err("release.stale".into()));
+    assert_eq!(world.applied("consent.record"), 1);
+    record(&world, &row("P0002", "withdrawal", 0));
+    assert_eq!(absent(&world, request, 2), [2]);
+    assert_eq!(access_after_turns(&world, request, 2), Ok(()));
+    assert_eq!(audited(&world, request, 200).verdict, Verdict::Passed);
+}
+
+#[test]
+fn a_suspended_release_is_destroyed_only_if_a_patient_did_refuse() {
+    for did_refuse in [false, true] {
+        let world = hospital();
+        let request = world.request("research", |terms| {
+            (terms.consent, terms.on_withdrawal) = (ConsentMode::OptOut, OnWithdrawal::Destroy);
+        });
+        world.keeper().turn().unwrap();
+        let object = ObjectRef::release(world.release_id(request));
+        import(&world, "forms.csv", &format!("{HEADER}P0002,withdrawal,soon,\n")).unwrap_err();
+        assert_eq!(access_after_turns(&world, request, 1), Err("release.stale".into()));
+        if did_refuse {
+            record(&world, &row("P0002", "withdrawal", 0));
+        } else {
+            let keeper = world.keeper();
+            keeper.store().dismiss_holds(&[&keeper.store().holds().unwrap()[0]]).unwrap();
+            assert_eq!(access_after_turns(&world, request, 2), Ok(()));
+        }
+        assert_eq!(world.chain().latest::<Destruction>(&object).is_some(), did_refuse);
+    }
+}
+
+#[test]
+fn a_hold_on_another_patient_leaves_a_posted_release_accessible() {
+    let world = hospital().consenting(1..=19);
+    let request = release(&world, ConsentMode::Required);
+    import(&world, "forms.csv", &format!("{HEADER}P0020,withdrawal,soon,\n")).unwrap_err();
+    assert_eq!(access_after_turns(&world, request, 1), Ok(()));
+}
+
+/// The ledger's answer to the recipient, once the custodian has nothing left to do.
+fn access_after_turns(world: &World, request: RequestId, version: u64) -> Result<(), String> {
+    let mut keeper = world.keeper();
+    for _ in 0..3 {
+        keeper.turn().unwrap();
+    }
+    let release = world.release_id(request);
+    let action = AccessRequest { release, version, keys: Default::default() };
+    match world.chain().submit(&key(RESEARCHER), action) {
+        Outcome::Applied => Ok(()),
+        Outcome::Refused(refusal) => Err(refusal.name.into_owned()),
     }
 }
 

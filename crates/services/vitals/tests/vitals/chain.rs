@@ -33,6 +33,7 @@ pub struct Chain {
     state: Mutex<(u64, BTreeMap<Key, Vec<u8>>)>,
     pub now_ms: AtomicU64,
     pub cut_off: AtomicBool,
+    pub last_release: Mutex<Option<ReleaseId>>,
 }
 
 pub fn key(number: u8) -> SigningKey {
@@ -78,6 +79,7 @@ impl Chain {
             state: Mutex::new((0, genesis.writes())),
             now_ms: AtomicU64::new(BEGIN_MS + 1),
             cut_off: AtomicBool::new(false),
+            last_release: Mutex::new(None),
         };
         chain.prepare();
         chain
@@ -191,6 +193,7 @@ impl Chain {
         };
         self.act(HOSPITAL, ReleasePost { request, dataset, version: 1, figures });
         let release = ReleaseId::derive(request, dataset);
+        *self.last_release.lock().unwrap() = Some(release);
         AccessId(self.act(DOCTOR, AccessRequest { release, version: 1, keys: Default::default() }))
     }
 

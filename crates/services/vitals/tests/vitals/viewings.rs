@@ -2,10 +2,11 @@
 
 use std::sync::atomic::Ordering::SeqCst;
 
-use medveil_ledger::AccessId;
-use medveil_ledger::action::{AccountClose, ContractSetStanding};
+use medveil_ledger::action::{AccountClose, ContractSetStanding, DestructionOrder};
 use medveil_ledger::state::contract::Standing;
+use medveil_ledger::state::destruction::DestructionCause;
 use medveil_ledger::vocabulary::DataClass;
+use medveil_ledger::{AccessId, ObjectRef};
 use medveil_vitals::store::StoreError;
 use medveil_vitals::ticket::Ticket;
 
@@ -63,6 +64,18 @@ fn whatever_would_refuse_an_access_ends_a_viewing() {
         let end = lines.next();
         assert!(end["type"] == "end" && end["en"].as_str().unwrap().contains(reason), "{end}");
     }
+}
+
+/// This is what a custodian orders when the patient withdraws on paper.
+#[test]
+fn the_owner_s_order_to_destroy_the_release_ends_a_viewing() {
+    let ward = Ward::new(None);
+    let mut lines = ward.view();
+    let object = ObjectRef::release(ward.chain.last_release.lock().unwrap().unwrap());
+    ward.chain.act(HOSPITAL, DestructionOrder { object, cause: DestructionCause::Owner });
+    ward.send(0, 61);
+    let end = lines.next();
+    assert!(end["type"] == "end" && end["en"].as_str().unwrap().contains("destroyed"), "{end}");
 }
 
 #[test]
