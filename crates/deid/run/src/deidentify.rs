@@ -31,7 +31,8 @@ pub fn deidentify(
 /// tables once, and writes nothing.
 #[doc(hidden)]
 pub fn questions(request: &Request<'_>, job: &Job<'_>) -> Result<Vec<Question>, DatasetError> {
-    crate::pipeline::questions(request, &mut crate::prepare::for_run(request, job)?, job)
+    let mut sources = crate::prepare::for_run(request, job)?;
+    Ok(crate::pipeline::schema_and_questions(request, &mut sources, job)?.1)
 }
 
 /// As [`deidentify`]. Before the release is put in place, `deliver` gets its receipt and the folder

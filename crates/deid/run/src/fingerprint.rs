@@ -50,6 +50,10 @@ struct SchemaFile<'a> {
     columns: Vec<SchemaColumn<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     model: Option<&'a Table>,
+    /// The model for rules 4, if it differs. Auditors of earlier versions skip this key, and would
+    /// refuse the newer entries in `model`.
+    #[serde(rename = "model-4", skip_serializing_if = "Option::is_none")]
+    newer_model: Option<&'a Table>,
 }
 
 #[derive(Serialize)]
@@ -60,11 +64,30 @@ struct SchemaColumn<'a> {
     common_dates: Vec<String>,
 }
 
+/// What one classifier finds in the tables.
+#[derive(Default)]
+struct Inferred {
+    schema: Schema,
+    index: Index,
+}
+
+impl Inferred {
+    /// `None` unless it takes the column for dates.
+    fn common_dates(&self, file: &str, name: &str) -> Option<Vec<String>> {
+        let table = self.schema.table(file)?;
+        let column = table.columns.get(table.position(name)?)?;
+        let dates = self.index.common_dates(column);
+        let mut dates: Vec<String> = dates.iter().map(|date| date.to_iso()).collect();
+        dates.sort_unstable();
+        (column.is_date() || !dates.is_empty()).then_some(dates)
+    }
+}
+
 impl Fingerprint {
     /// The schema as text: files in source order with their formats, columns (for FHIR: paths) and
     /// kinds. The ledger stores its digest, and the text opens that digest.
     pub fn schema(&self) -> String {
-        self.schema_text(&Schema::default(), &Index::default())
+        self.schema_text(&Inferred::default(), &Inferred::default())
     }
 
     /// Like [`Fingerprint::schema`], with what plans with `infer` need to release single records:
@@ -79,14 +102,14 @@ impl Fingerprint {
         patient: Option<&str>,
         job: &Job<'_>,
     ) -> Result<String, DatasetError> {
-        self.schema_with_models_by(Classifier::Evidence, inputs, patient, job)
+        self.schema_with_models_up_to(Classifier::Evidence, inputs, patient, job)
     }
 
-    /// The same by a certain classifier, to reproduce the registration of an earlier version.
+    /// The same without later classifiers, to reproduce the registration of an earlier version.
     #[doc(hidden)]
-    pub fn schema_with_models_by(
+    pub fn schema_with_models_up_to(
         &self,
-        classifier: Classifier,
+        newest: Classifier,
         inputs: &[PathBuf],
         patient: Option<&str>,
         job: &Job<'_>,
@@ -95,21 +118,27 @@ impl Fingerprint {
         let tables = Tables::new(&sources, |source| source.job(job));
         let mut columns = self.files.iter().flat_map(|file| &file.columns);
         let patient = patient.filter(|patient| columns.any(|(name, _)| same_header(name, patient)));
-        let schema = tables.infer(classifier, &Schema::default(), patient)?;
-        Ok(self.schema_text(&schema, &tables.index(&schema, None)?.0.finish()))
+        let infer = |classifier| -> Result<Inferred, DatasetError> {
+            let schema = tables.infer(classifier, &Schema::default(), patient)?;
+            Ok(Inferred { index: tables.index(&schema, None)?.0.finish(), schema })
+        };
+        let newer = match newest {
+            Classifier::Version3 => Inferred::default(),
+            classifier => infer(classifier)?,
+        };
+        Ok(self.schema_text(&infer(Classifier::Version3)?, &newer))
     }
 
-    fn schema_text(&self, schema: &Schema, index: &Index) -> String {
-        let files = self.files.iter().map(|file| {
-            let model = schema.table(&file.path);
-            let columns = file.columns.iter().map(|(name, kind)| {
-                let column = model.and_then(|model| model.columns.get(model.position(name)?));
-                let dates = column.into_iter().flat_map(|column| index.common_dates(column));
-                let mut common_dates: Vec<String> = dates.map(|date| date.to_iso()).collect();
-                common_dates.sort_unstable();
-                SchemaColumn { name, kind: kind.map(|kind| kind.name()), common_dates }
+    fn schema_text(&self, older: &Inferred, newer: &Inferred) -> String {
+        let files = self.files.iter().map(|FilePrint { path, format, columns, .. }| {
+            let columns = columns.iter().map(|(name, kind)| {
+                let dates = [older, newer].into_iter().find_map(|by| by.common_dates(path, name));
+                let (kind, common_dates) = (kind.map(Kind::name), dates.unwrap_or_default());
+                SchemaColumn { name, kind, common_dates }
             });
-            SchemaFile { path: &file.path, format: &file.format, columns: columns.collect(), model }
+            let model = older.schema.table(path);
+            let newer_model = newer.schema.table(path).filter(|newer| Some(*newer) != model);
+            SchemaFile { path, format, columns: columns.collect(), model, newer_model }
         });
         serde_json::to_string(&files.collect::<Vec<_>>()).expect("a schema has string keys only")
     }

@@ -25,6 +25,7 @@
 mod anonymize;
 mod assess;
 mod check;
+mod check_dataset;
 mod check_titles;
 mod cluster;
 mod columns;
@@ -75,6 +76,8 @@ pub use anonymize::{Anonymization, Table, count, count_at, count_by};
 pub use assess::{Assessed, assess, measure};
 #[doc(hidden)]
 pub use check::{Answer, Question};
+#[doc(hidden)]
+pub use check_dataset::{CheckedDataset, check_dataset};
 pub use columns::{TableColumns, columns, select, select_counted};
 #[doc(hidden)]
 pub use deidentify::questions;

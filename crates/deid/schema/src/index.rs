@@ -46,10 +46,21 @@ impl Index {
         Index { common_dates, ..Index::default() }
     }
 
-    /// A copy with [only the common dates](Index::from_common_dates).
+    /// Adds patients who are known to [outlive](Index::outlives) their stated ages.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_outliving(mut self, patients: impl IntoIterator<Item: AsRef<str>>) -> Index {
+        let entry = |patient: &str| (hash(patient), (0, i16::MAX));
+        self.implied_ages.extend(patients.into_iter().map(|patient| entry(patient.as_ref())));
+        self
+    }
+
+    /// A copy with only what a run on single records may use: the common dates, and the patients
+    /// whose ages must go.
     #[must_use]
     pub fn record_local(&self) -> Index {
-        Index::from_common_dates(self.common_dates.clone())
+        let implied_ages = self.implied_ages.clone();
+        Index { implied_ages, ..Index::from_common_dates(self.common_dates.clone()) }
     }
 
     /// The patient of a row, given its cell in the table's [link](Table::link). It is empty if

@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use chacha20::ChaCha20Rng;
 use medveil_deid_core::merkle::{Hash, Tree};
+use medveil_deid_core::plan::Plan;
 use medveil_deid_core::receipt::Receipt;
 use medveil_deid_core::study::Prf;
 use medveil_ledger::action::AuditAnswer;
@@ -17,6 +18,7 @@ use medveil_ledger::{ChallengeId, Outcome, ReleaseId, Versioned};
 use medveil_table::Order;
 use rand_core::SeedableRng as _;
 
+use crate::amendments::Amendments;
 use crate::custodian::{Custodian, openings_file};
 use crate::error::{CustodianError, JobError, file_fault};
 use crate::interrupt::{Interrupt, Point};
@@ -25,6 +27,7 @@ use crate::layout::SchemaFile;
 use crate::ledger::{Ledger, Tip, at, latest, version};
 use crate::linkage::identities::{self, Identity};
 use crate::linkage::study_of;
+use crate::models::Models;
 use crate::openings::{
     Attachments, Fate, IMAGE_BYTES, OpenedFile, OpenedLinks, OpenedRecord, OpenedRow, Openings,
     digest,
@@ -181,6 +184,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let patients = places
             .filter_map(|(file, record)| sides.patients[file].get(record as usize)?.as_deref());
         let register = self.open_register(release, posted, &patients.collect())?;
+        let amendments = sides.amendments(&plan, &settings.patient, drawn())?;
         let identities = plan.links().then(|| sides.identities(drawn())).transpose()?;
         let identifying = identities.iter().flat_map(BTreeMap::values).flat_map(|it| &it.rows);
         let in_order = rows.iter().zip(&made_of).flat_map(|(row, origin)| [Some(*row), *origin]);
@@ -229,7 +233,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             links,
             known: sides.private.known.take(),
         };
-        Ok((openings, Attachments { selection, register }))
+        Ok((openings, Attachments { amendments, selection, register }))
     }
 
     /// The request's selection, and the rows that it read of the drawn patients who consent.
@@ -347,6 +351,29 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
 }
 
 impl Sides {
+    /// The release's amendments, with only the patients of these rows.
+    fn amendments<'a>(
+        &self,
+        plan: &Plan,
+        patient: &str,
+        rows: impl Iterator<Item = &'a u64> + Clone,
+    ) -> Result<Amendments, Reason> {
+        let mut amendments = self.private.amendments.clone();
+        if !amendments.names_patients() {
+            return Ok(amendments);
+        }
+        let (models, mut drawn) = (Models::new(&self.schema, plan, patient), BTreeSet::new());
+        for (at, side) in self.source.iter().enumerate() {
+            let Some(link) = models.link(&side.records.name) else { continue };
+            let ids = side.records.patients(&link.name)?;
+            let places = rows.clone().filter_map(|row| self.place(*row).ok());
+            let records = places.filter(|(file, _)| *file == at).map(|(_, record)| record as usize);
+            drawn.extend(records.filter_map(|record| ids.get(record)?.clone()));
+        }
+        amendments.keep_patients(&drawn);
+        Ok(amendments)
+    }
+
     /// The file and the record number of a row of the source.
     fn place(&self, row: u64) -> Result<(usize, u64), Reason> {
         place(row, self.source.iter().map(|side| side.records.len())).ok_or_else(|| {

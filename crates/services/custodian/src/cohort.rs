@@ -121,7 +121,8 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         self.check_comparable(progress.dataset, grant.request.organisation)?;
         let since = Instant::now();
         let Progress { request, dataset, .. } = *progress;
-        let (dataset_version, source) = self.current(dataset)?;
+        let (dataset_version, mut source) = self.current(dataset)?;
+        self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
         self.record_step("read the source", since);
         let since = Instant::now();
         let tip = self.ledger.tip()?;

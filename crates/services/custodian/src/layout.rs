@@ -7,9 +7,10 @@ use std::sync::Arc;
 use medveil_deid_core::code::calendar::Date;
 use medveil_deid_core::kind::Kind;
 use medveil_deid_core::plan::Plan;
+use medveil_deid_core::rules::Rules;
 use medveil_ledger::vocabulary::DataClass;
 pub(crate) use medveil_run::formats::Layout;
-use medveil_schema::{Column, Table};
+use medveil_schema::{Classifier, Column, Table};
 use serde::Deserialize;
 
 /// A file in the registered schema.
@@ -20,6 +21,13 @@ pub(crate) struct SchemaFile {
     columns: Vec<SchemaColumn>,
     /// Absent from other formats than tables, and from registrations by earlier versions.
     model: Option<Table>,
+    /// The model for plans with rules 4, if it differs. Whatever holds under any plan follows
+    /// `model`, so that auditors of earlier versions agree.
+    #[serde(rename = "model-4")]
+    newer_model: Option<Table>,
+    /// The patients whose ages the plan must remove. It is set by an amendment.
+    #[serde(skip)]
+    pub(crate) outliving: BTreeSet<String>,
     /// The steward's corrections of data classes.
     #[serde(default)]
     pub(crate) classes: BTreeMap<String, BTreeSet<DataClass>>,
@@ -49,7 +57,22 @@ impl SchemaFile {
 
     /// The table's model, if the plan uses one.
     pub(crate) fn model(&self, plan: &Plan) -> Option<&Table> {
-        self.model.as_ref().filter(|_| plan.infers_schema())
+        let is_newer = || Rules::of_plan(plan).classifier != Classifier::Version3;
+        let newer = self.newer_model.as_ref().filter(|_| is_newer());
+        newer.or(self.model.as_ref()).filter(|_| plan.infers_schema())
+    }
+
+    /// Replaces the model of a column for plans with rules 4. A column that was not registered with
+    /// common dates gets these.
+    pub(crate) fn amend(&mut self, model: &Column, common_dates: &[String]) {
+        self.newer_model = self.newer_model.take().or_else(|| self.model.clone());
+        let columns = self.newer_model.iter_mut().flat_map(|table| &mut table.columns);
+        columns.filter(|old| old.name == model.name).for_each(|old| old.clone_from(model));
+        for column in &mut self.columns {
+            if column.name == model.name && column.common_dates.is_empty() {
+                column.common_dates = common_dates.to_vec();
+            }
+        }
     }
 
     /// The column that identifies the patient: `named`, or in a table without it, the model's.

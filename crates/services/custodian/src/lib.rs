@@ -43,6 +43,7 @@
 //! | `versions` | registers the present files as a new version |
 //! | `variables` | the draft of a dataset's variables, for the catalogue |
 //! | `models` | the registered models of tables, for plans with `infer` |
+//! | `amendments` | what the check of a whole dataset adds to those models for one release |
 //! | `layout`, `records` | the schema of a version; the records of a file of any format |
 //! | [`patients`] | the handles of patients on the ledger |
 //! | `grant`, `release`, `progress` | a granted request; the steps of its release; the steps done |
@@ -68,6 +69,7 @@
 //! | [`bundle`] | a release as one file, for custody |
 //! | `interrupt` | points at which tests stop a custodian |
 
+mod amendments;
 pub mod audit;
 pub mod bundle;
 mod case;

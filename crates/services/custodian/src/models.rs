@@ -1,7 +1,8 @@
 //! The registered models of a dataset's tables, fitted to a release.
 //!
 //! An auditor repeats single records. So a record's release may depend only on that record and on
-//! the registered schema: nothing is inferred from the cohort, or looked up in another table.
+//! the registered schema with its [amendments](crate::amendments): nothing is inferred from the
+//! cohort, or looked up in another table.
 
 use medveil_deid_core::extract::Extract;
 use medveil_deid_core::kind::{Class, Kind};
@@ -14,6 +15,7 @@ use crate::layout::SchemaFile;
 pub(crate) struct Models {
     tables: Vec<Table>,
     index: Index,
+    open_questions: Option<usize>,
 }
 
 impl Models {
@@ -27,13 +29,30 @@ impl Models {
             set_patient(&mut tables, subject);
         }
         let common_dates = files.iter().flat_map(SchemaFile::common_dates).collect();
-        Models { tables, index: Index::from_common_dates(common_dates) }
+        let mut models = Models { tables, index: Index::default(), open_questions: None };
+        let outliving = files.iter().filter_map(|file| Some((file, models.link(&file.path)?)));
+        let outliving =
+            outliving.flat_map(|(file, link)| file.outliving.iter().map(|id| link.identity(id)));
+        models.index = Index::from_common_dates(common_dates).with_outliving(outliving);
+        models
+    }
+
+    /// Adds the number of open questions, for the receipt.
+    pub(crate) fn asking(self, open_questions: Option<usize>) -> Models {
+        Models { open_questions, ..self }
+    }
+
+    /// The column by which a run finds the patients of a table.
+    pub(crate) fn link(&self, file: &str) -> Option<&Column> {
+        self.tables.iter().find(|table| table.file == file)?.link()
     }
 
     /// The extract of a run on some of the files.
     pub(crate) fn extract(&self, is_input: impl Fn(&str) -> bool) -> Extract {
         let tables = self.tables.iter().filter(|table| is_input(&table.file));
-        Extract::fixed(Schema::new(tables.cloned().collect())).with_index(self.index.record_local())
+        Extract::fixed(Schema::new(tables.cloned().collect()))
+            .with_index(self.index.record_local())
+            .with_open_questions(self.open_questions)
     }
 }
 

@@ -11,6 +11,7 @@
 //!  with them: plan · key and seed of this release · leaf keys · headers · schema
 //!  if the plan links: for each released patient, who it is and the members' proven answers
 //!  if the release was made with a list of known people: that list
+//!  if the check has amended the schema: those changes, and the drawn patients whose ages go
 //!  all of it sealed to the auditor's key
 //! ```
 //!
@@ -29,6 +30,7 @@ use medveil_vault::committee::{BadSealKey, OneTimeSecret, SealKey, Sealed};
 use rand_core::CryptoRng;
 use zeroize::{Zeroize, Zeroizing};
 
+use crate::amendments::Amendments;
 use crate::register::OpenedRegister;
 use crate::selection::evidence::Evidence;
 
@@ -175,9 +177,14 @@ const REGISTER: &[u8; 32] = b"medveil/openings/consent-list/1\n";
 /// The mark before the evidence for a selection, which comes first if the request has one.
 const SELECTION: &[u8; 32] = b"medveil/openings/cohort-proof/1\n";
 
+/// The mark before amendments of the schema, as JSON. They precede all of these, and only plans
+/// that earlier versions cannot read have them.
+const AMENDMENTS: &[u8; 32] = b"medveil/openings/schema-edits/1\n";
+
 /// What is sealed together with [`Openings`].
 #[derive(Default)]
 pub(crate) struct Attachments {
+    pub(crate) amendments: Amendments,
     pub(crate) selection: Option<Evidence>,
     pub(crate) register: OpenedRegister,
 }
@@ -289,17 +296,23 @@ impl Openings {
         let sealed: Sealed = borsh::from_slice(bytes).map_err(|_| OpenError::Sealed)?;
         let text = sealed.open(secret, PURPOSE, &challenge.0).ok_or(OpenError::Sealed)?;
         let mut rest = text.as_slice();
+        let amendments = read_marked::<String>(AMENDMENTS, &mut rest)?;
+        let amendments = amendments.as_deref().map(serde_json::from_str).transpose();
         let attachments = Attachments {
+            amendments: amendments.map_err(|_| OpenError::Unreadable)?.unwrap_or_default(),
             selection: read_marked(SELECTION, &mut rest)?,
             register: read_marked(REGISTER, &mut rest)?.unwrap_or_default(),
         };
         Ok((Openings::decode(rest).map_err(|_| OpenError::Unreadable)?, attachments))
     }
 
-    fn encode_with(&self, Attachments { selection, register }: &Attachments) -> Zeroizing<Vec<u8>> {
+    fn encode_with(&self, attachments: &Attachments) -> Zeroizing<Vec<u8>> {
+        let Attachments { amendments, selection, register } = attachments;
+        let json = (!amendments.is_empty()).then(|| serde_json::json!(amendments).to_string());
+        let amendments = marked(AMENDMENTS, json.as_ref());
         let selection = marked(SELECTION, selection.as_ref());
         let register = marked(REGISTER, Some(register).filter(|register| !register.is_empty()));
-        Zeroizing::new([&selection[..], &register, &self.encode()].concat())
+        Zeroizing::new([&amendments[..], &selection, &register, &self.encode()].concat())
     }
 
     fn encode(&self) -> Zeroizing<Vec<u8>> {

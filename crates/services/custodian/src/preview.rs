@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use medveil_deid_core::receipt::Receipt;
 use medveil_ledger::state::contract::Contract;
 use medveil_ledger::state::organisation::Organisation;
 use medveil_ledger::state::request::{Ask, Obligations, Request, RequestStatus};
@@ -53,6 +54,8 @@ pub struct Estimate {
     pub epsilon: u64,
     /// The columns that lose most of their information, by file.
     pub lost_columns: BTreeMap<String, Vec<String>>,
+    /// The number of questions about columns that the steward has not answered.
+    pub open_questions: usize,
 }
 
 /// The reason why there is nothing to preview.
@@ -203,7 +206,8 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
         // No request has this id, so no release shares the keys of a preview.
         let progress = Progress::new(RequestId([0; 32]), id);
         let release = ReleaseId::derive(progress.request, id);
-        let (dataset_version, dataset) = self.current(id)?;
+        let (dataset_version, mut dataset) = self.current(id)?;
+        self.amend_for_selection((id, dataset_version), &mut dataset, grant, selection)?;
         let (request, source) = (progress.request, &dataset);
         let draft = Draft { request, dataset: id, version: 1, source, grant, selection, tip };
         let mut members = self.checked_members(&draft).map_err(Stop::explained)?;
@@ -226,7 +230,11 @@ impl Custodian<ReadOnly<'_>, ReadOnly<'_>> {
             is_preview: true,
         };
         let figures = self.apply_plan(target, &progress, cohort, grant)?;
+        let receipt = std::fs::read_to_string(folder.join("receipt.json"));
+        let receipt = Receipt::parse(&receipt.map_err(file_fault(&folder))?)
+            .map_err(|error| CustodianError::Job(error.to_string()))?;
         Ok(Estimate {
+            open_questions: receipt.open_questions().unwrap_or(0),
             patients,
             records: figures.records,
             risk_ppm: figures.risk_ppm,

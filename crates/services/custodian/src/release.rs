@@ -25,6 +25,7 @@ use medveil_ledger::state::release::{Figures, Release};
 use medveil_ledger::state::request::Subject;
 use medveil_ledger::{AccountId, CustodyId, Digest, ObjectRef, Outcome, ReleaseId};
 
+use crate::amendments::Checked;
 use crate::case::plan_for;
 use crate::classes::scope::Scope;
 use crate::custodian::Custodian;
@@ -228,14 +229,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let source = (progress.dataset, cohort.dataset_version);
         let plan = plan_for(&self.ledger, plan, (&grant.request, &grant.obligations), source)?;
         let (settings, study) = self.dataset(progress.dataset)?;
-        let dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
+        let mut dataset = self.open_version(progress.dataset, cohort.dataset_version)?;
+        let Checked { amendments, open_questions } = self.amend(source, &mut dataset, &plan)?;
         let patients = self.patients_of(progress.dataset, &dataset)?;
         let list = self.known_list(id, version)?;
         let known = list.as_ref().map(|list| list.text().to_owned());
         let keys = ReleaseKeys::derive(&study, progress.request, progress.dataset).knowing(list);
         folder.parent().map(make_private).transpose()?;
         let time_ms = self.ledger.time_ms(cohort.at)?;
-        let models = &Models::new(&dataset.schema, &plan, &settings.patient);
+        let models = &Models::new(&dataset.schema, &plan, &settings.patient).asking(open_questions);
         let purpose = Purpose {
             release: id,
             version,
@@ -264,7 +266,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         let purpose = Purpose { codes: codes.as_ref(), ..purpose };
         let mut made =
             run(&dataset, &patients, &members, everyone, &purpose, &folder, &self.settings)?;
-        made.private.known = known;
+        (made.private.known, made.private.amendments) = (known, amendments);
         make_private(&folder)?;
         if !is_preview {
             self.write_private(id, version, &made.private)?;

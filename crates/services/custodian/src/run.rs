@@ -17,6 +17,7 @@ use medveil_run::{self as dataset, DatasetError, Format, Released, Request, Sett
 use medveil_table::{Hints, Job};
 use serde::{Deserialize, Serialize};
 
+use crate::amendments::Amendments;
 use crate::classes::scope::Scope;
 use crate::error::JobError;
 use crate::keys::ReleaseKeys;
@@ -51,6 +52,8 @@ pub(crate) struct Private {
     /// The list of known people as it was, since its file may change before an audit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) known: Option<String>,
+    #[serde(default, skip_serializing_if = "Amendments::is_empty")]
+    pub(crate) amendments: Amendments,
 }
 
 /// The result of a run.

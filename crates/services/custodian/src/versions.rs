@@ -402,7 +402,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             .into_iter()
             .flat_map(|classifier| patients.map(|patient| (classifier, patient)))
             .map(|(classifier, patient)| {
-                found.schema_with_models_by(classifier, &inputs, patient, &job)
+                found.schema_with_models_up_to(classifier, &inputs, patient, &job)
             });
         for schema in std::iter::once(Ok(found.schema())).chain(modelled) {
             let schema = schema.map_err(unreadable)?;

@@ -54,12 +54,13 @@ pub(crate) fn run(
     receipt::seal(check)
 }
 
-/// Runs the stages only as far as the questions about the schema.
-pub(crate) fn questions(
+/// Runs the stages only as far as the checked schema.
+pub(crate) fn schema_and_questions(
     request: &Request<'_>,
     sources: &mut Sources,
     job: &Job<'_>,
-) -> Result<Vec<Question>, DatasetError> {
+) -> Result<(medveil_schema::Schema, Vec<Question>), DatasetError> {
     let Profile { inputs, inference, samples } = Profile::new(Inputs::new(request, sources, job)?)?;
-    Ok(schema::decide(&inputs, inference, samples)?.1.questions().to_vec())
+    let (model, findings) = schema::decide(&inputs, inference, samples)?;
+    Ok((model, findings.questions().to_vec()))
 }

@@ -283,7 +283,7 @@ impl Audit<'_> {
             .knowing(openings.known.as_deref().map(KnownList::of_text));
         let print = &self.case.source.fingerprint;
         let source_suite = suite(print.suite);
-        let schema = SchemaFile::parse(&openings.schema).unwrap_or_default();
+        let mut schema = SchemaFile::parse(&openings.schema).unwrap_or_default();
         let layouts: Vec<Layout> = schema.iter().filter_map(SchemaFile::layout).collect();
         let as_registered = Digest::of("medveil/schema/1", &[openings.schema.as_bytes()])
             == print.schema
@@ -318,6 +318,11 @@ impl Audit<'_> {
                 wrong.push((Verdict::AlteredValue, Fault::Output));
             }
         }
+        let amendments = &self.attachments.amendments;
+        if plan.as_ref().is_some_and(|plan| !amendments.are_allowed(&schema, plan)) {
+            wrong.push((Verdict::OtherPlan, Fault::Plan));
+        }
+        amendments.apply(&mut schema);
         if plan.as_ref().is_some_and(|plan| !are_coarser(plan, &openings.generalised, &schema)) {
             wrong.push((Verdict::OtherPlan, Fault::Header));
         }

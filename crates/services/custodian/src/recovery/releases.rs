@@ -180,12 +180,15 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         grant: &Grant,
     ) -> Result<(), JobError> {
         let Release { dataset, figures, .. } = &posted.value;
-        let source = self
+        let (source_version, mut source) = self
             .open_version(*dataset, figures.dataset_version)
-            .or_else(|_| self.current(*dataset).map(|(_, source)| source))?;
+            .map(|source| (figures.dataset_version, source))
+            .or_else(|_| self.current(*dataset))?;
         let height = figures.cohort_at;
         let time_ms = self.ledger.time_ms(height).map_err(|_| held("node.history_missing"))?;
         let selection = self.selection(posted.value.request, &grant.request.ask)?;
+        let version = (*dataset, source_version);
+        self.amend_for_selection(version, &mut source, grant, selection.as_ref())?;
         let draft = Draft {
             request: posted.value.request,
             dataset: *dataset,

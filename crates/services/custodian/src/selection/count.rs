@@ -212,7 +212,9 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
                 Err(_) => return Err(Reason::NotGranted { status: "outside the contract" }.into()),
             };
         self.check_standing(grant)?;
-        let (source, selection) = (&self.current(dataset)?.1, Some(selection));
+        let ((dataset_version, mut source), selection) = (self.current(dataset)?, Some(selection));
+        self.amend_for_selection((dataset, dataset_version), &mut source, grant, selection)?;
+        let source = &source;
         let draft = Draft { request: id, dataset, version: 1, source, grant, selection, tip };
         let exact = self.members(&draft)?.selected.len();
         // Only this check of a release may precede approval: the others depend on patients' data.

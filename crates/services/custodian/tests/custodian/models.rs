@@ -156,3 +156,57 @@ fn a_table_that_reaches_its_patients_only_through_visits_stops_the_release() {
     let request = world.granted();
     assert_eq!(crate::refusals::refused(&world, request), "custodian.source");
 }
+
+/// Patients of 56 to 89 years. `x7` repeats the age, and those over 77 are seen again at over 90.
+fn cohort_with_a_copied_age() -> World {
+    let mut people = "patient_id,enrol_date,age,x7,qrs\n".to_owned();
+    let mut visits = "patient_id,visit_date,kps\n".to_owned();
+    for number in 1..=72_u8 {
+        let (who, age) = (patient(number), 56 + u32::from(number) * 5 % 12 * 3);
+        let day = format!("{:02}-{:02}", number % 11 + 1, number % 27 + 1);
+        let qrs = u32::from(number).pow(2) % 31;
+        people += &format!("{who},2010-{day},{age},{},{qrs}.5\n", 1000 - 3 * age);
+        visits += &format!("{who},2023-{day},{}\n", number % 10 * 10);
+    }
+    let files = [("people.csv".to_owned(), people), ("visits.csv".to_owned(), visits)];
+    World::new(1).holding(files, builtin::text("hipaa-safe-harbor").unwrap()).consenting(1..=72)
+}
+
+#[test]
+fn a_release_hides_copies_and_implied_ages_and_passes_its_audit() {
+    let world = cohort_with_a_copied_age();
+    let request = release(&world);
+    let people = |name| values(&world, request, "people.csv", name);
+    assert_eq!(people("x7"), BTreeSet::new());
+    assert_eq!(people("age"), (56..78).step_by(3).map(|age| age.to_string()).collect());
+    assert!(people("qrs").len() > 10);
+    assert!(passes(&world, request, 30).checked.run_again > 10);
+}
+
+#[test]
+fn the_steward_s_answers_reach_a_release() {
+    let world = cohort_with_a_copied_age();
+    let folder = world.settings().plans.join("schemas");
+    fs::create_dir_all(&folder).unwrap();
+    let answers = "version = 1\n[[table]]\nfile = 'people.csv'\ncolumns = [
+        { name = 'x7', type = 'number', reviewed = true },
+        { name = 'qrs', type = 'number', remove = true, reviewed = true },
+    ]";
+    fs::write(folder.join(format!("{LABEL}.toml")), answers).unwrap();
+    let request = release(&world);
+    assert_eq!(values(&world, request, "people.csv", "x7").len(), 12);
+    assert_eq!(values(&world, request, "people.csv", "qrs").len(), 0);
+    passes(&world, request, 20);
+}
+
+/// Auditors of Medveil 0.3 refuse a model with a key that they do not know.
+#[test]
+fn a_registration_keeps_newer_entries_out_of_the_model_of_earlier_versions() {
+    let world = cohort_with_a_copied_age();
+    register(&world, |_, modelled| {
+        let files: serde_json::Value = serde_json::from_str(&modelled).unwrap();
+        assert_eq!(files[0]["model-4"]["columns"][2]["at"], "enrol_date");
+        assert_eq!(files[0]["model"]["columns"][2].get("at"), None);
+        modelled
+    });
+}

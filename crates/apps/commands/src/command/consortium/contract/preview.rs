@@ -97,10 +97,13 @@ fn entry(preview: &Preview) -> Entry<'_> {
 }
 
 fn print(Preview { dataset, outcome, .. }: &Preview, console: &Console) -> Result<(), Failure> {
-    let Estimate { patients, records, risk_ppm, epsilon, lost_columns, .. } = match outcome {
-        Ok(estimate) => estimate,
-        Err(reason) => return console.print(format!("{dataset}: {reason} ({})", reason.name())),
-    };
+    let Estimate { patients, records, risk_ppm, epsilon, lost_columns, open_questions, .. } =
+        match outcome {
+            Ok(estimate) => estimate,
+            Err(reason) => {
+                return console.print(format!("{dataset}: {reason} ({})", reason.name()));
+            }
+        };
     let (risk, epsilon) = (percent(u64::from(*risk_ppm)), format_epsilon(*epsilon));
     console.print(match console.lang() {
         Lang::En => format!(
@@ -110,6 +113,18 @@ fn print(Preview { dataset, outcome, .. }: &Preview, console: &Console) -> Resul
             "{dataset}：{patients} 名患者，{records} 条记录，风险 {risk}，epsilon {epsilon}"
         ),
     })?;
+    if *open_questions > 0 {
+        console.print(match console.lang() {
+            Lang::En => format!(
+                "  open questions about columns: {open_questions}; answer with `medveil review` \
+                 into plans/schemas/{dataset}.toml"
+            ),
+            Lang::Zh => format!(
+                "  有 {open_questions} 个关于列的问题待确认；请用 `medveil review` 回答，\
+                 并存入 plans/schemas/{dataset}.toml"
+            ),
+        })?;
+    }
     lost_columns_line(lost_columns, console)
         .map_or(Ok(()), |line| console.print(format!("  {line}")))
 }
