@@ -30,6 +30,7 @@ use tracing::{debug, info, warn};
 
 use crate::{
     BlockContext, Executed, Mode, Refusal, StateMachine, TransactionInfo,
+    backoff::Backoff,
     config::{BlockLimits, ChainConfig, Pacing},
     epochs::Epochs,
     execution::{LoadedState, Speculative, with_state, writes_fit},
@@ -59,9 +60,10 @@ pub(crate) struct Core {
     /// See [`ChainConfig::votes_from`].
     votes_from: Option<u64>,
     abstains: AtomicBool,
-    /// The difference between this node's clock and the time of the last proposal in this epoch, by
-    /// leader.
+    /// By leader, the difference between the time of its last proposal in this epoch and this
+    /// node's clock, as far as a delay cannot explain it.
     pub(crate) clocks: Mutex<BTreeMap<PublicKey, i64>>,
+    pub(crate) backoff: Arc<Backoff>,
     pub(crate) epochs: Epochs,
     pub(crate) mempool: Mutex<Mempool>,
     /// Notified when transactions arrive.
@@ -108,6 +110,7 @@ impl Core {
             votes_from: config.votes_from,
             abstains: AtomicBool::new(false),
             clocks: Mutex::default(),
+            backoff: Arc::default(),
             epochs,
             mempool: Mutex::new(Mempool::new(config.mempool)),
             work: Notify::new(),
@@ -359,7 +362,7 @@ impl Application {
     }
 
     /// Writes the changes into the state and computes its roots.
-    async fn commit<E: Spawner + Context>(
+    pub(crate) async fn commit<E: Spawner + Context>(
         mut state: <Databases<E> as DatabaseSet<E>>::Unmerkleized,
         writes: Vec<(Vec<u8>, Option<Bytes>)>,
     ) -> <Databases<E> as DatabaseSet<E>>::Merkleized {
@@ -372,7 +375,7 @@ impl Application {
 
 /// The roots of a state: that of its keys and values, and that of its log, with the part of the log
 /// that is needed.
-fn roots<E: Spawner + Context>(
+pub(crate) fn roots<E: Spawner + Context>(
     state: &<Databases<E> as DatabaseSet<E>>::Merkleized,
 ) -> (Digest, Digest, OperationsRange) {
     let operations =

@@ -32,7 +32,7 @@ use crate::{node::Runtime, past::Past};
 /// all others.
 pub(crate) struct Archive<E: Runtime, V: Archived> {
     recent: prunable::Archive<TwoCap, E, Digest, V>,
-    past: Past<E, V>,
+    pub(crate) past: Arc<Past<E, V>>,
     /// The number of heights that are kept; `None` keeps all.
     retained: Option<u64>,
     /// The height of the snapshot from which the node began, or 0.
@@ -80,14 +80,19 @@ impl<E: Runtime, V: Archived> Archive<E, V> {
         retained: Option<u64>,
     ) -> Result<Self, ArchiveError> {
         let per_section = config.items_per_section.get();
-        let mut past = Past::open(context.child("past"), past, config.codec_config.clone()).await?;
+        let past = Past::open(context.child("past"), past, config.codec_config.clone()).await?;
         let recent = prunable::Archive::init(context, config).await?;
         // Blocks that are still in the archive may not have been completely filed when the power
         // failed.
         if let Some(first) = recent.first_index() {
             past.forget_from(first - first % per_section);
         }
-        Ok(Self { recent, past, retained, base: 0 })
+        Ok(Self { recent, past: past.into(), retained, base: 0 })
+    }
+
+    /// Whether any height is outside the files of the past.
+    pub(crate) fn has_recent(&self) -> bool {
+        self.recent.first_index().is_some()
     }
 
     fn last(&self) -> Option<u64> {
@@ -487,7 +492,7 @@ mod tests {
     fn what_was_on_its_way_when_the_power_went_moves_again() {
         let folder = tempfile::tempdir().unwrap();
         on_disk(folder.path(), |context| async move {
-            let mut archive = extend(open(&context, None).await, 0..1000).await;
+            let archive = extend(open(&context, None).await, 0..1000).await;
             let before = archive.past.end();
             // Simulates a crash after the heights were filed and before the archive was told.
             let entries = (before..before + 40)
@@ -529,6 +534,8 @@ mod tests {
             bytes[at] ^= 1;
             std::fs::write(&values, bytes).unwrap();
             assert_eq!(archive.get(Identifier::Index(300)).await.unwrap(), None);
+            let together = archive.past.read(299, 302).await.unwrap();
+            assert_eq!(together, [Some(value(299).encode()), None, Some(value(301).encode())]);
             check(&archive, (0..300).chain(301..1000)).await;
         });
     }

@@ -46,7 +46,8 @@ impl Default for Pacing {
 }
 
 /// The time limits of consensus. A leader without transactions waits for them before it proposes,
-/// up to [`Pacing::idle`]. This wait is added to the limits.
+/// up to [`Pacing::idle`]. This wait is added to the limits. They also grow while validators are
+/// too slow for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
     /// The limit for a leader's proposal.

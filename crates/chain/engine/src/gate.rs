@@ -13,10 +13,10 @@ use commonware_consensus::{
     types::Round,
 };
 use commonware_utils::channel::{fallible::OneshotExt as _, oneshot};
-use medveil_chain::{Block, Digest, PublicKey, Scheme};
+use medveil_chain::{Block, Digest, Header, PublicKey, Scheme};
 use tracing::warn;
 
-use crate::{application::Core, node::Runtime};
+use crate::{application::Core, backoff::Outcome, node::Runtime};
 
 /// Wraps the application that consensus drives. It proposes when a block is due, and does not vote
 /// for a proposal whose time is far from this node's clock.
@@ -27,6 +27,7 @@ use crate::{application::Core, node::Runtime};
 /// The limit on time is not a rule of validity, since clocks differ. A block for which a quorum
 /// voted is valid on every node, so certification is passed on unchanged. More than a third of any
 /// quorum is honest. So the time of each block is within the limit of at least one honest clock.
+/// Slow validators see proposals late, so the limit for old ones grows with the timeouts.
 pub(crate) struct Gate<E: Send + Sync + 'static, A> {
     context: Arc<E>,
     inner: A,
@@ -56,6 +57,23 @@ impl<E: Runtime, A> Gate<E, A> {
         drift: Duration,
     ) -> Self {
         Self { context: context.into(), inner, marshal, core, drift }
+    }
+
+    /// Adapts the timeouts to the end of a view, and logs why they grow.
+    fn record(&self, round: Round, outcome: Outcome) {
+        let now = self.core.now(&*self.context);
+        let Some(extension) = self.core.backoff.record(round, outcome, now) else { return };
+        let is_far = |offset: &i64| Duration::from_millis(offset.unsigned_abs()) > self.drift;
+        if self.core.clocks.lock().values().any(is_far) {
+            warn!(%round, "no block becomes final, and the validators' clocks differ");
+        } else {
+            warn!(
+                %round,
+                ?extension,
+                "no block becomes final in time: validators are overloaded or their network is \
+                 slow; extending the timeouts"
+            );
+        }
     }
 }
 
@@ -126,24 +144,31 @@ where
                 return;
             }
             let Ok(block) = block.await else { return };
-            let header = block.inner().header();
-            let now = core.now(&clock);
-            let offset =
-                i64::try_from(i128::from(header.time) - i128::from(now)).unwrap_or(i64::MAX);
-            core.clocks.lock().insert(header.leader.clone(), offset);
-            let distance = Duration::from_millis(header.time.abs_diff(now));
-            if distance > drift {
-                warn!(
-                    height = header.height,
-                    leader = %header.leader,
-                    ?distance,
-                    "no vote: the proposal's time is far from this clock"
-                );
-            }
-            answer.send_lossy(distance <= drift);
+            answer.send_lossy(is_timely(&core, block.inner().header(), core.now(&clock), drift));
         });
         receiver
     }
+}
+
+/// Whether a proposal's time allows a vote. Also records what it shows about the leader's clock.
+fn is_timely(core: &Core, header: &Header, now: u64, drift: Duration) -> bool {
+    // A proposal from the future proves that the clocks differ. An old one does so only if it is
+    // older than its view, since it may have been delayed.
+    let earliest = core.backoff.earliest_proposal().min(now);
+    let offset = i128::from(header.time) - i128::from(header.time.clamp(earliest, now));
+    core.clocks.lock().insert(header.leader.clone(), i64::try_from(offset).unwrap_or(i64::MAX));
+
+    let distance = Duration::from_millis(header.time.abs_diff(now));
+    let limit = if header.time > now { drift } else { drift + core.backoff.extension() };
+    if distance > limit {
+        let cause = if offset.unsigned_abs() > drift.as_millis() {
+            "the leader's clock and this one differ"
+        } else {
+            "the proposal arrived too late"
+        };
+        warn!(height = header.height, leader = %header.leader, ?distance, "no vote: {cause}");
+    }
+    distance <= limit
 }
 
 impl<E, A> CertifiableAutomaton for Gate<E, A>
@@ -182,6 +207,12 @@ where
     type Activity = A::Activity;
 
     fn report(&mut self, activity: Self::Activity) -> Feedback {
+        match &activity {
+            Activity::Notarization(votes) => self.record(votes.round(), Outcome::Notarized),
+            Activity::Nullification(votes) => self.record(votes.round(), Outcome::Nullified),
+            Activity::Finalization(votes) => self.record(votes.round(), Outcome::Finalized),
+            _ => {}
+        }
         self.inner.report(activity)
     }
 }

@@ -20,7 +20,8 @@
 //!
 //! - If fewer than a third of the validators are faulty, no two honest nodes apply different blocks
 //!   at the same height.
-//! - If more than two thirds run and can communicate, blocks become final.
+//! - If more than two thirds run and can communicate, blocks become final. If they are slow, the
+//!   timeouts grow by up to two minutes.
 //! - Final blocks survive a crash at any moment. A crashed validator does not contradict its
 //!   earlier votes, as long as it still has its folder.
 //! - A node halts if its execution differs from the commitments of a final block: see
@@ -61,16 +62,19 @@
 //! | `gossip`, `journal` | passing transactions on to other members; storing them on disk |
 //! | `application`, `gate` | making and checking blocks; when to propose and when not to vote |
 //! | `orchestrator`, `epochs` | one consensus engine for each epoch; the validators of each epoch |
+//! | `backoff`, `extended` | longer timeouts for slow validators; the runtime that applies them |
 //! | `links` | the changes of the validators since genesis |
 //! | `peers` | the peers that may connect |
 //! | `store` | the state's database |
 //! | `archive`, `past` | recent blocks and certificates; all earlier ones |
 //! | `tip` | the last final block whose state is applied |
-//! | `snapshot` | a state with its proof in one file |
+//! | `snapshot`, `history` | a state with its proof in one file; the blocks before it |
+//! | `idle_chain` | a long chain for benchmarks |
 
 mod admission;
 mod application;
 mod archive;
+mod backoff;
 mod config;
 // This module makes commonware's generic code concrete, which takes minutes to compile. Unit tests
 // do not start a node, so they leave it out.
@@ -78,9 +82,12 @@ mod config;
 mod engine;
 mod epochs;
 mod execution;
+mod extended;
 mod gate;
 mod gossip;
 mod history;
+#[cfg(not(test))]
+mod idle_chain;
 mod journal;
 mod links;
 mod machine;
@@ -97,6 +104,9 @@ mod tip;
 pub use config::{BlockLimits, ChainConfig, Config, NodeKey, Pacing, Retention, Timeouts};
 #[cfg(not(test))]
 pub use engine::{Blocks, Engine, StartError};
+#[cfg(not(test))]
+#[doc(hidden)]
+pub use idle_chain::IdleChain;
 pub use machine::{
     BlockContext, Executed, Key, Missing, Mode, Peer, Refusal, StateMachine, StateSnapshot, Stop,
     TransactionInfo,

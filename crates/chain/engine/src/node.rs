@@ -14,7 +14,7 @@ use commonware_consensus::{
         core::{Actor as Marshal, Mailbox as MarshalMailbox},
         resolver::p2p as backfill,
         standard::{Deferred, Standard},
-        store::{Blocks, Certificates},
+        store::Blocks,
     },
     simplex::{self, Floor},
     types::{FixedEpocher, Height, ViewDelta},
@@ -34,11 +34,13 @@ use tracing::{error, info};
 use crate::{
     StateMachine,
     application::{Application, Core},
-    archive::{self, Archive},
+    archive::Archive,
     config::ChainConfig,
     epochs::Epochs,
+    extended::Extended,
     gate::Gate,
     gossip::{Gossip, MAX_GOSSIP_BYTES},
+    history::{self, SECTION},
     journal::Journal,
     links::Links,
     orchestrator::{MAILBOX, Orchestrator, Settings, Start},
@@ -148,7 +150,7 @@ where
 
     // Blocks and certificates.
     let resolver = backfill::init(
-        context.child("backfill"),
+        Extended::new(context.child("backfill"), core.backoff.clone()),
         backfill::Config {
             public_key: me.clone(),
             peer_provider: manager.clone(),
@@ -180,7 +182,13 @@ where
         .map(|blocks| blocks.max(genesis.epoch_length() + MIN_RETAINED_BLOCKS));
     let mut certificates = Archive::open(
         context.child("certificates"),
-        store::archive_config(&prefix, "certificates", NZU64!(1024), cache.clone(), MAX_VALIDATORS),
+        store::archive_config(
+            &prefix,
+            "certificates",
+            NZU64!(SECTION),
+            cache.clone(),
+            MAX_VALIDATORS,
+        ),
         format!("{prefix}-certificates-past"),
         retained,
     )
@@ -211,36 +219,12 @@ where
         && base.as_ref() == Some(&snapshot.head)
         && last < Some(snapshot.height())
     {
-        let (digest, height) = (snapshot.block(), snapshot.height());
-        let finalization = snapshot.head.certificate.as_finalization();
-        let kept = async {
-            let mut history = snapshot.history.lock().await;
-            history.rewind().expect("the snapshot was read before");
-            while let Some((block, certificate)) = history.read().expect("it was read before") {
-                let (at, digest) = (Height::new(block.header().height), block.digest());
-                if let Some(certificate) = certificate {
-                    certificates =
-                        Certificates::put(certificates, at, digest, certificate.as_finalization())
-                            .await?;
-                }
-                blocks = Blocks::put(blocks, digest, &block.into()).await?;
-                if at.get().is_multiple_of(MIN_RETAINED_BLOCKS) {
-                    certificates =
-                        Certificates::prune(Certificates::sync(certificates).await?, at).await?;
-                    blocks = Blocks::prune(Blocks::sync(blocks).await?, at).await?;
-                }
-            }
-            certificates =
-                Certificates::put(certificates, Height::new(height), digest, finalization).await?;
-            blocks = Blocks::put(blocks, digest, &snapshot.head.block.clone().into()).await?;
-            Ok::<_, archive::ArchiveError>((
-                Certificates::sync(certificates).await?,
-                Blocks::sync(blocks).await?,
-            ))
-        };
-        (certificates, blocks) = kept.await.expect("a block and its certificate can be kept");
-        info!(height, "the state was restored from a snapshot");
+        let mut history = snapshot.history.lock().await;
+        let imported = history.import(&snapshot.head, blocks, certificates).await;
+        (blocks, certificates) = imported.expect("a block and its certificate can be kept");
+        info!(height = snapshot.height(), "the state was restored from a snapshot");
     }
+    let (past_blocks, past_certificates) = (blocks.past.clone(), certificates.past.clone());
     if let Some(head) = &base {
         blocks.base = head.block.header().height;
         epochs.insert(head.block.header().epoch, &head.validators);
@@ -369,6 +353,11 @@ where
     let service = Service {
         key: me,
         core,
+        history: history::Reader {
+            marshal: marshal.clone(),
+            blocks: past_blocks,
+            certificates: past_certificates,
+        },
         marshal,
         stateful: stateful_mailbox,
         links,

@@ -34,6 +34,7 @@ use tracing::{debug, error, info, warn};
 use crate::{
     application::Core,
     config::Timeouts,
+    extended::Extended,
     links::Links,
     node::{Channels, Runtime},
     store::{REPLAY_BUFFER, WRITE_BUFFER},
@@ -264,8 +265,10 @@ where
         // A leader without transactions proposes after the idle interval.
         let leader = leader + settings.core.begin_epoch();
         let fetch = NZDuration!(fetch);
+        let backoff = settings.core.backoff.clone();
+        backoff.begin_epoch(epoch, scheme_size(&scheme), leader);
         let engine = simplex::Engine::new(
-            self.context.child("consensus").with_attribute("epoch", epoch),
+            Extended::new(self.context.child("consensus").with_attribute("epoch", epoch), backoff),
             simplex::Config {
                 scheme: scheme.clone(),
                 elector: RoundRobin::<Sha256>::default(),

@@ -15,16 +15,19 @@
 //! of the previous height. So filing the same heights again after a crash writes the same bytes to
 //! the same places, and no journal is needed.
 //!
-//! The runtime opens a file only once at a time, while several peers ask for blocks together. So
-//! readers take turns.
+//! The runtime opens a file only once at a time, while peers and backups ask for blocks together.
+//! So readers and the writer take turns.
 
-use std::marker::PhantomData;
+use std::{
+    marker::PhantomData,
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
+};
 
 use commonware_codec::{CodecShared, Copying, Read};
 use commonware_cryptography::Crc32;
 use commonware_runtime::{Blob, Error, ReadOptions, WriteOptions};
 use commonware_utils::sync::AsyncMutex;
-use medveil_chain::Digest;
+use medveil_chain::{Bytes, Digest};
 use tracing::error;
 
 use crate::node::Runtime;
@@ -35,12 +38,12 @@ pub(crate) struct Past<E, V: Read> {
     partition: String,
     config: V::Cfg,
     /// The first height that is still kept.
-    start: u64,
+    start: AtomicU64,
     /// The first height that is not filed yet.
-    end: u64,
+    end: AtomicU64,
     /// The first height of the oldest file of values.
-    oldest: u64,
-    /// Held by whoever reads files.
+    oldest: AtomicU64,
+    /// Held by whoever opens files.
     turn: AsyncMutex<()>,
     values: PhantomData<fn() -> V>,
 }
@@ -75,6 +78,15 @@ const BUCKETS: u64 = 2 * PLACES / SLOTS;
 /// other bits hold a part of the digest.
 const HEIGHT_BITS: u32 = PLACES.trailing_zeros() + 1;
 
+/// The size of a file of digests.
+const DIGESTS_BYTES: u64 = BUCKETS * SLOTS * SLOT_BYTES;
+
+/// The number of new digests from which it is quicker to rewrite their whole file.
+const MANY_DIGESTS: usize = 1024;
+
+/// The bytes of values after which a reader gives up its turn.
+const READ_BYTES: u64 = 1 << 20;
+
 /// The kind of a file, which is the first byte of its name. The file's first height follows.
 #[derive(Clone, Copy)]
 enum Kind {
@@ -98,93 +110,99 @@ impl<E: Runtime, V: CodecShared> Past<E, V> {
             })
         };
         let oldest = first(Kind::Values).min();
-        let mut past = Self {
+        let past = Self {
             context,
             partition,
             config,
-            start: oldest.unwrap_or(0),
-            end: 0,
-            oldest: oldest.unwrap_or(0),
+            start: oldest.unwrap_or(0).into(),
+            end: 0.into(),
+            oldest: oldest.unwrap_or(0).into(),
             turn: AsyncMutex::new(()),
             values: PhantomData,
         };
         if let (Some(last), Some(_)) = (first(Kind::Places).max(), oldest) {
             let (_, length) = past.file(Kind::Places, last).await?;
-            past.end = last + length / PLACE_BYTES;
+            past.end.store(last + length / PLACE_BYTES, Relaxed);
         }
         Ok(past)
     }
 
     /// The first height that is kept.
     pub(crate) fn start(&self) -> u64 {
-        self.start
+        self.start.load(Relaxed)
     }
 
     /// The first height that is not filed yet, or 0 if nothing is filed.
     pub(crate) fn end(&self) -> u64 {
-        self.end
+        self.end.load(Relaxed)
     }
 
     /// Treats the heights from `end` on as not filed, so that they are filed again.
-    pub(crate) fn forget_from(&mut self, end: u64) {
-        self.end = self.end.min(end);
+    pub(crate) fn forget_from(&self, end: u64) {
+        self.end.fetch_min(end, Relaxed);
     }
 
     /// The number of heights, from this one on, that can be filed together.
     pub(crate) fn room(height: u64) -> u64 {
-        VALUES - height % VALUES
+        PLACES - height % PLACES
     }
 
     /// Files heights from `from` on, at most as many as [`room`](Self::room) allows. They are on
     /// disk when it returns.
-    pub(crate) async fn add(&mut self, from: u64, entries: Vec<Entry>) -> Result<(), Error> {
-        let (values, _) = self.file(Kind::Values, from - from % VALUES).await?;
+    pub(crate) async fn add(&self, from: u64, entries: Vec<Entry>) -> Result<(), Error> {
+        let _turn = self.turn.lock().await;
         let (places, _) = self.file(Kind::Places, from - from % PLACES).await?;
-        let (digests, length) = self.file(Kind::Digests, from - from % PLACES).await?;
-        if length < BUCKETS * SLOTS * SLOT_BYTES {
-            digests.resize(BUCKETS * SLOTS * SLOT_BYTES).await?;
-        }
-
+        let mut table = Vec::with_capacity(entries.len() * PLACE_BYTES as usize);
         // The first height that is ever filed has no previous value.
-        let start = if from.is_multiple_of(VALUES) || self.end == 0 {
+        let mut offset = if from.is_multiple_of(VALUES) || self.end() == 0 {
             0
         } else {
-            let before = read_place(&places, from - 1).await?;
-            before.offset + u64::from(before.length)
+            read_place(&places, from - 1).await?.end()
         };
-        let (mut bytes, mut table) =
-            (Vec::new(), Vec::with_capacity(entries.len() * PLACE_BYTES as usize));
-        for entry in &entries {
-            let offset = start + bytes.len() as u64;
-            let (digest, value) =
-                entry.as_ref().map_or((&[0; 32][..], &[][..]), |(digest, value)| {
-                    (digest.as_ref(), value.as_slice())
-                });
-            let length =
-                u32::try_from(value.len()).expect("blocks and certificates are far below 4 GiB");
-            table.extend_from_slice(&offset.to_be_bytes());
-            table.extend_from_slice(&length.to_be_bytes());
-            table.extend_from_slice(&Crc32::checksum(value).to_be_bytes());
-            table.extend_from_slice(digest);
-            bytes.extend_from_slice(value);
-        }
-        let count = entries.len() as u64;
-        values.write_at(start, bytes, WriteOptions::default()).await?;
-        for (height, entry) in (from..).zip(&entries) {
-            if let Some((digest, _)) = entry {
-                note_digest(&digests, height, digest).await?;
+        let (mut height, mut rest) = (from, &entries[..]);
+        while !rest.is_empty() {
+            let (part, later) = rest.split_at(rest.len().min((VALUES - height % VALUES) as usize));
+            let mut bytes = Vec::new();
+            for entry in part {
+                Place::write(offset + bytes.len() as u64, entry, &mut table);
+                bytes.extend_from_slice(entry.as_ref().map_or(&[][..], |(_, value)| value));
             }
+            let (values, _) = self.file(Kind::Values, height - height % VALUES).await?;
+            values.write_at(offset, bytes, WriteOptions::default()).await?;
+            values.sync().await?;
+            (height, rest, offset) = (height + part.len() as u64, later, 0);
         }
-        values.sync().await?;
-        digests.sync().await?;
+        self.add_digests(from, &entries).await?;
         // The places are written last, since the data to which they refer must exist first.
         places.write_at(from % PLACES * PLACE_BYTES, table, WriteOptions::default()).await?;
         places.sync().await?;
-        if self.end == 0 {
-            (self.start, self.oldest) = (from, from - from % VALUES);
+        if self.end() == 0 {
+            self.start.store(from, Relaxed);
+            self.oldest.store(from - from % VALUES, Relaxed);
         }
-        self.end = from + count;
+        self.end.store(height, Relaxed);
         Ok(())
+    }
+
+    async fn add_digests(&self, from: u64, entries: &[Entry]) -> Result<(), Error> {
+        let (file, length) = self.file(Kind::Digests, from - from % PLACES).await?;
+        if length < DIGESTS_BYTES {
+            file.resize(DIGESTS_BYTES).await?;
+        }
+        let mut whole = None;
+        if entries.iter().flatten().count() >= MANY_DIGESTS {
+            let bytes = file.read_at(0, DIGESTS_BYTES as usize, ReadOptions::default()).await?;
+            whole = Some(bytes.coalesce().as_ref().to_vec());
+        }
+        for (height, entry) in (from..).zip(entries) {
+            if let Some((digest, _)) = entry {
+                note_digest(&file, whole.as_deref_mut(), height, digest).await?;
+            }
+        }
+        if let Some(whole) = whole {
+            file.write_at(0, whole, WriteOptions::default()).await?;
+        }
+        file.sync().await
     }
 
     /// Whether a height has a value.
@@ -199,34 +217,65 @@ impl<E: Runtime, V: CodecShared> Past<E, V> {
         self.value(height).await
     }
 
-    async fn value(&self, height: u64) -> Result<Option<V>, Error> {
-        let Some(place) = self.place(height).await? else { return Ok(None) };
-        let (values, size) = self.file(Kind::Values, height - height % VALUES).await?;
-        let end = place.offset.saturating_add(place.length.into());
-        if end <= size {
-            let bytes =
-                values.read_at(place.offset, place.length as usize, ReadOptions::default()).await?;
-            let bytes = bytes.coalesce();
-            if Crc32::checksum(bytes.as_ref()) == place.checksum
-                && let Ok(value) = V::decode_cfg(Copying(bytes.as_ref()), &self.config)
-            {
-                return Ok(Some(value));
-            }
+    /// The encoded values of some heights from `from` on, and below `end`. There is at least one,
+    /// unless `from` is not filed here.
+    pub(crate) async fn read(&self, from: u64, end: u64) -> Result<Vec<Option<Bytes>>, Error> {
+        if from >= self.end() {
+            return Ok(Vec::new());
         }
-        // The node does not need past blocks to continue, and peers can request this one from
-        // others.
-        error!(height, partition = self.partition, "an archived block is corrupt");
-        Ok(None)
+        let _turn = self.turn.lock().await;
+        self.encoded(from, end).await
+    }
+
+    async fn value(&self, height: u64) -> Result<Option<V>, Error> {
+        let encoded = self.encoded(height, height + 1).await?.pop().flatten();
+        Ok(encoded.and_then(|bytes| V::decode_cfg(Copying(&bytes[..]), &self.config).ok()))
+    }
+
+    async fn encoded(&self, from: u64, end: u64) -> Result<Vec<Option<Bytes>>, Error> {
+        let end = end.min(self.end()).min(from - from % VALUES + VALUES);
+        if !(self.start()..end).contains(&from) {
+            return Ok(Vec::new());
+        }
+        let (places, _) = self.file(Kind::Places, from - from % PLACES).await?;
+        let mut places = read_places(&places, from, end - from).await?;
+        let (values, size) = self.file(Kind::Values, from - from % VALUES).await?;
+        // Each value follows the previous one, unless a place is damaged.
+        let start = places[0].offset.min(size);
+        let follows = |pair: &&[Place]| {
+            pair[1].offset == pair[0].end() && pair[1].end().saturating_sub(start) <= READ_BYTES
+        };
+        places.truncate(1 + places.windows(2).take_while(follows).count());
+        let length = places[places.len() - 1].end().min(size) - start;
+        let bytes = values.read_at(start, length as usize, ReadOptions::default()).await?;
+        let bytes = Bytes::copy_from_slice(bytes.coalesce().as_ref());
+        let value = |(height, place): (u64, &Place)| {
+            if place.length == 0 {
+                return None;
+            }
+            let range = (place.offset - start) as usize..(place.end() - start) as usize;
+            if bytes
+                .get(range.clone())
+                .is_some_and(|value| Crc32::checksum(value) == place.checksum)
+            {
+                return Some(bytes.slice(range));
+            }
+            // The node does not need past blocks to continue, and peers can request this one from
+            // others.
+            error!(height, partition = self.partition, "an archived block is corrupt");
+            None
+        };
+        Ok((from..).zip(&places).map(value).collect())
     }
 
     /// The value with this digest.
     pub(crate) async fn find(&self, digest: &Digest) -> Result<Option<V>, Error> {
         let _turn = self.turn.lock().await;
-        let mut end = self.end;
-        while end > self.start {
+        let mut end = self.end();
+        while end > self.start() {
             let first = (end - 1) - (end - 1) % PLACES;
             let (digests, length) = self.file(Kind::Digests, first).await?;
-            if length >= BUCKETS * SLOTS * SLOT_BYTES {
+            if length >= DIGESTS_BYTES {
                 let (mut bucket, tag) = hashed(digest);
                 'buckets: for _ in 0..BUCKETS {
                     for slot in read_bucket(&digests, bucket).await? {
@@ -252,21 +301,24 @@ impl<E: Runtime, V: CodecShared> Past<E, V> {
     }
 
     /// Forgets heights below `least`, and removes the files that contain nothing else.
-    pub(crate) async fn prune(&mut self, least: u64) -> Result<(), Error> {
-        self.start = self.start.max(least.min(self.end));
-        while self.oldest + VALUES <= self.start {
-            self.remove(Kind::Values, self.oldest).await?;
-            self.oldest += VALUES;
-            if self.oldest.is_multiple_of(PLACES) {
-                self.remove(Kind::Places, self.oldest - PLACES).await?;
-                self.remove(Kind::Digests, self.oldest - PLACES).await?;
+    pub(crate) async fn prune(&self, least: u64) -> Result<(), Error> {
+        let _turn = self.turn.lock().await;
+        self.start.fetch_max(least.min(self.end()), Relaxed);
+        let mut oldest = self.oldest.load(Relaxed);
+        while oldest + VALUES <= self.start() {
+            self.remove(Kind::Values, oldest).await?;
+            oldest += VALUES;
+            self.oldest.store(oldest, Relaxed);
+            if oldest.is_multiple_of(PLACES) {
+                self.remove(Kind::Places, oldest - PLACES).await?;
+                self.remove(Kind::Digests, oldest - PLACES).await?;
             }
         }
         Ok(())
     }
 
     async fn place(&self, height: u64) -> Result<Option<Place>, Error> {
-        if !(self.start..self.end).contains(&height) {
+        if !(self.start()..self.end()).contains(&height) {
             return Ok(None);
         }
         let (places, _) = self.file(Kind::Places, height - height % PLACES).await?;
@@ -292,17 +344,43 @@ fn name(kind: Kind, first: u64) -> [u8; 9] {
     name
 }
 
+impl Place {
+    /// The offset after the value.
+    fn end(&self) -> u64 {
+        self.offset.saturating_add(self.length.into())
+    }
+
+    fn write(offset: u64, entry: &Entry, table: &mut Vec<u8>) {
+        let (digest, value) = entry
+            .as_ref()
+            .map_or((&[0; 32][..], &[][..]), |(digest, value)| (digest.as_ref(), value.as_slice()));
+        let length =
+            u32::try_from(value.len()).expect("blocks and certificates are far below 4 GiB");
+        table.extend_from_slice(&offset.to_be_bytes());
+        table.extend_from_slice(&length.to_be_bytes());
+        table.extend_from_slice(&Crc32::checksum(value).to_be_bytes());
+        table.extend_from_slice(digest);
+    }
+
+    fn read(bytes: &[u8]) -> Self {
+        let digest: [u8; 32] = bytes[16..].try_into().expect("a place has 48 bytes");
+        Self {
+            offset: u64::from_be_bytes(bytes[..8].try_into().expect("a place has 48 bytes")),
+            length: u32::from_be_bytes(bytes[8..12].try_into().expect("a place has 48 bytes")),
+            checksum: u32::from_be_bytes(bytes[12..16].try_into().expect("a place has 48 bytes")),
+            digest: digest.into(),
+        }
+    }
+}
+
+async fn read_places(places: &impl Blob, from: u64, count: u64) -> Result<Vec<Place>, Error> {
+    let (at, length) = (from % PLACES * PLACE_BYTES, (count * PLACE_BYTES) as usize);
+    let bytes = places.read_at(at, length, ReadOptions::default()).await?.coalesce();
+    Ok(bytes.as_ref().chunks_exact(PLACE_BYTES as usize).map(Place::read).collect())
+}
+
 async fn read_place(places: &impl Blob, height: u64) -> Result<Place, Error> {
-    let at = height % PLACES * PLACE_BYTES;
-    let bytes = places.read_at(at, PLACE_BYTES as usize, ReadOptions::default()).await?.coalesce();
-    let bytes = bytes.as_ref();
-    let digest: [u8; 32] = bytes[16..].try_into().expect("a place has 48 bytes");
-    Ok(Place {
-        offset: u64::from_be_bytes(bytes[..8].try_into().expect("a place has 48 bytes")),
-        length: u32::from_be_bytes(bytes[8..12].try_into().expect("a place has 48 bytes")),
-        checksum: u32::from_be_bytes(bytes[12..16].try_into().expect("a place has 48 bytes")),
-        digest: digest.into(),
-    })
+    Ok(read_places(places, height, 1).await?.remove(0))
 }
 
 /// The first bucket to search for a digest, and the part of the digest that its slot holds. Digests
@@ -316,28 +394,43 @@ fn hashed(digest: &Digest) -> (u64, u32) {
 
 async fn read_bucket(digests: &impl Blob, bucket: u64) -> Result<Vec<u32>, Error> {
     let bytes = SLOTS * SLOT_BYTES;
-    let slots =
-        digests.read_at(bucket * bytes, bytes as usize, ReadOptions::default()).await?.coalesce();
-    let number = |slot: &[u8]| u32::from_be_bytes(slot.try_into().expect("a slot has four bytes"));
-    Ok(slots.as_ref().chunks_exact(SLOT_BYTES as usize).map(number).collect())
+    let read = digests.read_at(bucket * bytes, bytes as usize, ReadOptions::default()).await?;
+    Ok(slots(read.coalesce().as_ref()))
+}
+
+/// The slots of the bucket with which `bytes` begin.
+fn slots(bytes: &[u8]) -> Vec<u32> {
+    let (slots, _) = bytes[..(SLOTS * SLOT_BYTES) as usize].as_chunks();
+    slots.iter().copied().map(u32::from_be_bytes).collect()
 }
 
 /// Writes a height into the first free slot, starting at its digest's bucket, unless it is already
-/// there.
-async fn note_digest(digests: &impl Blob, height: u64, digest: &Digest) -> Result<(), Error> {
+/// there. If `whole` holds the content of the file, only that is read and changed.
+async fn note_digest(
+    file: &impl Blob,
+    whole: Option<&mut [u8]>,
+    height: u64,
+    digest: &Digest,
+) -> Result<(), Error> {
     let (mut bucket, tag) = hashed(digest);
     let place = u32::try_from(height % PLACES + 1).expect("a file has 2^20 heights");
     let noted = (tag << HEIGHT_BITS) | place;
     for _ in 0..BUCKETS {
-        let slots = read_bucket(digests, bucket).await?;
+        let start = bucket * SLOTS * SLOT_BYTES;
+        let slots = match &whole {
+            Some(whole) => slots(&whole[start as usize..]),
+            None => read_bucket(file, bucket).await?,
+        };
         if slots.contains(&noted) {
             return Ok(());
         }
         if let Some(free) = slots.iter().position(|slot| *slot == 0) {
-            let at = (bucket * SLOTS + free as u64) * SLOT_BYTES;
-            return digests
-                .write_at(at, noted.to_be_bytes().to_vec(), WriteOptions::default())
-                .await;
+            let (at, slot) = (start + free as u64 * SLOT_BYTES, noted.to_be_bytes());
+            match whole {
+                Some(whole) => whole[at as usize..][..slot.len()].copy_from_slice(&slot),
+                None => file.write_at(at, slot.to_vec(), WriteOptions::default()).await?,
+            }
+            return Ok(());
         }
         bucket = (bucket + 1) % BUCKETS;
     }

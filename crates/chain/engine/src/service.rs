@@ -2,6 +2,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use commonware_codec::{Copying, DecodeExt as _};
 use commonware_consensus::{
     marshal::{core::Mailbox as MarshalMailbox, standard::Standard},
     types::Height,
@@ -23,6 +24,7 @@ use crate::{
     application::{Application, Core},
     execution::{LoadedState, ReadState as _, with_state},
     gossip::Gossip,
+    history,
     journal::Journal,
     links::Links,
     node::Runtime,
@@ -95,7 +97,8 @@ pub struct Status {
     /// The peers that may connect.
     pub peers: Vec<PeerStatus>,
     /// The differences between other validators' last proposals and this node's clock, in
-    /// milliseconds. They are positive if this clock is slow.
+    /// milliseconds, as far as a delay cannot explain them. They are positive if this clock is
+    /// slow.
     pub clocks: Vec<i64>,
     /// The size of the mempool.
     pub mempool: MempoolStatus,
@@ -155,6 +158,7 @@ pub(crate) struct Service<E: Runtime, M> {
     pub(crate) key: PublicKey,
     pub(crate) core: Arc<Core>,
     pub(crate) marshal: MarshalMailbox<Scheme, Standard<Block>>,
+    pub(crate) history: history::Reader<E>,
     pub(crate) stateful: StatefulMailbox<E, Application>,
     pub(crate) links: Links<E>,
     pub(crate) peers: Arc<Peers<M>>,
@@ -180,7 +184,9 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
                     }
                     // Each request has its own task, so that a slow one does not delay others.
                     let service = service.clone();
-                    context.child("request").spawn(move |context| async move {
+                    // A snapshot writes a large file, which must not block a thread of consensus.
+                    let blocks = matches!(request, Request::Snapshot(..));
+                    context.child("request").shared(blocks).spawn(move |context| async move {
                         service.answer(context, request).await;
                     });
                 },
@@ -439,15 +445,18 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
         let mut height = from.max(1);
         loop {
             while height <= self.core.height() {
-                let Some(block) = self.block(height).await else {
+                let filed = self.history.blocks.read(height, self.core.height() + 1).await;
+                let filed = filed.unwrap_or_default();
+                let recent = if filed.is_empty() { Some(self.block(height).await) } else { None };
+                for block in filed.into_iter().map(decode_block).chain(recent) {
                     // The block was pruned, or is older than the snapshot. The stream ends here,
                     // and the reader can notice it.
-                    return;
-                };
-                if blocks.send(block).await.is_err() {
-                    return;
+                    let Some(block) = block else { return };
+                    if blocks.send(block).await.is_err() {
+                        return;
+                    }
+                    height += 1;
                 }
-                height += 1;
             }
             commonware_macros::select! {
                 _ = blocks.closed() => { return; },
@@ -477,7 +486,7 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
             let (height, databases) =
                 (head.block.height(), self.stateful.subscribe_databases().await);
             tries += 1;
-            match snapshot::write(&head, &databases, &self.marshal, &path).await {
+            match snapshot::write(&head, &databases, &self.history, &path).await {
                 // The state's log was pruned in the meantime. A newer block still has all of its
                 // log.
                 Err(SnapshotError::State(error)) if tries < SNAPSHOT_TRIES => {
@@ -538,4 +547,8 @@ impl<E: Runtime, M: AddressableManager<PublicKey = PublicKey> + Sync> Service<E,
             tip.changed().await;
         }
     }
+}
+
+fn decode_block(encoded: Option<Bytes>) -> Option<Arc<Block>> {
+    Block::decode(Copying(&encoded?[..])).ok().map(Arc::new)
 }

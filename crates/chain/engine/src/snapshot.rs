@@ -6,7 +6,7 @@
 use std::{
     collections::BTreeMap,
     fs::File,
-    io::{BufReader, BufWriter, Read as _, Write as _},
+    io::{BufReader, BufWriter, Read as _, Seek as _, SeekFrom},
     num::NonZeroU64,
     path::Path,
     sync::Arc,
@@ -26,14 +26,19 @@ use commonware_storage::{
         sync::{self, Request, Response, ServeError, Source, Target, source},
     },
 };
-use commonware_utils::{NZU64, NZUsize, range::NonEmptyRange, sequence::U64, sync::AsyncMutex};
+use commonware_utils::{
+    NZU64, NZUsize,
+    range::NonEmptyRange,
+    sequence::U64,
+    sync::{AsyncMutex, Mutex},
+};
 use medveil_chain::{
     Block, Bytes, Certificate, Digest, Finality, Genesis, LightClient, Link, MAX_KEY_BYTES,
     MAX_VALUE_BYTES, Untrusted, ValidatorSet,
 };
 
 use crate::{
-    history::{self, History, Marshal},
+    history::{History, Reader},
     node::Runtime,
     store::{Database, Databases, Location, StateConfig},
 };
@@ -175,14 +180,14 @@ impl Read for Head {
 pub(crate) async fn write<E>(
     head: &Head,
     state: &Databases<E>,
-    marshal: &Marshal,
+    history: &Reader<E>,
     path: &Path,
 ) -> Result<(), SnapshotError>
 where
     E: Runtime,
 {
     let partial = path.with_extension("partial");
-    let written = write_to(head, state, marshal, &partial)
+    let written = write_to(head, state, history, &partial)
         .await
         .and_then(|()| Ok(std::fs::rename(&partial, path)?));
     if written.is_err() {
@@ -195,23 +200,31 @@ where
 async fn write_to<E>(
     head: &Head,
     state: &Databases<E>,
-    marshal: &Marshal,
+    history: &Reader<E>,
     path: &Path,
 ) -> Result<(), SnapshotError>
 where
     E: Runtime,
 {
-    let mut file = BufWriter::new(File::create(path)?);
+    let mut file = BufWriter::with_capacity(1 << 20, File::create(path)?);
+    write_state(&mut file, head, state).await?;
+    history.write(&mut file, head.block.height()).await?;
+    Ok(file.into_inner().map_err(std::io::IntoInnerError::into_error)?.sync_all()?)
+}
+
+/// Writes the beginning of a snapshot: the head and its state.
+pub(crate) async fn write_state<E: Runtime>(
+    file: &mut impl std::io::Write,
+    head: &Head,
+    state: &Databases<E>,
+) -> Result<(), SnapshotError> {
     file.write_all(&MAGIC)?;
-    write_part(&mut file, &head.encode())?;
+    write_part(file, &head.encode())?;
     for request in head.requests() {
         let (part, _) =
             state.serve(request).await.map_err(|error| SnapshotError::State(error.to_string()))?;
-        write_part(&mut file, &part.encode())?;
+        write_part(file, &part.encode())?;
     }
-    let mut file = file.into_inner().map_err(std::io::IntoInnerError::into_error)?;
-    history::write(&mut file, marshal, head.block.height()).await?;
-    file.sync_all()?;
     Ok(())
 }
 
@@ -226,7 +239,9 @@ pub(crate) fn write_part(file: &mut impl std::io::Write, part: &[u8]) -> Result<
 #[derive(Clone)]
 pub struct Snapshot {
     pub(crate) head: Head,
-    parts: Arc<BTreeMap<(u64, bool), Part>>,
+    /// The offset of each part of the state in `file`.
+    parts: Arc<BTreeMap<(u64, bool), u64>>,
+    file: Arc<Mutex<File>>,
     pub(crate) history: Arc<AsyncMutex<History>>,
 }
 
@@ -244,16 +259,13 @@ impl Snapshot {
         }
         let head = Head::decode_cfg(Copying(&read_part(&mut file)?), &())?;
         head.check(genesis)?;
-        let key = (RangeCfg::from(0..=MAX_KEY_BYTES), ());
-        let operation = (key, RangeCfg::from(0..=MAX_VALUE_BYTES));
         let mut parts = BTreeMap::new();
         for request in head.requests() {
-            let config = (request.max_ops().get() as usize, operation);
-            let part = Part::decode_cfg(Copying(&read_part(&mut file)?), &config)?;
-            parts.insert(place(&request), part);
+            parts.insert(place(&request), file.stream_position()?);
+            read_state_part(&mut file, &request)?;
         }
         let history = Arc::new(AsyncMutex::new(History::open(file, &head, genesis)?));
-        Ok(Self { head, parts: parts.into(), history })
+        Ok(Self { head, parts: parts.into(), file: Mutex::new(File::open(path)?).into(), history })
     }
 
     /// The height of the block whose state it holds.
@@ -280,6 +292,15 @@ pub(crate) fn read_part(file: &mut impl std::io::Read) -> Result<Vec<u8>, Snapsh
         return Err(CodecError::EndOfBuffer.into());
     }
     Ok(part)
+}
+
+fn read_state_part(
+    file: &mut impl std::io::Read,
+    request: &Request<mmr::Family>,
+) -> Result<Part, SnapshotError> {
+    let key = (RangeCfg::from(0..=MAX_KEY_BYTES), ());
+    let config = (request.max_ops().get() as usize, (key, RangeCfg::from(0..=MAX_VALUE_BYTES)));
+    Ok(Part::decode_cfg(Copying(&read_part(file)?), &config)?)
 }
 
 fn place(request: &Request<mmr::Family>) -> (u64, bool) {
@@ -321,9 +342,13 @@ impl Source for Snapshot {
     type Error = ServeError<mmr::Family>;
 
     async fn serve(&self, request: Request<mmr::Family>) -> source::Result<Self> {
-        let part =
-            (request.size() == self.head.end()).then(|| self.parts.get(&place(&request))).flatten();
-        part.cloned().map(|part| (part, None)).ok_or(ServeError::MissingSource)
+        let offset = self.parts.get(&place(&request)).filter(|_| request.size() == self.head.end());
+        let part = offset.and_then(|offset| {
+            let mut file = self.file.lock();
+            file.seek(SeekFrom::Start(*offset)).ok()?;
+            read_state_part(&mut *file, &request).ok()
+        });
+        part.map(|part| (part, None)).ok_or(ServeError::MissingSource)
     }
 }
 

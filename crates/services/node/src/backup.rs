@@ -18,6 +18,7 @@ use std::{
 };
 
 use medveil_errors::{Language, Message, term};
+use medveil_run::temporary::PrivateFolder;
 use rusqlite::{Connection, OpenFlags};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -34,6 +35,8 @@ const MANIFEST: &str = "backup.json";
 const SNAPSHOT: &str = "chain.snapshot";
 const INDEX: &str = "index.sqlite";
 const LOCK: &str = "backup.lock";
+/// The beginning of the name under which the node writes the snapshot into `data`.
+const STAGED: &str = "backup-";
 
 /// Entries of `data` that belong to one run or one copy of the chain.
 const TRANSIENT: [&str; 8] = [
@@ -85,7 +88,7 @@ impl Folder {
                 ),
             ));
         }
-        let temporary = tempfile::tempdir_in(&parent).map_err(fault(out))?;
+        let temporary = PrivateFolder::new_in(&parent).map_err(fault(out))?;
         let work = temporary.path().join("backup");
         create_private(&work)?;
 
@@ -153,12 +156,11 @@ impl Folder {
         }
         copy_tree(&self.data().join(INDEX), &backup.join(INDEX), &[], copy_live)?;
         // A service may be allowed to write only to its own folder.
-        let path = self.data().join(format!("backup-{}.partial", std::process::id()));
+        let path = self.data().join(format!("{STAGED}{}.partial", std::process::id()));
         let path = std::path::absolute(&path).map_err(fault(&path))?;
         match control::ask(self, &Request::Snapshot { path: path.clone() }, TIMEOUT)? {
             Response::Snapshot { height } => {
-                let copied = copy_file(&path, &backup.join(SNAPSHOT));
-                copied.and(fs::remove_file(&path)).map_err(fault(&path))?;
+                move_file(&path, &backup.join(SNAPSHOT)).map_err(fault(&path))?;
                 Ok(Some(height))
             }
             Response::Refused(reason) => {
@@ -168,6 +170,16 @@ impl Folder {
             Response::Status { .. } => {
                 Err(Refusal::file(self.root(), term("unexpected answer", "节点响应异常")))
             }
+        }
+    }
+}
+
+/// Removes the snapshots of backups during which the node was stopped. It must not be running.
+pub(crate) fn remove_staged_snapshots(data: &Path) {
+    for entry in fs::read_dir(data).into_iter().flatten().flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.starts_with(STAGED) && name.ends_with(".partial") {
+            let _ = fs::remove_file(entry.path());
         }
     }
 }
@@ -259,6 +271,15 @@ fn copy_tree(
 fn copy_file(from: &Path, to: &Path) -> io::Result<()> {
     fs::copy(from, to)?;
     File::open(to)?.sync_all()
+}
+
+/// Moves a file to any disk. It loses its name first, so that an interruption does not leave it.
+fn move_file(from: &Path, to: &Path) -> io::Result<()> {
+    let mut source = File::open(from)?;
+    fs::remove_file(from)?;
+    let mut target = File::create(to)?;
+    io::copy(&mut source, &mut target)?;
+    target.sync_all()
 }
 
 /// Copies a file of a running node. A database is read in one transaction.

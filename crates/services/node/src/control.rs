@@ -121,7 +121,8 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
     let mut reading = tokio::io::BufReader::new(tokio::io::AsyncReadExt::take(reading, MAX_LINE));
     // A client that sends nothing is disconnected.
     tokio::time::timeout(TIMEOUT, reading.read_line(&mut line)).await??;
-    let response = match serde_json::from_str(&line) {
+    let request = serde_json::from_str(&line);
+    let response = match &request {
         Ok(Request::Status) => match node.report().await {
             Some(report) => {
                 let unready = node.readiness().await;
@@ -140,14 +141,21 @@ async fn answer(stream: tokio::net::UnixStream, node: Node) -> std::io::Result<(
             }
             None => refused(&Refusal::Engine { error: "it has stopped; see its log".into() }),
         },
-        Ok(Request::Snapshot { path }) => snapshot(&node, &path).await,
+        Ok(Request::Snapshot { path }) => snapshot(&node, path).await,
         Err(error) => {
             refused(&Refusal::Engine { error: format!("the request is not understood: {error}") })
         }
     };
     let mut line = serde_json::to_vec(&response)?;
     line.push(b'\n');
-    writing.write_all(&line).await
+    let sent = writing.write_all(&line).await;
+    // The command was interrupted, so nobody knows of the file.
+    if let (Err(_), Ok(Request::Snapshot { path }), Response::Snapshot { .. }) =
+        (&sent, &request, &response)
+    {
+        std::fs::remove_file(path)?;
+    }
+    sent
 }
 
 async fn snapshot(node: &Node, path: &Path) -> Response {

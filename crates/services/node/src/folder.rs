@@ -185,6 +185,7 @@ impl Folder {
         let chain = genesis.chain_id();
         let custodian = settings.custodian.map(|named| self.custodian(chain, named)).transpose()?;
         let lock = self.lock()?;
+        crate::backup::remove_staged_snapshots(&self.data());
         self.check_disk()?;
         Marker::new(chain, key.public()).claim(&self.data(), Self::BEFORE_MARKER)?;
         let (behind_ms, drift_ms) =
@@ -554,6 +555,16 @@ mod tests {
         assert_eq!(folder.open(NOW).unwrap_err().name(), "node.in_use");
         drop(opened);
         folder.open(NOW).unwrap();
+    }
+
+    #[test]
+    fn a_start_removes_what_an_interrupted_backup_has_left() {
+        let (_parent, folder) = network();
+        drop(folder.open(NOW).unwrap());
+        let left = folder.data().join("backup-71.partial");
+        std::fs::write(&left, "half a snapshot").unwrap();
+        folder.open(NOW).unwrap();
+        assert!(!left.exists());
     }
 
     #[test]

@@ -59,7 +59,11 @@ reasons! {
         Stalled {
             /// The milliseconds since the last block.
             silent_ms: u64
-        } = "node.stalled", "no block for {silent_ms} ms", "已有 {silent_ms} 毫秒没有新区块";
+        } = "node.stalled",
+            "no block for {silent_ms} ms: unless their clocks differ, the validators are \
+             overloaded or their network is slow, and they are extending their timeouts",
+            "已有 {silent_ms} 毫秒没有新区块：若各方时钟一致，则是验证者负载过高或网络过慢，\
+             验证者正在自动延长超时";
         /// The read model is behind the chain.
         IndexBehind {
             /// The height of the read model.
@@ -170,15 +174,21 @@ impl Watch {
             });
         }
         let drift_ms = self.drift.as_millis().try_into().unwrap_or(u64::MAX);
-        if let Some(off_by_ms) = off_by {
+        let clocks = status.map_or(&[][..], |status| &status.clocks);
+        if let Some(off_by_ms) = off_by.filter(|off_by| is_confirmed(*off_by, clocks, self.drift)) {
             reasons.push(Unready::Clock { off_by_ms, drift_ms });
-        } else if silent > self.patience
-            && let Some(status) = status
-        {
-            reasons.extend(compare(&status.clocks, drift_ms));
+        } else if silent > self.patience {
+            reasons.extend(compare(clocks, drift_ms));
         }
         reasons
     }
+}
+
+/// Whether the times of proposals, if there are any, agree with what final blocks suggest. An
+/// overloaded node applies blocks late, which looks like a fast clock.
+fn is_confirmed(off_by_ms: i64, clocks: &[i64], drift: Duration) -> bool {
+    let is_far = |offset: &i64| Duration::from_millis(offset.unsigned_abs()) > drift;
+    off_by_ms > 0 || clocks.is_empty() || clocks.iter().any(is_far)
 }
 
 /// Compares the times of proposals if no block becomes final. If most other clocks differ to the
@@ -262,7 +272,7 @@ async fn keep_watch(watch: Weak<Watch>, engine: Engine, index: Index) {
             }
             noticed.clock.off_by()
         };
-        match off_by {
+        match off_by.filter(|off_by| is_confirmed(*off_by, &status.clocks, watch.drift)) {
             Some(off_by_ms) if told.is_none_or(|told| told.elapsed() > Duration::from_secs(30)) => {
                 error!(
                     reason = "node.clock",

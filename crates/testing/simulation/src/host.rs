@@ -5,7 +5,10 @@ use std::{
     fmt::Display,
     future::Future,
     ops::RangeInclusive,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::{Duration, SystemTime},
 };
 
@@ -25,15 +28,32 @@ use crate::power::{File, Power};
 pub(crate) struct Host {
     inner: Context,
     power: Power,
+    load: Load,
+}
+
+/// The load of a machine, which slows its disk down.
+#[derive(Clone)]
+pub(crate) struct Load {
+    pub(crate) clock: Arc<Context>,
+    /// The time that a flush takes, in milliseconds.
+    pub(crate) flush_ms: Arc<AtomicU64>,
+}
+
+impl Load {
+    async fn flush(&self) {
+        if let ms @ 1.. = self.flush_ms.load(Ordering::Relaxed) {
+            self.clock.sleep(Duration::from_millis(ms)).await;
+        }
+    }
 }
 
 impl Host {
-    pub(crate) fn new(inner: Context, power: Power) -> Self {
-        Self { inner, power }
+    pub(crate) fn new(inner: Context, power: Power, load: Load) -> Self {
+        Self { inner, power, load }
     }
 
     fn wrap(&self, inner: Context) -> Self {
-        Self { inner, power: self.power.clone() }
+        Self { inner, power: self.power.clone(), load: self.load.clone() }
     }
 }
 
@@ -47,17 +67,17 @@ impl Supervisor for Host {
     }
 
     fn with_attribute(self, key: &'static str, value: impl Display) -> Self {
-        Self { inner: self.inner.with_attribute(key, value), power: self.power }
+        Self { inner: self.inner.with_attribute(key, value), ..self }
     }
 }
 
 impl Spawner for Host {
     fn shared(self, blocking: bool) -> Self {
-        Self { inner: self.inner.shared(blocking), power: self.power }
+        Self { inner: self.inner.shared(blocking), ..self }
     }
 
     fn dedicated(self) -> Self {
-        Self { inner: self.inner.dedicated(), power: self.power }
+        Self { inner: self.inner.dedicated(), ..self }
     }
 
     fn spawn<F, Fut, T>(self, task: F) -> Handle<T>
@@ -66,8 +86,8 @@ impl Spawner for Host {
         Fut: Future<Output = T> + Send + 'static,
         T: Send + 'static,
     {
-        let power = self.power;
-        self.inner.spawn(move |inner| task(Self { inner, power }))
+        let Self { inner, power, load } = self;
+        inner.spawn(move |inner| task(Self { inner, power, load }))
     }
 
     async fn stop(self, value: i32, timeout: Option<Duration>) -> Result<(), Error> {
@@ -157,7 +177,8 @@ impl Storage for Host {
         self.power.step(None).await;
         let (file, length, version) = self.inner.open_versioned(partition, name, versions).await?;
         self.power.opened();
-        Ok((Disk { file: Arc::new(file), power: self.power.clone() }, length, version))
+        let (power, load) = (self.power.clone(), self.load.clone());
+        Ok((Disk { file: Arc::new(file), power, load }, length, version))
     }
 
     async fn remove(&self, partition: &str, name: Option<&[u8]>) -> Result<(), Error> {
@@ -175,6 +196,7 @@ impl Storage for Host {
 pub(crate) struct Disk {
     file: Arc<File>,
     power: Power,
+    load: Load,
 }
 
 impl Drop for Disk {
@@ -213,8 +235,11 @@ impl Blob for Disk {
     ) -> Result<(), Error> {
         let bytes = bufs.into();
         let length = bytes.len() as u64;
-        self.power.step(Some((&self.file, offset, &bytes))).await;
         let flush = options.contains(WriteOptions::SYNC);
+        if flush {
+            self.load.flush().await;
+        }
+        self.power.step(Some((&self.file, offset, &bytes))).await;
         if !flush {
             self.power.wrote(&self.file, offset, &bytes);
         }
@@ -231,6 +256,7 @@ impl Blob for Disk {
     }
 
     async fn sync(&self) -> Result<(), Error> {
+        self.load.flush().await;
         self.power.step(None).await;
         self.file.sync().await?;
         self.power.flushed(&self.file);

@@ -12,6 +12,7 @@
 //! | loss of power, at any write or moment | [`Node::lose_power_after`], [`Node::kill`] |
 //! | loss of a disk | [`World::lose_disk`] |
 //! | missing, slow or lossy links | [`World::connect`] |
+//! | an overloaded machine | [`World::slow_down`] |
 //! | a wrong clock | `clock_offset` of [`ChainConfig`](medveil_engine::ChainConfig) |
 //! | two nodes of one member, which equivocate | [`World::start_twins`] |
 //! | a member that withholds messages | [`Node::withhold`] |

@@ -5,7 +5,10 @@ use std::{
     future::Future,
     num::NonZeroUsize,
     pin::Pin,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::{Duration, UNIX_EPOCH},
 };
 
@@ -28,7 +31,7 @@ use medveil_engine::{
 };
 
 use crate::{
-    host::Host,
+    host::{Host, Load},
     members::{Lists, Members},
     power::Power,
     wire::{Wire, Withheld},
@@ -88,6 +91,8 @@ pub struct World {
     starts: Mutex<u64>,
     /// The number of disks that each member has lost.
     lost_disks: Mutex<BTreeMap<usize, u64>>,
+    /// The time that a flush takes on each machine, in milliseconds.
+    flush_ms: Vec<Arc<AtomicU64>>,
 }
 
 /// The two ends of a channel.
@@ -108,6 +113,7 @@ impl World {
         Self {
             context: Arc::new(context),
             oracle,
+            flush_ms: members.iter().map(|_| Arc::default()).collect(),
             members,
             lists: Lists::default(),
             links: Mutex::default(),
@@ -176,6 +182,11 @@ impl World {
         let blocked = self.oracle.blocked().await.expect("the network runs");
         let place = |key: &PublicKey| self.members.iter().position(|member| member == key);
         blocked.iter().filter_map(|(by, whom)| Some((place(by)?, place(whom)?))).collect()
+    }
+
+    /// From now on, also after a restart, each flush of a member's disk takes this long.
+    pub fn slow_down(&self, member: usize, flush_ms: u64) {
+        self.flush_ms[member].store(flush_ms, Ordering::Relaxed);
     }
 
     /// Gives a member an empty disk. Its node must not be running.
@@ -305,6 +316,7 @@ impl World {
                 .with_attribute("twin", twin)
                 .with_attribute("start", start),
             power.clone(),
+            Load { clock: self.context.clone(), flush_ms: self.flush_ms[member].clone() },
         );
         let prefix = match self.lost_disks.lock().get(&member) {
             None => format!("member-{member}-{twin}"),

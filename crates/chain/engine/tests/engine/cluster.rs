@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use futures::executor::block_on;
-use medveil_chain::{Bytes, Claim, EntryKind, Evidence, StateProof};
-use medveil_engine::{Engine, NotQueued, StartError, SubmitError};
+use medveil_chain::{Bytes, Claim, EntryKind, Evidence, Genesis, StateProof};
+use medveil_engine::{Engine, IdleChain, NotQueued, StartError, SubmitError};
 
 use crate::common;
 use crate::common::{
@@ -188,6 +188,40 @@ fn a_new_member_replays_or_begins_with_a_snapshot() {
     bytes[100] ^= 1;
     std::fs::write(&path, bytes).unwrap();
     assert!(medveil_engine::Snapshot::open(&path, &cluster.genesis).is_err());
+}
+
+#[test]
+fn a_long_chain_is_saved_and_restored_with_every_block() {
+    const BLOCKS: u64 = 4500;
+    let mut cluster = Cluster::new(&[1, 2], 1, 1000);
+    let (began, application) = (common::now() - 1000 * BLOCKS, *cluster.genesis.application());
+    cluster.genesis = Genesis::new("test", began, 1000, validators(&[1]), application).unwrap();
+    let (folder, machine) = (cluster.directory.path(), cluster.machine());
+    let keys = [common::key(1)];
+    let chain =
+        IdleChain { genesis: &cluster.genesis, machine: &*machine, keys: &keys, blocks: BLOCKS };
+    chain.write(folder).unwrap();
+    let first = cluster.start_from(0, 1, &folder.join(IdleChain::FULL));
+    submit(&first, vec![transaction(1, 0, b"late")]);
+    written(&first, value_key(1, 0), SECONDS);
+
+    let saved = block_on(first.snapshot(folder.join("saved"))).unwrap();
+    cluster.start_from(1, 2, &folder.join("saved")).stop();
+    let restored = cluster.start(1, 2);
+    assert_eq!(&written(&restored, value_key(1, 0), SECONDS)[..], b"late");
+    let (mut blocks, mut parent) = (block_on(restored.blocks(1)), cluster.genesis.header());
+    while parent.height <= saved {
+        let header = block_on(blocks.next()).unwrap().header().clone();
+        assert!(parent.is_parent_of(&header), "height {}", header.height);
+        parent = header;
+    }
+    for at in [1, 999, 4095, 4096, saved] {
+        let (header, finality) = block_on(restored.finality(at)).unwrap();
+        finality.verify(&header, &validators(&[1]), &cluster.genesis).unwrap();
+    }
+    for engine in [first, restored] {
+        engine.stop();
+    }
 }
 
 #[test]

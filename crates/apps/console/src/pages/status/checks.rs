@@ -85,8 +85,8 @@ const SUBJECTS: [Subject; 9] = [
             (
                 "node.stalled",
                 Text {
-                    en: "Ask the other members, and look at the logs.",
-                    zh: "请询问其他成员并查看日志。",
+                    en: "Reduce the load on the validators. Blocks then resume by themselves.",
+                    zh: "请降低验证者的负载，出块会自动恢复。",
                 },
             ),
         ],

@@ -152,6 +152,11 @@ impl Senders {
         Ok(Senders { chain, groups })
     }
 
+    /// From now on, submits to the first node instead of this one.
+    pub fn avoid(&mut self, member: usize) {
+        self.groups.iter_mut().filter(|(node, _)| *node == member).for_each(|(node, _)| *node = 0);
+    }
+
     /// Signs `count` notes on all cores in advance, so that signing is not measured.
     fn sign(&mut self, count: u64, height: u64) -> Vec<Stock> {
         let groups = self.groups.len() as u64;

@@ -8,6 +8,7 @@ use medveil_client::{Client, Status};
 use medveil_commands::console::Console;
 use medveil_commands::failure::Failure;
 use medveil_ledger::{Genesis, SigningKey};
+use medveil_node::clock::now_ms;
 use medveil_node::keys::{KeyFile, Kind};
 
 use crate::cluster::{Cluster, LOG, Member, free_ports};
@@ -44,6 +45,8 @@ pub struct Plan {
     pub mute: usize,
     /// The program that makes the network and runs its nodes; by default this one.
     pub program: Option<PathBuf>,
+    /// The number of empty blocks that the chain has already. Only the last member keeps them.
+    pub idle_blocks: u64,
 }
 
 /// A second node of a member. It needs a vote to become a validator.
@@ -61,6 +64,9 @@ impl Network {
     pub fn start(folder: &Path, plan: &Plan) -> Result<(Self, Option<Second>), Failure> {
         let count = plan.count;
         let mut text = format!("chain = \"bench\"\nepoch-length = {}\n", plan.epoch_length);
+        if plan.idle_blocks > 0 {
+            text += &format!("time-ms = {}\n", now_ms() - (plan.idle_blocks + 1) * 1000);
+        }
         let ports = free_ports(2 * count + 2).map_err(Failure::unusable)?;
         let out = folder.join("network");
         for number in 1..=count {
@@ -107,10 +113,14 @@ impl Network {
         }
         let mut cluster = Cluster::open(&out, None, &[]).map_err(Failure::unusable)?;
         cluster.members.iter_mut().for_each(|member| member.program.clone_from(&program));
+        if plan.idle_blocks > 0 {
+            super::backup::give_idle_chain(&cluster.members, &genesis, plan.idle_blocks, folder)?;
+        }
         let spent = vec![0.0; cluster.members.len()];
         let mut network = Network { cluster, genesis, count, spent };
         (0..count - plan.absent).try_for_each(|index| network.run(index))?;
-        let patience = START.max(START_EACH * count as u32);
+        let patience =
+            START.max(START_EACH * count as u32) + super::backup::timeout(plan.idle_blocks);
         network.cluster.wait_ready(patience, |_| true).map_err(Failure::unusable)?;
         Ok((network, second))
     }
@@ -141,10 +151,15 @@ impl Network {
         self.cluster.start(index).map_err(Failure::unusable)
     }
 
-    /// Stops a member's node and starts it again with this program.
-    pub fn upgrade(&mut self, index: usize) -> Result<(), Failure> {
+    /// Stops a member's node.
+    pub fn stop(&mut self, index: usize) {
         self.spent[index] = self.cpu_seconds(index);
         self.cluster.stop(index);
+    }
+
+    /// Stops a member's node and starts it again with this program.
+    pub fn upgrade(&mut self, index: usize) -> Result<(), Failure> {
+        self.stop(index);
         self.cluster.members[index].program = std::env::current_exe().map_err(Failure::unusable)?;
         self.run(index)
     }
@@ -155,13 +170,10 @@ impl Network {
         let backup = folder.root().with_extension("backup");
         folder.backup(&backup).map_err(Failure::unusable)?;
         std::thread::sleep(age);
-        self.spent[index] = self.cpu_seconds(index);
         // Not killed: a transaction that only this node has would be lost with its disk.
-        self.cluster.stop(index);
+        self.stop(index);
         std::fs::remove_dir_all(folder.root()).map_err(Failure::unusable)?;
-        folder
-            .restore_backup(&backup, None, medveil_node::clock::now_ms())
-            .map_err(Failure::unusable)?;
+        folder.restore_backup(&backup, None, now_ms()).map_err(Failure::unusable)?;
         std::fs::remove_dir_all(backup).map_err(Failure::unusable)
     }
 
@@ -266,14 +278,9 @@ impl Network {
         (0..self.cluster.members.len()).map(|index| self.cpu_seconds(index)).sum()
     }
 
-    /// The resident memory of each running node in bytes: proc(5), `VmRSS` of status, in kB.
+    /// The resident memory of each running node in bytes.
     pub fn resident(&self) -> Vec<u64> {
-        let of = |pid: u32| {
-            let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-            let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-            Some(line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()? * 1024)
-        };
-        self.cluster.members.iter().filter_map(|member| of(member.pid()?)).collect()
+        self.cluster.members.iter().filter_map(|member| memory(member.pid()?, "VmRSS:")).collect()
     }
 
     /// The bytes on disk of all engines, and of all indexes.
@@ -289,6 +296,13 @@ impl Network {
             (engine + tree(&data.join("engine")), index + of_index)
         })
     }
+}
+
+/// A figure of a process's memory in bytes: proc(5), a field of status, in kB.
+pub fn memory(pid: u32, field: &str) -> Option<u64> {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix(field))?;
+    Some(line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()? * 1024)
 }
 
 /// Replaces lines of `node.toml`, found by their beginnings.
@@ -332,7 +346,7 @@ fn second(network: &Path, ports: &[u16]) -> Result<Second, Failure> {
 }
 
 /// The size of a folder on disk, in bytes.
-fn tree(folder: &Path) -> u64 {
+pub fn tree(folder: &Path) -> u64 {
     let Ok(entries) = std::fs::read_dir(folder) else { return 0 };
     entries
         .flatten()

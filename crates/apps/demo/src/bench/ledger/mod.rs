@@ -6,9 +6,10 @@
 //! nodes' HTTP API. Only signing is done in advance. The client and the nodes share the processors.
 //!
 //! - `members.rs` runs the nodes, and `load.rs` makes the load.
-//! - `faults.rs` and `soak/` stop and disturb nodes.
+//! - `faults.rs` and `soak/` stop and disturb nodes, and `backup.rs` restores one.
 //! - `figures.rs` and `evidence.rs` measure the results.
 
+mod backup;
 mod evidence;
 mod faults;
 pub(super) mod figures;
@@ -39,6 +40,12 @@ pub struct LedgerArgs {
     /// Nodes [default: 4; 7 for idle and down]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(4..=32))]
     pub nodes: Option<u8>,
+    /// With `backup`: the length of the chain; an idle month has 2,600,000 blocks
+    #[arg(
+        long, value_name = "N", default_value_t = 260_000,
+        value_parser = clap::value_parser!(u64).range(1..=100_000_000)
+    )]
+    pub blocks: u64,
     /// Seconds of load
     #[arg(
         long, value_name = "S", default_value_t = 60,
@@ -48,7 +55,8 @@ pub struct LedgerArgs {
     /// The transactions' signature algorithm
     #[arg(long, value_enum, default_value = "ed25519")]
     pub suite: SuiteArg,
-    /// The offered load in transactions per second [default: 10 % above the target rate]
+    /// The offered load in transactions per second [default: 10 % above the target rate; 200 for
+    /// backup]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=200_000))]
     pub rate: Option<u64>,
     /// Accounts that send them
@@ -91,12 +99,14 @@ pub enum Scenario {
     Crash,
     /// Two and three of seven nodes down; a validator replaced while another is down.
     Down,
+    /// A backup and a restore of a long chain, under load.
+    Backup,
 }
 
 impl LedgerArgs {
     /// The number of nodes in the scenario.
     fn count(&self) -> usize {
-        let few = matches!(self.scenario, Scenario::Load | Scenario::Crash);
+        let few = matches!(self.scenario, Scenario::Load | Scenario::Crash | Scenario::Backup);
         usize::from(self.nodes.unwrap_or(if few { 4 } else { 7 }))
     }
 
@@ -113,7 +123,10 @@ impl LedgerArgs {
     }
 
     fn shape(&self) -> Shape {
-        let rate = self.rate.unwrap_or_else(|| self.claim() + self.claim() / 10);
+        let rate = self.rate.unwrap_or_else(|| match self.scenario {
+            Scenario::Backup => 200,
+            _ => self.claim() + self.claim() / 10,
+        });
         // At a low rate a request is not delayed until it is full. Each node gets one every second
         // or two.
         let batch = if rate < 1000 { 1 + rate / self.count() as u64 } else { u64::MAX };
@@ -140,6 +153,7 @@ impl LedgerArgs {
             epoch_length,
             threads: self.node_threads,
             second,
+            idle_blocks: if self.scenario == Scenario::Backup { self.blocks } else { 0 },
             ..Plan::default()
         };
         let (network, second) = Network::start(folder.path(), &plan)?;
@@ -159,6 +173,7 @@ pub fn run(args: &LedgerArgs, console: &Console) -> Result<(), Failure> {
         Scenario::Idle => faults::idle(args, console)?,
         Scenario::Crash => faults::crash(args, console)?,
         Scenario::Down => faults::down(args, console)?,
+        Scenario::Backup => backup::run(args, console)?,
     };
     if args.json { console.json(&value) } else { console.print(text) }
 }

@@ -290,6 +290,28 @@ fn two_of_seven_may_be_down_and_with_three_nothing_becomes_final_until_one_retur
     assert!(three.finals.iter().any(|at| *at > 22_000), "{:?}", three.finals);
 }
 
+/// Each step of consensus takes longer than its timeout, before and after all nodes restart. With
+/// the slower links, proposals are also older than the allowed difference of clocks.
+#[test]
+fn overloaded_validators_resume_by_themselves_and_blame_no_clock() {
+    let (restart, lasts) = (200_000, 420_000);
+    let scenarios = [(2_000, 10), (300, 6_000)].map(|(flush, latency)| {
+        let members = (0..4).collect();
+        let steps = vec![
+            (3_000, Step::Overload { flush, lasts }),
+            (3_000, Step::Strain { members, latency, jitter: latency / 10, loss: 0, lasts }),
+            (restart, Step::Blackout { down: 1_000 }),
+        ];
+        Scenario { pause: 200_000, ..calm(4, lasts + 10_000, steps) }
+    });
+    for Outcome { finals, clock_difference, .. } in all_hold(&scenarios) {
+        for period in [30_000..restart, restart + 30_000..lasts] {
+            assert!(finals.iter().any(|at| period.contains(at)), "{period:?}: {finals:?}");
+        }
+        assert!(clock_difference < 5_000, "{clock_difference} ms");
+    }
+}
+
 /// Runs as many members as a chain can have seats, one of whom is away for a while:
 ///
 /// ```sh

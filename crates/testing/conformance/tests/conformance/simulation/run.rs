@@ -38,6 +38,8 @@ pub struct Outcome {
     /// The times at which blocks became final, in milliseconds after the start.
     pub finals: Vec<u64>,
     pub crashes: u64,
+    /// The largest difference between clocks that a node has reported, in milliseconds.
+    pub clock_difference: u64,
     /// The members that have pruned old blocks.
     pub pruning: Vec<usize>,
     /// The number of events of each kind, and of refusals by reason, in final blocks.
@@ -165,6 +167,7 @@ impl Cluster {
             simulated_ms: self.world.now() - start,
             finals: seen.finals.iter().map(|at| at - start).collect(),
             crashes: seen.crashes,
+            clock_difference: seen.clock_difference,
             pruning,
             seen: self.known.lock().unwrap().claims.seen.clone(),
             asked: seen.asked,
@@ -470,6 +473,20 @@ impl Cluster {
                     self.watch.well(*member, "strain");
                 }
             }
+            Step::Overload { flush, lasts } => {
+                for member in 0..self.scenario.size {
+                    self.watch.unwell(member, "overload");
+                    self.world.slow_down(member, flush);
+                }
+                let cluster = self.clone();
+                let observer = self.world.spawn(async move { cluster.observe_clocks().await });
+                self.world.sleep(lasts).await;
+                observer.abort();
+                for member in 0..self.scenario.size {
+                    self.world.slow_down(member, 0);
+                    self.watch.well(member, "overload");
+                }
+            }
             Step::Clock { member, offset, lasts } => {
                 self.watch.unwell(member, "clock");
                 for offset in [offset, 0] {
@@ -484,6 +501,19 @@ impl Cluster {
             }
             Step::Replace { organisation, machine, snapshot } => {
                 self.replace(organisation, machine, snapshot).await;
+            }
+        }
+    }
+
+    /// Records what the nodes report about their clocks.
+    async fn observe_clocks(&self) {
+        loop {
+            self.world.sleep(2_000).await;
+            for engine in self.running().into_iter().filter_map(|member| self.engine(member)) {
+                for offset in engine.status().await.into_iter().flat_map(|status| status.clocks) {
+                    let mut seen = self.watch.seen();
+                    seen.clock_difference = seen.clock_difference.max(offset.unsigned_abs());
+                }
             }
         }
     }

@@ -72,6 +72,8 @@ pub enum Step {
     Partition { away: Vec<usize>, lasts: u64 },
     /// These members' links are slow or lossy.
     Strain { members: Vec<usize>, latency: u64, jitter: u64, loss: u8, lasts: u64 },
+    /// All machines are overloaded: each flush of a disk takes this long.
+    Overload { flush: u64, lasts: u64 },
     /// A member's clock is wrong by this offset. The member restarts with it, and later with a
     /// correct one.
     Clock { member: usize, offset: i64, lasts: u64 },

@@ -145,6 +145,8 @@ pub struct Seen {
     /// The number of submitted transactions.
     pub submitted: u64,
     pub crashes: u64,
+    /// The largest difference between clocks that an overloaded node has reported.
+    pub clock_difference: u64,
     /// The number of nodes that were asked after a withdrawal.
     pub asked: u64,
 }
