@@ -12,6 +12,7 @@ use flate2::read::DeflateDecoder;
 
 use crate::element::{Encoding, IMPLICIT, ITEM};
 use crate::fault::Fault;
+pub use crate::implicit::to_implicit;
 use crate::part10::{Frame, text_of};
 
 /// The identifying attributes of a file. Those that are absent or unreadable are empty.
@@ -32,6 +33,8 @@ pub struct Instance {
     pub is_deidentified: bool,
     /// Transfer Syntax UID.
     pub syntax: String,
+    /// Whether its pixels are not compressed, so that [`to_implicit`] can convert it.
+    pub is_native: bool,
     /// The offset of the data set in the file.
     pub offset: u64,
 }
@@ -64,6 +67,7 @@ impl Instance {
                     patient: values.bytes(tags::PATIENT_ID).trim_ascii().to_vec(),
                     accession: values.text(tags::ACCESSION_NUMBER),
                     is_deidentified: values.text(tags::PATIENT_IDENTITY_REMOVED) == "YES",
+                    is_native: frame.is_native(),
                     syntax: frame.syntax,
                     offset,
                 });

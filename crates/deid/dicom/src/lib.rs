@@ -55,6 +55,7 @@ mod fault;
 mod files;
 mod grey;
 mod identity;
+mod implicit;
 mod input;
 mod inspection;
 mod jpeg;

@@ -12,7 +12,7 @@ pub(crate) struct Context {
 }
 
 impl Context {
-    /// A service in the default transfer syntax.
+    /// A class in the default transfer syntax.
     pub fn service(class: &str) -> Self {
         Self { class: class.to_owned(), syntax: IMPLICIT.to_owned() }
     }

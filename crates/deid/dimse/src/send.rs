@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{Seek, SeekFrom};
+use std::io::{Cursor, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use dicom_dictionary_std::tags;
-use medveil_dicom::exchange::Instance;
+use medveil_dicom::exchange::{Instance, to_implicit};
 use medveil_errors::term;
 
 use crate::association::Association;
@@ -87,7 +87,8 @@ pub struct Sent {
 }
 
 impl Pacs<'_> {
-    /// Sends a study, unless the receiver refuses one of its SOP classes or transfer syntaxes.
+    /// Sends a study, unless the receiver refuses one of its SOP classes or compressed transfer
+    /// syntaxes. An uncompressed image is converted to the default syntax if its own is refused.
     /// After a broken association, it resumes at the first unconfirmed image.
     pub fn send(&self, study: &OutgoingStudy<'_>) -> Sent {
         let mut sent = Sent::default();
@@ -96,21 +97,38 @@ impl Pacs<'_> {
     }
 
     fn send_files(&self, files: &[(&Path, Instance)], sent: &mut Sent) -> Result<(), DimseError> {
-        let contexts = files.iter().map(|(_, instance)| Context {
+        let own = |instance: &Instance| Context {
             class: instance.class.clone(),
             syntax: instance.syntax.clone(),
-        });
-        let distinct = Vec::from_iter(contexts.clone().collect::<BTreeSet<_>>());
-        let mut association = Association::request(self.address, &distinct, &[], self.cancelled)?;
-        let ids = contexts.map(|context| association.id(&context).ok_or_else(|| context.refusal()));
-        let ids = ids.collect::<Result<Vec<_>, _>>()?;
-        for ((path, instance), id) in files.iter().zip(ids) {
-            let mut file = File::open(path)?;
-            file.seek(SeekFrom::Start(instance.offset))?;
+        };
+        let default =
+            |instance: &Instance| instance.is_native.then(|| Context::service(&instance.class));
+        let instances = || files.iter().map(|(_, instance)| instance);
+        // The files' own syntaxes come first, since an association has room for only so many.
+        let preferred: BTreeSet<_> = instances().map(own).collect();
+        let fallbacks: BTreeSet<_> = instances().filter_map(default).collect();
+        let proposed = preferred.iter().chain(fallbacks.difference(&preferred));
+        let proposed: Vec<_> = proposed.cloned().collect();
+        let mut association = Association::request(self.address, &proposed, &[], self.cancelled)?;
+        let choose = |instance: &Instance| match association.id(&own(instance)) {
+            Some(id) => Ok((id, false)),
+            None => default(instance)
+                .and_then(|context| Some((association.id(&context)?, true)))
+                .ok_or_else(|| own(instance).refusal()),
+        };
+        let chosen = instances().map(choose).collect::<Result<Vec<_>, _>>()?;
+        for ((path, instance), (id, is_converted)) in files.iter().zip(chosen) {
+            let data: Box<dyn Read> = if is_converted {
+                Box::new(Cursor::new(to_implicit(&std::fs::read(path)?)?))
+            } else {
+                let mut file = File::open(path)?;
+                file.seek(SeekFrom::Start(instance.offset))?;
+                Box::new(file)
+            };
             let request = Elements::request(C_STORE, &instance.class);
             association
                 .send_command(id, request.uid(tags::AFFECTED_SOP_INSTANCE_UID, &instance.uid))?;
-            association.send_data(id, file)?;
+            association.send_data(id, data)?;
             match association.command()?.status(C_STORE)? {
                 SUCCESS => {}
                 status if is_warning(status) => sent.warnings += 1,

@@ -207,3 +207,30 @@ fn studies_are_retrieved_from_dcmtk_and_sent_back_deidentified() {
     let stored = files(&home.path("lab"));
     assert!(stored.len() == 4 && !String::from_utf8_lossy(&stored.concat()).contains("Okonkwo"));
 }
+
+#[test]
+#[ignore = "needs DCMTK"]
+fn a_receiver_that_takes_only_the_default_syntax_gets_every_value() {
+    let home = hospital();
+    deid(&home, "cd/S1");
+    fs::create_dir(home.path("lab")).unwrap();
+    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let _server = Server(tool(&home, &format!("storescp +xi -od lab {port}")).spawn().unwrap());
+    let to = format!("dimse:LAB@127.0.0.1:{port}");
+    assert!((0..300).any(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        home.run(&["pacs", "echo", &to]).code == Some(0)
+    }));
+    run(&home, &format!("pacs send out --to {to}"), 0);
+    let [sent, stored] = ["out/images", "lab"].map(|folder| {
+        let dump = tool(&home, &format!("dcmdump +sd +r {folder}")).output().unwrap().stdout;
+        let dump = String::from_utf8(dump).unwrap();
+        // Only the values are compared, without the file's header and the lengths of sequences.
+        let values = dump.lines().filter(|line| line.contains(" [") && !line.starts_with("(0002"));
+        let mut values: Vec<_> = values.map(str::to_owned).collect();
+        values.sort();
+        values
+    });
+    assert!(sent.len() > 10);
+    assert_eq!(sent, stored);
+}
