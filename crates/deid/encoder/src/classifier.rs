@@ -36,8 +36,20 @@ struct Config {
     id2label: BTreeMap<usize, String>,
 }
 
+/// `tokenizer.json`.
+#[derive(Deserialize)]
+struct Tokenizer {
+    model: WordPiece,
+}
+
+#[derive(Deserialize)]
+struct WordPiece {
+    continuing_subword_prefix: String,
+    vocab: BTreeMap<String, usize>,
+}
+
 impl Classifier {
-    /// The files of a model.
+    /// The files of a model. `tokenizer.json` may take the place of `vocab.txt`.
     pub const FILES: [&str; 3] = [CONFIG, WEIGHTS, VOCABULARY];
 
     /// The most pieces that [`classify`](Self::classify) takes.
@@ -45,7 +57,9 @@ impl Classifier {
 
     /// The folder of a model in the cache of Hugging Face, if it has all files.
     pub fn cached(name: &str) -> Option<PathBuf> {
-        files::cached(name, &Self::FILES, &|variable| std::env::var_os(variable))
+        [VOCABULARY, TOKENIZER].into_iter().find_map(|pieces| {
+            files::cached(name, &[CONFIG, WEIGHTS, pieces], &|variable| std::env::var_os(variable))
+        })
     }
 
     /// Reads a model.
@@ -70,7 +84,7 @@ impl Classifier {
         }
         let (heads, layers) = (config.num_attention_heads, config.num_hidden_layers);
         let labels: Vec<String> = config.id2label.into_values().collect();
-        let vocabulary = read_text(&folder.join(VOCABULARY))?;
+        let vocabulary = read_vocabulary(folder)?;
         let path = folder.join(WEIGHTS);
         let (file, weights) = files::hashed(&path)?;
         let mut tensors = Tensors::open(file, path.clone()).map_err(at(&path))?;
@@ -118,11 +132,32 @@ impl std::fmt::Debug for Classifier {
     }
 }
 
+/// The pieces of a model, one a line. Transformers 5 saves them only in `tokenizer.json`.
+fn read_vocabulary(folder: &Path) -> Result<String, EncoderError> {
+    let (list, path) = (folder.join(VOCABULARY), folder.join(TOKENIZER));
+    if list.exists() || !path.exists() {
+        return read_text(&list);
+    }
+    let Tokenizer { model } =
+        serde_json::from_str(&read_text(&path)?).map_err(|error| at(&path)(error.into()))?;
+    let pieces: BTreeMap<usize, String> =
+        model.vocab.into_iter().map(|(piece, id)| (id, piece + "\n")).collect();
+    if model.continuing_subword_prefix != "##" || !pieces.keys().copied().eq(0..pieces.len()) {
+        return Err(at(&path)(io::Error::other(message!(
+            "model.invalid",
+            "it is not the WordPiece vocabulary of a BERT model",
+            "不是 BERT 模型的 WordPiece 词表"
+        ))));
+    }
+    Ok(pieces.into_values().collect())
+}
+
 fn read_text(path: &Path) -> Result<String, EncoderError> {
     File::open(path).and_then(|file| io::read_to_string(file.take(16 << 20))).map_err(at(path))
 }
 
 const CONFIG: &str = "config.json";
+const TOKENIZER: &str = "tokenizer.json";
 
 #[cfg(test)]
 mod tests {
@@ -170,6 +205,20 @@ mod tests {
         assert!(scores.rows().map(|row| row[1] > 0.99).eq([false, true, false]));
         let other = open(|config, _| config["id2label"]["1"] = "B-DRUG".into()).unwrap();
         assert_ne!(model.digest(), other.digest());
+    }
+
+    #[test]
+    fn a_tokenizer_gives_the_same_vocabulary_as_its_list() {
+        let folder = tempfile::tempdir().unwrap();
+        let read = |ann: usize| {
+            let vocab = json!({ "[UNK]": 0, "[CLS]": 1, "[SEP]": 2, "ann": ann });
+            let model = json!({ "continuing_subword_prefix": "##", "vocab": vocab });
+            std::fs::write(folder.path().join(TOKENIZER), json!({ "model": model }).to_string())
+                .unwrap();
+            read_vocabulary(folder.path())
+        };
+        assert_eq!(read(3).unwrap(), "[UNK]\n[CLS]\n[SEP]\nann\n");
+        assert!(read(7).is_err());
     }
 
     #[test]
