@@ -4,8 +4,12 @@
 use medveil_identifiers::code::calendar::Date;
 use rusqlite::Connection;
 use rusqlite::functions::{Context, FunctionFlags};
+use rusqlite::types::ValueRef;
 
-use crate::value;
+use crate::{glob, value};
+
+/// The longest pattern of `LIKE` and `GLOB`, in bytes.
+pub(crate) const MAX_PATTERN: i32 = 64;
 
 const BUILT_IN: &str = "abs avg coalesce count glob ifnull iif instr lag lead length like lower \
                         max min nullif round row_number sign substr sum total upper";
@@ -48,6 +52,13 @@ pub(crate) fn register(connection: &Connection) -> rusqlite::Result<()> {
             Ok(result.filter(|result| result.is_finite()))
         })?;
     }
+    connection.create_scalar_function("glob", 2, flags(), |call| {
+        let Some((pattern, text)) = text(call, 0).zip(text(call, 1)) else { return Ok(None) };
+        if pattern.len() > MAX_PATTERN as usize {
+            return Err(rusqlite::Error::UserFunctionError("the pattern is too long".into()));
+        }
+        Ok(Some(glob::matches(&pattern, &text)))
+    })?;
     // Any number of arguments, so that SQLite's own `date()`, which reads the clock, is hidden.
     connection.create_scalar_function("date", -1, flags(), |call| {
         if call.len() != 1 {
@@ -60,6 +71,15 @@ pub(crate) fn register(connection: &Connection) -> rusqlite::Result<()> {
 
 fn argument(call: &Context<'_>, at: usize) -> Option<f64> {
     call.get(at).ok()
+}
+
+fn text(call: &Context<'_>, at: usize) -> Option<String> {
+    match call.get_raw(at) {
+        ValueRef::Text(text) => Some(String::from_utf8_lossy(text).into_owned()),
+        ValueRef::Integer(number) => Some(number.to_string()),
+        ValueRef::Real(number) => Some(format!("{number:?}")),
+        ValueRef::Null | ValueRef::Blob(_) => None,
+    }
 }
 
 fn day(number: f64) -> Option<Date> {

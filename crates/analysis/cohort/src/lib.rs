@@ -34,6 +34,7 @@ mod derive;
 mod error;
 mod format;
 mod functions;
+mod glob;
 mod lint;
 mod sandbox;
 mod source;

@@ -19,12 +19,15 @@ use crate::{functions, lint, value};
 /// A patient's budget of virtual machine steps, for all expressions together.
 const STEPS_PER_PATIENT: i64 = 20_000;
 const STEPS_PER_RECORD: i64 = 2_000;
+/// A self-join compares each record with every other. The limit keeps the total time linear.
+const STEPS_PER_PAIR: i64 = 20;
+const MAX_PAIRS_PER_RECORD: i64 = 2_000;
 const STEPS_PER_CHECK: i32 = 100;
 
 /// These bound the cost of a single step, and of compiling.
 const LIMITS: [(Limit, i32); 6] = [
     (Limit::SQLITE_LIMIT_LENGTH, 4096),
-    (Limit::SQLITE_LIMIT_LIKE_PATTERN_LENGTH, 64),
+    (Limit::SQLITE_LIMIT_LIKE_PATTERN_LENGTH, functions::MAX_PATTERN),
     (Limit::SQLITE_LIMIT_EXPR_DEPTH, 100),
     (Limit::SQLITE_LIMIT_COMPOUND_SELECT, 8),
     (Limit::SQLITE_LIMIT_COLUMN, 256),
@@ -128,7 +131,9 @@ impl Sandbox {
 
     /// Runs `work` within the budget of a patient with this many records.
     pub(crate) fn metered<T>(&self, records: usize, work: impl FnOnce() -> T) -> T {
-        self.steps_left.store(STEPS_PER_PATIENT + STEPS_PER_RECORD * records as i64, Relaxed);
+        let records = records as i64;
+        let per_record = STEPS_PER_RECORD + STEPS_PER_PAIR * records.min(MAX_PAIRS_PER_RECORD);
+        self.steps_left.store(STEPS_PER_PATIENT + per_record * records, Relaxed);
         let result = work();
         self.steps_left.store(i64::MAX, Relaxed);
         result

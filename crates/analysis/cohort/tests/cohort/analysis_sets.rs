@@ -158,3 +158,18 @@ fn counts_are_divided_as_reals() {
     assert_eq!(share, values("(SELECT avg(value > 7) FROM labs)"));
     assert_eq!(values("length('a/b') + 7 / 2"), values("6.5"));
 }
+
+#[test]
+fn glob_ignores_case_as_other_comparisons_do() {
+    let values = |sql| derive(&variable(sql), PATIENTS, LABS);
+    assert_eq!(values("sex GLOB 'M*'"), values("sex = 'M'"));
+}
+
+#[test]
+fn a_patient_with_many_results_can_be_joined_with_themselves() {
+    let rise = "SELECT count(*) FROM labs a, labs b \
+                WHERE b.taken BETWEEN a.taken AND a.taken + 2 AND b.value >= a.value + 0.3";
+    let result = |number: usize| format!("a,2020-01-01,{},", 1 + number / 599);
+    let labs: Vec<_> = (0..600).map(result).collect();
+    assert_eq!(derive(&variable(rise), "a,,", &labs.join(" ")), ["599"]);
+}
