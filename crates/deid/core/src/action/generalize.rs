@@ -22,6 +22,7 @@
 
 pub(crate) mod age;
 pub(crate) mod bins;
+mod populated_zip;
 
 use std::collections::BTreeMap;
 
@@ -80,6 +81,7 @@ pub const CLASSES: &[&str] = &[
     "prefecture",
     "province",
     "zip3",
+    "zip3-populated",
     "category",
     "block",
     "chapter",
@@ -96,11 +98,13 @@ pub(super) const METHOD: Method = Method {
             default: None,
             doc: Text {
                 en: "day, month, quarter, year or decade (dates); street, district, prefecture or \
-                    province (addresses, division codes, postcodes); zip3; category, block or \
+                    province (addresses, division codes, postcodes); zip3, or zip3-populated, \
+                    which also withholds prefixes without residents; category, block or \
                     chapter (ICD-10); or the width of an interval, such as 5 (numbers); year, \
                     decade also for ages",
                 zh: "日期：day、month、quarter、year、decade；地址、行政区划代码、邮编：street、\
-                    district、prefecture、province；美国邮编：zip3；ICD-10：category、block、\
+                    district、prefecture、province；美国邮编：zip3，或 \
+                    zip3-populated（同时隐去无居民的前缀）；ICD-10：category、block、\
                     chapter；数值：区间宽度，如 5；year、decade 亦用于年龄",
             },
         },
@@ -213,6 +217,7 @@ enum Generalizer {
     /// A level of divisions that postcodes don't have.
     NoPostcodeLevel,
     Zip3,
+    PopulatedZip3,
     Icd10(icd10::To),
     Number(Bins),
     Map {
@@ -325,6 +330,7 @@ impl Generalize {
             "prefecture" => Generalizer::Division(address::Level::Prefecture),
             "province" => Generalizer::Division(address::Level::Province),
             "zip3" => Generalizer::Zip3,
+            "zip3-populated" => Generalizer::PopulatedZip3,
             "category" => Generalizer::Icd10(icd10::To::Category),
             "block" => Generalizer::Icd10(icd10::To::Block),
             "chapter" => Generalizer::Icd10(icd10::To::Chapter),
@@ -407,6 +413,7 @@ impl Transform for Generalizer {
                 Err(Refusal::Unknown("level of a postcode: it identifies only the province"))
             }
             Generalizer::Zip3 => known(zip3::generalize(code(), out), "ZIP code"),
+            Generalizer::PopulatedZip3 => known(populated_zip::generalize(code(), out), "ZIP code"),
             Generalizer::Icd10(to) => known(icd10::generalize(text, *to, out), "ICD-10 code"),
             Generalizer::Number(bins) => bins.generalize(text, out),
             Generalizer::Map { map, other } => match map.get(text).or(other.as_ref()) {
@@ -583,6 +590,12 @@ mod tests {
         );
         assert_eq!(to(json!({ "to": "zip3" }), None, "02139").unwrap(), "021");
         assert_eq!(to(json!({ "to": "zip3" }), None, "03601").unwrap(), "000");
+        for (zip, earlier, populated) in
+            [("88510", "885", "000"), ("03601", "000", "000"), ("96910", "969", "969")]
+        {
+            let class = |class| to(json!({ "to": class }), None, zip).unwrap();
+            assert_eq!([class("zip3"), class("zip3-populated")], [earlier, populated]);
+        }
     }
 
     #[test]

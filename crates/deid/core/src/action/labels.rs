@@ -186,6 +186,7 @@ const CLASSES: &[(&str, &str)] = &[
     ("prefecture", "地市"),
     ("province", "省"),
     ("zip3", "邮编前三位"),
+    ("zip3-populated", "有居民的邮编前三位"),
     ("category", "类目"),
     ("block", "节"),
     ("chapter", "章"),
