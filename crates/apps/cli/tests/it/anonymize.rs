@@ -656,3 +656,13 @@ fn a_damaged_table_leaves_nothing_behind() {
     std::fs::remove_file(home.path("t.csv")).unwrap();
     refused(&home, &home.run(&arguments("t.csv", "out.csv", &["--model", "k=5"])), 2, &["t.csv"]);
 }
+
+#[test]
+fn formulas_are_escaped_and_signed_numbers_are_not() {
+    let home = Home::new();
+    home.write("t.csv", "sex,ward,score\nF,=1+1,-2\nF,general,+3\nM,\"@SUM(A1,B1)\",4\nM,day,5\n");
+    let line = "anonymize t.csv --quasi-identifiers sex --keep ward,score --model k=2 --out o.csv";
+    home.ok(&line.split(' ').collect::<Vec<_>>());
+    let expected = "sex,ward,score\nF,'=1+1,-2\nF,general,+3\nM,\"'@SUM(A1,B1)\",4\nM,day,5\n";
+    assert_eq!(home.text("o.csv"), expected);
+}

@@ -42,13 +42,13 @@ pub(super) fn header(terms: &Terms<'_>, name: &str) -> Option<String> {
 }
 
 #[inline]
-fn has_sign(text: &str) -> bool {
+pub(super) fn has_sign(text: &str) -> bool {
     matches!(text.as_bytes().first(), Some(b'=' | b'+' | b'-' | b'@' | b'\t' | b'\r' | b' '))
 }
 
 /// Signed numbers and results such as `++`, `-ve` or `-2 mmol/L` call nothing, and stay. So does
 /// `="007"`, by which exports keep their zeros.
-fn neutralised(text: &str) -> Option<String> {
+pub(super) fn neutralised(text: &str) -> Option<String> {
     let trimmed = text.trim_start();
     let rest = trimmed.strip_prefix(['=', '+', '-', '@'])?;
     let quoted = rest.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));

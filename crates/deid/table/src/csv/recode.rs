@@ -13,6 +13,7 @@ use medveil_deid_core::search::Recoding;
 use medveil_deid_core::{cell, pipeline};
 use sha2::{Digest, Sha256};
 
+use super::formulas::{has_sign, neutralised};
 use super::open::{Opened, open};
 use super::run::write_error;
 use crate::execute::is_empty;
@@ -128,7 +129,7 @@ fn each_block<R: Read + Send>(
 }
 
 /// Writes a generalised CSV file. `recoding` gives the quasi-identifiers, dropped columns are left
-/// out, and all others leave unchanged.
+/// out, and all others leave unchanged, except that formulas get a leading apostrophe.
 ///
 /// # Errors
 /// The first fault in source order, with its place. The output is incomplete then, and the caller
@@ -254,13 +255,28 @@ impl Writer<'_> {
     /// Appends one record, with `new` quasi-identifiers if there are any.
     fn record(&self, block: &Block<'_>, r: usize, new: Option<&[&str]>, out: &mut Vec<u8>) {
         let alone = block.columns() - self.places.dropped.len() == 1;
+        let copy = |column: usize, out: &mut Vec<u8>| match neutralised(block.text(r, column)) {
+            Some(safe) => write_field(&safe, self.dialect, alone, out),
+            None => out.extend_from_slice(block.raw_field(r, column)),
+        };
         for (i, part) in self.parts.iter().enumerate() {
             if i > 0 {
                 out.push(self.dialect.delimiter);
             }
             match (*part, new) {
-                (Part::New(_, at), Some(new)) => write_field(new[at], self.dialect, alone, out),
-                (Part::New(column, _), None) => out.extend_from_slice(block.raw_field(r, column)),
+                (Part::New(_, at), Some(new)) => {
+                    let safe = has_sign(new[at]).then(|| neutralised(new[at])).flatten();
+                    write_field(safe.as_deref().unwrap_or(new[at]), self.dialect, alone, out);
+                }
+                (Part::New(column, _), None) => copy(column, out),
+                (Part::Copied(first, last), _)
+                    if (first..=last).any(|column| has_sign(block.text(r, column))) =>
+                {
+                    for column in first..=last {
+                        out.extend((column > first).then_some(self.dialect.delimiter));
+                        copy(column, out);
+                    }
+                }
                 (Part::Copied(first, last), _) => {
                     out.extend_from_slice(block.raw_fields(r, first, last))
                 }
