@@ -10,7 +10,7 @@ use flate2::write::GzEncoder;
 use medveil_errors::{Coded, message};
 use medveil_sheets::SheetError;
 
-use crate::source::invalid;
+use crate::source::{in_temporary_folder, invalid};
 
 /// The container of a file's data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -117,7 +117,9 @@ impl Packing {
                     "某行超过 1 GiB"
                 ))));
             }
-            file.write_all(&buffer[..read]).map_err(UnpackError::File)?;
+            file.write_all(&buffer[..read])
+                .map_err(in_temporary_folder)
+                .map_err(UnpackError::File)?;
         }
         file.rewind().map_err(UnpackError::File)?;
         Ok(file)

@@ -69,6 +69,8 @@ pub struct Source {
     pub(super) encoding: Option<Encoding>,
     /// The encoding and labels of a statistical file, if a cut character has hidden them.
     pub(super) uncut: Option<(Encoding, BTreeMap<String, String>)>,
+    /// The text of a statistical file as rules 4 read it, if that differs.
+    pub(super) corrected: Option<Spool>,
     /// The number of rows above the header, if it is known.
     pub(super) rows_above: Option<u32>,
     /// Whether `text` is CSV that was made from parts, JSON lines or a statistical file.
@@ -136,6 +138,7 @@ impl Source {
             typed_columns: Vec::new(),
             typed_names: Vec::new(),
             uncut: None,
+            corrected: None,
             rows_above: None,
             unpacked_images: NamedCopies::default(),
         }
@@ -406,6 +409,8 @@ pub struct Sources {
     pub(super) unreadable: Vec<(String, SourceError)>,
     /// Why files were skipped although they may hold data, by name.
     pub(super) explanations: Vec<(String, Words)>,
+    /// Names in archives that are listed in the wrong code page.
+    pub(super) misread_names: intake::MisreadNames,
 }
 
 impl Sources {
@@ -589,7 +594,21 @@ pub(super) fn invalid(fault: impl Coded) -> std::io::Error {
 }
 
 pub(super) fn read_error(path: &Path, error: std::io::Error) -> SourceError {
-    SourceError::Read { path: path.display().to_string(), error }
+    SourceError::Read { path: path.display().to_string(), error: in_temporary_folder(error) }
+}
+
+/// Names the temporary folder if the disk is full, since reading writes nowhere else.
+pub(super) fn in_temporary_folder(error: std::io::Error) -> std::io::Error {
+    if !matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) {
+        return error;
+    }
+    let folder = std::env::temp_dir().display().to_string();
+    let message = medveil_errors::message!(
+        "io.disk_full",
+        "the temporary folder `{folder}` is full; free some space, or set TMPDIR to another folder",
+        "临时文件夹 `{folder}` 空间不足；请释放空间，或将 TMPDIR 设为其他文件夹"
+    );
+    std::io::Error::new(error.kind(), message)
 }
 
 #[cfg(test)]
@@ -601,6 +620,12 @@ mod tests {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(&path, content).unwrap();
         path
+    }
+
+    #[test]
+    fn a_full_disk_names_the_temporary_folder() {
+        let error = read_error(Path::new("a.zip"), ErrorKind::StorageFull.into());
+        assert!(error.to_string().contains("set TMPDIR") && error.is_system_failure());
     }
 
     #[test]

@@ -22,7 +22,12 @@ pub(crate) fn add(
     wanted: Option<&str>,
     sources: &mut Sources,
 ) -> Result<(), SourceError> {
-    let fault = |error| SourceError::Sheet { path: path.display().to_string(), error };
+    let fault = |mut error: medveil_sheets::SheetError| {
+        if let medveil_sheets::Fault::File(cause) = error.fault {
+            error.fault = medveil_sheets::Fault::File(crate::source::in_temporary_folder(cause));
+        }
+        SourceError::Sheet { path: path.display().to_string(), error }
+    };
     let mut book = Workbook::open(open).map_err(fault)?;
     let mut tables: Vec<(Sheet, (Table, Vec<usize>))> = Vec::new();
     let (mut hidden, mut remarks) = (Vec::new(), Vec::new());

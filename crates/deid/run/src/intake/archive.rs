@@ -5,8 +5,9 @@ use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use medveil_errors::Coded;
-use zip::ZipArchive;
+use zip::{CompressionMethod, ZipArchive};
 
+use super::code_page::{self, MisreadNames};
 use super::entry::Entry;
 use crate::packing::{ANY, RATIO};
 use crate::source::invalid;
@@ -16,6 +17,9 @@ use crate::spool::Pool;
 const MAX_MEMBERS: usize = 200_000;
 /// The most that an archive may unpack to, in GiB.
 const MAX_GIB: u64 = 256;
+/// The methods of compression that can be read.
+const METHODS: [CompressionMethod; 3] =
+    [CompressionMethod::STORE, CompressionMethod::DEFLATE, CompressionMethod::DEFLATE64];
 
 /// The reasons why a whole archive is refused.
 #[derive(Debug, thiserror::Error, Coded)]
@@ -91,7 +95,11 @@ pub(super) fn is_archive(entry: &Entry) -> bool {
 }
 
 /// Unpacks all members and puts `prefix` before their names. The limits are checked first.
-pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
+pub(super) fn unpack(
+    archive: &Entry,
+    prefix: &str,
+    misread: &mut MisreadNames,
+) -> io::Result<Vec<Entry>> {
     let damaged = |_| invalid(ArchiveFault::Damaged);
     let mut zip = ZipArchive::new(BufReader::new(archive.open()?)).map_err(damaged)?;
     if zip.len() > MAX_MEMBERS {
@@ -102,6 +110,8 @@ pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
         return Err(invalid(ArchiveFault::RepeatedName));
     }
     let (mut budget, mut members) = (Budget::of_root(&archive.path), Vec::new());
+    // All names of an archive have the same code page.
+    let mut western = Some(Vec::new());
     for at in 0..zip.len() {
         let member = zip.by_index_raw(at).map_err(damaged)?;
         if member.is_dir() {
@@ -113,9 +123,18 @@ pub(super) fn unpack(archive: &Entry, prefix: &str) -> io::Result<Vec<Entry>> {
         let name = name.ok_or_else(|| invalid(ArchiveFault::Escapes(at + 1)))?;
         let mut entry = Entry::new(archive.path.join(&name), format!("{prefix}{name}"));
         let encrypted = member.encrypted().then_some(MemberFault::Encrypted);
-        entry.fault = encrypted.or(member.is_symlink().then_some(MemberFault::Unsupported));
+        let is_supported = METHODS.contains(&member.compression()) && !member.is_symlink();
+        entry.fault = encrypted.or((!is_supported).then_some(MemberFault::Unsupported));
+        if std::str::from_utf8(member.name_raw()).is_err() {
+            western = western.filter(|_| code_page::is_western(member.name_raw()));
+            if let Some(names) = &mut western {
+                let meant = relative(&code_page::decode(member.name_raw()));
+                names.extend(meant.map(|meant| (entry.name.clone(), format!("{prefix}{meant}"))));
+            }
+        }
         members.push((at, member.size(), entry));
     }
+    western.iter().flatten().for_each(|(listed, meant)| misread.add(listed, meant));
     let pool = Pool::new()?;
     for (at, size, entry) in members.iter_mut().filter(|(.., entry)| entry.fault.is_none()) {
         let Ok(member) = zip.by_index(*at) else {

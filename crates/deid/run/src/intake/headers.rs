@@ -8,6 +8,7 @@ use medveil_deid_core::csv::dialect::{Dialect, Hints};
 use medveil_deid_core::csv::rows::{Row, first_rows};
 use medveil_schema::{has_word, is_dictionary_header, table_name};
 
+use super::MisreadNames;
 use crate::formats::{Format, statistical};
 use crate::source::{Source, SourceError, Sources, read_error};
 
@@ -18,6 +19,10 @@ use crate::source::{Source, SourceError, Sources, read_error};
 pub(crate) fn correct_reading(sources: &mut Sources) -> Result<(), SourceError> {
     if let Some(at) = sources.unreadable.iter().position(|(name, _)| names_dictionary(name)) {
         return Err(sources.unreadable.remove(at).1);
+    }
+    if sources.misread_names != MisreadNames::default() {
+        sources.files.iter_mut().for_each(|source| sources.misread_names.correct(&mut source.name));
+        sources.sort()?;
     }
     for source in sources.files.iter_mut().filter(|source| source.format == Format::Csv) {
         statistical::repair_text(source).map_err(|error| read_error(&source.path, error))?;

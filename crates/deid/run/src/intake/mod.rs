@@ -27,9 +27,11 @@ use crate::formats::{images, sheets};
 use crate::source::{SourceError, Sources, holds_data, is_data, read_error};
 use crate::spool;
 use crate::spool::Spool;
+pub(super) use code_page::MisreadNames;
 pub(super) use headers::correct_reading;
 
 mod archive;
+mod code_page;
 pub(super) mod converted;
 pub(super) mod declared;
 mod discs;
@@ -304,7 +306,8 @@ impl Intake<'_> {
 
     /// Adds the members of an archive, or none of them if it exceeds a limit.
     fn add_archive(&mut self, entry: &Entry, prefix: &str) -> Result<(), SourceError> {
-        let entries = archive::unpack(entry, prefix).map_err(|e| read_error(&entry.path, e))?;
+        let entries = archive::unpack(entry, prefix, &mut self.sources.misread_names);
+        let entries = entries.map_err(|error| read_error(&entry.path, error))?;
         let (files, images) = (self.sources.files.len(), self.sources.images.len());
         self.add_all(&entry.path, entries).inspect_err(|_| {
             self.sources.files.truncate(files);

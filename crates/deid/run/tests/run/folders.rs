@@ -314,3 +314,63 @@ fn numbers_and_dates_of_a_workbook_keep_their_types() {
         assert_eq!(typed.iter().map(|at| header[*at]).collect::<Vec<_>>(), expected);
     }
 }
+
+/// Replaces each occurrence of some bytes.
+fn replaced(mut bytes: Vec<u8>, old: &[u8], new: &[u8]) -> Vec<u8> {
+    while let Some(at) = bytes.windows(old.len()).position(|window| window == old) {
+        bytes.splice(at..at + old.len(), new.iter().copied());
+    }
+    bytes
+}
+
+#[test]
+fn names_in_code_page_850_are_read_by_current_rules() {
+    let archive = replaced(zip(&[("GrXXe.csv", VISITS)]), b"GrXXe", b"Gr\x94\xe1e");
+    let listed = format!("{}.csv", encoding_rs::GBK.decode(b"Gr\x94\xe1e").0);
+    for (plan, name) in [(built_in(), "Größe.csv"), (own_plan(""), &listed)] {
+        let extract = Extract::new(&[("a.zip", &archive)]);
+        assert_eq!(names(&extract.release("in/a.zip", &plan)), [name]);
+    }
+}
+
+#[test]
+fn an_archive_with_another_compression_is_not_called_damaged() {
+    const BZIP2: u8 = 12;
+    let mut archive = zip(&[("visits.csv", VISITS)]);
+    let directory = archive.windows(4).position(|mark| mark == b"PK\x01\x02").unwrap();
+    (archive[8], archive[directory + 10]) = (BZIP2, BZIP2);
+    let error = Extract::new(&[("a.zip", &archive)]).error("in/a.zip", &built_in());
+    assert!(error.contains("not compressed with Deflate"), "{error}");
+}
+
+/// An uncompressed SPSS file with patients and their pressures, and these missing values.
+fn spss(count: i32, missing: &[f64], pressures: &[f64]) -> Vec<u8> {
+    let integers = |all: &[i32]| Vec::from_iter(all.iter().flat_map(|one| one.to_le_bytes()));
+    let mut file = format!("{:64}", "$FL2").into_bytes();
+    file.extend(integers(&[2, 2, 0, 0, pressures.len() as i32]));
+    file.extend(100f64.to_le_bytes().into_iter().chain([b' '; 84]));
+    file.extend([integers(&[2, 8, 0, 0, 0x1_0800, 0x1_0800]), b"mrn     ".to_vec()].concat());
+    file.extend([integers(&[2, 0, 0, count, 0x5_0800, 0x5_0800]), b"sbp     ".to_vec()].concat());
+    file.extend(missing.iter().flat_map(|code| code.to_le_bytes()).chain(integers(&[999, 0])));
+    for (number, pressure) in pressures.iter().enumerate() {
+        file.extend(format!("P100000{number}").bytes().chain(pressure.to_le_bytes()));
+    }
+    file
+}
+
+#[test]
+fn declared_missing_values_of_spss_are_empty_under_current_rules() {
+    let file = spss(-3, &[990.0, 999.0, -1.0], &[120.0, 995.0, -1.0, 135.0]);
+    let earlier = Plan::from_toml(builtin::text("hipaa-limited-data-set@3").unwrap()).unwrap();
+    for (plan, expected) in
+        [(built_in(), ["", "", "120", "135"]), (earlier, ["-1", "120", "135", "995"])]
+    {
+        let extract = Extract::new(&[("bp.sav", &file)]);
+        extract.release("in", &plan);
+        let text = extract.text("out/bp.csv");
+        let mut pressures: Vec<_> =
+            text.lines().skip(1).filter_map(|line| line.split(',').nth(1)).collect();
+        pressures.sort_unstable();
+        assert_eq!(pressures, expected);
+    }
+}

@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Read, Seek};
 
 use sas_xport::sas::xport::{XportReader, XportValue, XportVariable};
 
-use super::table::{DAY, EPOCH, Meaning, SECOND, Table, Variable};
+use super::table::{Correction, DAY, EPOCH, Meaning, SECOND, Table, Variable};
 use super::{bytes, damaged};
 
 /// Reads all data sets, each with its name.
@@ -62,7 +62,27 @@ fn variable(variable: &XportVariable) -> Variable {
         _ => Meaning::Number,
     };
     let (name, label) = (bytes(variable.full_name()).into(), bytes(variable.full_label()).into());
-    Variable { name, label, meaning }
+    let correction = matches!(meaning, Meaning::Number).then(|| rarer_date(format)).flatten();
+    Variable { name, label, meaning, correction: correction.map(Correction::Meaning) }
+}
+
+/// The meaning of the date formats that rules before version 4 take for numbers.
+fn rarer_date(format: &str) -> Option<Meaning> {
+    let is_among = |families: &str| families.split(' ').any(|family| format.starts_with(family));
+    // International formats begin with a language, as in `DEUDFDD`.
+    match format.get(3..) {
+        Some("DFDT") => Some(Meaning::DateTime(EPOCH, SECOND)),
+        _ if is_among("DTWKDATX DTYYQC DTWEEKV E8601LX B8601LX JDATEYT") => {
+            Some(Meaning::DateTime(EPOCH, SECOND))
+        }
+        Some("DFDD" | "DFDE" | "DFDN" | "DFDWN" | "DFMN" | "DFMY" | "DFWDX" | "DFWKX") => {
+            Some(Meaning::Date(EPOCH, DAY))
+        }
+        _ => is_among(
+            "WEEKU WEEKV WEEKW WEEKDAY YYWEEK JULDAY PDJUL QTRR HDATE HEBDATE JDATE JNENGO",
+        )
+        .then_some(Meaning::Date(EPOCH, DAY)),
+    }
 }
 
 /// The beginnings of the names of formats.
@@ -70,3 +90,17 @@ const DATE_TIMES: &str = "DATETIME DATEAMPM DTDATE DTMONYY DTYEAR MDYAMPM NLDATM
     E8601DN E8601DZ E8601DX B8601DT B8601DN B8601DZ B8601DX IS8601DT IS8601DN IS8601DZ";
 const DATES: &str = "DATE DDMMYY MMDDYY YYMM MMYY MONYY YYMON YYQ JULIAN WEEKDAT WORDDAT MONNAME \
     DOWNAME NLDATE EURDF MINGUO NENGO E8601DA B8601DA IS8601DA";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weeks_and_international_formats_are_dates() {
+        for format in ["WEEKV", "DEUDFDD", "FRADFWDX", "JULDAY"] {
+            assert!(matches!(rarer_date(format), Some(Meaning::Date(..))), "{format}");
+        }
+        assert!(matches!(rarer_date("DEUDFDT"), Some(Meaning::DateTime(..))));
+        assert!(["", "BEST", "COMMA", "PERCENT"].iter().all(|format| rarer_date(format).is_none()));
+    }
+}

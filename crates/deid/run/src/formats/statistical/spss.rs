@@ -12,7 +12,7 @@ use flate2::{Decompress, FlushDecompress, Status};
 use medveil_deid_core::csv::encoding::Encoding;
 
 use super::damaged;
-use super::table::{Meaning, SECOND, Table, Variable};
+use super::table::{Correction, Meaning, SECOND, Table, Variable};
 
 const EPOCH: NaiveDate = NaiveDate::from_ymd_opt(1582, 10, 14).expect("a valid date");
 /// The system-missing value.
@@ -133,8 +133,8 @@ fn variable(input: &mut Input) -> io::Result<Option<(Variable, usize)>> {
     let name = input.take(8)?.trim_ascii_end().to_vec();
     let length = if has_label == 0 { 0 } else { input.count()? };
     let label = input.take(length)?;
-    input
-        .take(length.next_multiple_of(4) - length + 8 * u64::from(missing_values.unsigned_abs()))?;
+    input.take(length.next_multiple_of(4) - length)?;
+    let correction = missing_codes(input, missing_values, width == 0)?;
     let [_, shown_width, kind, _] = format.to_le_bytes();
     let meaning = match kind {
         // DATE, ADATE, JDATE, MOYR, QYR, WKYR, EDATE and SDATE.
@@ -147,9 +147,28 @@ fn variable(input: &mut Input) -> io::Result<Option<(Variable, usize)>> {
     };
     match width {
         -1 => Ok(None),
-        0..=255 => Ok(Some((Variable { name, label, meaning }, width as usize))),
+        0..=255 => Ok(Some((Variable { name, label, meaning, correction }, width as usize))),
         _ => Err(damaged(())),
     }
+}
+
+/// Reads the values that a variable declares missing. If `count` is negative, the first two are
+/// the ends of a range.
+fn missing_codes(input: &mut Input, count: i32, is_number: bool) -> io::Result<Option<Correction>> {
+    let codes = input.take(8 * u64::from(count.unsigned_abs()))?;
+    let (codes, _) = codes.as_chunks::<8>();
+    if codes.is_empty() {
+        return Ok(None);
+    }
+    if !is_number {
+        return Ok(Some(Correction::MissingTexts(codes.iter().map(Vec::from).collect())));
+    }
+    let number = if input.is_big_endian { f64::from_be_bytes } else { f64::from_le_bytes };
+    let mut ranges: Vec<_> = codes.iter().map(|code| number(*code)..=number(*code)).collect();
+    if let ([low, high, ..], ..0) = (codes, count) {
+        ranges.push(number(*low)..=number(*high));
+    }
+    Ok(Some(Correction::MissingNumbers(ranges)))
 }
 
 /// Parses a list of `KEY=value`.

@@ -35,6 +35,7 @@ pub(super) fn read(open: &dyn Fn() -> io::Result<File>) -> io::Result<Table> {
         name: bytes(variable.name()).into(),
         label: bytes(variable.label()).into(),
         meaning: meaning(variable.format()),
+        correction: None,
     });
     let mut table = Table::new(variables.collect(), open()?.metadata()?.len())?;
     while let Some(record) = reader.read_record().map_err(damaged)? {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
 use chrono::{Datelike, NaiveDate, NaiveTime, TimeDelta};
@@ -20,6 +21,16 @@ pub(super) struct Variable {
     pub(super) name: Vec<u8>,
     pub(super) label: Vec<u8>,
     pub(super) meaning: Meaning,
+    pub(super) correction: Option<Correction>,
+}
+
+/// What rules before version 4 overlook in a column.
+pub(super) enum Correction {
+    /// Its numbers are dates.
+    Meaning(Meaning),
+    /// The file declares that these numbers or texts stand for missing values.
+    MissingNumbers(Vec<RangeInclusive<f64>>),
+    MissingTexts(Vec<Vec<u8>>),
 }
 
 /// What the numbers of a column stand for.
@@ -48,6 +59,8 @@ pub(super) struct Table {
     pub(super) encoding: Option<Encoding>,
     variables: Vec<Variable>,
     out: BufWriter<File>,
+    /// The same table with the corrections of its variables, if there are any.
+    corrected: Option<BufWriter<File>>,
     column: usize,
     record: u64,
     /// The bytes that may still be written.
@@ -66,8 +79,10 @@ impl Table {
             .iter()
             .map(|variable| (variable.name.clone(), variable.label.clone()))
             .collect();
+        let is_corrected = variables.iter().any(|variable| variable.correction.is_some());
         let mut table = Table {
             encoding: None,
+            corrected: is_corrected.then(tempfile::tempfile).transpose()?.map(BufWriter::new),
             variables,
             out: BufWriter::new(tempfile::tempfile()?),
             column: 0,
@@ -76,7 +91,7 @@ impl Table {
             sample: Vec::new(),
         };
         for (name, label) in texts {
-            table.text(&name)?;
+            table.cell(unpadded(&name), unpadded(&name))?;
             table.add_to_sample(&label);
         }
         Ok(table)
@@ -84,32 +99,42 @@ impl Table {
 
     /// Writes the next cell, without its padding.
     pub(super) fn text(&mut self, text: &[u8]) -> io::Result<()> {
-        let end = text.iter().rposition(|byte| !matches!(byte, b' ' | 0));
-        let text = &text[..end.map_or(0, |last| last + 1)];
-        let budget = self.budget.checked_sub(text.len() as u64 + 1);
-        self.budget = budget.ok_or_else(|| invalid(Fault::TooLarge))?;
-        self.add_to_sample(text);
-        if text.iter().any(|byte| b",\"\r\n".contains(byte)) {
-            // Two adjacent pieces leave a doubled mark between them.
-            for piece in text.split(|byte| *byte == b'"') {
-                self.out.write_all(&[b"\"", piece, b"\""].concat())?;
-            }
-        } else {
-            self.out.write_all(text)?;
-        }
-        self.column = (self.column + 1) % self.variables.len();
-        self.record += u64::from(self.column == 0);
-        self.out.write_all(if self.column == 0 { b"\n" } else { b"," })
+        let text = unpadded(text);
+        let is_missing = matches!(
+            &self.variables[self.column].correction,
+            Some(Correction::MissingTexts(codes)) if codes.iter().any(|code| unpadded(code) == text)
+        );
+        self.cell(text, if is_missing { b"" } else { text })
     }
 
     /// Writes the next cell. A missing value leaves it empty.
     pub(super) fn number(&mut self, number: Option<f64>) -> io::Result<()> {
         let Some(number) = number.filter(|number| number.is_finite()) else {
-            return self.text(b"");
+            return self.cell(b"", b"");
         };
-        let text = self.variables[self.column].meaning.format(number);
+        let Variable { meaning, correction, .. } = &self.variables[self.column];
         let fault = Fault::Date { record: self.record, column: self.column + 1 };
-        self.text(text.ok_or_else(|| invalid(fault))?.as_bytes())
+        let text = meaning.format(number).ok_or_else(|| invalid(fault))?;
+        let corrected = match correction {
+            // A number beyond the years 1 to 9999 is nobody's date, and stays.
+            Some(Correction::Meaning(meaning)) => meaning.format(number),
+            Some(Correction::MissingNumbers(codes)) => {
+                codes.iter().any(|code| code.contains(&number)).then(String::new)
+            }
+            _ => None,
+        };
+        self.cell(text.as_bytes(), corrected.as_ref().unwrap_or(&text).as_bytes())
+    }
+
+    fn cell(&mut self, text: &[u8], corrected: &[u8]) -> io::Result<()> {
+        let budget = self.budget.checked_sub(text.len() as u64 + 1);
+        self.budget = budget.ok_or_else(|| invalid(Fault::TooLarge))?;
+        self.add_to_sample(text);
+        self.column = (self.column + 1) % self.variables.len();
+        self.record += u64::from(self.column == 0);
+        let end = if self.column == 0 { b'\n' } else { b',' };
+        write_field(&mut self.out, text, end)?;
+        self.corrected.as_mut().map_or(Ok(()), |out| write_field(out, corrected, end))
     }
 
     pub(super) fn finish(self, path: PathBuf, name: String) -> io::Result<Source> {
@@ -134,7 +159,8 @@ impl Table {
         let text = self.out.into_inner().map_err(io::IntoInnerError::into_error)?;
         let source = Source::new(path, name, Format::Csv, text.metadata()?.len());
         let (text, encoding) = (Some(Spool::new(text)), Some(encoding));
-        Ok(Source { text, encoding, labels, uncut, is_converted: true, ..source })
+        let corrected = self.corrected.map(BufWriter::into_inner).transpose()?.map(Spool::new);
+        Ok(Source { text, encoding, labels, uncut, corrected, is_converted: true, ..source })
     }
 
     fn labels(&self, encoding: Encoding) -> BTreeMap<String, String> {
@@ -154,6 +180,24 @@ impl Table {
             self.sample.extend(text.iter().chain(b"\n"));
         }
     }
+}
+
+fn unpadded(text: &[u8]) -> &[u8] {
+    let end = text.iter().rposition(|byte| !matches!(byte, b' ' | 0));
+    &text[..end.map_or(0, |last| last + 1)]
+}
+
+/// Writes a CSV field, and the byte that ends it.
+fn write_field(out: &mut impl Write, text: &[u8], end: u8) -> io::Result<()> {
+    if text.iter().any(|byte| b",\"\r\n".contains(byte)) {
+        // Two adjacent pieces leave a doubled mark between them.
+        for piece in text.split(|byte| *byte == b'"') {
+            out.write_all(&[b"\"", piece, b"\""].concat())?;
+        }
+    } else {
+        out.write_all(text)?;
+    }
+    out.write_all(&[end])
 }
 
 /// The encoding of texts, one a line, some of which end inside a character. Fields have a fixed
@@ -182,8 +226,12 @@ fn encoding_despite_cuts(sample: &[u8]) -> Option<Encoding> {
     (lines().any(is_cut) && detected == Encoding::Gb18030).then_some(detected)
 }
 
-/// Reads a table in the encoding that a cut character has hidden, without the fragments.
+/// Reads a table with its [`Correction`]s, and in the encoding that a cut character has hidden,
+/// without the fragments.
 pub(crate) fn repair_text(source: &mut Source) -> io::Result<()> {
+    if let Some(text) = source.corrected.take() {
+        (source.size, source.text) = (text.size()?, Some(text));
+    }
     let Some((encoding, labels)) = source.uncut.take() else { return Ok(()) };
     if encoding == Encoding::Utf8 {
         let mut out = BufWriter::new(tempfile::tempfile()?);
