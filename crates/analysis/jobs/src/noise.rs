@@ -19,7 +19,8 @@
 
 use medveil_errors::{Coded, term};
 use medveil_privacy::{
-    Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, MechanismError, Scale, Spend,
+    Delta, DiscreteGaussian, DiscreteLaplace, Epsilon, GaussianMechanism, MechanismError, Scale,
+    Spend,
 };
 use rand_core::CryptoRng;
 use serde::{Deserialize, Serialize};
@@ -147,6 +148,16 @@ impl Privacy {
             mechanism: if self.delta.is_some() { "discrete Gaussian" } else { "discrete Laplace" },
             count_sd: (count.variance() * hospitals as f64).sqrt() / unit,
         }
+    }
+
+    /// How many times larger the noise of Medveil 0.2 is. It calibrated the Gaussian more loosely.
+    pub(crate) fn excess_of_0_2(&self) -> Result<f64, JobError> {
+        const WIDTH: u64 = 1000;
+        let Some(delta) = self.delta else { return Ok(1.0) };
+        let old =
+            GaussianMechanism::new(self.epsilon, delta, 0.0, WIDTH as f64, 0).map_err(named)?;
+        let old = Sampler::Gaussian(DiscreteGaussian::new(old.variance()));
+        Ok((old.variance() / self.sampler(WIDTH, 1)?.variance()).sqrt())
     }
 
     /// The epsilon after some of the parts with this Gaussian noise.

@@ -184,6 +184,10 @@ impl Vault for NodeVault {
         self.ledger.runtime.block_on(self.custody.plan(digest)).is_some()
     }
 
+    fn runs_version_0_2(&self, member: OrganisationId) -> bool {
+        self.ledger.runtime.block_on(self.custody.runs_version_0_2(member))
+    }
+
     fn evaluate(
         &self,
         holders: &[OrganisationId],

@@ -7,7 +7,8 @@ use medveil_masks::{Bag, Round};
 
 use super::ranks::Ranges;
 use super::screening::Screening;
-use super::{LONGEST_MESSAGE, Member, Terms, cells, guard, noisy, numbers, per_hospital};
+use super::{LONGEST_MESSAGE, Member, Terms};
+use super::{cells, guard, noisy, numbers, per_hospital, protocol_1};
 use crate::cell_key::flatten::Limits;
 use crate::counts::check_size;
 use crate::design::Design;
@@ -37,6 +38,9 @@ pub(super) struct Call {
     /// The codes of the columns' units, once they are agreed.
     pub(super) units: Option<Vec<u32>>,
     pub(super) ask: Ask,
+    /// Whether it is sent and answered in the [protocol of 0.2](protocol_1).
+    #[borsh(skip)]
+    pub(super) in_protocol_1: bool,
 }
 
 /// The data that a round asks the hospitals for.
@@ -77,7 +81,18 @@ pub(super) enum Ask {
 }
 
 impl Call {
+    /// Reads a call in either protocol.
+    pub(super) fn from_bytes(bytes: &[u8]) -> Option<Call> {
+        if bytes.len() > LONGEST_MESSAGE {
+            return None;
+        }
+        borsh::from_slice(bytes).ok().or_else(|| protocol_1::decode(bytes))
+    }
+
     pub(super) fn to_bytes(&self) -> Vec<u8> {
+        if self.in_protocol_1 {
+            return protocol_1::encode(self);
+        }
         borsh::to_vec(self).expect("every number of a call is finite")
     }
 
@@ -89,7 +104,8 @@ impl Call {
         roster: &[Member],
     ) -> Result<Round, JobError> {
         let (question, fewest) = (query.digest(), terms.rules.fewest.to_be_bytes());
-        let context = [PROTOCOL, &terms.job, &question, &fewest, &self.to_bytes()].concat();
+        let protocol = if self.in_protocol_1 { protocol_1::PROTOCOL } else { PROTOCOL };
+        let context = [protocol, &terms.job, &question, &fewest, &self.to_bytes()].concat();
         Ok(Round::new(&context, self.round, &keys(roster))?)
     }
 
@@ -180,10 +196,11 @@ impl Call {
             Ask::Record { .. } | Ask::Testify(_) => (1, ""),
         };
         // A number has 16 bytes. The rest is for the blind, the signature and the seal.
-        match length <= LONGEST_MESSAGE / 16 - 256 {
-            true => Ok(length),
-            false => Err(JobError::TooLarge(advice)),
+        if length > LONGEST_MESSAGE / 16 - 256 {
+            return Err(JobError::TooLarge(advice));
         }
+        let shared = protocol_1::shared_numbers(self, question);
+        Ok(shared.map_or(length, |all| all.into_iter().filter(|is_shared| *is_shared).count()))
     }
 }
 

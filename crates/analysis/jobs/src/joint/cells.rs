@@ -19,10 +19,12 @@ use crate::totals;
 /// More than can be lost when the hospitals round their sums of fourth powers.
 const ROUNDED: f64 = 1e-40;
 
+/// The numbers of one measure in one cell.
+pub(super) const MEASURE: usize = PEOPLE + 1 + SPREAD + REAL.numbers + WIDE.numbers;
+
 pub(super) fn length(question: &Question, names: &Names) -> usize {
     let cells: usize = names.iter().map(|names| names.len() + 1).product();
-    let measure = PEOPLE + 1 + SPREAD + REAL.numbers + WIDE.numbers;
-    1 + cells * (PEOPLE + 1 + question.measure.len() * measure)
+    1 + cells * (PEOPLE + 1 + question.measure.len() * MEASURE)
 }
 
 /// A hospital's numbers.

@@ -1,6 +1,7 @@
 //! The combiner: aggregates each round's replies, and requests the next statistic.
 
 mod parts;
+mod versions;
 
 use std::collections::BTreeMap;
 
@@ -13,6 +14,7 @@ use sha2::{Digest, Sha256};
 use super::call::{Ask, Call};
 use super::guard::Verdict;
 use super::numbers::{Sums, impossible_sum};
+use super::protocol_1::{self, OldState};
 use super::ranks::Search;
 use super::screening::Screening;
 use super::tabulating::Tabulating;
@@ -40,6 +42,9 @@ use crate::variables::Variables;
 
 /// The first bytes of a stored state.
 const FORMAT: &[u8] = b"medveil-combiner/2";
+
+/// The same layout, for a job that is answered in protocol 1.
+const FORMAT_IN_PROTOCOL_1: &[u8] = b"medveil-combiner/3";
 
 /// The combiner of a job.
 pub struct Combiner {
@@ -157,6 +162,7 @@ impl Combiner {
                 extremes: Vec::new(),
                 units: None,
                 ask: Ask::Kinds,
+                in_protocol_1: false,
             },
             inquiry: None,
             has_amounts: said.clone().all(|is_amount| is_amount.is_some()),
@@ -223,7 +229,10 @@ impl Combiner {
             let State { call, roster, .. } = &self.state;
             let length = call.length(&self.variables)?;
             match Sum::of(&call.masks(&self.terms, &self.query, roster)?, length, &replies) {
-                Added::Sum(sum) => self.learn(sum.numbers())?,
+                Added::Sum(sum) => {
+                    let sum = protocol_1::widen(call, &self.terms.question, sum.numbers());
+                    self.learn(sum)?;
+                }
                 Added::Malformed(who) => liars = who,
                 Added::Doubt(inquiry) => self.state.inquiry = Some(inquiry),
                 Added::Implausible => return Err(impossible_sum()),
@@ -277,10 +286,12 @@ impl Combiner {
     /// of disclosure.
     pub fn to_bytes(&self) -> Vec<u8> {
         let state = borsh::to_vec(&self.state).expect("every number of the state is finite");
-        [FORMAT, &seal(&self.terms, &self.query, &state), &state].concat()
+        let format = if self.state.call.in_protocol_1 { FORMAT_IN_PROTOCOL_1 } else { FORMAT };
+        [format, &seal(&self.terms, &self.query, &state), &state].concat()
     }
 
-    /// The combiner with a stored state.
+    /// The combiner with a stored state. If Medveil 0.2 stored it, an exact query goes on with
+    /// a new [call](Combiner::call).
     ///
     /// # Errors
     /// The state is damaged, or of another job or version.
@@ -294,14 +305,27 @@ impl Combiner {
     /// # Errors
     /// The state is damaged, or belongs to another job, query or version.
     pub fn resume(terms: Terms, query: Query, bytes: &[u8]) -> Result<Combiner, JobError> {
-        let parts = bytes.strip_prefix(FORMAT).and_then(<[u8]>::split_first_chunk);
-        let whole = parts.filter(|(said, state)| **said == seal(&terms, &query, state));
-        let state = whole.and_then(|(_, state)| borsh::from_slice(state).ok());
-        let problem = term(
-            "the combiner's state is damaged, or of another job or version",
-            "汇总方的状态已损坏，或属于其他任务或版本",
-        );
-        Combiner::with_state(terms, query, state.ok_or(JobError::Protocol(problem))?)
+        let damaged = || {
+            JobError::Protocol(term(
+                "the combiner's state is damaged, or of another job or version",
+                "汇总方的状态已损坏，或属于其他任务或版本",
+            ))
+        };
+        let (format, rest) = bytes.split_at_checked(FORMAT.len()).ok_or_else(damaged)?;
+        let whole =
+            rest.split_first_chunk().filter(|(said, state)| **said == seal(&terms, &query, state));
+        let (_, state) = whole.ok_or_else(damaged)?;
+        if format == protocol_1::STATE_FORMAT {
+            let old = OldState::read(state, &query.question).ok_or_else(damaged)?;
+            return Combiner::succeed(terms, query, old);
+        }
+        let mut state: State = borsh::from_slice(state).map_err(|_| damaged())?;
+        state.call.in_protocol_1 =
+            format == FORMAT_IN_PROTOCOL_1 && protocol_1::suits_protocol_1(&query, terms.rules);
+        if format != FORMAT && !state.call.in_protocol_1 {
+            return Err(damaged());
+        }
+        Combiner::with_state(terms, query, state)
     }
 
     /// Begins the next round, if anything is still to be asked.
@@ -323,7 +347,7 @@ impl Combiner {
         if let Some(inquiry) = &state.inquiry {
             return Ok(Some(Ask::Testify(inquiry.request())));
         }
-        if is_exact && known.profile.is_none() {
+        if is_exact && known.profile.is_none() && !state.call.in_protocol_1 {
             return Ok(Some(Ask::Profile(Profile::length(&self.query))));
         }
         if !state.has_amounts {
@@ -558,6 +582,12 @@ impl Combiner {
         } else {
             return Ok(Answer { joint, ..self.model()?.answer(&self.query, *rules) });
         };
+        if let Some((noise, privacy)) = noise.as_mut().zip(question.privacy.as_ref())
+            && state.call.in_protocol_1
+        {
+            // Which hospitals added the larger noise is unknown, so this is its upper bound.
+            noise.count_sd *= privacy.excess_of_0_2()?;
+        }
         let training = state.training.as_ref();
         let convergence = training.map(|training| training.convergence(question, noise.as_ref()));
         let answer = Answer { joint, noise, convergence, ..Answer::of(&self.query, *rules, found) };

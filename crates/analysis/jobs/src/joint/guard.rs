@@ -30,7 +30,7 @@ use crate::rules::Rules;
 use crate::told::Told;
 
 /// The numbers of one figure.
-const FINDINGS: usize = 11;
+pub(super) const FINDINGS: usize = 11;
 
 /// The guard's verdict on a figure.
 #[derive(Clone, Copy, Default, borsh::BorshSerialize, borsh::BorshDeserialize)]

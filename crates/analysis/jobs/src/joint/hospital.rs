@@ -15,8 +15,8 @@ use sha2::{Digest, Sha256};
 use super::call::{Ask, Call, keys};
 use super::numbers::Numbers;
 use super::ranks::Ranges;
-use super::{LONGEST_MESSAGE, MOST_ROUNDS, Member, Terms};
-use super::{cells, guard, lives, names, noisy, per_hospital, training};
+use super::{MOST_ROUNDS, Member, Terms};
+use super::{cells, guard, lives, names, noisy, per_hospital, protocol_1, training};
 use crate::cell_key::flatten::Contributions;
 use crate::counts::{Counts, grouped};
 use crate::error::JobError;
@@ -204,8 +204,10 @@ impl Hospital {
                 ))
             })?,
         };
-        let call = (call.len() <= LONGEST_MESSAGE).then(|| borsh::from_slice::<Call>(call).ok());
-        let call = call.flatten().ok_or_else(foreign_call)?;
+        let call = Call::from_bytes(call).ok_or_else(foreign_call)?;
+        if call.in_protocol_1 && !protocol_1::suits_protocol_1(&self.query, self.terms.rules) {
+            return Err(foreign_call());
+        }
         self.turn_to(call.part)?;
         if !call.belongs_to(&self.variables) || !(1..=MOST_ROUNDS).contains(&call.round) {
             return Err(foreign_call());
@@ -217,6 +219,8 @@ impl Hospital {
             let round = call.masks(&self.terms, &self.query, &roster)?;
             self.adopt_units(&call)?;
             let numbers = self.numbers(&call, &roster, &mut known)?;
+            let Terms { question, rules, .. } = &self.terms;
+            let numbers = protocol_1::narrow(&call, question, *rules, numbers);
             self.masks.mask(&round, &numbers, &mut known.masks)?
         };
         *memory = borsh::to_vec(&known).expect("whole numbers can be written to memory");
@@ -234,7 +238,7 @@ impl Hospital {
         memory: &mut Vec<u8>,
     ) -> Result<Vec<u8>, JobError> {
         let honest = self.reply(roster, call, memory)?;
-        let call: Call = borsh::from_slice(call).map_err(|_| foreign_call())?;
+        let call = Call::from_bytes(call).ok_or_else(foreign_call)?;
         if matches!(call.ask, Ask::Testify(_)) {
             return Ok(honest);
         }

@@ -26,6 +26,8 @@
 //! | steps of gradient descent | learning | `training` |
 //! | each hospital records what is told | all without noise | `guard` |
 //!
+//! `protocol_1` translates these rounds for hospitals that still run Medveil 0.2.
+//!
 //! # What the combiner sees
 //! The sums over all hospitals, **before** the rules of disclosure. So it must not be the
 //! recipient, and replies must be sealed to it. Without noise it is trusted to ask what the
@@ -41,6 +43,7 @@ mod names;
 mod noisy;
 mod numbers;
 pub(crate) mod per_hospital;
+mod protocol_1;
 mod ranks;
 mod screening;
 mod tabulating;
@@ -53,6 +56,8 @@ pub use combiner::{Combiner, Progress};
 pub use hospital::Hospital;
 use medveil_errors::term;
 pub use medveil_masks::is_public_key;
+#[doc(hidden)]
+pub use protocol_1::{is_current_call, is_state_of_protocol_1, suits_protocol_1};
 use serde::Serialize;
 
 use crate::answer::Answer;

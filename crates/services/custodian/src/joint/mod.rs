@@ -18,6 +18,7 @@
 //! | `join` | the terms and keys of an attempt |
 //! | `records` | the copy of consenting patients' records, and what a query may read of it |
 //! | `rounds` | shares and their sum |
+//! | `versions` | hospitals that still run Medveil 0.2 |
 //! | `review` | doubted answers, which people release or refuse |
 //! | `history` | the noise key, and what each recipient has asked and been told |
 //! | `seal` | messages that only their readers can open |
@@ -37,6 +38,7 @@ mod review;
 mod rounds;
 mod seal;
 mod sums;
+mod versions;
 
 use medveil_ledger::action::{DestructionAttest, JobClose, JobDrop};
 use medveil_ledger::state::account::Account;

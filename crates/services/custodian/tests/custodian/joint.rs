@@ -41,6 +41,8 @@ const MODEL: &str = "kind = 'regression'\ntitle = 't'\nfrom = 'visits'\n\
 struct Post {
     home: PathBuf,
     chain: Rc<RefCell<Chain>>,
+    /// The members that pass for version 0.2.
+    old: Rc<RefCell<Vec<OrganisationId>>>,
 }
 
 impl Vault for Post {
@@ -50,6 +52,10 @@ impl Vault for Post {
 
     fn destroy(&self, _: CustodyId) -> Result<(), VaultError> {
         panic!("a job has nothing in custody");
+    }
+
+    fn runs_version_0_2(&self, member: OrganisationId) -> bool {
+        self.old.borrow().contains(&member)
     }
 
     fn message(
@@ -90,8 +96,13 @@ impl Study {
     }
 
     fn under(hospitals: u8, plan: AnswerPlan) -> Study {
+        Study::on(Chain::newest(), hospitals, plan)
+    }
+
+    fn on(chain: Chain, hospitals: u8, plan: AnswerPlan) -> Study {
         let home = tempfile::tempdir().unwrap();
-        let post = Post { home: home.path().into(), chain: Rc::new(RefCell::new(Chain::newest())) };
+        let chain = Rc::new(RefCell::new(chain));
+        let post = Post { home: home.path().into(), chain, old: Rc::default() };
         let (contract, id) = (ContractId([0; 32]), RequestId([0; 32]));
         let (keepers, hook, datasets) = Default::default();
         let mut study = Study { _home: home, post, keepers, hook, datasets, contract, id };
@@ -270,6 +281,23 @@ fn hospitals_count_those_who_have_not_objected_and_destroy_their_working_data() 
     study.chain().wait_ms(181 * DAY_MS);
     study.turn();
     assert!(!kept.exists());
+}
+
+#[test]
+fn a_job_outlasts_the_upgrade_of_its_hospitals() {
+    let mut study = Study::on(Chain::under_rules_2(), 3, AnswerPlan::Exact(RULES));
+    // Each takes the others for old, so their first shares do not fit the combiner's call.
+    *study.post.old.borrow_mut() = (1..=3).map(member).collect();
+    study.submit(BY_SEX);
+    assert_eq!(patients(&study.answer()), [Some(120), Some(60), Some(60)]);
+    assert!(study.job().dropped.is_empty());
+
+    study.submit(MODEL);
+    (0..6).for_each(|_| study.turn());
+    assert_eq!((study.job().round, study.job().shares.len()), (1, 1));
+    study.post.old.borrow_mut().clear();
+    assert_eq!(study.answer()["patients"], 120);
+    assert!(study.job().dropped.is_empty());
 }
 
 #[test]

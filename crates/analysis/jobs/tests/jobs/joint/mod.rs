@@ -11,6 +11,7 @@ mod guessing;
 mod noise;
 mod quantiles;
 mod tables;
+mod versions;
 
 use std::cell::Cell as Counter;
 use std::collections::BTreeMap;
