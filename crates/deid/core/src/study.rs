@@ -187,6 +187,7 @@ pub struct Study {
     recipient: Recipient,
     workload: Option<Arc<WorkloadTrial>>,
     image_review: Option<Arc<ImageReview>>,
+    is_registered: bool,
 }
 
 impl Study {
@@ -224,6 +225,7 @@ impl Study {
             recipient: Recipient::default(),
             workload: None,
             image_review: None,
+            is_registered: false,
         }
     }
 
@@ -271,6 +273,18 @@ impl Study {
     #[must_use]
     pub fn reviewing_images(self, collects: bool) -> Self {
         Study { image_review: collects.then(Arc::default), ..self }
+    }
+
+    /// States whether the study's id is the label of a dataset that was registered under its key.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn registered(self, is_registered: bool) -> Self {
+        Study { is_registered, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn is_registered(&self) -> bool {
+        self.is_registered
     }
 
     /// The images for the contact sheet, if they are collected.

@@ -53,6 +53,7 @@ mod place;
 mod prepare;
 mod recoding;
 mod records;
+mod registered;
 mod request;
 mod residual;
 mod review;
@@ -99,6 +100,8 @@ pub use intake::parts::names::table_of_part;
 pub use linked::compare_patients;
 pub use notes::{of_format as notes_on_format, of_hidden as notes_on_hidden};
 pub use packing::UnpackError;
+#[doc(hidden)]
+pub use registered::note_registration;
 pub use request::{Figures, Released, Request, Settled};
 pub use review::describe_join;
 pub use scan::{ExtractScan, Scanned, scan, scan_extract};

@@ -45,6 +45,7 @@ pub(super) fn for_run(request: &Request<'_>, job: &Job<'_>) -> Result<Sources, D
         sources.files.iter_mut().for_each(|source| sheets::keep_types(source, job));
     }
     documents::rename(&mut sources)?;
+    sources.files.iter_mut().for_each(|source| source.binds_as_registered = study.is_registered());
     Ok(sources)
 }
 
@@ -79,6 +80,7 @@ pub(super) fn for_receipt(
     for source in &mut sources.files {
         let Some(file) = files.get(source.name.as_str()) else { continue };
         *source = described(source.clone(), file);
+        source.binds_as_registered = crate::registered::is_bound(file);
         let zone = ParquetDescription::parse(&file.format).zone;
         if let Some((table, zone)) = source.parquet.as_mut().zip(zone) {
             *table = table.in_zone(zone).map_err(|error| read_error(&source.path, error))?;

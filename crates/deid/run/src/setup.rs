@@ -21,6 +21,7 @@ use zeroize::Zeroizing;
 
 use crate::Request;
 use crate::key_file::{self, KeyFileError};
+use crate::registered;
 
 /// The options of a run, as in `medveil deid`. All of them are optional.
 #[derive(Default)]
@@ -113,6 +114,7 @@ impl Run {
         let declared = Extract::declared(options.schema.unwrap_or_default());
         let study = Study::new(&key, id, plan.head.suite, options.seed)
             .in_year_of(unix_seconds)
+            .registered(options.key.as_ref().is_some_and(|key| registered::is_noted(key, id)))
             .with_extract(declared.requiring_review(options.require_reviewed))
             .with_crosswalk(options.crosswalk.map(Crosswalk::new))
             .with_recipient(options.recipient)

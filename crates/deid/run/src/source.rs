@@ -52,6 +52,8 @@ pub struct Source {
     pub(super) as_stored: bool,
     /// The Parquet table, unless it is read with its stored types.
     pub(super) parquet: Option<ParquetTable>,
+    /// Whether the receipt binds it [as a registration does](crate::registered).
+    pub(super) binds_as_registered: bool,
     /// Whether it is a folder of parts, and a number that their names skip.
     pub(super) is_joined: bool,
     pub(super) missing_part: Option<u32>,
@@ -123,6 +125,7 @@ impl Source {
             hidden: Hidden::default(),
             as_stored: false,
             parquet: None,
+            binds_as_registered: false,
             is_joined: false,
             missing_part: None,
             before_quoting: None,

@@ -281,8 +281,12 @@ fn check_inputs(
     let sources: BTreeMap<_, _> = sources.iter().map(|source| (&source.name, source)).collect();
     for file in &receipt.files {
         let leaves = study.prf(&["input-leaves", &file.path]);
+        let side = |source: &Source| match source.binds_as_registered {
+            true if let Some(side) = crate::registered::side(source, study, job)? => Ok(Ok(side)),
+            _ => side_of(source, &file.format, &leaves, receipt.suite, job),
+        };
         let differences = match sources.get(&file.path) {
-            Some(source) => match side_of(source, &file.format, &leaves, receipt.suite, job)? {
+            Some(source) => match side(source)? {
                 Ok(side) => side_differences(
                     &file.input,
                     &side,

@@ -85,7 +85,13 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
             make_private(&folder)?;
         }
         remove_leftovers(folder)?;
-        Custodian::attach(settings, ledger, vault, interrupt)
+        let custodian = Custodian::attach(settings, ledger, vault, interrupt)?;
+        for dataset in &custodian.settings.datasets {
+            if let Some((_, _, schema)) = custodian.store.versions(dataset.label)?.last() {
+                crate::versions::note_beside_key(dataset, schema);
+            }
+        }
+        Ok(custodian)
     }
 
     /// Opens the stored state without tidying its folder, which another process may be using.

@@ -350,6 +350,7 @@ impl<L: Ledger, V: Vault, I: Interrupt> Custodian<L, V, I> {
         schema: &str,
     ) -> Result<(), CustodianError> {
         let print = serde_json::to_string(fingerprint).expect("a fingerprint has string keys only");
+        note_beside_key(settings, schema);
         Ok(self.store.add_version(settings.label, version, &print, schema)?)
     }
 
@@ -548,6 +549,14 @@ fn begins_with(longer: &Path, shorter: &Path) -> std::io::Result<Option<bool>> {
     let mut next = [0];
     let more = a.read(&mut next)? > 0;
     Ok(Some(last == b'\n' || !more || matches!(next[0], b'\n' | b'\r')))
+}
+
+/// Lets `deid` with the dataset's key and label give its receipt the registered root.
+pub(crate) fn note_beside_key(dataset: &DatasetSettings, schema: &str) {
+    let label = dataset.label;
+    if let Err(error) = medveil_run::note_registration(&dataset.key, label.as_str(), schema) {
+        tracing::warn!(%label, %error, "cannot note the label beside the dataset's key");
+    }
 }
 
 #[cfg(test)]

@@ -7,11 +7,12 @@ use serde_json::Value;
 use super::check::Check;
 use crate::error::DatasetError;
 use crate::request::{Figures, Released};
-use crate::residual;
+use crate::{registered, residual};
 
 pub(super) fn seal(check: Check<'_>) -> Result<Released, DatasetError> {
-    let Check { schema, folder, report, files, assessments, linked, earlier, details } = check;
+    let Check { schema, folder, report, mut files, assessments, linked, earlier, details } = check;
     let request = &schema.request();
+    registered::bind(&mut files, &schema.sources.files, request.study, schema.job)?;
     let by_file = |figures: &dyn Fn(&Assessment) -> Value| {
         let entries = assessments.iter().map(|(name, found)| (name.clone(), figures(found)));
         Value::Object(entries.collect())

@@ -274,6 +274,13 @@ fn register(args: &RegisterArgs, console: &Console) -> Result<(), Failure> {
     let job = job(&args.run, &cancelled, &progress);
     let (found, schema) = read(&args.inputs, args.label, &study, &job)?;
     bar.finish_and_clear();
+    if let Err(error) = dataset::note_registration(&args.key, args.label.as_str(), &schema) {
+        let problem = console.text(
+            "cannot note the label beside the key, so receipts of Parquet will have another root",
+            "无法在密钥旁记录该标签，因此 Parquet 回执的树根将与此不同",
+        );
+        console.note(format_args!("{problem}: {error}"));
+    }
     let level = args.level.unwrap_or(default_level(&found));
     let fingerprint = on_ledger(&found, &schema, level, suite.1);
     if let Some(file) = &args.schema {
