@@ -68,7 +68,7 @@ pub fn visits_sized(seed: u64, bytes: u64, writer: &mut impl Write) -> io::Resul
 }
 
 /// The names of the files, with their header lines.
-const TABLES: [(&str, &str); 5] = [
+pub(crate) const TABLES: [(&str, &str); 5] = [
     (
         "patients.csv",
         "patient_id,record_no,name,sex,birth_date,resident_id,phone,email,address,postcode,\

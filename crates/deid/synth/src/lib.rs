@@ -64,6 +64,7 @@ mod person;
 mod place;
 mod prescribe;
 mod put;
+mod recognition;
 mod stream;
 pub mod tumours;
 mod visit;
@@ -79,6 +80,8 @@ pub use patient::{
     Contact, Diagnosis, Flag, Marital, Measurement, Patient, Prescription, Social, Visit,
 };
 pub use place::{Address, Place};
+#[doc(hidden)]
+pub use recognition::is_output;
 
 /// A format that the hospital can be written in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -170,7 +170,7 @@ impl Network {
     }
 
     /// Adds a note as a member through its node, and waits until it is final. Returns the height.
-    fn note(&self, index: usize, digest: u8) -> u64 {
+    pub(super) fn note(&self, index: usize, digest: u8) -> u64 {
         let details = format!("{digest:02x}").repeat(32);
         let (node, key) = (
             format!("http://127.0.0.1:{}", self.members[index].http),
@@ -691,16 +691,17 @@ fn a_demo_does_not_touch_what_is_there() {
 }
 
 #[test]
-fn founding_on_several_machines_needs_the_passkey_domain_and_warns_of_generated_keys() {
+fn founding_on_several_machines_warns_of_the_passkey_domain_and_of_generated_keys() {
     let home = Home::new();
     let list = "chain = \"far\"\nparameters.min-validators = 1\n[[member]]\nname = \"A\"\n\
                 organisation = \"hospital-1\"\nrole = \"hospital\"\naddress = \"192.0.2.1:7001\"\n";
     let found = ["network", "new", "--members", "members.toml", "--out", "network"];
     home.write("members.toml", list);
-    let refused = home.run(&found);
-    assert_eq!(refused.code, Some(2));
-    assert!(refused.stderr.contains("[relying-party]") && !home.path("network").exists());
+    assert!(home.ok(&found).stderr.contains("no `[relying-party]`"));
+    std::fs::remove_dir_all(home.path("network")).unwrap();
     let domain = "[relying-party]\nid = \"example.cn\"\norigins = [\"https://example.cn\"]\n";
     home.write("members.toml", [list, domain].concat());
-    assert!(home.ok(&found).stderr.contains("hospital-1: keys were generated here"));
+    let warnings = home.ok(&found).stderr;
+    assert!(warnings.contains("hospital-1: keys were generated here"));
+    assert!(!warnings.contains("relying-party"));
 }

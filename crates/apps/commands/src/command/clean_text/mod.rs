@@ -1,5 +1,6 @@
 //! `medveil clean-text`.
 
+mod earlier_output;
 mod inputs;
 mod note;
 mod tally;
@@ -45,7 +46,9 @@ pub fn run(args: &CleanTextArgs, console: &Console) -> Result<(), Failure> {
     let others: Vec<&PathBuf> = args.inputs.iter().chain(&args.known).chain([&args.out]).collect();
     let begin = |path| Explanation::begin(path, &others, args.quote, args.overwrite);
     let mut explanation = args.explain.as_deref().map(begin).transpose()?;
-    let stage = Stage::new(&args.out, &args.inputs, args.overwrite).map_err(Failure::unusable)?;
+    let is_output = earlier_output::recogniser(&notes);
+    let stage = Stage::recognising(&args.out, &args.inputs, args.overwrite, &is_output);
+    let stage = stage.map_err(Failure::unusable)?;
     let mut summary = Summary { skipped, ..Summary::default() };
     let interrupted = crate::signals::interruptible();
     for note in &notes {
