@@ -15,6 +15,7 @@ from ._consortium import Answer, Consortium, Job, NoAnswer
 from ._look import Assessment, Checks, Findings, assess, scan, verify
 from ._native import DataError, Refused, __version__
 from ._plan import Plan, Release, new_key, plans
+from ._review import Review
 from ._schema import Schema
 
 __all__ = [
@@ -30,6 +31,7 @@ __all__ = [
     "Plan",
     "Refused",
     "Release",
+    "Review",
     "Schema",
     "__version__",
     "anonymize",

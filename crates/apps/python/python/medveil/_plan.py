@@ -15,6 +15,7 @@ from typing import Any
 from ._data import Data, Table, error, library_of, path_or_none, paths, reading, run, text_of
 from ._data import Path as AnyPath
 from ._native import DataError
+from ._review import Review
 from ._schema import Schema, declared
 
 
@@ -70,6 +71,32 @@ class Plan:
     def __repr__(self) -> str:
         return f"Plan({self.name!r})"
 
+    def review(
+        self,
+        data: Data,
+        *,
+        schema: Schema | AnyPath | None = None,
+        answers: Mapping[str, str] | None = None,
+        subject: str | None = None,
+        date_order: str | None = None,
+        encoding: str | None = None,
+        skip_rows: int | None = None,
+        time_zone: str | None = None,
+    ) -> Review:
+        """Lists the questions about columns that a release would leave open, and writes nothing.
+
+        `answers` maps `"table.column"` to the name of an answer, or to a kind such as "age". The
+        result's `schema` holds them. The other arguments are those of `apply`.
+        """
+        options = {
+            "plan": self.text,
+            "subject": subject,
+            "schema": declared(schema),
+            "answers": dict(answers or {}),
+            "reading": reading(date_order, encoding, skip_rows, time_zone),
+        }
+        return Review(run("questions", options, data))
+
     def apply(
         self,
         data: Data,
@@ -78,6 +105,7 @@ class Plan:
         study: str | None = None,
         subject: str | None = None,
         schema: Schema | AnyPath | None = None,
+        require_reviewed: bool = False,
         earlier: AnyPath | Iterable[AnyPath] = (),
         known: AnyPath | None = None,
         patients: AnyPath | None = None,
@@ -106,6 +134,7 @@ class Plan:
                 the plan's name.
             subject: The column that names the patients, if it is not found by what it holds.
             schema: A corrected schema, or the path of its file. What it leaves open is inferred.
+            require_reviewed: Whether the release is refused while `review` has open questions.
             earlier: Folders of earlier releases to the same recipient. The risk is that of all
                 together.
             known: A file of names, numbers and addresses to look for in free text, one a line.
@@ -147,6 +176,7 @@ class Plan:
                 "study": study,
                 "subject": subject,
                 "schema": declared(schema),
+                "require_reviewed": require_reviewed,
                 "seed": seed,
                 "earlier": before,
                 "recipient": recipient_facts(recipient),

@@ -104,6 +104,7 @@ def deidentify(
     study: str | None = None,
     subject: str | None = None,
     schema: Schema | AnyPath | None = None,
+    require_reviewed: bool = False,
     earlier: AnyPath | Iterable[AnyPath] = (),
     known: AnyPath | None = None,
     need: Iterable[str] = (),
@@ -122,10 +123,12 @@ def deidentify(
         plan: A plan, the name of a built-in one, or the path of a plan file.
         key: The key file. Spark never gets the key: each worker reads a copy of its own.
         out: The folder of the release: a URI that Spark can write, or a path on a shared mount.
+            Spark Connect needs the latter.
         name: The name of a single table in the release. The noise depends on it.
         study: Pseudonyms and date shifts agree within a study. The default is the plan's name.
         subject: The column that names the patients, if it is not found by what it holds.
         schema: A corrected schema, or the path of its file. What it leaves open is inferred.
+        require_reviewed: Whether the release is refused while a question about a column is open.
         earlier: Paths or URIs of earlier releases to the same recipient.
         known: A file on the driver with names, numbers and addresses to find in free text.
         need: Columns that the study needs, as in `Plan.apply`.
@@ -150,6 +153,7 @@ def deidentify(
         "study": study,
         "subject": subject,
         "schema": declared(schema),
+        "require_reviewed": require_reviewed,
         "seed": seed,
         "recipient": _plan.recipient_facts(recipient),
         "earlier": paths(earlier),
@@ -268,8 +272,8 @@ def _frames(data: Frames, name: str) -> dict[str, DataFrame]:
 def _session(frames: Mapping[str, DataFrame]) -> SparkSession:
     own = (frame.sparkSession for frame in frames.values())
     session = next(own, None) or SparkSession.getActiveSession()
-    if not isinstance(session, SparkSession):
-        raise DataError("a running Spark session is needed; Spark Connect is not supported")
+    if session is None:
+        raise DataError("a running Spark session is needed")
     return session
 
 

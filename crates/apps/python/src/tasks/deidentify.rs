@@ -29,6 +29,8 @@ pub(super) struct Deidentify {
     study: Option<String>,
     subject: Option<String>,
     schema: Option<String>,
+    #[serde(default)]
+    require_reviewed: bool,
     seed: Option<String>,
     earlier: Vec<PathBuf>,
     #[serde(default)]
@@ -54,6 +56,7 @@ impl Deidentify {
         options.subject.clone_from(&self.subject);
         options.need.clone_from(&self.need);
         options.schema = self.schema.as_deref().map(|text| declared(Some(text))).transpose()?;
+        options.require_reviewed = self.require_reviewed;
         options.seed = self.seed.as_deref().map(seed).transpose()?;
         options.recipient = self.recipient.parse().map_err(Fault::coded)?;
         options.workload = tasks.map_err(Fault::coded)?;

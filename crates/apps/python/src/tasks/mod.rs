@@ -6,6 +6,7 @@ mod deidentify;
 mod key;
 mod overwrite;
 mod plans;
+mod questions;
 mod scan;
 mod schema;
 mod verify;
@@ -45,6 +46,7 @@ impl Task {
             "deidentify" => of::<deidentify::Deidentify>(options)?,
             "new-key" => of::<key::NewKey>(options)?,
             "plans" => of::<plans::Plans>(options)?,
+            "questions" => of::<questions::Questions>(options)?,
             "read-plan" => of::<plans::ReadPlan>(options)?,
             "read-schema" => of::<schema::ReadSchema>(options)?,
             "scan" => of::<scan::Scan>(options)?,

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import socket
 import sys
 
 import pyarrow.parquet
@@ -29,7 +30,13 @@ def store(tmp_path_factory):
 
 
 @pytest.fixture(scope="session")
-def spark(logs, store):
+def connect_port():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return server.getsockname()[1]
+
+
+@pytest.fixture(scope="session")
+def spark(logs, store, connect_port):
     os.environ.update(
         PYSPARK_PYTHON=sys.executable, SPARK_LOCAL_IP="127.0.0.1", SPARK_LOCAL_DIRS=str(logs)
     )
@@ -41,6 +48,9 @@ def spark(logs, store):
         "spark.driver.extraJavaOptions": QUICK_START,
         "spark.executor.extraJavaOptions": QUICK_START,
         "spark.python.daemon.module": "warm_daemon",
+        "spark.plugins": "org.apache.spark.sql.connect.SparkConnectPlugin",
+        "spark.connect.grpc.binding.address": "127.0.0.1",
+        "spark.connect.grpc.binding.port": connect_port,
         "spark.locality.wait": 0,
         "spark.task.maxFailures": 2,
         "spark.shuffle.io.maxRetries": 0,
@@ -54,6 +64,16 @@ def spark(logs, store):
     builder = SparkSession.builder.master("local-cluster[2,1,1024]").config(map=settings)
     with builder.getOrCreate() as session:
         yield session
+
+
+@pytest.fixture(scope="session")
+def connect(spark, connect_port):
+    """A Spark Connect session on the same cluster."""
+    from pyspark.sql.connect.session import SparkSession as ConnectSession
+
+    session = ConnectSession(f"sc://127.0.0.1:{connect_port}")
+    yield session
+    session.client.close()
 
 
 @pytest.fixture

@@ -26,9 +26,10 @@ from .._data import Path as AnyPath
 from .._data import error, to_json
 from .._native import DataError, Refused
 from . import tables, tasks
+from .connect import MountedExchange
 from .errors import CHANGED, FAILED, guarded
 from .exchange import Exchange
-from .store import RECEIPT, Location, Stage, touch
+from .store import RECEIPT, Location, Stage, is_connect, touch
 from .tables import Table
 
 # The driver holds a table of this length anyway, so it can take the results of its passes.
@@ -78,6 +79,8 @@ def release(request: Request, out: AnyPath, overwrite: bool) -> tuple[Location, 
 
 def _refuse_overlap(frame: DataFrame, out: Location) -> None:
     for folder in {unquote(file).rpartition("/")[0] for file in frame.inputFiles()}:
+        if folder.partition(":")[0] != "file" and is_connect(out.session):
+            continue
         if f"{Location.of(out.session, folder).uri}/".startswith(f"{out.uri}/"):
             message = f"{out}: the data frame is read from this folder; choose another"
             raise error("output.overlap", message)
@@ -94,7 +97,7 @@ def _attempts(request: Request, stage: Stage | None) -> Any:
 
 
 def _attempt(request: Request, stage: Stage | None) -> Any:
-    exchange = Exchange(request.session)
+    exchange = _exchange(request, stage)
     try:
         with tempfile.TemporaryDirectory(prefix="medveil-") as folder:
             run = _Run(request, exchange, Path(folder))
@@ -106,6 +109,16 @@ def _attempt(request: Request, stage: Stage | None) -> Any:
         # A dead session must not hide the error that it caused.
         with contextlib.suppress(Exception):
             exchange.close()
+
+
+def _exchange(request: Request, stage: Stage | None) -> Exchange:
+    if not is_connect(request.session):
+        return Exchange(request.session)
+    if stage:
+        return MountedExchange(request.session, str(stage.folder.parent.parent))
+    release = Location.of(request.session, request.options["receipt"])
+    beside = release.parent.parent if release.is_file() else release.parent
+    return guarded(str(release), lambda: MountedExchange(request.session, str(beside)))
 
 
 @dataclass
@@ -163,8 +176,7 @@ class _Run:
         }
         numbers = range(max(len(table.counts) for table in written))
         topics = [table.topic for table in written]
-        parts = self.exchange.map(numbers, topics, partial(tasks.file_rows, written))
-        stage.write_parts(parts, places)
+        self.exchange.write_parts(stage, numbers, topics, partial(tasks.file_rows, written), places)
         for path, table in self.written.items():
             (stage.folder / f"{path}/{_LIST}").write(_listing(table))
         for document in self.folder.glob("out/*"):

@@ -15,22 +15,29 @@ import secrets
 import socket
 import tempfile
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from itertools import chain
 from pathlib import Path
-from typing import Any, NamedTuple, Optional
+from typing import TYPE_CHECKING, Any, NamedTuple, Optional
 
-from pyspark import RDD, Broadcast, StorageLevel
-from pyspark.sql import SparkSession
+from pyspark import StorageLevel
+from pyspark.sql import DataFrame, Row, SparkSession
 
 from .. import _native
 from .errors import FAILED, TaskError
+from .store import Stage, is_connect
+
+if TYPE_CHECKING:
+    # A client of Spark Connect may lack them.
+    from pyspark import RDD, Broadcast
 
 # The most bytes of one step's topic that pass through the driver.
 SMALL_TOPIC = 1 << 20
 _CHUNK_BYTES = 256 << 10
+# Spark's default number of shuffle partitions.
+_DEFAULT_LANES = 200
 
 # A topic, the receiving task or `None` for all, and the encrypted body.
 Message = tuple[str, Optional[int], bytes]
@@ -59,6 +66,11 @@ class Inbox:
                 file.seek(offset)
                 file.write(content)
             files[order] = path
+
+    def messages(self) -> Iterator[tuple[str, int | None, tuple[int, ...], str]]:
+        """The topic, receiver, order and file of every message."""
+        for (topic, to), files in self._files.items():
+            yield from ((topic, to, order, path) for order, path in files.items())
 
     def paths(self, topic: str, task: int) -> list[str]:
         """The files of a task's messages, in the order in which they were sent."""
@@ -103,8 +115,21 @@ class Exchange:
         self._steps += 1
         return self._steps
 
-    def add(self, topic: str, chunks: RDD[Chunk]) -> None:
-        self._large[topic].append(chunks)
+    def zone(self) -> str:
+        """The session's time zone as Arrow names it. Spark also accepts `GMT+8` and `CTT`."""
+        java: Any = self.session._jvm
+        name = self.session.conf.get("spark.sql.session.timeZone")
+        zone = java.org.apache.spark.sql.catalyst.util.DateTimeUtils.getZoneId(name)
+        normal: str = zone.normalized().toString()
+        return "UTC" if normal == "Z" else normal
+
+    def load(
+        self, topic: str, rows: DataFrame, seal: Callable[[int, Iterable[Row]], Iterable[Chunk]]
+    ) -> int:
+        """Sends what `seal` makes of each partition, and returns the number of partitions."""
+        partitions = rows.rdd
+        self._large[topic].append(partitions.mapPartitionsWithIndex(seal))
+        return partitions.getNumPartitions()
 
     def run(
         self,
@@ -118,16 +143,27 @@ class Exchange:
 
         If all its input is small, the driver runs the step itself.
         """
-        send = partial(_send, self.next_step(), work)
+        sending = partial(send, self.next_step(), work)
         if not tasks or not any(self._large[topic] for topic in reads):
             small = [chunk for topic in reads for chunk in self._small[topic]]
-            self._keep(_run_tasks(self.secret, tasks, send, small))
+            self._keep(_run_tasks(self.secret, tasks, sending, small))
         elif is_small:
-            self._keep(self.map(tasks, reads, send).collect())
+            self._keep(self._map(tasks, reads, sending).collect())
         else:
-            self._store(self.map(tasks, reads, send))
+            self._store(self._map(tasks, reads, sending))
 
-    def map(
+    def write_parts(
+        self,
+        stage: Stage,
+        tasks: Sequence[int],
+        reads: Sequence[str],
+        work: Callable[[Task], Iterable[tuple[str, bytes]]],
+        places: Mapping[str, tuple[str, str]],
+    ) -> None:
+        """Has the executors write the files that `work` gives, as in `Stage.write_parts`."""
+        stage.write_parts(self._map(tasks, reads, work), places)
+
+    def _map(
         self, tasks: Sequence[int], reads: Sequence[str], work: Callable[[Task], Iterable[Any]]
     ) -> RDD[Any]:
         """The results of running `work` for each task on the executors."""
@@ -141,7 +177,7 @@ class Exchange:
         # PySpark writes broadcasts to disk, so the secret travels apart from them.
         step = context.broadcast((tasks, work, small))
         self._broadcasts.append(step)
-        lane = partial(_run_lane, _native.__version__, self.secret, lanes, step)
+        lane = partial(_run_shuffled_lane, _native.__version__, self.secret, lanes, step)
         return inputs.mapPartitionsWithIndex(lane)
 
     def receive(self, topic: str, folder: str) -> Task:
@@ -172,7 +208,7 @@ class Exchange:
         topics = sent.mapPartitions(partial(_small_topics, limit)).collect()
         large = {topic for topic, chunks in topics if chunks is None}
         for topic in large:
-            self.add(topic, sent)
+            self._large[topic].append(sent)
         for topic, chunks in topics:
             if chunks and topic not in large:
                 self._keep(chunks)
@@ -193,7 +229,9 @@ def chunks_of(message: Message, order: tuple[int, int, int]) -> Iterator[Chunk]:
 
 def _most_lanes(session: SparkSession) -> int:
     partitions = str(session.conf.get("spark.sql.shuffle.partitions"))
-    return int(partitions) if partitions.isdigit() else session.sparkContext.defaultParallelism
+    if partitions.isdigit():
+        return int(partitions)
+    return _DEFAULT_LANES if is_connect(session) else session.sparkContext.defaultParallelism
 
 
 def _address(topic: str, lanes: int, chunk: Chunk) -> list[tuple[int, Chunk]]:
@@ -202,7 +240,7 @@ def _address(topic: str, lanes: int, chunk: Chunk) -> list[tuple[int, Chunk]]:
     return [(lane, chunk) for lane in (range(lanes) if chunk.to is None else [chunk.to % lanes])]
 
 
-def _run_lane(
+def _run_shuffled_lane(
     version: str,
     secret: str,
     lanes: int,
@@ -210,12 +248,26 @@ def _run_lane(
     lane: int,
     shuffled: Iterable[tuple[int, Chunk]],
 ) -> Iterator[Any]:
+    tasks, work, small = step.value
+    chunks = chain(small, (chunk for _, chunk in shuffled))
+    return run_lane(version, secret, lanes, tasks, work, lane, chunks)
+
+
+def run_lane(
+    version: str,
+    secret: str,
+    lanes: int,
+    tasks: Sequence[int],
+    work: Callable[[Task], Iterable[Any]],
+    lane: int,
+    chunks: Iterable[Chunk],
+) -> Iterator[Any]:
+    """Runs the tasks of one lane on an executor."""
     if version != _native.__version__:
         versions = f"medveil {_native.__version__}, but the driver has {version}"
         raise TaskError(FAILED, f"{socket.gethostname()} has {versions}")
-    tasks, work, small = step.value
     own = [number for number in tasks if number % lanes == lane]
-    return _run_tasks(secret, own, work, chain(small, (chunk for _, chunk in shuffled)))
+    return _run_tasks(secret, own, work, chunks)
 
 
 def _run_tasks(
@@ -235,7 +287,7 @@ def _run_tasks(
                 raise TaskError(failure.code, f"{place}: {failure}") from None
 
 
-def _send(step: int, work: Callable[[Task], Iterable[Message]], task: Task) -> Iterator[Chunk]:
+def send(step: int, work: Callable[[Task], Iterable[Message]], task: Task) -> Iterator[Chunk]:
     for number, message in enumerate(work(task)):
         yield from chunks_of(message, (step, task.number, number))
 

@@ -1,16 +1,19 @@
-"""Folders on Hadoop file systems, reached through Spark with its connectors and credentials."""
+"""Folders on Hadoop file systems, reached through Spark with its connectors and credentials.
+
+Spark Connect gives no access to these, so there a folder must be on a shared mount.
+"""
 
 from __future__ import annotations
 
 import os
 import re
 import secrets
+import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from pyspark import RDD
 from pyspark.sql import DataFrame, SparkSession, functions
 
 from .._data import Path as AnyPath
@@ -18,12 +21,16 @@ from .._data import error, run
 from .._native import DataError
 from .errors import FAILED
 
+if TYPE_CHECKING:
+    from pyspark import RDD
+
 RECEIPT = "receipt.json"
 # The files that say which others Medveil wrote.
 _LISTS = (RECEIPT, ".medveil-files")
 # File systems that rename a folder in one step.
 _ATOMIC = ("file", "hdfs")
 _PARQUET_END = b"PAR1"
+_URI = re.compile(r"[\w+.-]{2,}:/")
 
 
 class Location:
@@ -35,8 +42,11 @@ class Location:
     @classmethod
     def of(cls, session: SparkSession, place: AnyPath) -> Location:
         """Takes a URI, or a path on the driver."""
-        hadoop, text = _hadoop(session), os.fspath(place)
-        path = hadoop.Path(text if re.match(r"[\w+.-]{2,}:/", text) else _local_uri(text))
+        text = os.fspath(place)
+        if is_connect(session):
+            return Mounted(session, text)
+        hadoop = _hadoop(session)
+        path = hadoop.Path(text if _URI.match(text) else _local_uri(text))
         if path.toUri().getScheme() == "file":
             path = hadoop.Path(_local_uri(path.toUri().getPath()))
         system = path.getFileSystem(session._jsparkSession.sessionState().newHadoopConf())
@@ -116,6 +126,66 @@ class Location:
 
     def delete(self) -> None:
         self._system.delete(self._path, True)
+
+
+class Mounted(Location):
+    """A file or folder on a mount that the client of Spark Connect shares with all executors."""
+
+    def __init__(self, session: SparkSession, place: str) -> None:
+        if _URI.match(place) and not place.startswith("file:"):
+            advice = "Spark Connect needs a folder that the client and all executors mount"
+            raise error(FAILED, f"{place}: {advice}")
+        self.session, self._local = session, Path(os.path.realpath(place.removeprefix("file:")))
+
+    def __truediv__(self, name: str) -> Location:
+        return Mounted(self.session, f"{self._local}/{name}")
+
+    def __str__(self) -> str:
+        return str(self._local)
+
+    @property
+    def uri(self) -> str:
+        return f"file:{self._local}"
+
+    @property
+    def name(self) -> str:
+        return self._local.name
+
+    @property
+    def parent(self) -> Location:
+        if self._local.parent == self._local:
+            raise error("output.not_a_folder", f"{self}: choose a folder below the root")
+        return Mounted(self.session, str(self._local.parent))
+
+    def exists(self) -> bool:
+        return self._local.exists()
+
+    def is_file(self) -> bool:
+        return self._local.is_file()
+
+    def files(self) -> Iterator[str]:
+        found = (path for path in self._local.rglob("*") if path.is_symlink() or path.is_file())
+        return (path.relative_to(self._local).as_posix() for path in found)
+
+    def download(self, target: Path) -> None:
+        target.parent.mkdir(parents=True, exist_ok=True)
+        (shutil.copyfile if self.is_file() else shutil.copytree)(self._local, target)
+
+    def write(self, content: bytes) -> None:
+        self._local.parent.mkdir(parents=True, exist_ok=True)
+        self._local.write_bytes(content)
+
+    def create(self) -> None:
+        self._local.mkdir(parents=True, exist_ok=True)
+
+    def move(self, target: Location) -> None:
+        if target.exists():
+            raise error("io.failed", f"{target}: cannot write")
+        self._local.rename(str(target))
+
+    def delete(self) -> None:
+        if self.exists():
+            shutil.rmtree(self._local)
 
 
 class Stage:
@@ -200,6 +270,10 @@ class Stage:
                 run("check-overwrite", {"path": folder})
             except DataError as failure:
                 raise error(failure.code, str(failure).replace(folder, str(out))) from None
+
+
+def is_connect(session: SparkSession) -> bool:
+    return type(session).__module__.startswith("pyspark.sql.connect.")
 
 
 def read_files(session: SparkSession, places: Sequence[Location]) -> DataFrame:

@@ -11,7 +11,7 @@ from typing import Any
 
 import pyarrow
 import pyarrow.parquet
-from pyspark.sql import DataFrame, Row, SparkSession
+from pyspark.sql import DataFrame, Row
 from pyspark.sql.pandas.types import to_arrow_schema
 
 from .. import _native
@@ -70,13 +70,12 @@ def load_frame(
     exchange: Exchange, frame: DataFrame, zone: str | None
 ) -> tuple[Table, pyarrow.Table]:
     """Computes a data frame once, and returns it with its first records."""
-    step, names, zone = exchange.next_step(), frame.columns, zone or _zone(frame.sparkSession)
+    step, names, zone = exchange.next_step(), frame.columns, zone or exchange.zone()
     topic = f"records {step}"
     # Spark would parse dots in column names.
     numbered = frame.toDF(*(f"c{at}" for at in range(len(names))))
-    rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary").rdd
-    exchange.add(topic, rows.mapPartitionsWithIndex(partial(_seal, exchange.secret, topic, step)))
-    tasks = range(rows.getNumPartitions())
+    rows = numbered.mapInArrow(partial(_pack_batches, names, zone), "records binary")
+    tasks = range(exchange.load(topic, rows, partial(_seal, exchange.secret, topic, step)))
     exchange.run(tasks, [topic], partial(_count_records, topic), is_small=True)
     table = counted(exchange, topic, in_files=False)
     if any(table.counts[1:]) and table.counts[0] < HEAD:
@@ -90,8 +89,8 @@ def load_parts(exchange: Exchange, parts: Sequence[Location]) -> Table:
     """Reads the files of a released table on the executors."""
     step = exchange.next_step()
     topic, numbers = f"parts {step}", {part.name: at for at, part in enumerate(parts)}
-    files = read_files(exchange.session, parts).select("path", "content").rdd
-    exchange.add(topic, files.flatMap(partial(_seal_file, exchange.secret, topic, step, numbers)))
+    files = read_files(exchange.session, parts).select("path", "content")
+    exchange.load(topic, files, partial(_seal_files, exchange.secret, topic, step, numbers))
     exchange.run(range(len(parts)), [topic], partial(_count_file, topic), is_small=True)
     return counted(exchange, topic, in_files=True)
 
@@ -129,15 +128,6 @@ def _digest(contents: Iterable[bytes]) -> str:
     return digest.hexdigest()
 
 
-def _zone(session: SparkSession) -> str:
-    """The session's time zone as Arrow names it. Spark also accepts `GMT+8` and `CTT`."""
-    java: Any = session._jvm
-    name = session.conf.get("spark.sql.session.timeZone")
-    zone = java.org.apache.spark.sql.catalyst.util.DateTimeUtils.getZoneId(name)
-    normal: str = zone.normalized().toString()
-    return "UTC" if normal == "Z" else normal
-
-
 def _in_zone(table: pyarrow.Table, zone: str) -> pyarrow.Table:
     for at, field in enumerate(table.schema):
         if pyarrow.types.is_timestamp(field.type) and field.type.tz:
@@ -160,11 +150,12 @@ def _seal(secret: str, topic: str, step: int, task: int, rows: Iterable[Row]) ->
         yield from chunks_of((topic, task, sealed), (step, task, number))
 
 
-def _seal_file(
-    secret: str, topic: str, step: int, numbers: dict[str, int], file: Row
+def _seal_files(
+    secret: str, topic: str, step: int, numbers: dict[str, int], _: int, files: Iterable[Row]
 ) -> Iterator[Chunk]:
-    task = numbers[file.path.rpartition("/")[2]]
-    return _seal(secret, topic, step, task, [Row(file.content)])
+    for file in files:
+        task = numbers[file.path.rpartition("/")[2]]
+        yield from _seal(secret, topic, step, task, [Row(file.content)])
 
 
 def _count_records(topic: str, task: Task) -> Iterator[Message]:
