@@ -142,6 +142,9 @@ fn a_release_made_by_a_running_custodian_is_fetched_challenged_and_caught_when_i
     let challenge = it_passes_though_its_owner_restarts_in_the_middle(&mut trial, &release);
     what_was_opened_is_for_this_auditor_and_challenge(&trial, &release, &challenge);
     an_edited_release_is_caught_and_used_no_more(&trial, &release);
+    for log in (0..MEMBERS).map(|index| trial.network.log(index)) {
+        assert!(!log.is_empty() && !names_somebody(&log), "a node's log names a patient");
+    }
 }
 
 /// Whether a text has a patient's name or id. A pseudonym may have a part of an id by chance.

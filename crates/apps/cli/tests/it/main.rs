@@ -52,6 +52,7 @@ mod recoding;
 mod reports;
 mod sheets;
 mod sources;
+mod stored;
 mod studies;
 mod tampering;
 mod untidy;

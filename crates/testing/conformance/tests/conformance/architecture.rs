@@ -59,7 +59,8 @@ fn every_front_page_says_whom_the_crate_is_for() {
 #[test]
 fn only_facades_use_facades() {
     for (user, used) in dependencies() {
-        assert!(layer(&used) != "compat" || layer(&user) == "compat", "{user} depends on {used}");
+        let may = layer(&user) == "compat" || user == "testing/released";
+        assert!(layer(&used) != "compat" || may, "{user} depends on {used}");
     }
 }
 

@@ -1,4 +1,5 @@
-//! Checks that the tests named in `docs/promises.md` exist.
+//! Checks that the tests named in `docs/promises.md` exist, and that each guarantee of the READMEs
+//! has some.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,6 +20,22 @@ fn every_promise_names_a_test_that_is_not_ignored() {
     assert!(!named.is_empty());
     named.retain(|name| !tests.contains(*name));
     assert!(named.is_empty(), "missing or ignored: {named:?}");
+}
+
+#[test]
+fn every_guarantee_of_both_readmes_has_a_row() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let read = |name: &str| fs::read_to_string(root.join(name)).unwrap();
+    let number = |line: &str| line.split_once(". ")?.0.parse::<u8>().ok();
+    let page = read("docs/promises.md");
+    let rows = page.lines().filter_map(|line| number(line.strip_prefix("| ")?));
+    let tested: BTreeSet<u8> = rows.collect();
+    for (name, heading) in [("README.md", "## Guarantees\n"), ("README.zh-CN.md", "## 保证\n")] {
+        let readme = read(name);
+        let section = readme.split_once(heading).unwrap().1.split_once("\n## ").unwrap().0;
+        assert!(!section.contains("\n- "), "{name} has a guarantee without a number");
+        assert_eq!(section.lines().filter_map(number).collect::<BTreeSet<_>>(), tested, "{name}");
+    }
 }
 
 fn collect_tests(path: &Path, tests: &mut BTreeSet<String>) {

@@ -1,0 +1,86 @@
+//! What released programs stored still opens. The archives in `tests/stored` were written by the
+//! commits in their names, from synthetic data and with keys that serve nothing else.
+
+use std::process::Command;
+
+use super::Home;
+#[cfg(feature = "node")]
+use super::nodes::Network;
+
+fn unpack(home: &Home, name: &str) {
+    let archive = format!("{}/tests/stored/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let status = Command::new("tar").arg("-xzf").arg(archive).current_dir(home.path("")).status();
+    assert!(status.unwrap().success());
+}
+
+#[test]
+fn stored_releases_are_repeated_from_their_raw_data() {
+    let home = Home::new();
+    unpack(&home, "releases-52e9655f");
+    for release in ["hipaa-limited-data-set", "hipaa-safe-harbor"] {
+        home.ok(&[
+            "verify",
+            &format!("{release}/receipt.json"),
+            "--raw",
+            "raw",
+            "--key",
+            "test-key",
+        ]);
+    }
+}
+
+#[cfg(feature = "node")]
+#[test]
+fn a_receipt_of_parquet_has_the_registered_root() {
+    let home = Home::new();
+    unpack(&home, "releases-52e9655f");
+    let root = |out: &str| {
+        let receipt = home.text(&format!("{out}/receipt.json"));
+        serde_json::from_str::<serde_json::Value>(&receipt).unwrap()["input_root"].clone()
+    };
+    let release = |input: &str, study: &str, out: &str| {
+        let plan = ["--plan", "hipaa-safe-harbor", "--key", "k.key"];
+        home.ok(&[&["deid", input, "--study", study, "--out", out], &plan[..]].concat());
+    };
+    release("raw/labs.parquet", "labs", "before");
+    for (input, label) in [("raw/labs.parquet", "labs"), ("zoned", "visits")] {
+        let dry_run = ["--label", label, "--key", "k.key", "--dry-run", "--json"];
+        let said = home.ok(&[&["dataset", "register", input], &dry_run[..]].concat());
+        release(input, label, label);
+        assert_eq!(root(label), said.json()["fingerprint"]["root"], "{input}");
+        home.ok(&["verify", &format!("{label}/receipt.json"), "--raw", input, "--key", "k.key"]);
+    }
+    assert_ne!(root("before"), root("labs"));
+    assert_eq!(home.read("before/labs.parquet"), home.read("labs/labs.parquet"));
+    home.ok(&["verify", "before/receipt.json", "--raw", "raw/labs.parquet", "--key", "k.key"]);
+}
+
+#[cfg(feature = "node")]
+#[test]
+fn a_stored_network_keeps_its_records_and_goes_on() {
+    let mut network = Network::new(1);
+    let settings = |network: &Network| network.home.text("network/hospital-1/node.toml");
+    let fresh: toml::Table = settings(&network).parse().unwrap();
+    std::fs::remove_dir_all(network.home.path("network")).unwrap();
+    unpack(&network.home, "network-52e9655f");
+    let stored: toml::Table = settings(&network).parse().unwrap();
+    for name in ["listen", "http"] {
+        let [was, is] = [&stored, &fresh].map(|settings| settings[name].as_str().unwrap());
+        network.edit(0, "node.toml", was, is);
+    }
+    network.start(0);
+    network.reach(0, 20);
+    let block = network.get(0, "/api/v1/blocks/3").unwrap();
+    assert!(block["digest"].as_str().unwrap().starts_with("37d17ba46d0f022f"));
+    assert!(network.note(0, 1) > 20);
+
+    // Its dataset was registered before labels were noted beside the key.
+    let datasets = network.get(0, "/api/v1/datasets").unwrap();
+    let (home, folder) = (&network.home, network.dir(0));
+    let (input, key) =
+        (format!("{folder}/labs.parquet"), format!("{folder}/keys/dataset-labs.key"));
+    let plan = ["--plan", "hipaa-safe-harbor", "--study", "labs", "--out", "out"];
+    home.ok(&[&["deid", &input, "--key", &key], &plan[..]].concat());
+    let root = datasets["items"][0]["value"]["fingerprint"]["root"].as_str().unwrap();
+    assert!(home.text("out/receipt.json").contains(&format!("\"input_root\": \"{root}\"")));
+}
