@@ -12,7 +12,7 @@
 use std::borrow::Cow;
 
 use medveil_deid_core::action::{
-    Cell, Change, Effect, Merged, Reads, Refusal, Secret, Tagged, Transform,
+    Cell, Change, Effect, Merged, Reads, Refusal, Secret, Tagged, Takes, Transform,
 };
 use medveil_deid_core::code::calendar::{Local, Order, Orders};
 use medveil_deid_core::code::resident_id::ResidentId;
@@ -126,18 +126,6 @@ impl Reading {
             let orders = self.columns.iter().map(|it| orders_of(it).only().unwrap_or_default());
             binding.date_orders = orders.collect();
         }
-        let noise = study.noise("probe");
-        let record = noise.record(0, [0; 32]);
-        // The action's refusal of a meaningless text shows whether it reads dates or numbers.
-        let refusal = |transform: &dyn Transform| {
-            let cell = Cell {
-                value: Secret("?"),
-                subject: Some(Secret("?")),
-                record: &record,
-                occurrence: 0,
-            };
-            transform.apply(&cell, &mut String::new()).err()
-        };
         for (i, column) in binding.columns.iter_mut().enumerate() {
             let Some(reading) = self.columns.get(i) else { break };
             let kind = column.finding.kind;
@@ -166,22 +154,21 @@ impl Reading {
             if reading.rounded && (ties || subject == Some(i)) {
                 return Err(TableError::at_column(i + 1, &column.finding.name, Trouble::Rounded));
             }
-            let reads = refusal(&**transform);
-            let is_unread = matches!(reads, Some(Refusal::NotADate | Refusal::NotANumber));
-            if !(is_unread || ties && identifies) {
+            let takes = transform.takes();
+            if !(matches!(takes, Takes::Dates | Takes::Numbers) || ties && identifies) {
                 continue;
             }
             let inner = std::mem::replace(transform, Box::new(Placeholder));
             // The latest year that two digits may mean. Nobody is born after the day for which ages
             // are computed, but a visit may be planned.
             let newest = study.day().year() + if kind == Some(Kind::BirthDate) { 0 } else { 20 };
-            *transform = match reads {
-                Some(Refusal::NotADate) => {
+            *transform = match takes {
+                Takes::Dates => {
                     let orders = orders_of(reading);
                     let pads = binding.model.is_some() && matches!(inner.reads(), Reads::Subject);
                     Box::new(DateAction { inner, pads, orders, newest })
                 }
-                Some(Refusal::NotANumber) => {
+                Takes::Numbers => {
                     Box::new(NumberAction { inner, mark: reading.mark, grouped: reading.grouped })
                 }
                 _ => Box::new(IdentifierAction { inner }),

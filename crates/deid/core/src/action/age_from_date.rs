@@ -117,6 +117,10 @@ impl Transform for AgeFromDateTransform {
     fn reads(&self) -> Reads {
         Reads::Value
     }
+
+    fn takes(&self) -> Takes {
+        Takes::Dates
+    }
 }
 
 #[cfg(test)]

@@ -430,6 +430,14 @@ impl Transform for Generalizer {
     fn reads(&self) -> Reads {
         Reads::Value
     }
+
+    fn takes(&self) -> Takes {
+        match self {
+            Generalizer::Date(..) => Takes::Dates,
+            Generalizer::Number(_) => Takes::Numbers,
+            _ => Takes::Any,
+        }
+    }
 }
 
 impl DateClass {

@@ -421,6 +421,14 @@ pub trait Transform: Send + Sync {
         Reads::Record
     }
 
+    /// [`Takes::Dates`] or [`Takes::Numbers`] if it refuses every other value as
+    /// [`Refusal::NotADate`] or [`Refusal::NotANumber`]. A table then converts values from the
+    /// spelling of their column.
+    #[doc(hidden)]
+    fn takes(&self) -> Takes {
+        Takes::Any
+    }
+
     /// Whether it looks for the people whom the record names. The caller then [tells](Record::tell)
     /// them.
     fn asks_who(&self) -> bool {

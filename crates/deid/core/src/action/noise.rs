@@ -3,7 +3,7 @@
 use chacha20::ChaCha20Rng;
 use medveil_privacy::GridError;
 
-use super::{Cell, Effect, Parameter, Refusal, Shape, Site, Transform};
+use super::{Cell, Effect, Parameter, Refusal, Shape, Site, Takes, Transform};
 use crate::kind::Text;
 use crate::study::site;
 
@@ -84,5 +84,9 @@ where
             Err(GridError::Overflow { .. }) => Err(Refusal::NumberOverflow),
             Err(_) => Err(Refusal::NotANumber),
         }
+    }
+
+    fn takes(&self) -> Takes {
+        Takes::Numbers
     }
 }

@@ -149,6 +149,10 @@ impl Transform for Perturber {
         Decimal { mantissa, scale: self.decimals }.write(out);
         Ok(Effect::Replaced)
     }
+
+    fn takes(&self) -> Takes {
+        Takes::Numbers
+    }
 }
 
 /// A uniform integer from `-half` to `half`. It is drawn by rejection, which is exact for every

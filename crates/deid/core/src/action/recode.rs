@@ -135,16 +135,12 @@ struct Recoder {
     otherwise: Otherwise,
 }
 
-impl Transform for Recoder {
-    fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
-        let text = cell.value.text();
+impl Recoder {
+    fn recode(&self, text: &str, out: &mut String) -> Result<Effect, Refusal> {
         for (when, value) in &self.cases {
-            if when.holds(&text)? {
-                return Ok(if value.write(&text, out)? {
-                    Effect::Replaced
-                } else {
-                    Effect::Removed
-                });
+            if when.holds(text)? {
+                let is_replaced = value.write(text, out)?;
+                return Ok(if is_replaced { Effect::Replaced } else { Effect::Removed });
             }
         }
         Ok(match self.otherwise {
@@ -152,9 +148,24 @@ impl Transform for Recoder {
             Otherwise::Keep => Effect::Kept,
         })
     }
+}
+
+impl Transform for Recoder {
+    fn apply(&self, cell: &Cell<'_>, out: &mut String) -> Result<Effect, Refusal> {
+        self.recode(&cell.value.text(), out)
+    }
 
     fn reads(&self) -> Reads {
         Reads::Value
+    }
+
+    fn takes(&self) -> Takes {
+        // Expressions have no declared types. Their first conversion of a plain text decides.
+        match self.recode("?", &mut String::new()) {
+            Err(Refusal::NotADate) => Takes::Dates,
+            Err(Refusal::NotANumber) => Takes::Numbers,
+            _ => Takes::Any,
+        }
     }
 }
 

@@ -100,6 +100,10 @@ impl Transform for Rounder {
     fn reads(&self) -> Reads {
         Reads::Value
     }
+
+    fn takes(&self) -> Takes {
+        Takes::Numbers
+    }
 }
 
 #[cfg(test)]

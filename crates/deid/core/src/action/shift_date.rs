@@ -145,6 +145,10 @@ impl Transform for Shifter {
     fn tagged(&self) -> Option<&dyn Tagged> {
         Some(self)
     }
+
+    fn takes(&self) -> Takes {
+        Takes::Dates
+    }
 }
 
 impl Tagged for Shifter {

@@ -96,6 +96,32 @@ fn numbers_of_plans_are_what_the_plan_writes() {
 }
 
 #[test]
+fn transforms_declare_the_type_that_they_demand() {
+    use serde_json::json;
+    let study = Study::new(&MasterKey::from_bytes([1; 32]), "s", Suite::International, None);
+    let variants = [
+        ("generalize", json!({ "bin": 5 })),
+        ("generalize", json!({ "to": "province" })),
+        ("truncate", json!({ "decimals": 1 })),
+        ("recode", json!({ "cases": [{ "when": "$this > 5", "value": "'high'" }] })),
+    ];
+    let usual = METHODS.iter().map(|method| (method.name, Value::Object(least(method.name))));
+    for (name, parameters) in usual.chain(variants) {
+        let action = (method(name).unwrap().parse)(parameters.clone()).unwrap();
+        for kind in [None, Some(Kind::Age), Some(Kind::EventDate)] {
+            let site = Site { study: &study, kind, label: "column" };
+            let Ok(transform) = action.prepare(&site) else { continue };
+            let demanded = match run(name, parameters.clone(), kind, "word") {
+                Err(Refusal::NotADate) => Takes::Dates,
+                Err(Refusal::NotANumber) => Takes::Numbers,
+                _ => Takes::Any,
+            };
+            assert_eq!(transform.takes(), demanded, "{name} {parameters} {kind:?}");
+        }
+    }
+}
+
+#[test]
 fn defaults_are_those_that_are_published() {
     for method in METHODS {
         let least = least(method.name);

@@ -111,6 +111,10 @@ impl Transform for Truncate {
     fn reads(&self) -> Reads {
         Reads::Value
     }
+
+    fn takes(&self) -> Takes {
+        if self.decimals.is_some() { Takes::Numbers } else { Takes::Any }
+    }
 }
 
 #[cfg(test)]

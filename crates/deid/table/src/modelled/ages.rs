@@ -1,6 +1,6 @@
 //! Ages that the source has already grouped: `[70-80)`, `65-74`, `>89`.
 
-use medveil_deid_core::action::{Cell, Effect, Reads, Refusal, Secret, Transform};
+use medveil_deid_core::action::{Cell, Effect, Reads, Refusal, Secret, Takes, Transform};
 
 /// A group that lies within one of the plan's classes becomes that class. A wider one stays.
 pub(super) struct AgeGroups(pub(super) Box<dyn Transform>);
@@ -27,6 +27,10 @@ impl Transform for AgeGroups {
 
     fn reads(&self) -> Reads {
         self.0.reads()
+    }
+
+    fn takes(&self) -> Takes {
+        self.0.takes()
     }
 }
 

@@ -1,7 +1,7 @@
 //! Shifts and generalises dates in all the forms that a schema knows.
 
 use medveil_deid_core::action::{
-    Action, Cell, Effect, Output, ParameterError, Reads, Refusal, Secret, Site, Transform,
+    Action, Cell, Effect, Output, ParameterError, Reads, Refusal, Secret, Site, Takes, Transform,
 };
 use medveil_deid_core::code::calendar::{Date, Precision};
 use medveil_deid_core::kind::Kind;
@@ -69,6 +69,10 @@ impl Transform for KeepIf {
 
     fn reads(&self) -> Reads {
         Reads::Value
+    }
+
+    fn takes(&self) -> Takes {
+        Takes::Dates
     }
 }
 
@@ -171,6 +175,10 @@ impl Transform for Shift {
     fn reads(&self) -> Reads {
         Reads::Subject
     }
+
+    fn takes(&self) -> Takes {
+        Takes::Dates
+    }
 }
 
 struct Coarsen {
@@ -210,5 +218,13 @@ impl Transform for Coarsen {
 
     fn reads(&self) -> Reads {
         self.inner.reads()
+    }
+
+    fn takes(&self) -> Takes {
+        match self.form {
+            ValueType::UnixTime | ValueType::ShortDate | ValueType::Period => Takes::Dates,
+            ValueType::DatePart => Takes::Any,
+            _ => self.inner.takes(),
+        }
     }
 }
