@@ -26,6 +26,7 @@ use crate::job::{Counts, Side};
 use crate::merkle::{Builder, Hash, hex_hash};
 use crate::persons::PatientColumns;
 use crate::plan::{Plan, canonical};
+pub use crate::rules::repeats;
 use crate::rules::{self, Recorded};
 use crate::search::Searched;
 use crate::study::{MasterKey, Prf, Study, Suite};
@@ -56,18 +57,6 @@ const OPEN_QUESTIONS: &str = "open_questions";
 
 /// The highest number of files for which receipt and report describe each file in full.
 pub const MAX_DETAILED_FILES: usize = 1_000;
-
-/// Whether this version gives the same results as `engine`, for the same data. Receipts name
-/// engines like [`ENGINE`]. On a ledger, the name is a slug: `medveil-0-2-0`.
-pub fn repeats(engine: &str) -> bool {
-    let version = |engine: &str| -> Option<[u32; 3]> {
-        let mut numbers =
-            engine.strip_prefix("medveil")?.split([' ', '.', '-']).skip(1).map(str::parse::<u32>);
-        let mut next = || numbers.next()?.ok();
-        Some([next()?, next()?, next()?])
-    };
-    version(engine).is_some_and(|of| of >= RULES && Some(of) <= version(ENGINE))
-}
 
 /// A receipt (see the [module](self)).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

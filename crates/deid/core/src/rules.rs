@@ -14,7 +14,7 @@ use medveil_schema::Classifier;
 use serde_json::{Value, json};
 
 use crate::plan::{Plan, builtin};
-use crate::receipt::repeats;
+use crate::receipt::{ENGINE, RULES};
 use crate::study::Study;
 
 /// The version of an `infer` rule that states none.
@@ -165,6 +165,28 @@ pub(crate) fn receipt_entries(plan: &Plan, study: &Study) -> Vec<(&'static str, 
 /// Whether a receipt's run cleaned text with model 1. `entry` is as in [`Recorded::read`].
 pub(crate) fn recorded_first_text_model(entry: &Value) -> bool {
     entry.get(TEXT_MODEL_KEY).is_none()
+}
+
+/// Whether this version gives the same results as `engine`, for the same data. Receipts name
+/// engines like [`ENGINE`]. On a ledger, the name is a slug: `medveil-0-2-0`.
+pub fn repeats(engine: &str) -> bool {
+    let version = |engine: &str| -> Option<[u32; 3]> {
+        let mut numbers =
+            engine.strip_prefix("medveil")?.split([' ', '.', '-']).skip(1).map(str::parse::<u32>);
+        let mut next = || numbers.next()?.ok();
+        Some([next()?, next()?, next()?])
+    };
+    version(engine).is_some_and(|of| of >= RULES && Some(of) <= version(ENGINE))
+}
+
+/// Whether the reports of an engine name the DICOM studies that lack images.
+pub fn reports_incomplete_studies(engine: &str) -> bool {
+    repeats(engine)
+}
+
+/// Whether an `infer` rule may state this version.
+pub(crate) fn is_known(version: u32) -> bool {
+    (UNSTATED..=NEWEST).contains(&version)
 }
 
 /// Whether reversible pseudonyms had another form under the engine of a receipt.

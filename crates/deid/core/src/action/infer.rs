@@ -14,7 +14,7 @@ use super::{
 };
 use crate::kind::Text;
 use crate::plan::Unmatched;
-use crate::rules::{NEWEST, UNSTATED};
+use crate::rules::{self, NEWEST, UNSTATED};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
@@ -70,7 +70,7 @@ pub(crate) const METHOD: Method = Method {
 
 fn parse(value: Value) -> Result<Box<dyn Action>, ParameterError> {
     let infer: Infer = super::parameters(value)?;
-    if !(UNSTATED..=NEWEST).contains(&infer.rules) {
+    if !rules::is_known(infer.rules) {
         let message = message!(
             "plan.parameter",
             "`rules` must be from {UNSTATED} to {NEWEST} in this version of Medveil",

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use medveil_deid_core::receipt::{Receipt, repeats};
+use medveil_deid_core::receipt::Receipt;
+use medveil_deid_core::rules::reports_incomplete_studies;
 use medveil_dimse::{Address, OutgoingStudy, Pacs};
 use medveil_errors::{Coded, Message, message, phrase};
 use medveil_report::Warning;
@@ -127,8 +128,7 @@ fn verified_images(args: &SendArgs) -> Result<Vec<PathBuf>, Failure> {
             "发布包与回执不符；可用 `medveil verify` 查看原因"
         )));
     }
-    // The reports of earlier versions do not name incomplete studies.
-    let is_unchecked = entry.dropped > 0 && !repeats(&receipt.engine);
+    let is_unchecked = entry.dropped > 0 && !reports_incomplete_studies(&receipt.engine);
     if !args.allow_incomplete && (is_unchecked || reports_gaps(&args.release)?) {
         return Err(refuse(phrase!(
             "studies may lack images, which the receiver cannot tell; see report.html, inform \
