@@ -190,11 +190,26 @@ pub fn is_missing(value: &str) -> bool {
         "ditto",
         "無",
     ];
+    /// For each first byte, a bit for each length that a word with it has.
+    static LENGTHS: [u16; 256] = {
+        let (mut lengths, mut at) = ([0; 256], 0);
+        while at < MISSING.len() {
+            if let [first, ..] = MISSING[at].as_bytes() {
+                lengths[*first as usize] |= 1 << MISSING[at].len();
+            }
+            at += 1;
+        }
+        lengths
+    };
     match value.as_bytes() {
-        [b'0'..=b'9', ..] => false,
+        [] => true,
         // Examples are `#REF!`, `#NAME?` and `####`.
         [b'#', rest @ .., b'!' | b'?' | b'#'] if !rest.contains(&b' ') => true,
-        _ => value.len() <= 12 && MISSING.iter().any(|word| word.eq_ignore_ascii_case(value)),
+        [first, ..] => {
+            value.len() <= 12
+                && LENGTHS[usize::from(first.to_ascii_lowercase())] >> value.len() & 1 == 1
+                && MISSING.iter().any(|word| word.eq_ignore_ascii_case(value))
+        }
     }
 }
 

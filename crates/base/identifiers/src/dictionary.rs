@@ -10,6 +10,7 @@ use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
 
+use super::affix;
 use super::kind_set::KindSet;
 use super::traditional::simplified;
 use crate::kind::Kind;
@@ -153,7 +154,7 @@ fn by_suffix(value: &str) -> KindSet {
     }
     let mut length = None;
     for (kind, least, suffixes) in SUFFIXES {
-        if suffixes.iter().any(|suffix| value.ends_with(suffix))
+        if suffixes.iter().any(|suffix| affix::ends_with(value, suffix))
             && *length.get_or_insert_with(|| value.chars().count()) >= least
         {
             found.insert(kind);

@@ -27,6 +27,8 @@
 //! Pure functions of their arguments: no clock, no randomness, no I/O, no panic on any text. No
 //! error and no `Debug` output holds a value.
 
+#[doc(hidden)]
+pub mod affix;
 pub mod cell;
 pub mod code;
 pub mod date;

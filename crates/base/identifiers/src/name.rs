@@ -13,6 +13,7 @@ use std::sync::OnceLock;
 
 use foldhash::fast::FixedState;
 
+use super::affix;
 use super::strength::Strength;
 use super::traditional::simplified;
 
@@ -58,13 +59,16 @@ fn single(value: &str) -> Option<Strength> {
     match name.chars().find(|c| is_eastern(*c))? {
         '\u{ac00}'..='\u{d7a3}' => korean(name),
         _ if name.chars().any(is_kana) => japanese(name),
-        _ => chinese(name).max(japanese(name)),
+        _ => match chinese(name) {
+            Some(Strength::Pattern) => Some(Strength::Pattern),
+            weaker => weaker.max(japanese(name)),
+        },
     }
 }
 
 /// The name without the words that hospitals write around it: 李娜主任, 王芳之女, 患者张伟, 陈静2.
 fn without_company(value: &str) -> &str {
-    let name = ROLES.iter().find_map(|role| value.strip_prefix(role)).unwrap_or(value);
+    let name = ROLES.iter().find_map(|role| affix::strip_prefix(value, role)).unwrap_or(value);
     let name = name.trim_start_matches([':', '-', ' ']);
     let counted = name.trim_end_matches(|c: char| c.is_ascii_alphanumeric());
     // A text with a longer number or code is no name.
@@ -74,7 +78,7 @@ fn without_company(value: &str) -> &str {
         name
     };
     let told = |ends: &[&str]| {
-        let mut ends = ends.iter().filter_map(|end| name.strip_suffix(end));
+        let mut ends = ends.iter().filter_map(|end| affix::strip_suffix(name, end));
         ends.find(|rest| rest.chars().next().is_some_and(is_eastern))
     };
     let name = told(&NEWBORNS)
@@ -309,8 +313,9 @@ fn japanese(value: &str) -> Option<Strength> {
         };
     }
     let compact = value.replace(' ', "");
-    let surname = tables().surnames_ja.iter().filter_map(|surname| compact.strip_prefix(surname));
-    let given = surname.min_by_key(|rest| rest.len())?;
+    let surnames = tables().surnames_ja.iter();
+    let rests = surnames.filter_map(|surname| affix::strip_prefix(&compact, surname));
+    let given = rests.min_by_key(|rest| rest.len())?;
     // 中山医院 also begins like a name.
     let sound = given.chars().all(|c| is_kana(c) || JAPANESE_GIVEN.contains(c));
     ((1..=4).contains(&given.chars().count()) && sound).then_some(Strength::Pattern)

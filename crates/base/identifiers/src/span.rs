@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use serde::Serialize;
 
 use super::strength::Strength;
-use super::{date, name, pattern};
+use super::{affix, date, name, pattern};
 use crate::cell;
 use crate::code::division::{self, Level};
 use crate::code::resident_id::ResidentId;
@@ -399,8 +399,9 @@ impl<'a> Place<'a> {
             .unwrap_or(tail.len());
         let tail = &tail[..stop];
         // The address ends with its last typical word. Text after that belongs to the sentence.
-        let house =
-            HOUSE_MARKS.iter().filter_map(|mark| tail.rfind(mark).map(|at| at + mark.len())).max();
+        let is_mark =
+            |end: &usize| HOUSE_MARKS.iter().any(|mark| affix::ends_with(&tail[..*end], mark));
+        let house = tail.char_indices().rev().map(|(at, c)| at + c.len_utf8()).find(is_mark);
         match house {
             Some(end) => {
                 let number =
@@ -420,7 +421,7 @@ impl<'a> Place<'a> {
         let before = &self.text[..self.at];
         let label = before.trim_end_matches([' ', ':', '：']);
         let colon = label.len() < before.len();
-        if NAME_LABELS.iter().any(|word| label.ends_with(word))
+        if NAME_LABELS.iter().any(|word| affix::ends_with(label, word))
             && let Some(length) = name::chinese_prefix(rest)
             && !STATES.contains(&&rest[..length])
         {
@@ -433,17 +434,17 @@ impl<'a> Place<'a> {
         }
         // 由 and 和 are surnames, but the name in 由李明医生 is 李明.
         let second = rest.chars().next().map_or(0, char::len_utf8);
-        if rest.starts_with(|c| CONNECTING.contains(c))
+        if rest.starts_with(|c| CONNECTING.contains(&c))
             && name::chinese_surname(&rest[second..]).is_some()
         {
             return None;
         }
         // Examples are 李明医生 and 欧阳女士.
         let alone =
-            before.chars().next_back().is_none_or(|c| !name::is_han(c) || CONNECTING.contains(c));
+            before.chars().next_back().is_none_or(|c| !name::is_han(c) || CONNECTING.contains(&c));
         let mut end = surname;
         for given in 0..=2 {
-            if name::TITLES.iter().any(|title| rest[end..].starts_with(title)) {
+            if name::TITLES.iter().any(|title| affix::starts_with(&rest[end..], title)) {
                 let typical = given == 0 && alone
                     || given > 0 && name::chinese_prefix(rest).is_some_and(|n| n >= end);
                 return typical.then_some((Kind::PersonName, self.at + end));
@@ -499,7 +500,9 @@ const REACH: usize = 512;
 const VIN_LENGTH: usize = 17;
 
 /// Characters that often stand directly before a name.
-const CONNECTING: &str = "由请经找向与和及对给被我是有为叫";
+const CONNECTING: [char; 16] = [
+    '由', '请', '经', '找', '向', '与', '和', '及', '对', '给', '被', '我', '是', '有', '为', '叫',
+];
 
 const PHONE_WORDS: [&str; 18] = [
     "answering at",

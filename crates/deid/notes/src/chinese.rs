@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
+use medveil_identifiers::affix;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name::{self, is_han};
 use memchr::memmem::Finder;
@@ -67,7 +68,11 @@ pub(crate) fn whole_name(text: &str, start: usize, end: usize) -> Option<usize> 
 
 /// Whether a text begins with a Chinese title or office.
 pub(crate) fn begins_with_title(text: &str) -> bool {
-    known::TITLES.iter().chain(&name::TITLES).chain(&OFFICES).any(|title| text.starts_with(title))
+    known::TITLES
+        .iter()
+        .chain(&name::TITLES)
+        .chain(&OFFICES)
+        .any(|title| affix::starts_with(text, title))
 }
 
 /// The title in which the guess of a Chinese name ends: 女士 in 李女士, and 小姐 if only 王小 of
@@ -78,7 +83,7 @@ pub(crate) fn title_at_end(text: &str, start: usize, end: usize) -> Option<Range
     let titles = || known::TITLES.iter().chain(&name::TITLES).filter(|title| **title != "某");
     text.get(surname..end)?.char_indices().find_map(|(at, _)| {
         let at = surname + at;
-        let there = titles().filter(|title| text[at..].starts_with(**title));
+        let there = titles().filter(|title| affix::starts_with(&text[at..], title));
         there.map(|title| at + title.len()).max().filter(|last| *last >= end).map(|last| at..last)
     })
 }

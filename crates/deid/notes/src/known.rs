@@ -7,6 +7,7 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use medveil_identifiers::affix;
 use medveil_identifiers::code::calendar::{Date, Precision};
 use medveil_identifiers::code::division;
 use medveil_identifiers::kind::{Class, Kind};
@@ -149,7 +150,7 @@ impl Known {
                 Condition::None => true,
                 Condition::Capital => original[start..].starts_with(char::is_uppercase),
                 Condition::Title => {
-                    TITLES.iter().chain(&name::TITLES).any(|title| after.starts_with(title))
+                    TITLES.iter().chain(&name::TITLES).any(|title| affix::starts_with(after, title))
                 }
             };
             if cut || !holds {

@@ -378,7 +378,8 @@ impl Table {
     /// Reads one name at the start of `rest`. If `within` is given, the division must be in it.
     fn next_name(&self, rest: &str, within: Option<u32>) -> Step {
         if within.is_some()
-            && let Some(word) = PLACEHOLDERS.iter().find(|word| rest.starts_with(**word))
+            && let Some(word) =
+                PLACEHOLDERS.iter().find(|word| crate::affix::starts_with(rest, word))
         {
             return Step::Over(word.len());
         }

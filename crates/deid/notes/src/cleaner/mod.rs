@@ -1,6 +1,7 @@
 //! The three layers together.
 
 mod guesses;
+mod harmless;
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -115,7 +116,30 @@ impl<'a> Cleaner<'a> {
     }
 
     fn in_plain(&self, text: &str, known: &[&Known], terms: &mut Vec<Finding>) -> Vec<Finding> {
-        let mut found = find_known(text, known);
+        let known = find_known(text, known);
+        let is_repeatable = known.is_empty()
+            && text.len() <= harmless::MAX_BYTES
+            && self.language.is_none()
+            && self.has_rules()
+            && std::ptr::eq(self.model, Model::built_in());
+        let (setting, earlier_terms) = ((self.caution, self.kept), terms.len());
+        if is_repeatable && harmless::contains(text, setting) {
+            return Vec::new();
+        }
+        let found = self.beside_known(text, known, terms);
+        if is_repeatable && found.is_empty() && terms.len() == earlier_terms {
+            harmless::insert(text, setting);
+        }
+        found
+    }
+
+    /// Adds the findings of patterns, rules and models to the known values that were `found`.
+    fn beside_known(
+        &self,
+        text: &str,
+        mut found: Vec<Finding>,
+        terms: &mut Vec<Finding>,
+    ) -> Vec<Finding> {
         let context = self.has_rules().then(|| Context::new(text));
         let context = context.as_ref();
         let (names, others): (Vec<_>, Vec<_>) = find_spans(text)
@@ -278,6 +302,16 @@ mod tests {
         let mut out = String::new();
         Cleaner::default().clean(text, &[&known], &Tags, &mut out);
         assert_eq!(out, "<div>[姓名] &lt; 5\u{a0}mmol/L</div>");
+    }
+
+    #[test]
+    fn a_text_that_was_harmless_before_is_searched_for_other_people_and_kinds() {
+        let (text, dated) = ("Walks with hope.", "Seen on 2024-03-05.");
+        assert!(Cleaner::default().find(text, &[]).is_empty());
+        let known = Known::new([(Kind::PersonName, "Walks With Hope")]);
+        assert!(!Cleaner::default().find(text, &[&known]).is_empty());
+        assert!(Cleaner::default().except_kinds(&[Kind::EventDate]).find(dated, &[]).is_empty());
+        assert!(!Cleaner::default().find(dated, &[]).is_empty());
     }
 
     #[test]

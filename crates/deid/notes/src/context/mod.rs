@@ -14,6 +14,7 @@ mod vetting;
 
 use std::ops::Range;
 
+use medveil_identifiers::affix;
 use medveil_identifiers::kind::Kind;
 
 use crate::terms::{self, Classes};
@@ -151,7 +152,7 @@ impl<'a> Context<'a> {
             && !self.is(at + 1, &[":"])
             && (self.is_joined(at) || !matches!(self.word(at), "M" | "Unit" | "UNIT"))
             || self.is(at, &["%", "％", "°", "℃", "×", "μg", "μmol"])
-            || CHINESE.iter().any(|unit| self.rest(at).starts_with(unit))
+            || CHINESE.iter().any(|unit| affix::starts_with(self.rest(at), unit))
     }
 
     /// The tokens that a finding touches.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use medveil_identifiers::affix;
 use medveil_identifiers::kind::Kind;
 use medveil_identifiers::name;
 
@@ -351,7 +352,7 @@ impl Context<'_> {
             (at + 2..at + 4).find(|end| self.sort(*end) != Sort::Han || !self.is_joined(*end))?;
         let finding = self.finding(Kind::PersonName, at..end)?;
         let value = &self.text[finding.start..finding.end];
-        let is_name = LABELS.iter().any(|label| self.before(at - 1).ends_with(label))
+        let is_name = LABELS.iter().any(|label| affix::ends_with(self.before(at - 1), label))
             && self.sort(at + 1) == Sort::Han
             && !self.is(end, &[":", "："])
             && (is_padded || !lexicon::is_general_word(value) && !self.is_vocabulary(&finding))
